@@ -67,7 +67,7 @@ READY   := $(BUILD)/.deps-student
 $(GEN)/release $(OUT)/flags: RELEASE = $(shell cksum MANIFEST 2>/dev/null)
 $(GEN)/release: NOW = $(RELEASE)
 $(GEN)/protos: NOW = $(PROTOS)
-$(OUT)/flags: NOW = $(CC) $(CPPFLAGS) $(CFLAGS) $(WARNINGS) $(LAB_CFLAGS) $(RELEASE)
+$(OUT)/flags: NOW = $(CC) $(CPPFLAGS) $(CFLAGS) $(WARNINGS) $(LAB_CFLAGS) $(SIM_CFLAGS) $(RELEASE)
 $(GEN)/release $(GEN)/protos $(OUT)/flags: FORCE
 	@mkdir -p $(@D)
 	@echo '$(NOW)' | cmp -s - $@ || echo '$(NOW)' >$@
@@ -87,8 +87,13 @@ $(OUT)/gen/%.o: $(GEN)/%.c $(OUT)/flags | $(HEADERS)
 	$(call say,CC) $(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -w \
 	    -fmacro-prefix-map=$(GEN)/= -MMD -MP -c -o $@ $<
 
+# The simulation is optimized even for debugging: a search spends most of its time
+# there, and a student's gdb none. It keeps its frames, which lead to the lab's.
+SIM_CFLAGS := $(if $(filter debug,$(VARIANT)),-O2 -fno-optimize-sibling-calls)
+
 # The command that compiles a source $(1).
 compile = $(CC) $(CPPFLAGS) $(CFLAGS) $(WARNINGS) $(if $(filter \
+    common/runtime/sim/% common/rpc/sim% common/runtime/random.c,$(1)),$(SIM_CFLAGS)) $(if $(filter \
     lab% common/kv/% common/compat/%,$(1)),$(LAB_CFLAGS)) -MMD -MP -c -o $(call objects,$(1)) $(1)
 $(OUT)/%.o: %.c $(OUT)/flags | $(HEADERS) $(READY)
 	$(call say,CC) $(call compile,$<)

@@ -11,7 +11,7 @@
 #include "common/runtime/sim/record.h"
 
 enum {
-    SLOTS_MIN = 1024,
+    SLOTS_MIN = 16,
     VALUES_MAX = 2,       // that are offered for a kind
     OCCASIONS_MAX = 1024, // names whose occasions are counted; a power of two
 };
@@ -52,8 +52,9 @@ struct plan {
     bool decided; // the mode is
     enum mode mode;
     uint64_t seed;
-    struct wanted *wanted; // owned
-    size_t slots;          // a power of two
+    struct wanted *wanted;      // owned
+    size_t slots;               // a power of two
+    bool is_wanted[PLAN_KINDS]; // any event of this kind
 
     // What a search may choose.
     bool offers;
@@ -94,8 +95,10 @@ static void want(enum mode mode, const struct plan_event *events, size_t count)
     while (plan.slots < 2 * count)
         plan.slots *= 2;
     plan.wanted = xcalloc(plan.slots, sizeof *plan.wanted);
+    memset(plan.is_wanted, 0, sizeof plan.is_wanted);
     for (size_t i = 0; i < count; i++) {
         const struct plan_event *e = &events[i];
+        plan.is_wanted[e->kind] = true;
         uint64_t key = key_of(e->kind, plan_who(e->who).key, e->k);
         *slot_of(key) = (struct wanted){key, e->value};
     }
@@ -176,7 +179,7 @@ static void keep_offers(enum plan_kind kind, const char *who, uint64_t k)
         struct plan_event *e = &r->offers[r->offer_count - 1];
         *e = (struct plan_event){
             .kind = kind, .k = k, .value = plan.offered[kind][i]};
-        snprintf(e->who, sizeof e->who, "%s", who);
+        memcpy(e->who, who, strnlen(who, sizeof e->who - 1));
     }
 }
 
@@ -223,7 +226,7 @@ int64_t plan_draw(enum plan_kind kind, struct plan_who who, uint64_t k,
                   int64_t (*draw)(uint64_t die))
 {
     int64_t value = 0;
-    if (plan.offers)
+    if (plan.offered[kind][0] != 0)
         keep_offers(kind, who.who, k);
     switch (mode()) {
     case MODE_QUIET:
@@ -233,7 +236,8 @@ int64_t plan_draw(enum plan_kind kind, struct plan_who who, uint64_t k,
         break;
     case MODE_SEARCHED:
     case MODE_READ:
-        value = slot_of(key_of(kind, who.key, k))->value;
+        if (plan.is_wanted[kind])
+            value = slot_of(key_of(kind, who.key, k))->value;
         break;
     }
     if (value == 0)
