@@ -405,6 +405,7 @@ void search_world(struct seeds *s, size_t most, unsigned workers,
             work(all[0], level);
         else
             ended = work_together(all, workers, level);
+        result->interrupted = !ended;
         sum_up(all, level == 0 ? 1 : workers, result);
         ended = ended && (result->violated || result->ended == result->planned);
     }

@@ -26,8 +26,9 @@ struct search_result {
     size_t level;
     uint64_t ended;
     uint64_t planned;
-    bool finished; // else it was interrupted, or
-    bool cut;      // a run had more places for faults than can be noted
+    bool finished;    // else only a share was tried, or one of these:
+    bool interrupted; // by Ctrl-C, or a worker was killed
+    bool cut;         // a run had more places for faults than can be noted
     char marks[MARKS_BYTES]; // that some run has reached
 
     bool violated; // by a run with as few faults as can be:

@@ -221,7 +221,7 @@ int search_worlds(struct seeds *s, const char *kept, FILE *rows, size_t most,
             put_row(rows, s, &result, holds, text);
         if (result.violated && kept != NULL)
             keep(s, kept, &result);
-        if (!result.violated && !result.finished && !result.cut)
+        if (result.interrupted && !result.violated)
             return 130;
         status = holds && status != 1 ? 0 : 1;
     }
