@@ -97,12 +97,16 @@ static void at_once(struct cluster *c, int servers)
     load_end(l);
 }
 
+// Waits after another answer, since each Get is a place for more faults.
 static bool reads(struct cluster *c, const char *client, const char *value)
 {
     kv_begin_get(c, client, "k");
     const Kv__Answer *answer = kv_done(c, client);
-    return slice_equal(slice_of(answer->value.data, answer->value.len),
-                       slice_text(value));
+    if (slice_equal(slice_of(answer->value.data, answer->value.len),
+                    slice_text(value)))
+        return true;
+    never(c, false, 3);
+    return false;
 }
 
 // c2 has read what c1 has put, and puts something else. If c1 has no answer
