@@ -2,11 +2,16 @@
 
 Each bug is planted as in `run`. Then all runs of its lab's small worlds
 (grading/search.h) are tried: with no fault, with one, and so on up to SEARCH.
-Beside that stands how many of SEEDS random seeds find the bug, dealt to the
-tests with a nemesis. An entry of the table may say `Faults: 2`: then two
-faults must show the bug, and fewer must not. `Faults: 3 in WORLD`: only the
-worlds with this in their names are tried.
+Beside a bug that is found stands how many of SEEDS random seeds find it, dealt
+to the tests with a nemesis. An entry of the table may say `Faults: 2`: then
+two faults must show the bug, and fewer must not. `Faults: 3 in WORLD`: only
+the worlds with this in their names are tried.
+
+All runs with two faults take a quarter of an hour for a bug that none of them
+shows. SHARE=20 tries about a twentieth of these.
 """
+import contextlib
+import itertools
 import json
 import os
 import subprocess
@@ -25,6 +30,11 @@ Row = dict[str, Any]
 def wanted() -> int:
     """How many faults runs may have."""
     return int(os.environ["SEARCH"])
+
+
+def share() -> int:
+    """Of the runs with two faults or more, one in so many is tried."""
+    return int(os.environ.get("SHARE") or 1)
 
 
 def worlds(tests: Iterable[suites.Test]) -> list[str]:
@@ -57,18 +67,16 @@ def read(path: str) -> list[Row]:
     return rows
 
 
-def search(base: str, log: str, picked: list[str], faults: int, jobs: int,
-           only: str) -> list[Row]:
-    """The worlds' verdicts; no more of them if the search does not end."""
+def search(base: str, log: str, world: suites.Test, faults: int,
+           jobs: int) -> Row:
+    """The world's verdict."""
     out = os.path.abspath(f"{log}.search")
     read(out)
-    try:
+    with contextlib.suppress(subprocess.TimeoutExpired):
         simulated.call_sim(base, log, ["--search", str(faults), "-j",
-                                       str(jobs), "-o", out, *picked], T=only)
-    except subprocess.TimeoutExpired:
-        return [*read(out), {"verdict": "unfinished",
-                             "world": "the next one"}]
-    return read(out)
+                                       str(jobs), "-o", out, world.program],
+                           T=world.title, SIM_SHARE=str(share()))
+    return next(iter(read(out)), {"verdict": "unfinished"})
 
 
 def count_seeds(base: str, log: str, tests: list[suites.Test],
@@ -89,35 +97,36 @@ def count_seeds(base: str, log: str, tests: list[suites.Test],
 
 def try_bug(bug: tables.Bug, base: str, tests: list[suites.Test], log: str,
             jobs: int, _keep: str, only: str) -> Row:
-    """A row: most (faults that were tried), faults (that show the bug; None:
-    none do), world, text, unfinished (worlds), seeds (that find it), of.
+    """A row: most (faults that were tried), share, faults (that show the bug;
+    None: none do), world, text, unfinished (worlds), seeds (that find it), of.
     """
-    row: Row = {"most": wanted(), "faults": None, "world": "", "text": ""}
-    for faults in range(1, wanted() + 1):
-        verdicts = search(base, log, worlds(tests), faults, jobs,
-                          only or bug.world)
-        row["unfinished"] = [v["world"] for v in verdicts
-                             if v["verdict"] == "unfinished"]
-        found = [v for v in verdicts if v["verdict"] == "violated"]
-        if found:
-            first = min(found, key=lambda v: int(v["faults"]))
-            row |= {key: first[key] for key in ("faults", "world", "text")}
+    row: Row = {"most": wanted(), "share": share(), "faults": None,
+                "world": "", "text": "", "unfinished": [], "seeds": 0, "of": 0}
+    picked = [test for test in tests
+              if worlds([test]) and (only or bug.world) in test.title]
+    for faults, world in itertools.product(range(wanted() + 1), picked):
+        found = search(base, log, world, faults, jobs)
+        if found["verdict"] == "violated":
+            row |= {key: found[key] for key in ("faults", "world", "text")}
+            row["of"] = SEEDS if drawn(tests) else 0
+            row["seeds"] = count_seeds(base, log, drawn(tests), jobs)
             break
-    random = drawn(tests)
-    row["of"] = SEEDS if random else 0
-    row["seeds"] = count_seeds(base, log, random, jobs) if random else 0
+        if found["verdict"] == "unfinished" and (faults < 2 or share() == 1):
+            row["unfinished"].append(world.title)
     return row
 
 
 def is_enough(row: Row) -> bool:
     """Does a recorded row answer what is asked now?"""
-    return row["faults"] is not None or row["most"] >= wanted()
+    return row["faults"] is not None or row["most"] >= wanted() and \
+        (wanted() < 2 or row.get("share", 1) <= share())
 
 
 def complaint(bug: tables.Bug, row: Row) -> Optional[str]:
     """What is not as the table says; None: nothing."""
+    complete = row["most"] if row.get("share", 1) == 1 else 1
     if bug.faults in (None, row["faults"]) or \
-            row["faults"] is None and row["most"] < bug.faults:
+            row["faults"] is None and complete < bug.faults:
         return None
     return f"the table says {bug.faults}"
 
@@ -125,9 +134,10 @@ def complaint(bug: tables.Bug, row: Row) -> Optional[str]:
 def tell(bug: tables.Bug, row: Row, known: bool) -> None:
     head = f"{bug.lab:<5} {bug.id:<4} {bug.title} "
     shown = ("NOT FOUND" if row["faults"] is None else
-             f"{row['faults']} fault{'s' * (row['faults'] != 1)}")
+             f"{row['faults']} fault{'s' * (row['faults'] != 1):<1}   "
+             f"{row['seeds']:>3} of {row['of']} seeds")
     wrong = complaint(bug, row)
-    print(f"{head:.<68} {shown:<9}  {row['seeds']:>3} of {row['of']} seeds"
+    print(f"{head:.<68} {shown}"
           f"{'  (recorded)' if known else ''}"
           f"{f'  WRONG: {wrong}' if wrong else ''}", flush=True)
     if row["world"]:
@@ -144,6 +154,8 @@ def sum_up(rows: list[tuple[tables.Bug, Row]]) -> int:
     for faults in range(wanted() + 1):
         count = sum(row["faults"] == faults for row in found)
         print(f"with {faults} fault{'s' * (faults != 1)}: {count} bugs")
+    if wanted() > 1 and share() > 1:
+        print(f"of the runs with more than 1 fault, 1 in {share()} was tried")
     print(f"fewer than half of {SEEDS} seeds find {seldom} of these")
     print(f"{len(rows)} bugs, {len(found)} found by a search, "
           f"{len(rows) - len(found)} not; {wrong} not as the table says")
