@@ -4,12 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/json.h"
 #include "common/runtime/random.h"
-#include "common/runtime/sim/snapshot.h"
+#include "common/runtime/sim/heap.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/seeds/search.h"
 
@@ -128,8 +129,12 @@ void search_test(const char *program, const char *suite,
     struct seeds s;
     struct search_result result;
     char text[SEARCH_TEXT_MAX];
-    // Else each run takes so long that the test would take minutes.
-    bool quick = sim_snapshot_is_possible();
+    // A graded test hides its page map, which snapshots need. Nodes are in this
+    // process anyway.
+    prctl(PR_SET_DUMPABLE, 1);
+    // With a sanitizer or valgrind, which replace the heap, all runs would take
+    // minutes.
+    bool quick = sim_heap_used(HEAP_TEST) >= 0;
     size_t most = quick ? (size_t)test->faults : 0;
     begin(&s, program, suite, test);
     search_world(&s, most, 1, &result);
