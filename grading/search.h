@@ -22,9 +22,10 @@
 // (cluster_role.allows).
 //
 // In simulation `make test` tries all runs with the faults of the entry, and
-// `make search LAB=2 K=2` those with two. Under seeds the test runs once, and
-// nothing of this occurs. The file of a world is called *search_cluster_test.c:
-// there is no such test between processes.
+// so does the grading script; `make search LAB=2 K=2` tries those with two.
+// Under seeds the test runs once, and nothing of this occurs. The file of a
+// world is called *search_cluster_test.c: there is no such test between
+// processes.
 #ifndef GRADING_SEARCH_H
 #define GRADING_SEARCH_H
 

@@ -5,12 +5,12 @@ import tempfile
 import time
 import types
 
+import checks
 import crowd
 import folder
 import intake
 import judge
 import markup
-import memory
 import parts
 import preview as table
 import progress
@@ -22,6 +22,7 @@ import systems
 import trees
 from course import NO_RELEASE, Lab, Releases
 from files import Bad
+from replay import CHECKS
 from sandbox import Sandbox, reaches
 
 
@@ -39,8 +40,13 @@ class Grading:
         if len(self.submissions) == 1 and self.submissions[0].rejected:
             print(f"{args.submissions[0]} was read as one student's work; if "
                   "it has a class in it, download it again", flush=True)
-        if args.memory not in ("all", "none"):
-            intake.named("--memory", args.memory, self.submissions)
+        # Of each check, whom it is for: "all", or names between commas.
+        self.checked: dict[str, str] = {
+            name: getattr(args, name) for name in CHECKS
+            if getattr(args, name) != "none"}
+        for name, whom in self.checked.items():
+            if whom != "all":
+                intake.named(f"--{name}", whom, self.submissions)
         self.skipped = intake.named("--skip", args.skip, self.submissions)
         if args.part:
             part, of = parts.parse(args.part)
@@ -85,8 +91,19 @@ class Grading:
                 print(f"{markup.clean(each.student)}: {why}", flush=True)
                 each.rejected = f"{each.release_why}, which cannot be built"
                 each.lab = self.releases.here
-            if self.args.memory != "none":
-                memory.prepare(self.course(each.lab), self.tests(each.lab))
+            for check in self.checks_of(each.name, each.lab):
+                check.prepare()
+
+    def checks_of(self, name: str, lab: Lab) -> list[checks.Check]:
+        """Those that the submission of this name gets."""
+        wanted = [CHECKS[check](self.course(lab), self.tests(lab))
+                  for check, whom in self.checked.items()
+                  if whom == "all" or name in whom.split(",")]
+        return [check for check in wanted if check.is_there()]
+
+    def check(self, work: judge.Work) -> None:
+        for check in self.checks_of(work.name, work.course.lab):
+            checks.apply(check, work)
 
     def check_levels(self, box: Sandbox) -> None:
         for each in self.submissions:
@@ -126,10 +143,10 @@ class Grading:
         first = self.submissions[0].lab
         factor = folder.time_factor(out, self.course(first),
                                     self.tests(first)[0])
-        said = progress.Progress(factor, self.args.memory != "none")
+        said = progress.Progress(factor, bool(self.checked))
         bench = judge.Bench(out, runs.Runs(out, key, box, factor), box,
                             self.course, self.tests, self.args.jobs,
-                            memory.look_at(self.args.memory), said.look)
+                            self.check, said.look)
         begun, used = time.monotonic(), crowd.Load.seconds()
         graded: list[judge.Graded] = []
         regrade.begin(out, here.number, self.submissions + self.skipped)

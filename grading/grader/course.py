@@ -35,8 +35,11 @@ NOT_GRADING = ("grading/staff/", "grading/harness/seeds/",
                "grading/harness/trace/", "handout/",
                "grading/bench/", "grading/bugs/", "grading/seeds/",
                "grading/sim/", "grading/trace/")
-# Searches run in the simulation alone, and give no points.
+# Small worlds, which run in the simulation alone. They count in releases that
+# have GRADES_SEARCHES, and a grade then depends on SEARCHER as well.
 SEARCHES = "search_cluster_test.c"
+GRADES_SEARCHES = "grading/grader/searches.py"
+SEARCHER = "grading/harness/seeds/"
 # The main function of test programs: here, and in earlier releases.
 CHECK = ("grading/harness/check", "common/check")
 
@@ -72,12 +75,14 @@ class Lab:
         if not self.pieces:
             raise Bad(f"lab {number} has no solution regions")
         self.home = owned.home_of(self.folder, self.pieces)
-        self.tests = sorted(
+        tests = sorted(
             p for p in self.sources if p.endswith("_test.c") and
-            not p.endswith(SEARCHES) and
             (owned.matches(p, about.ships) and
              not owned.matches(p, about.staff) if log else
              p.startswith(about.folder + "/tests/")))
+        self.tests = [p for p in tests if not p.endswith(SEARCHES)]
+        self.worlds = [p for p in tests if p.endswith(SEARCHES)
+                       and GRADES_SEARCHES in self.given]
 
     @functools.cached_property
     def owned(self) -> dict[str, bytes]:
@@ -133,9 +138,11 @@ class Lab:
 
     def tested_by(self) -> list[str]:
         """The sources that a grade depends on, the student's aside."""
+        unused = tuple(folder for folder in NOT_GRADING if folder != SEARCHER
+                       or GRADES_SEARCHES not in self.given)
         return [p for p in self.sources
                 if p.endswith((".c", ".h", ".proto", "Makefile", "lab.mk"))
-                and not p.startswith(NOT_GRADING) and not p.endswith("_fuzz.c")
+                and not p.startswith(unused) and not p.endswith("_fuzz.c")
                 and (p.startswith(tuple(f + "/" for f in self.folders))
                      or not p.startswith("lab") and "/tests/" not in p)]
 

@@ -304,7 +304,7 @@ def calm_for(test: Test, attempt: str) -> tuple[float, int]:
 
 class Bench:
     """Where submissions are graded. most: runs at a time; last: what is done
-    with each in the end (memory.py); look: gets, once a second, all that have
+    with each in the end (checks.py); look: gets, once a second, all that have
     begun, and how many tests each submission has (progress.py)."""
 
     def __init__(self, out: str, runs: Runs, box: Sandbox,

@@ -16,8 +16,8 @@ LIMIT_S = 60  # which is this at most
 
 
 class Progress:
-    """factor: of time limits. checked: AddressSanitizer comes last, and takes
-    about as long as all tests."""
+    """factor: of time limits. checked: checks (checks.py) come last, and
+    take about as long as all tests."""
 
     def __init__(self, factor: float, checked: bool) -> None:
         self.factor, self.weight = factor, 0.5 if checked else 1
@@ -55,7 +55,7 @@ class Progress:
             return f"{text}; {work.name}: {left} test{'s' * (left != 1)} " \
                    f"left, longest {longest:.0f} s"
         names = [work.name for work in works if not work.done]
-        return text + ("; memory errors of " + ", ".join(names)) * bool(names)
+        return text + ("; simulations of " + ", ".join(names)) * bool(names)
 
     def _share(self, work: Work, outcomes: int) -> float:
         """Of a submission, that is done with so many outcomes."""

@@ -1,4 +1,5 @@
 """prove_memory - what counts as a memory error, and what hides one."""
+import checks
 import memory
 from proving import expect
 
@@ -27,7 +28,7 @@ def prove() -> None:
     for message in "", "Early exit with return value 9", "a is 99, not 98":
         expect(not memory.is_error({"message": message}),
                "other failures are none", message)
-    expect(not any(map(memory.row_of, (b"", b"1 0\n{nonsense", b"1 0\n[1]"))),
+    expect(not any(map(checks.row_of, (b"", b"1 0\n{nonsense", b"1 0\n[1]"))),
            "a program that reports nothing has no errors")
     report = memory.REPORT.search(SAID)
     expect(report and report.group().startswith("==4==ERROR") and

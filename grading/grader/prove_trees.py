@@ -257,12 +257,13 @@ def prove_memory() -> None:
 def prove_unusable() -> None:
     here, other = (types.SimpleNamespace(version=v) for v in "12")
     ann, bob = (types.SimpleNamespace(
-        student=name, lab=lab, rejected=None, release_why="its MANIFEST names "
-        "release 2") for name, lab in (("ann", here), ("bob", other)))
+        name=name, student=name, lab=lab, rejected=None,
+        release_why="its MANIFEST names release 2")
+        for name, lab in (("ann", here), ("bob", other)))
     grading = calls.Grading.__new__(calls.Grading)
     vars(grading).update(
         submissions=[ann, bob], releases=types.SimpleNamespace(here=here),
-        args=types.SimpleNamespace(release=None, memory="none"),
+        args=types.SimpleNamespace(release=None), checked={},
         _tests={"1": ["a test"], "2": Bad("it does not build")})
     with contextlib.redirect_stdout(io.StringIO()) as said:
         grading.build_courses()

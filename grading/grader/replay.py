@@ -3,8 +3,10 @@ import glob
 import os
 import shutil
 
+import checks
 import folder
 import memory
+import searches
 import systems
 import trees
 from course import Lab, Releases
@@ -13,6 +15,11 @@ from markup import clean
 from overrides import close
 from runs import Record, list_tests, read_json, run_once
 from sandbox import Sandbox
+
+# In the order in which a submission gets them.
+CHECKS: dict[str, type[checks.Check]] = {
+    searches.Searches.name: searches.Searches,
+    memory.Memory.name: memory.Memory}
 
 
 def names_of(results: Record, who: str) -> list[str]:
@@ -39,7 +46,7 @@ def find(out: str, who: str, title: str) -> tuple[Record, Record]:
                   + ", ".join(sorted(results["submissions"])[:20]))
     who = called[0]
     every = [r for r in results["runs"] if r["submission"] == who and
-             r["attempt"] in ("graded", memory.ATTEMPT)]
+             r["attempt"] in ("graded", *CHECKS)]
     if not every:
         raise Bad(f"no test of {who} was run: see {out}/pages/{who}.html")
     rows = [r for r in every if title.casefold() in r["test"].casefold()]
@@ -53,7 +60,7 @@ def find(out: str, who: str, title: str) -> tuple[Record, Record]:
         raise Bad(f"{len(names)} tests of {who} have \"{title}\" in their "
                   "names" + "".join(f"\n    {n}" for n in names))
     rows = [r for r in rows if r["test"] == names[0]]
-    # A memory error counts if all other runs have passed.
+    # What a check has found counts if all other runs have passed.
     row = next((r for r in rows if r["verdict"] != "pass"), rows[0])
     about: Record = results["submissions"][who]
     return {**about, "lab": results["lab"]}, row
@@ -111,9 +118,11 @@ def replay(out: str, who: str, title: str, box: Sandbox, jobs: int) -> int:
     course = trees.Course(lab, place, jobs)
     test = next(t for t in list_tests(course) if t.title == row["test"])
     work = os.path.join(out, "work")
-    if row.get("attempt") == memory.ATTEMPT:
-        return tell(row, memory.replay(course, box, work, submission.files,
-                                       test, row))
+    if row.get("attempt") in CHECKS:
+        check = CHECKS[row["attempt"]](course, [test])
+        with checks.Tree(check, box, work, submission.files,
+                         row["machine_factor"]) as built:
+            return tell(row, check.again(built, row))
     tree = trees.new_folder(work, "replay")
     try:
         status, said = trees.build(course, submission.files, tree,

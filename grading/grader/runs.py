@@ -55,20 +55,21 @@ class Test:
         self.title = f"{self.suite}: {self.name}"
 
 
-def list_tests(course: trees.Course) -> list[Test]:
-    """The tests of a lab that have points, as its programs list them."""
-    here = os.getcwd()
+def list_all(tree: str, programs: list[str]) -> list[Test]:
+    """The tests that programs of the course's own tree list."""
     with tempfile.TemporaryDirectory() as scratch:
-        os.chdir(course.reference)
         try:
-            listed = suites.tests_of(course.tests, f"{scratch}/list")
+            listed = suites.tests_of(programs, f"{scratch}/list", tree)
         except ValueError:
             room.expect(scratch)
             raise
-        finally:
-            os.chdir(here)
-    return [Test(t.about, t.program, t.index) for t in listed if t.points > 0
-            and t.about["part"] not in course.lab.others]
+    return [Test(t.about, t.program, t.index) for t in listed]
+
+
+def list_tests(course: trees.Course) -> list[Test]:
+    """The tests of a lab that have points."""
+    return [test for test in list_all(course.reference, course.tests)
+            if test.points > 0 and test.part not in course.lab.others]
 
 
 def seed_of(key: bytes, lab: Lab, test: Test, repetition: int) -> int:

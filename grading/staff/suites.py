@@ -80,14 +80,14 @@ def build(lab, log, jobs, base="."):
         return file.read().split()
 
 
-def tests_of(programs, scratch):
+def tests_of(programs, scratch, base="."):
     """All tests of the programs, by what each lists (grading/harness/check/row.h).
     ValueError if one makes no sense."""
     tests = []
     for program in programs:
         status = subprocess.run([program], env=environment(UNIT_LIST=scratch),
                                 stdin=subprocess.DEVNULL, check=False,
-                                stdout=subprocess.DEVNULL).returncode
+                                stdout=subprocess.DEVNULL, cwd=base).returncode
         with open(scratch, encoding="utf-8") as file:
             lines = file.read().splitlines()
         os.remove(scratch)

@@ -35,6 +35,11 @@ def memory(place: str, work: Work) -> list[Sample]:
     return in_folders(place, work.lab, read_more(work.lab.number, "memory"))
 
 
+def search(place: str, work: Work) -> list[Sample]:
+    """A race that only a search finds, beside a solution without one."""
+    return in_folders(place, work.lab, read_more(work.lab.number, "search"))
+
+
 def read_more(number: str, name: str) -> dict[str, Solution]:
     """Further solutions, if the lab has any of that kind."""
     there = os.path.exists(f"{HERE}/lab{number}/{name}")
@@ -62,7 +67,8 @@ def earlier(place: str, work: Work) -> list[Sample]:
 
 FOLDERS = {"written": written, "earlier": earlier,
            **{make.__name__: make for make in layouts.ALL}}
-ON_REQUEST = {"lazy": lazy, "memory": memory}  # they take long
+# They take long.
+ON_REQUEST = {"lazy": lazy, "memory": memory, "search": search}
 
 
 def must_fail(lab: Lab, solution: Solution) -> list[str]:

@@ -1,0 +1,146 @@
+"""checks - what is done last with a submission: its code runs in a simulation.
+
+There the code is a part of the process that judges it, and could write its own
+verdict. So a check gives no points: it only takes away tests that were passed,
+one in each part at most. The checks are in memory.py and searches.py.
+
+All but the submission's files is compiled once for the class. What cannot be
+simulated, since it calls the system itself, is not looked at.
+"""
+import abc
+import json
+import os
+import shutil
+import tempfile
+from typing import Any
+
+import runs
+import trees
+import workbench
+from judge import Outcome, Work
+from runs import Record, Test, read_json
+from sandbox import Sandbox, reaches
+
+
+class Check(abc.ABC):
+    """A check for the submissions of one lab. tests: those with points."""
+
+    name = ""  # of its option, and the attempt in the records of its runs
+
+    def __init__(self, course: trees.Course, tests: list[Test]) -> None:
+        self.course, self.tests = course, tests
+
+    @abc.abstractmethod
+    def is_there(self) -> bool:
+        """Whether the lab has this check in its release."""
+
+    @abc.abstractmethod
+    def prepare(self) -> str:
+        """The course's own tree for it, built once for the class."""
+
+    @abc.abstractmethod
+    def goals(self) -> list[str]:
+        """What make builds there."""
+
+    @abc.abstractmethod
+    def errors(self, tree: "Tree", passed: set[str],
+               seed: int) -> dict[str, Record]:
+        """What it finds, by the title of the test that this costs."""
+
+    @abc.abstractmethod
+    def again(self, tree: "Tree", row: Record) -> Record:
+        """The run of a record once more."""
+
+
+class Tree:
+    """Where a submission is built for a check, when that is first needed.
+    place: where it may be; factor: of time limits."""
+
+    def __init__(self, check: Check, box: Sandbox, place: str,
+                 files: dict[str, bytes], factor: float) -> None:
+        self.check, self.box, self.files = check, box, files
+        self.factor = factor
+        self.folder = trees.new_folder(place, check.name)
+        self._builds: bool | None = None
+
+    def __enter__(self) -> "Tree":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def builds(self) -> bool:
+        """Compiles what the submission has changed."""
+        if self._builds is None:
+            workbench.copy(self.check.prepare(), self.folder)
+            workbench.lay(self.files, self.folder)
+            with tempfile.TemporaryFile() as log:
+                self._builds = trees.make_in(self.box, self.folder,
+                                             self.check.goals(), log) == 0
+            trees.show_to_all(self.folder)
+        return self._builds
+
+    def run(self, program: str, index: int, slower: float,
+            roomy: bool = False, **settings: Any) -> tuple[Record, str]:
+        """One simulated test: what it has reported, and what it has printed.
+        slower: than a test between processes; roomy: as in sandbox.py."""
+        factor = self.factor * slower
+        with tempfile.TemporaryFile() as log, \
+                tempfile.TemporaryFile() as result:
+            self.box.run(
+                self.folder, [program], log, runs.RUN_S * factor,
+                pass_fds=[result.fileno()], roomy=roomy,
+                UNIT_RESULT=f"fd:{result.fileno()}", UNIT_ONCE=1,
+                LAB_TIME_SCALE=factor, LAB_MACHINE_FACTOR=factor,
+                UNIT_RUN=index, **settings)
+            log.seek(0)
+            result.seek(0)
+            return (row_of(result.read(runs.RESULT_BYTES_MAX)),
+                    log.read().decode(errors="replace"))
+
+
+def row_of(text: bytes) -> Record:
+    """What a test has reported; nothing if that is malformed."""
+    try:
+        row = json.loads(text.decode(errors="replace").partition("\n")[2])
+        return row if isinstance(row, dict) else {}
+    except (ValueError, RecursionError):
+        return {}
+
+
+def apply(check: Check, work: Work) -> None:
+    """Takes away the tests that the check's findings cost."""
+    for title, error in errors_of(check, work).items():
+        work.rows[title, error["repetition"], check.name] = error
+        work.outcomes[title] = Outcome("fail", error)
+
+
+def errors_of(check: Check, work: Work) -> dict[str, Record]:
+    """Read if there is a record, or found and recorded."""
+    lab, bench, kept = work.course.lab, work.bench, work.bench.runs
+    path = os.path.join(kept.folder,
+                        f"{check.name}-{work.hash}-{lab.version}.json")
+    level = runs.level_for(bench.box, work.course)
+    passed = sorted(title for title, outcome in work.outcomes.items()
+                    if outcome.word == "pass")
+    known = read_json(path)
+    # A test that this machine could not judge then may have passed now.
+    if known is not None and reaches(known["level"], level) and \
+            known.get("passed", passed) == passed:
+        errors: dict[str, Record] = known["errors"]
+        return errors
+    with Tree(check, bench.box, bench.work, work.files, kept.factor) as tree:
+        errors = check.errors(tree, set(passed),
+                              runs.seed_of(kept.key, lab, work.tests[0], 1))
+    for test in work.tests:
+        if test.title in errors:
+            errors[test.title].update(
+                submission=work.name, hash=work.hash, lab=lab.number,
+                version=lab.version, release=lab.release, test=test.title,
+                part=test.part, points=test.points, kind=test.kind,
+                repetition=1, attempt=check.name, sandbox=bench.box.works,
+                level=level, machine_factor=kept.factor)
+    trees.write_whole(path, json.dumps(
+        {"level": level, "passed": passed, "errors": errors},
+        indent=1).encode())
+    return errors
