@@ -99,7 +99,10 @@ bool search_verdict(const struct search_result *r, size_t most,
         put_violation(out, r);
     else if (!r->finished)
         put_unfinished(out, r);
-    else if (put_missing(out, r, marks)) {
+    else if (most == 0) { // marks are for runs with faults
+        holds = true;
+        fputs("holds in the run without faults", out);
+    } else if (put_missing(out, r, marks)) {
         holds = true;
         fprintf(out, "holds in all %s runs with at most %zu fault%s",
                 count_text(r->runs), most, most == 1 ? "" : "s");
@@ -134,12 +137,10 @@ void search_test(const char *program, const char *suite,
     prctl(PR_SET_DUMPABLE, 1);
     // With a sanitizer or valgrind, which replace the heap, all runs would take
     // minutes.
-    bool quick = sim_heap_used(HEAP_TEST) >= 0;
-    size_t most = quick ? (size_t)test->faults : 0;
+    size_t most = sim_heap_used(HEAP_TEST) >= 0 ? (size_t)test->faults : 0;
     begin(&s, program, suite, test);
     search_world(&s, most, 1, &result);
-    bool holds =
-        search_verdict(&result, most, quick ? test->marks : NULL, text);
+    bool holds = search_verdict(&result, most, test->marks, text);
     sim_record_free(s.record);
     free(s.tmp);
     if (result.to_do[0] != '\0')

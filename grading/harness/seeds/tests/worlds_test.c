@@ -67,6 +67,30 @@ START_TEST(places_left_out_change_no_history)
 }
 END_TEST
 
+START_TEST(a_run_without_faults_needs_no_marks)
+{
+    char *text =
+        search(lab2, "two servers, two clients", "SIM_SEARCH='0 1'", "text");
+    ck_assert_str_eq(text, "\"holds in the run without faults\"");
+    free(text);
+}
+END_TEST
+
+START_TEST(a_share_is_tried_of_each_world)
+{
+    static char text[TEXT_MAX];
+    char *folder = variant_folder();
+    char *command =
+        xasprintf("T='two servers,' SIM_SEARCH='2 1' SIM_SHARE=999 %s/tests/%s",
+                  folder, lab2);
+    shell(text, command);
+    assert_said(text, "one client after the other\n    not finished: ");
+    assert_said(text, "two clients at once\n    not finished: ");
+    free(command);
+    free(folder);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -74,6 +98,10 @@ int main(int argc, char **argv)
          copied_nodes_run_as_nodes_that_were_started, 240},
         {"search", "places that are left out change no history",
          places_left_out_change_no_history, 120},
+        {"search", "the run without faults need not reach what faults do",
+         a_run_without_faults_needs_no_marks, 60},
+        {"search", "a share is tried of each world",
+         a_share_is_tried_of_each_world, 60},
     };
     return unit_main(argc, argv, "worlds", tests, sizeof tests / sizeof *tests);
 }
