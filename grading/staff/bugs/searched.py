@@ -81,17 +81,21 @@ def search(base: str, log: str, world: suites.Test, faults: int,
 
 def count_seeds(base: str, log: str, tests: list[suites.Test],
                 jobs: int) -> int:
-    """How many of SEEDS seeds fail, each test having its share of them."""
+    """How many of SEEDS seeds fail, each test having its part of them. Runs
+    that do not end in time have failed."""
     out, failed = os.path.abspath(f"{log}.seeds"), 0
     read(out)
     for i, test in enumerate(tests):
-        share = SEEDS * (i + 1) // len(tests) - SEEDS * i // len(tests)
-        if share == 0:
+        part = SEEDS * (i + 1) // len(tests) - SEEDS * i // len(tests)
+        if part == 0:
             continue
-        simulated.call_sim(base, log, ["-j", str(jobs), "-n", str(share), "-o",
-                                       out, "--whole", test.program],
-                           SEED=str(simulated.FIRST), T=test.title)
-        failed += sum(row["failed"] for row in read(out))
+        try:
+            simulated.call_sim(base, log, [
+                "-j", str(jobs), "-n", str(part), "-o", out, "--whole",
+                test.program], SEED=str(simulated.FIRST), T=test.title)
+            failed += sum(row["failed"] for row in read(out))
+        except subprocess.TimeoutExpired:
+            failed += part
     return failed
 
 
