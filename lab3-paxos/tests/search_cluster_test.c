@@ -74,6 +74,25 @@ static void one_value_after_the_other(struct cluster *c)
     peers_end(p);
 }
 
+// s1 and s2 cannot reach each other, so each needs s3 for a quorum, and neither
+// learns the value from the other's Decide.
+static void one_peer_is_between_two_values(struct cluster *c)
+{
+    struct peers *p = peers_begin(c, 3);
+    cluster_partition(c, "s1", "s2", CUT_SILENT);
+    cluster_search_begin(
+        c, &(struct cluster_search){.crashes = CRASHES_NONE,
+                                    .late_ticks = faults.late_ticks,
+                                    .stall_ticks = faults.stall_ticks});
+    peers_start(p, "s1", 0, "one");
+    peers_start(p, "s2", 0, "two");
+    peers_await(p, "s1 s2", 0, SOON);
+    cluster_search_end(c);
+    cluster_heal(c);
+    eventually(c, all_have_learned(p), SOON, "all peers know the value");
+    peers_end(p);
+}
+
 // --- The key/value service -------------------------------------------------
 
 static void start(struct cluster *c)
@@ -117,6 +136,10 @@ static const struct cluster_test tests[] = {
           one_value_after_the_other,
           "A decided value stays decided, whatever message is lost.",
           "lose-request Paxos.Decide"),
+    WORLD(1, "3a", "1.6", "one peer is between two values",
+          one_peer_is_between_two_values,
+          "Two quorums with one peer in common choose the same value.",
+          "lose-reply Paxos.Accept"),
     WORLD(1, "3b", "2.5", "one client after the other",
           one_client_after_the_other,
           "Each client sees what was done before, whatever fault occurs.",
