@@ -40,13 +40,10 @@ class Grading:
         if len(self.submissions) == 1 and self.submissions[0].rejected:
             print(f"{args.submissions[0]} was read as one student's work; if "
                   "it has a class in it, download it again", flush=True)
-        # Of each check, whom it is for: "all", or names between commas.
-        self.checked: dict[str, str] = {
-            name: getattr(args, name) for name in CHECKS
-            if getattr(args, name) != "none"}
-        for name, whom in self.checked.items():
-            if whom != "all":
-                intake.named(f"--{name}", whom, self.submissions)
+        # Of each check, the hashes of those that get it: equal submissions
+        # have the same points.
+        self.checked = {name: self.hashes_of(name, getattr(args, name))
+                        for name in CHECKS if getattr(args, name) != "none"}
         self.skipped = intake.named("--skip", args.skip, self.submissions)
         if args.part:
             part, of = parts.parse(args.part)
@@ -57,6 +54,13 @@ class Grading:
             each.lab = each.lab or self.releases.here  # it could not be read
         self.courses: dict[str, trees.Course] = {}
         self._tests: dict[str, list[runs.Test] | Bad] = {}
+
+    def hashes_of(self, option: str, whom: str) -> set[str]:
+        if not whom:
+            raise Bad(f"--{option} is empty: all, none or names are needed")
+        return {each.hash for each in (
+            self.submissions if whom == "all" else
+            intake.named(f"--{option}", whom, self.submissions))}
 
     def course(self, lab: Lab) -> trees.Course:
         if lab.version not in self.courses:
@@ -91,18 +95,17 @@ class Grading:
                 print(f"{markup.clean(each.student)}: {why}", flush=True)
                 each.rejected = f"{each.release_why}, which cannot be built"
                 each.lab = self.releases.here
-            for check in self.checks_of(each.name, each.lab):
+            for check in self.checks_of(each.hash, each.lab):
                 check.prepare()
 
-    def checks_of(self, name: str, lab: Lab) -> list[checks.Check]:
-        """Those that the submission of this name gets."""
+    def checks_of(self, hash_: str, lab: Lab) -> list[checks.Check]:
+        """Those that the submissions with this hash get."""
         wanted = [CHECKS[check](self.course(lab), self.tests(lab))
-                  for check, whom in self.checked.items()
-                  if whom == "all" or name in whom.split(",")]
+                  for check, hashes in self.checked.items() if hash_ in hashes]
         return [check for check in wanted if check.is_there()]
 
     def check(self, work: judge.Work) -> None:
-        for check in self.checks_of(work.name, work.course.lab):
+        for check in self.checks_of(work.hash, work.course.lab):
             checks.apply(check, work)
 
     def check_levels(self, box: Sandbox) -> None:

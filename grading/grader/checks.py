@@ -14,6 +14,7 @@ import shutil
 import tempfile
 from typing import Any
 
+import room
 import runs
 import trees
 import workbench
@@ -26,6 +27,7 @@ class Check(abc.ABC):
     """A check for the submissions of one lab. tests: those with points."""
 
     name = ""  # of its option, and the attempt in the records of its runs
+    finding = ""  # what it looks for, in words
 
     def __init__(self, course: trees.Course, tests: list[Test]) -> None:
         self.course, self.tests = course, tests
@@ -54,13 +56,16 @@ class Check(abc.ABC):
 
 class Tree:
     """Where a submission is built for a check, when that is first needed.
-    place: where it may be; factor: of time limits."""
+    place: where it may be; factor: of time limits. For the reports, `remarks`
+    say what was not checked; `settled`: another call would say the same."""
 
     def __init__(self, check: Check, box: Sandbox, place: str,
                  files: dict[str, bytes], factor: float) -> None:
         self.check, self.box, self.files = check, box, files
         self.factor = factor
         self.folder = trees.new_folder(place, check.name)
+        self.remarks: list[str] = []
+        self.settled = True
         self._builds: bool | None = None
 
     def __enter__(self) -> "Tree":
@@ -69,15 +74,28 @@ class Tree:
     def __exit__(self, *_: object) -> None:
         shutil.rmtree(self.folder, ignore_errors=True)
 
+    def remark(self, text: str) -> None:
+        """The first one is enough: the others mostly have the same cause."""
+        self.remarks = self.remarks or [text]
+
+    def interrupted(self, what: str) -> None:
+        self.settled = False
+        self.remarks.append(f"{what} did not come to its end, and costs "
+                            "nothing; grading again repeats it")
+
     def builds(self) -> bool:
         """Compiles what the submission has changed."""
         if self._builds is None:
             workbench.copy(self.check.prepare(), self.folder)
             workbench.lay(self.files, self.folder)
             with tempfile.TemporaryFile() as log:
-                self._builds = trees.make_in(self.box, self.folder,
-                                             self.check.goals(), log) == 0
+                status = trees.make_in(self.box, self.folder,
+                                       self.check.goals(), log)
             trees.show_to_all(self.folder)
+            self._builds = status == 0
+            if status != 0:  # it has compiled for the tests
+                room.expect(os.path.dirname(self.folder))
+                self.interrupted(f"the build for --{self.check.name}")
         return self._builds
 
     def run(self, program: str, index: int, slower: float,
@@ -109,14 +127,18 @@ def row_of(text: bytes) -> Record:
 
 
 def apply(check: Check, work: Work) -> None:
-    """Takes away the tests that the check's findings cost."""
-    for title, error in errors_of(check, work).items():
+    """Takes away the tests that the check's findings cost, and says so."""
+    found = result_of(check, work)
+    for title, error in found["errors"].items():
         work.rows[title, error["repetition"], check.name] = error
         work.outcomes[title] = Outcome("fail", error)
+        work.notes.append(f"{check.finding} costs the test \"{title}\", "
+                          "whose own runs have passed")
+    work.notes += found.get("remarks", [])
 
 
-def errors_of(check: Check, work: Work) -> dict[str, Record]:
-    """Read if there is a record, or found and recorded."""
+def result_of(check: Check, work: Work) -> Record:
+    """Its errors and remarks: read if there is a record, or found."""
     lab, bench, kept = work.course.lab, work.bench, work.bench.runs
     path = os.path.join(kept.folder,
                         f"{check.name}-{work.hash}-{lab.version}.json")
@@ -127,8 +149,7 @@ def errors_of(check: Check, work: Work) -> dict[str, Record]:
     # A test that this machine could not judge then may have passed now.
     if known is not None and reaches(known["level"], level) and \
             known.get("passed", passed) == passed:
-        errors: dict[str, Record] = known["errors"]
-        return errors
+        return known
     with Tree(check, bench.box, bench.work, work.files, kept.factor) as tree:
         errors = check.errors(tree, set(passed),
                               runs.seed_of(kept.key, lab, work.tests[0], 1))
@@ -140,7 +161,8 @@ def errors_of(check: Check, work: Work) -> dict[str, Record]:
                 part=test.part, points=test.points, kind=test.kind,
                 repetition=1, attempt=check.name, sandbox=bench.box.works,
                 level=level, machine_factor=kept.factor)
-    trees.write_whole(path, json.dumps(
-        {"level": level, "passed": passed, "errors": errors},
-        indent=1).encode())
-    return errors
+    found = {"level": level, "passed": passed, "errors": errors,
+             "remarks": tree.remarks}
+    if tree.settled:
+        trees.write_whole(path, json.dumps(found, indent=1).encode())
+    return found

@@ -73,6 +73,7 @@ class Graded:
         self.build_log = ""
         self.direct: list[str] = []  # calls, of objects.py
         self.runs: list[Record] = []
+        self.notes: list[str] = []  # of checks.py
 
     @property
     def infrastructure(self) -> list[str]:
@@ -96,6 +97,7 @@ class Work(crowd.Job):
         self.built = None if built is not None and built.get("late") else built
         self.outcomes: dict[str, Outcome] = {}
         self.rows: dict[Run, Record] = {}
+        self.notes: list[str] = []
         self.controls: dict[Run, bool] = {}  # whether the reference passes
         self.begun: set[Run] = set()
         self.going: dict[Run, Watch] = {}
@@ -378,6 +380,6 @@ class Bench:
             graded = self._not_run(
                 submission, "it takes too long to compile" if late
                 else "it does not compile")
-        graded.build_log = log
+        graded.build_log, graded.notes = log, work.notes
         graded.direct = (work.built or {}).get("direct", [])
         return graded

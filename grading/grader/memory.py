@@ -46,6 +46,7 @@ def simulated(test: Test) -> str:
 
 class Memory(checks.Check):
     name = "memory"
+    finding = "a memory error"
 
     def is_there(self) -> bool:
         """Earlier releases cannot run each simulated test once."""

@@ -91,7 +91,8 @@ def word_of(result: Result, test: Test) -> str:
     word = WORDS.get(outcome.word, outcome.word)
     if run is not None and outcome.word == "fail":
         word = VERDICTS.get(run["verdict"], word)
-    runs = result.runs_of(test)
+    runs = [r for r in result.runs_of(test)  # its own, not those of checks
+            if r["attempt"].startswith(("graded", "again"))]
     passed = sum(r["verdict"] == "pass" for r in runs)
     if len(runs) > 1 and passed < len(runs):
         word += f'<br><span class="dim">{passed} of {len(runs)} runs ' \

@@ -1,15 +1,27 @@
 """prove_searches - what counts as a violation, and which test it costs."""
+import tempfile
 import types
 
+import checks
 import searches
 from proving import expect
 from runs import Test
 
 VIOLATION = "violated, with 1 fault: stall s2/worker.unlock #3: it is '122'"
-HARMLESS = ("violated without any fault: s1 does not start",
-            "not finished: 8 of 20 runs with 1 fault",
-            "not reached in any run: 'another view'",
-            f"violated, with 1 fault: crash s1 #1: {searches.NOT_AGAIN}")
+# What a world reports -> (it costs a test, it is remarked on, it is repeated)
+ENDINGS = (
+    ("fail", VIOLATION, (True, False, False)),
+    ("fail", "violated without any fault: it is '1'", (True, False, False)),
+    ("fail", "violated without any fault: s1 cannot be started: time()",
+     (False, True, False)),
+    ("fail", "violated, with 1 fault: crash s1 #1: Received signal 11 (..)",
+     (False, True, False)),
+    ("fail", "not reached in any run: 'another view'", (False, True, False)),
+    ("unsolved", "not implemented: 2b f", (False, False, False)),
+    ("fail", f"violated, with 1 fault: crash s1 #1: {searches.NOT_AGAIN}",
+     (False, True, True)),
+    ("timeout", "", (False, True, True)),
+    (None, "", (False, True, True)))
 
 
 def test(part, name, kind="safety", points=0):
@@ -22,27 +34,32 @@ TESTS = [test("a", "dear", points=5), test("a", "cheap", points=2),
 WORLDS = [test("a", "a1"), test("a", "a2"), test("a", "a3"), test("b", "b1")]
 
 
-def lost(violated, failed=()):
-    """(test -> the world that costs it, the worlds that were searched)"""
+def search(violated, failed=(), verdict="fail", message=VIOLATION):
+    """(the errors, the worlds that were searched, the tree)"""
     searched = []
 
     def run(program, *_, **__):
         searched.append(program)
-        return {"verdict": "fail", "message": VIOLATION} \
+        return {"verdict": verdict, "message": message} \
             if program in violated else {"verdict": "pass"}, ""
     check = searches.Searches(types.SimpleNamespace(
         lab=types.SimpleNamespace(number="2")), TESTS)
     check.worlds = lambda: WORLDS
-    errors = check.errors(types.SimpleNamespace(builds=lambda: True, run=run),
-                          {t.title for t in TESTS if t.name not in failed}, 1)
-    return {title: e["world"] for title, e in errors.items()}, searched
+    with tempfile.TemporaryDirectory() as place, \
+            checks.Tree(check, None, place, {}, 1) as tree:
+        tree.builds, tree.run = lambda: True, run
+        return check.errors(tree, {t.title for t in TESTS
+                                   if t.name not in failed}, 1), searched, tree
 
 
 def prove():
-    for message in HARMLESS:
-        expect(not searches.is_violation({"verdict": "fail",
-                                          "message": message}),
-               "only a violation with a fault counts", message)
+    for verdict, message, want in ENDINGS:
+        errors, _, tree = search(["a1"], (), verdict, message)
+        found = (bool(errors), bool(tree.remarks), not tree.settled)
+        expect(found == want, f"what comes of {verdict}: {message}", found)
+    errors, *_ = search(["a1"], message="violated, with 3 faults: ...")
+    expect("make search LAB=2 K=3 T='s: a1'" in errors["s: cheap"]["block"],
+           "the command that is suggested finds it again", errors)
     for violated, failed, want, claim in (
             ((), (), ({}, ["a1", "a2", "a3", "b1"]),
              "all worlds hold, and cost nothing"),
@@ -52,5 +69,6 @@ def prove():
              "a part with a failed safety test is not searched"),
             (("a1",), ("quick",), ({"s: cheap": "s: a1"}, ["a1", "b1"]),
              "another failure does not spare the search")):
-        found = lost(violated, failed)
+        errors, searched, _ = search(violated, failed)
+        found = {title: e["world"] for title, e in errors.items()}, searched
         expect(found == want, claim, found)

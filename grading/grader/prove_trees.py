@@ -257,7 +257,7 @@ def prove_memory() -> None:
 def prove_unusable() -> None:
     here, other = (types.SimpleNamespace(version=v) for v in "12")
     ann, bob = (types.SimpleNamespace(
-        name=name, student=name, lab=lab, rejected=None,
+        hash=name, student=name, lab=lab, rejected=None,
         release_why="its MANIFEST names release 2")
         for name, lab in (("ann", here), ("bob", other)))
     grading = calls.Grading.__new__(calls.Grading)

@@ -1,15 +1,17 @@
 """searches - a violation in a small world costs points.
 
 The worlds of a lab (grading/search.h) are searched as `make test` does: all
-runs with one fault, as a rule. The verdict depends on neither a seed nor the
-machine. A violation costs the safety test of the world's part that has the
-fewest points. A part in which the submission has failed a safety test is not
+runs with one fault, as a rule. No seed decides, so all have the same runs.
+A violation costs the safety test of the world's part that has the fewest
+points. A part in which the submission has failed a safety test is not
 searched: the same bug would count twice.
 
-Only a violation that takes a fault counts. A world that fails without one may
-have code that cannot be simulated, and the tests between processes judge that.
+Code that cannot be simulated costs nothing, and neither does a bad pointer,
+since a simulated thread has a smaller stack. Both are remarked on. So is a
+search that does not come to its end, which the next call repeats.
 """
 import re
+import signal
 from typing import Iterator
 
 import checks
@@ -19,14 +21,10 @@ import workbench
 from runs import Record, Test
 
 SLOWER = 3  # than the longest test between processes
-VIOLATED = re.compile(r"violated, with \d+ faults?: ")
+VIOLATED = re.compile(r"violated(?:, with (\d+) faults?| without any fault): ")
+EXCUSED = re.compile(r" cannot be started: |: Received signal "
+                     f"({signal.SIGSEGV:d}|{signal.SIGBUS:d}) ")
 NOT_AGAIN = "it has failed, and passes when it runs alone"
-
-
-def is_violation(row: Record) -> bool:
-    message = str(row.get("message", ""))
-    return row.get("verdict") == "fail" and bool(VIOLATED.match(message)) \
-        and NOT_AGAIN not in message
 
 
 def at_stake(tests: list[Test], passed: set[str]) -> Iterator[Test]:
@@ -39,6 +37,7 @@ def at_stake(tests: list[Test], passed: set[str]) -> Iterator[Test]:
 
 class Searches(checks.Check):
     name = "search"
+    finding = "a violation in a small world"
 
     def is_there(self) -> bool:
         return bool(self.course.lab.worlds)
@@ -67,11 +66,12 @@ class Searches(checks.Check):
         found: dict[str, Record] = {}
         worlds = self.worlds()
         for test in at_stake(self.tests, passed):
-            searched = (self.search(tree, world) for world in worlds
-                        if world.part == test.part)
-            error = next((e for e in searched if e["verdict"] == "fail"), None)
-            if error is not None:
-                found[test.title] = error
+            for world in (w for w in worlds if w.part == test.part):
+                row = self.search(tree, world)
+                if row["verdict"] == "fail":
+                    found[test.title] = row
+                if row["verdict"] in ("fail", "error"):
+                    break
         return found
 
     def again(self, tree: checks.Tree, row: Record) -> Record:
@@ -79,14 +79,27 @@ class Searches(checks.Check):
             world for world in self.worlds() if world.title == row["world"]))
 
     def search(self, tree: checks.Tree, world: Test) -> Record:
-        row = tree.run(world.program, world.index, SLOWER, SEED=1)[0] \
-            if tree.builds() else {}
+        """Its verdict is "error" if it has not come to its end."""
+        found: Record = {"verdict": "pass", "message": "", "block": "",
+                         "seconds": 0, "where": "", "seed": 1,
+                         "world": world.title}
+        if not tree.builds():
+            return found
+        row, _ = tree.run(world.program, world.index, SLOWER, SEED=1)
         said = str(row.get("message", "")).partition("\n")[0]
-        what = "a violation in a small world costs the points of this test. " \
+        violated = VIOLATED.match(said)
+        if row.get("verdict") not in ("pass", "fail", "unsolved") or \
+                NOT_AGAIN in said:
+            tree.interrupted(f"the search of part {world.part}")
+            return found | {"verdict": "error"}
+        if not violated or EXCUSED.search(said):
+            if row["verdict"] == "fail":
+                tree.remark(f"not all small worlds could be searched: {said}")
+            return found
+        what = f"{self.finding} costs the points of this test. " \
                f"{world.title}: {said}"
-        again = f"make search LAB={self.course.lab.number} T='{world.title}'"
-        failed = is_violation(row)
-        return {
-            "verdict": "fail" if failed else "pass", "message": what,
-            "seconds": 0, "where": "", "seed": 1, "world": world.title,
-            "block": f"    {what}\n\n    again  {again}\n" if failed else ""}
+        again = f"make search LAB={self.course.lab.number} " \
+                f"K={violated[1] or 0} T='{world.title}'"
+        return found | {"verdict": "fail", "message": what, "block":
+                        f"    {what}\n\n    {world.claim} (section "
+                        f"{world.section})\n\n    again  {again}\n"}
