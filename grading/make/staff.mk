@@ -74,7 +74,7 @@ systems-proof: $(BUILD)/.deps-staff  ## prove what other systems need of the bui
 nightly: $(BUILD)/.deps-staff  ## tsan, valgrind, long fuzzing: NIGHTLY_FRESH=1
 	@grading/staff/steps night $(if $(filter-out 0,$(NIGHTLY_FRESH)),--all)
 
-bugs: $(BUILD)/.deps-staff  ## do tests catch seeded bugs? LAB=1 BUG=M7 FULL=1 BUGS_FRESH=1; SIM=1 T='of the name' REPLAYS=100; SEARCH=1
+bugs: $(BUILD)/.deps-staff  ## do tests catch seeded bugs? LAB=1 BUG=M7 FULL=1 BUGS_FRESH=1; SIM=1 T='of the name' REPLAYS=100; SEARCH=2 SHARE=10
 	@grading/staff/bugs/run
 
 bugs-check: $(BUILD)/.deps-staff  ## do the seeded bugs fit, compile, and is one caught?
