@@ -7,8 +7,8 @@ A solution is a line of labN/expect:
 How it is made is a list of words: the parts that are solved, or `all` of them;
 NAME.patch, a patch of the reference beside `expect`; `bug:M1`, the seeded bug
 M1 of grading/staff/bugs/labN.txt; `from:NAME.patch`, a patch of the files as
-they are handed out: a solution of its own. Of `cut:FILE` the last line is
-missing.
+they are handed out: a solution of its own. Of `cut:FILE` the last line with
+text is missing.
 """
 import os
 import subprocess
@@ -143,7 +143,7 @@ class Lab:
                          for path, text in patched(marked, changes).items()},
                         own)
         for path in cut:
-            files[path] = b"".join(files[path].splitlines(True)[:-1])
+            files[path] = files[path].rstrip().rpartition(b"\n")[0] + b"\n"
         return files
 
     def bug(self, word: str) -> tables.Bug:
