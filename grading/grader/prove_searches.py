@@ -57,6 +57,9 @@ def prove():
         errors, _, tree = search(["a1"], (), verdict, message)
         found = (bool(errors), bool(tree.remarks), not tree.settled)
         expect(found == want, f"what comes of {verdict}: {message}", found)
+    unbuilt = types.SimpleNamespace(builds=lambda: False)
+    found = searches.Searches(None, TESTS).search(unbuilt, WORLDS[0])
+    expect(found["verdict"] == "error", "what is not built has not passed")
     errors, *_ = search(["a1"], message="violated, with 3 faults: ...")
     expect("make search LAB=2 K=3 T='s: a1'" in errors["s: cheap"]["block"],
            "the command that is suggested finds it again", errors)

@@ -139,7 +139,8 @@ def replay(out: str, who: str, title: str, box: Sandbox, jobs: int) -> int:
 
 def tell(row: Record, now: Record) -> int:
     """Prints how the run ended this time: 0 if as when it was graded."""
-    print(clean(now["block"]) or f"{row['test']}: passed")
+    word = "passed" if now["verdict"] == "pass" else now["verdict"]
+    print(clean(now["block"]) or f"{row['test']}: {word}")
     print(f"graded: {row['verdict']}; now: {now['verdict']}; seed "
           f"{row['seed']}")
     return 0 if now["verdict"] == row["verdict"] else 1

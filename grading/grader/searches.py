@@ -84,7 +84,7 @@ class Searches(checks.Check):
                          "seconds": 0, "where": "", "seed": 1,
                          "world": world.title}
         if not tree.builds():
-            return found
+            return found | {"verdict": "error"}
         row, _ = tree.run(world.program, world.index, SLOWER, SEED=1)
         said = str(row.get("message", "")).partition("\n")[0]
         violated = VIOLATED.match(said)

@@ -7,8 +7,8 @@ to the tests with a nemesis. An entry of the table may say `Faults: 2`: then
 two faults must show the bug, and fewer must not. `Faults: 3 in WORLD`: only
 the worlds with this in their names are tried.
 
-All runs with two faults take a quarter of an hour for a bug that none of them
-shows. SHARE=20 tries about a twentieth of these.
+All runs with two faults take as long as `make search K=2` for a bug that none
+of them shows. SHARE=20 tries about a twentieth of these.
 """
 import contextlib
 import itertools
