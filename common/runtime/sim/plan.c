@@ -57,7 +57,6 @@ struct plan {
     bool is_wanted[PLAN_KINDS]; // any event of this kind
 
     // What a search may choose.
-    bool offers;
     int64_t offered[PLAN_KINDS][VALUES_MAX]; // 0: nothing more
     struct {
         uint64_t key; // 0: free
@@ -158,13 +157,11 @@ void plan_offer(enum plan_kind kind, int64_t value)
         i++;
     assert(i < VALUES_MAX);
     plan.offered[kind][i] = value;
-    plan.offers = true;
 }
 
 void plan_offer_nothing(void)
 {
     memset(plan.offered, 0, sizeof plan.offered);
-    plan.offers = false;
 }
 
 // The record has what might have been chosen.
@@ -243,8 +240,7 @@ int64_t plan_draw(enum plan_kind kind, struct plan_who who, uint64_t k,
     if (value == 0)
         return 0;
     keep(kind, who.who, k, value, NULL);
-    if (plan.offers)
-        withdraw(kind);
+    withdraw(kind);
     return value;
 }
 
