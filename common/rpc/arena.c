@@ -2,6 +2,9 @@
 
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/sanitizer.h"
 
 struct arena_block {
     struct arena_block *next;
@@ -13,28 +16,54 @@ enum {
     ALIGN = 16,
 };
 
-static void *arena_alloc(void *data, size_t size)
+static size_t aligned(size_t size)
 {
-    struct arena *a = data;
-    if (size > a->left)
+    return (size + ALIGN - 1) / ALIGN * ALIGN;
+}
+
+static void *add_block(struct arena *a, size_t room)
+{
+    struct arena_block *block = malloc(sizeof *block + room);
+    if (block == NULL)
         return NULL;
-    size_t need = (size + ALIGN - 1) / ALIGN * ALIGN;
-    if (need < size)
-        return NULL;
+    block->next = a->blocks;
+    a->blocks = block;
+    return block->data;
+}
+
+#ifdef WITH_ASAN
+// The sanitizer knows where a block ends, but not where a part of it does.
+static void *add_piece(struct arena *a, size_t size)
+{
+    return add_block(a, size);
+}
+#else
+static void *add_piece(struct arena *a, size_t size)
+{
+    size_t need = aligned(size + sizeof ARENA_GUARD);
     if (need > a->room - a->used) {
         size_t room = need > BLOCK_MIN ? need : BLOCK_MIN;
-        struct arena_block *block = malloc(sizeof *block + room);
-        if (block == NULL)
+        unsigned char *data = add_block(a, room);
+        if (data == NULL)
             return NULL;
-        block->next = a->blocks;
-        a->blocks = block;
-        a->at = block->data;
+        a->at = data;
         a->used = 0;
         a->room = room;
     }
-    a->left -= need < a->left ? need : a->left;
+    unsigned char *piece = a->at + a->used;
     a->used += need;
-    return a->at + a->used - need;
+    memcpy(piece + size, ARENA_GUARD, sizeof ARENA_GUARD);
+    return piece;
+}
+#endif
+
+static void *arena_alloc(void *data, size_t size)
+{
+    struct arena *a = data;
+    if (size > a->left || size > SIZE_MAX / 2) // rounding must not overflow
+        return NULL;
+    a->left -= aligned(size) < a->left ? aligned(size) : a->left;
+    return add_piece(a, size);
 }
 
 // Single pieces are not given back: the whole arena is.

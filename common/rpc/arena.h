@@ -3,6 +3,10 @@
 // protobuf-c allocates each field by itself; an arena makes that a few adds
 // and one reset. It has a limit, so that a small frame cannot unpack into a
 // large heap: beyond it allocation fails, and with it the unpacking.
+//
+// A `bytes` field does not end in NUL. Code that reads one as a C string finds
+// ARENA_GUARD after it, so the mistake shows in each run, and not only when the
+// memory was used before. AddressSanitizer reports the read itself.
 #ifndef COMMON_RPC_ARENA_H
 #define COMMON_RPC_ARENA_H
 
@@ -12,6 +16,8 @@
 enum {
     ARENA_FIRST = 2048, // bytes that need no malloc
 };
+
+#define ARENA_GUARD "?"
 
 struct arena_block;
 

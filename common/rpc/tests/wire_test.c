@@ -13,7 +13,12 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 #include "common/runtime/random.h"
+#include "common/runtime/sanitizer.h"
 #include "grading/harness/check/unit.h"
+
+#ifdef WITH_ASAN
+#include <sanitizer/asan_interface.h>
+#endif
 
 enum {
     MUTATIONS = 50000,
@@ -289,6 +294,24 @@ START_TEST(an_arena_gives_no_more_than_its_limit)
 }
 END_TEST
 
+START_TEST(a_piece_of_an_arena_is_not_a_c_string)
+{
+    struct arena a;
+    arena_init(&a, 1 << 20);
+    for (size_t size = 1; size < 400; size++) {
+        char *piece = a.allocator.alloc(a.allocator.allocator_data, size);
+        ck_assert_ptr_nonnull(piece);
+        memset(piece, 'x', size);
+#ifdef WITH_ASAN
+        ck_assert(__asan_address_is_poisoned(piece + size));
+#else
+        ck_assert_str_eq(piece + size, ARENA_GUARD);
+#endif
+    }
+    arena_release(&a);
+}
+END_TEST
+
 // A piece of `n` empty strings takes 2 bytes each on the wire.
 static bool unpacks(size_t n, const char *text, size_t size)
 {
@@ -372,6 +395,8 @@ int main(int argc, char **argv)
          a_body_too_large_is_not_packed, 0},
         {"rpc", "an arena gives pieces that do not overlap",
          an_arena_gives_pieces_that_do_not_overlap, 0},
+        {"rpc", "a piece of an arena is not a C string",
+         a_piece_of_an_arena_is_not_a_c_string, 0},
         {"rpc", "an arena gives no more than its limit",
          an_arena_gives_no_more_than_its_limit, 0},
         {"rpc", "a small frame cannot take a large heap",

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
-#include "common/runtime/sim/sanitizer.h"
+#include "common/runtime/sanitizer.h"
 #include "common/runtime/sim/sim.h"
 
 enum {

@@ -12,10 +12,10 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "common/runtime/sanitizer.h"
 #include "common/runtime/sim/heap.h"
 #include "common/runtime/sim/places.h"
 #include "common/runtime/sim/record.h"
-#include "common/runtime/sim/sanitizer.h"
 #include "common/runtime/sim/sim.h"
 #include "common/runtime/sim/waits.h"
 

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "common/runtime/sim/sanitizer.h"
+#include "common/runtime/sanitizer.h"
 
 #ifdef WITH_SANITIZER
 int sim_heap_use(int heap)

@@ -11,10 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/runtime/sanitizer.h"
 #include "common/runtime/sim/code.h"
 #include "common/runtime/sim/coroutine.h"
 #include "common/runtime/sim/heap.h"
-#include "common/runtime/sim/sanitizer.h"
 
 enum {
     PAGE = 4096,

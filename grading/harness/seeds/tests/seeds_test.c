@@ -11,7 +11,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
-#include "common/runtime/sim/sanitizer.h"
+#include "common/runtime/sanitizer.h"
 #include "common/runtime/world.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"

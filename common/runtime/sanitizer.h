@@ -1,7 +1,7 @@
 // sanitizer.h - which sanitizer this is compiled with: gcc and clang tell it in
 // different ways.
-#ifndef COMMON_RUNTIME_SIM_SANITIZER_H
-#define COMMON_RUNTIME_SIM_SANITIZER_H
+#ifndef COMMON_RUNTIME_SANITIZER_H
+#define COMMON_RUNTIME_SANITIZER_H
 
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
