@@ -67,8 +67,8 @@ void job_free(struct job *j); // NULL is fine
 // because the worker was restarted. The worker gets the idle task with the
 // smallest number. If none is idle, towards the end of a phase, it gets a
 // backup copy of the task that has been running longest, if that took at least
-// JOB_BACKUP_MS and twice the mean time of the done tasks (section 3.6 of the
-// paper).
+// JOB_BACKUP_MS and twice the mean time of the done tasks of its kind (section
+// 3.6 of the paper).
 struct job_answer job_request(struct job *j, const char *name, int64_t now_ms);
 
 // Worker `name` still works on the attempt. Returns whether its result is

@@ -675,6 +675,20 @@ static void expect_time_of_the_copy(void)
     job_free(job);
 }
 
+// An attempt that failed has not done its task, however long it took.
+static void expect_failed_time_not_counted(void)
+{
+    begin_job(2, 1);
+    struct assignment m0 = expect_work("ann", TASK_MAP, 0, 1);
+    pass(10 * JOB_BACKUP_MS, "ann", m0);
+    failed("ann", m0);
+    done("bob", expect_work("bob", TASK_MAP, 0, 2)); // at once
+    struct assignment slow = expect_work("ann", TASK_MAP, 1, 1);
+    pass(JOB_BACKUP_MS, "ann", slow);
+    expect_work("bob", TASK_MAP, 1, 2);
+    job_free(job);
+}
+
 START_TEST(mean_time_is_that_of_the_same_kind)
 {
     begin_job(1, 2);
@@ -688,6 +702,7 @@ START_TEST(mean_time_is_that_of_the_same_kind)
     job_free(job);
     expect_lost_time_not_counted();
     expect_time_of_the_copy();
+    expect_failed_time_not_counted();
 }
 END_TEST
 

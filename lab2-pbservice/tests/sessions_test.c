@@ -92,10 +92,13 @@ static void expect_oldest_answers_removed(void)
     char *large = calloc(1, SIZE);
     ck_assert_ptr_nonnull(large);
     table = sessions_new();
+    run(ANN, 1, "");
     for (uint64_t client = 1; client <= 6; client++)
         sessions_record(table, client, 1, slice_of(large, SIZE));
     free(large);
     ck_assert_uint_le(sessions_bytes(table), SESSIONS_BYTES_MAX);
+    ck_assert_msg(find(ANN, 1) == SESSIONS_RETRY,
+                  "an empty answer was removed, although that makes no room");
     ck_assert_int_eq(find(1, 1), SESSIONS_EXPIRED); // it ran: it is not NEW
     ck_assert_int_eq(find(1, 2), SESSIONS_NEW);
     ck_assert_int_eq(find(4, 1), SESSIONS_RETRY); // there is room for this one

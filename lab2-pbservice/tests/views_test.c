@@ -26,8 +26,12 @@ static void check_rules(bool was_acknowledged)
     struct view now = views_current(views);
     if (now.number == before.number &&
         node_name_equal(&now.primary, &before.primary) &&
-        node_name_equal(&now.backup, &before.backup))
+        node_name_equal(&now.backup, &before.backup)) {
+        ck_assert_msg(views_acknowledged(views) || !was_acknowledged,
+                      "view %u was acknowledged, and no longer is",
+                      (unsigned)now.number);
         return;
+    }
     ck_assert_uint_eq(now.number, before.number + 1);
     ck_assert(!node_name_is_none(&now.primary));
     ck_assert_str_ne(now.primary.text, now.backup.text);
@@ -148,6 +152,7 @@ static void the_view_stays_while_its_members_are_alive(void *arg)
 {
     begin_with_three();
     PASS(1000, {"s1", 2}, {"s2", 2}, {"s3", 2});
+    PASS(2 * VIEWS_DEAD_TICKS, {"s1", 1}, {"s2", 1}, {"s3", 1}); // late pings
     expect(2, "s1", "s2");
 }
 
