@@ -63,6 +63,11 @@ static Pb__ServerStatusReply status_of(struct cluster *c, const char *name)
     return status;
 }
 
+static uint64_t forwards_to_s2(struct cluster *c)
+{
+    return cluster_sent(c, "s1", "s2", "Replica.Forward").calls;
+}
+
 // Helpers leave the place of a failure to the test that calls them: a function
 // in parentheses is not the macro that notes its own line.
 
@@ -642,12 +647,11 @@ static void late_forwards_do_not_run(struct cluster *c)
     kv_append(c, "c1", "a", "2");
     kv_append(c, "c1", "a", "3");
     delay_forwards(c, 100);
-    uint64_t before = cluster_sent(c, "s1", "s2", "Replica.Forward").calls;
+    uint64_t before = forwards_to_s2(c);
     kv_begin_append(c, "c1", "a", "4");
     // A second one is sent when the first was late.
-    eventually(
-        c, cluster_sent(c, "s1", "s2", "Replica.Forward").calls > before + 1,
-        SOON, "s1 forwards the operation to s2 again");
+    eventually(c, forwards_to_s2(c) > before + 1, SOON,
+               "s1 forwards the operation to s2 again");
     cluster_kill(c, "s1");
     kv_done(c, "c1");
     kv_append(c, "c2", "a", "5");
@@ -795,22 +799,44 @@ static void a_late_state_transfer_changes_nothing(struct cluster *c)
     expect_slow_transfer_changes_nothing(c);
 }
 
-// s2 restarts, and becomes backup again. It can reach the view service, but not
-// s1, which acknowledges the view without it. So the view stays, and s1 must
-// keep trying.
+// s1 acknowledges its view DEAD ticks after it has begun to ask s2. A busy
+// machine may delay that, but then s1 asks less often as well.
+static void await_giving_up_on_s2(struct cluster *c, uint64_t asked_before)
+{
+    enum { QUESTIONS_MAX = DEAD - 2 };
+    eventually(c, forwards_to_s2(c) > asked_before, SOON,
+               "s1 asks s2 whether it is there");
+    uint64_t begun = view_ticks(c);
+    eventually(c,
+               view_is(c, "s1", "s2") ||
+                   (view_ticks(c) - begun > 3 * DEAD &&
+                    forwards_to_s2(c) - asked_before > QUESTIONS_MAX),
+               SOON, "s1 acknowledges the view, although s2 is silent");
+    if (!view_is(c, "s1", "s2"))
+        cluster_fail(c,
+                     "s2 has been silent for more than %d ticks, and s1 has "
+                     "not acknowledged the view; it is due after %d",
+                     3 * DEAD, DEAD);
+}
+
+// s2 restarts, and becomes backup again. It can reach the view service, but no
+// call of s1 arrives, and s1 acknowledges the view without it. So the view
+// stays, and s1 must keep trying.
 static void return_unreachable(struct cluster *c)
 {
     cluster_kill(c, "s2");
     await_view(c, "s1", "");
-    cluster_partition(c, "s1", "s2", CUT_SILENT);
+    cluster_flags(c, 0); // a lost question takes its whole timeout
+    cluster_lose(c, "s2", NULL, 100, 0);
+    uint64_t before = forwards_to_s2(c);
     cluster_restart(c, "s2", DISK_LOST);
-    await_view(c, "s1", "s2");
+    await_giving_up_on_s2(c, before);
     kv_begin_append(c, "c1", "a", "3");
     kv_expect_waiting(c, "c1", DEAD);
-    uint64_t before = cluster_sent(c, "s1", "s2", "Replica.Forward").calls;
-    cluster_heal(c);
-    eventually(c, cluster_sent(c, "s1", "s2", "Replica.Forward").calls > before,
-               WHILE, "s1 asks s2 again whether it is there");
+    before = forwards_to_s2(c);
+    cluster_clear(c);
+    eventually(c, forwards_to_s2(c) > before, WHILE,
+               "s1 asks s2 again whether it is there");
     kv_done(c, "c1");
 }
 
@@ -824,9 +850,14 @@ static void a_lost_state_transfer_is_repeated(struct cluster *c)
     eventually(
         c, cluster_sent(c, "s1", "s2", "Replica.Transfer").calls > 1, SOON,
         "s1 sends its state to s2 again, since the first transfer was lost");
+    cluster_lose(c, "s2", "Replica.Transfer", 0, 100);
+    eventually(c, cluster_ran(c, "s1", "s2", "Replica.Transfer") > 0, SOON,
+               "s2 gets the state of s1");
     cluster_lose(c, "s2", "Replica.Transfer", 40, 40);
+    eventually(c, view_is(c, "s1", "s2"), SOON,
+               "s2 acknowledges a state transfer that s1 repeats, since the "
+               "reply was lost, and s1 then acknowledges the view");
     kv_append(c, "c1", "a", "2");
-    await_view(c, "s1", "s2");
     cluster_clear(c);
     return_unreachable(c);
     cluster_kill(c, "s1");
@@ -989,7 +1020,7 @@ static void settle(struct cluster *c)
 static void expect_one_forward_of_much(struct cluster *c)
 {
     enum { SIZE = 1 << 20, TICKS = 8 };
-    uint64_t before = cluster_sent(c, "s1", "s2", "Replica.Forward").calls;
+    uint64_t before = forwards_to_s2(c);
     cluster_inject(c, &(struct cluster_rule){.at = "s2",
                                              .method = "Replica.Forward",
                                              .delay_percent = 100,
@@ -999,8 +1030,7 @@ static void expect_one_forward_of_much(struct cluster *c)
     kv_begin(c, "c1", KV__KIND__PUT, "a", slice_of(value, SIZE), KV_SOON);
     kv_done(c, "c1");
     free(value);
-    ck_assert_uint_eq(cluster_sent(c, "s1", "s2", "Replica.Forward").calls,
-                      before + 1);
+    ck_assert_uint_eq(forwards_to_s2(c), before + 1);
 }
 
 // Forwards are lost, and s1 learns that at once: it waits before it sends the
@@ -1010,10 +1040,10 @@ static void expect_pauses_after_lost_forwards(struct cluster *c)
     cluster_flags(c, FAULT_FAST_LOSS);
     cluster_lose(c, "s2", "Replica.Forward", 100, 0);
     uint64_t ticks = view_ticks(c);
-    uint64_t before = cluster_sent(c, "s1", "s2", "Replica.Forward").calls;
+    uint64_t before = forwards_to_s2(c);
     kv_begin_put(c, "c1", "b", "2");
     kv_expect_waiting(c, "c1", 2 * DEAD);
-    uint64_t sent = cluster_sent(c, "s1", "s2", "Replica.Forward").calls;
+    uint64_t sent = forwards_to_s2(c);
     ck_assert_uint_le(sent - before, 2 * (view_ticks(c) - ticks + 1));
     cluster_clear(c);
     kv_done(c, "c1");
@@ -1377,7 +1407,8 @@ static const struct cluster_test tests[] = {
     TEST(
         "2.5", 1, GRADED_PROGRESS, "a lost state transfer is repeated",
         a_lost_state_transfer_is_repeated,
-        "The primary repeats the state transfer until the backup has the data.",
+        "The primary repeats the state transfer until the backup has the data. "
+        "If the backup is silent, it acknowledges the view in time.",
         .marks = "lose-request Replica.Transfer;lose-reply Replica.Transfer"),
     TEST("2.5", 1, GRADED_SAFETY,
          "a backup without the data does not take over",
