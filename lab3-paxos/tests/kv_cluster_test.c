@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/rpc/faults.h"
+#include "common/runtime/clock.h"
 #include "grading/workload.h"
 #include "lab3-paxos/api.pb-c.h"
 #include "lab3-paxos/tests/kvs.h"
@@ -348,10 +349,13 @@ static void a_server_that_is_behind_catches_up(struct cluster *c)
                "s1 and s2 apply what the other one proposes, in many rounds");
     kv_put(c, "c1", "a", "1");
     cluster_partition(c, "s3", "s1 s2", CUT_SILENT);
+    int64_t begun_ms = clock_now_ms();
     put_many(c, "c1", 10 * MANY);
+    // To learn a slot is as much work as to fill it, on a machine of any speed.
+    int filling = (int)((clock_now_ms() - begun_ms) / cluster_tick_ms());
     cluster_heal(c);
     kv_put(c, "c1", "a", "2"); // which shows s3 that it is behind
-    eventually(c, are_alike(c, "s1", "s3"), 2 * BRIEF,
+    eventually(c, are_alike(c, "s1", "s3"), 2 * BRIEF + 2 * filling,
                "s1 and s3 have applied the same slots");
     cluster_kill(c, "s1");
     kv_expect(c, "c2", "a", "2");
