@@ -94,6 +94,8 @@ START_TEST(words_are_maximal_runs)
     ck_assert_str_eq(map(&app_wc, "a1b-c_d"), "a=1 b=1 c=1 d=1 ");
     ck_assert_str_eq(map(&app_wc, "the\nthe\tThe"), "the=1 the=1 The=1 ");
     ck_assert_str_eq(map(&app_wc, "@[`{AZaz"), "AZaz=1 ");
+    struct slice piece = slice_of("to be", 4); // other bytes follow a slice
+    ck_assert_str_eq(map_at(&app_wc, NULL, "f", 0, piece), "to=1 b=1 ");
     expect_a_long_word();
 }
 END_TEST

@@ -55,11 +55,13 @@ static void the_first_primary_serves(void *arg)
     ck_assert_uint_eq(s2.ping, 0);
     ck_assert(adopt(1, "s2", "", false));
     ck_assert_uint_eq(s2.ping, 1);
+    adopt(1, "s2", "", false); // the reply to an earlier ping
     ck_assert(!replica_serves(&s2));
     ck_assert(adopt(1, "s2", "", true));
     ck_assert(replica_serves(&s2));
     ck_assert(s2.alone);
     ck_assert(!adopt(1, "s2", "", true)); // nothing has changed
+    ck_assert(replica_serves(&s2));
 }
 
 static void a_restarted_primary_does_not_serve(void *arg)
@@ -157,6 +159,7 @@ static void an_unreachable_backup_can_be_replaced(void *arg)
     begin_as_primary();
     adopt(2, "s2", "s3", false);
     replica_backup_silent(&s2, 2);
+    replica_backup_silent(&s2, 1); // the result of an earlier view
     ck_assert_uint_eq(s2.ping, 2); // so the view service may change the view
     adopt(2, "s2", "s3", true);
     ck_assert(!replica_serves(&s2)); // s3 does not have the data
@@ -243,6 +246,7 @@ static void a_superseded_primary_serves_no_client(void *arg)
     replica_superseded(&s2, 1); // a late reply about an earlier view
     ck_assert(replica_serves(&s2));
     replica_superseded(&s2, 2);
+    replica_superseded(&s2, 1);
     ck_assert(!replica_serves(&s2));
     adopt(2, "s2", "s3", true);
     ck_assert(!replica_serves(&s2));

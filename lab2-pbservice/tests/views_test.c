@@ -163,8 +163,8 @@ static void the_backup_takes_over(void *arg)
     begin_with_two();
     PASS(VIEWS_DEAD_TICKS - 1, {"s2", 2});
     expect(2, "s1", "s2"); // a ping now would be in time
-    PASS(1, {"s2", 2});
-    expect(3, "s2", "");
+    tick();
+    expect(3, "s2", ""); // at once, not with the next ping
 }
 
 static void a_ping_in_time_is_enough(void *arg)

@@ -244,6 +244,7 @@ static void no_retry_after_a_lost_session(void *arg)
     expect_append("xwe", "233", 1, false);
     ck_assert_int_eq(appends, 4);
     expect_append("xxxxxx", "3123123", 2, true); // all fail, and all again
+    expect_append("x", "31", 0, true); // the last of the list is not all
     end();
 }
 

@@ -331,10 +331,13 @@ static void all_groups_join_or_none(void *arg)
     begin();
     join(1);
     expect(GROUP_EXISTS, join_two(2, 1));
+    expect(GROUP_EXISTS, join_two(1, 2));
     expect(BAD_GROUP, join_two(2, 0));
+    expect(BAD_GROUP, join_two(0, 2));
     expect_newest(1, 1);
     expect(OK, join(2));
     expect(NO_GROUP, leave_two(1, 3));
+    expect(NO_GROUP, leave_two(3, 1));
     expect(NO_GROUP, leave_two(1, 1));
     expect_newest(2, 2);
     expect_the_last_group_may_leave();

@@ -9,10 +9,11 @@ enum {
     WHILE = 30, // ticks: for what must not happen
     PROMPT = 5, // for one of many: a timeout takes longer
     LATE = 20,
-    AT_LAST = 200, // for deletions, which no client waits for
-    REPEATED = 75, // in which a Delete is repeated (mover.c)
-    MANY = 10,     // operations of a client
-    SMALL = 10000, // bytes: all shards but the large one
+    AT_LAST = 200,   // for deletions, which no client waits for
+    REPEATED = 75,   // in which a Delete is repeated (mover.c)
+    SUBMITTED = 100, // after which a server gives up on its log (transfer.c)
+    MANY = 10,       // operations of a client
+    SMALL = 10000,   // bytes: all shards but the large one
 };
 
 // --- The cluster -----------------------------------------------------------
@@ -365,7 +366,7 @@ static void a_shard_arrives_through_the_log(struct cluster *c)
     cluster_partition(c, "b1", "b2 b3", CUT_SILENT);
     uint64_t before = cluster_sent(c, "b1", NULL, "Shards.Delete").calls;
     cluster_disarm(c, "a1");
-    never_serving(c, "b2", shard, WHILE);
+    never_serving(c, "b2", shard, SUBMITTED + WHILE);
     uint64_t after = cluster_sent(c, "b1", NULL, "Shards.Delete").calls;
     expect_range(c, "Deletes of b1, whose log lacks the shard", 0, 0,
                  after - before);

@@ -153,6 +153,9 @@ static void entries_that_were_replaced_stay_replaced(void *arg)
     expect_entry(1, 1, "a");
     expect_entry(2, 5, "e");
     expect_entry(3, 5, "f");
+    receive(6, 2, (const char *[]){"g", "h"}); // from the last saved one on
+    ck_assert_msg(raft.durable.saved_index == 2,
+                  "entry 3 was replaced, and still counts as saved");
     stop();
 }
 
