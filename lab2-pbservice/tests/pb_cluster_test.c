@@ -1033,25 +1033,45 @@ static void expect_one_forward_of_much(struct cluster *c)
     ck_assert_uint_eq(forwards_to_s2(c), before + 1);
 }
 
-// Forwards are lost, and s1 learns that at once: it waits before it sends the
-// next one.
-static void expect_pauses_after_lost_forwards(struct cluster *c)
-{
-    cluster_flags(c, FAULT_FAST_LOSS);
-    cluster_lose(c, "s2", "Replica.Forward", 100, 0);
-    uint64_t ticks = view_ticks(c);
-    uint64_t before = forwards_to_s2(c);
-    kv_begin_put(c, "c1", "b", "2");
-    kv_expect_waiting(c, "c1", 2 * DEAD);
-    uint64_t sent = forwards_to_s2(c);
-    ck_assert_uint_le(sent - before, 2 * (view_ticks(c) - ticks + 1));
-    cluster_clear(c);
-    kv_done(c, "c1");
-}
-
 static uint64_t calls_of(struct cluster *c, const char *method)
 {
     return cluster_sent(c, NULL, NULL, method).calls;
+}
+
+// While the operation of c1 waits, the nodes call `method` at most twice in a
+// tick, although each try fails at once.
+static void expect_pauses(struct cluster *c, const char *method)
+{
+    uint64_t ticks = view_ticks(c);
+    uint64_t calls = calls_of(c, method);
+    kv_expect_waiting(c, "c1", 2 * DEAD);
+    calls = calls_of(c, method) - calls;
+    ticks = view_ticks(c) - ticks + 1;
+    if (calls > 2 * ticks)
+        (cluster_fail)(c,
+                       "%d calls of %s in %d ticks: the caller does not wait "
+                       "after a try that has failed",
+                       (int)calls, method, (int)ticks);
+}
+#define expect_pauses(...) CLUSTER_AT(expect_pauses(__VA_ARGS__))
+
+// First the forwards of a batch fail, then the questions to a new backup, and
+// at last the calls of a clerk.
+static void expect_pauses_after_failures(struct cluster *c)
+{
+    cluster_flags(c, FAULT_FAST_LOSS);
+    cluster_lose(c, "s2", "Replica.Forward", 100, 0);
+    kv_begin_put(c, "c1", "b", "2");
+    expect_pauses(c, "Replica.Forward");
+    cluster_kill(c, "s2");
+    kv_done(c, "c1");
+    cluster_restart(c, "s2", DISK_LOST);
+    await_view(c, "s1", "s2");
+    kv_begin_put(c, "c1", "b", "3");
+    expect_pauses(c, "Replica.Forward");
+    cluster_kill(c, "s2");
+    cluster_kill(c, "s1");
+    expect_pauses(c, "ViewService.Get");
 }
 
 // All calls between all nodes, but pings and clients' operations.
@@ -1086,7 +1106,7 @@ static void a_put_is_two_calls(struct cluster *c)
     expect_pings(pings, view_ticks(c) - ticks + 1);
     expect_one_forward_of_much(c);
     cluster_clear(c);
-    expect_pauses_after_lost_forwards(c);
+    expect_pauses_after_failures(c);
 }
 
 static const char *const sixteen[CLIENTS] = {
@@ -1435,8 +1455,8 @@ static const struct cluster_test tests[] = {
          "a backup, and that backup never serves."),
     TEST("2.7", 1, GRADED_LIMIT, "a Put is two calls", a_put_is_two_calls,
          "A Put costs one call to the primary, one to the backup, and none to "
-         "the view service. After a call that failed the primary waits before "
-         "it tries again."),
+         "the view service. After a call that failed, the primary or the "
+         "clerk waits before it tries again."),
     TEST("2.7", 1, GRADED_LIMIT, "clients share forwards",
          clients_share_forwards,
          "With 16 clients there are at most 0.3 forwards for each operation."),
