@@ -15,7 +15,7 @@ struct job_status {
     uint32_t attempts;     // given out in all: first ones,
     uint32_t reexecutions; // those after a lost or failed one,
     uint32_t backups;      // and copies
-    uint32_t failures;     // reported
+    uint32_t failures;     // reported, of live attempts
     uint32_t workers;      // workers so far
 };
 

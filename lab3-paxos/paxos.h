@@ -89,8 +89,8 @@ enum paxos_fate paxos_status(struct paxos *p, int64_t instance,
 // with a lower instance than before changes nothing.
 void paxos_done(struct paxos *p, int64_t instance);
 
-// Max: the highest instance that was started here, or that a message was about.
-// -1 at first. It never falls.
+// Max: the highest instance that was started here, by Start or Propose, or that
+// a message was about. -1 at first. It never falls.
 int64_t paxos_max(struct paxos *p);
 
 // Min: the lowest instance that some peer may still need, as far as this peer
