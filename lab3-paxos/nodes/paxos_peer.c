@@ -29,6 +29,14 @@ static void control_start(Px__PaxosControl_Service *service,
         reply(&answer, call);
 }
 
+// A caller's buffer need not be empty: the decided value replaces its bytes.
+static void init_used(struct buf *value)
+{
+    static const char old[] = "(what the buffer held before)";
+    buf_init(value, PAXOS_VALUE_MAX);
+    buf_append(value, old, sizeof old - 1);
+}
+
 static void answer_decided(const struct buf *value, Px__FateReply *answer)
 {
     answer->fate = PX__FATE_REPLY__FATE__DECIDED;
@@ -55,7 +63,7 @@ static void control_propose(Px__PaxosControl_Service *service,
     struct paxos_peer *peer = (struct paxos_peer *)service;
     struct slice value = slice_of(request->value.data, request->value.len);
     struct buf decided;
-    buf_init(&decided, PAXOS_VALUE_MAX);
+    init_used(&decided);
     int err = paxos_propose(peer->paxos, request->instance, value,
                             clock_now_ms() + request->timeout_ms, &decided);
     answer_result(err, &decided, reply, call);
@@ -68,7 +76,7 @@ static void control_wait(Px__PaxosControl_Service *service,
 {
     struct paxos_peer *peer = (struct paxos_peer *)service;
     struct buf decided;
-    buf_init(&decided, PAXOS_VALUE_MAX);
+    init_used(&decided);
     int err = paxos_wait(peer->paxos, request->instance,
                          clock_now_ms() + request->timeout_ms, &decided);
     answer_result(err, &decided, reply, call);
@@ -81,7 +89,7 @@ static void control_status(Px__PaxosControl_Service *service,
 {
     struct paxos_peer *peer = (struct paxos_peer *)service;
     struct buf value;
-    buf_init(&value, PAXOS_VALUE_MAX);
+    init_used(&value);
     Px__FateReply answer = PX__FATE_REPLY__INIT;
     enum paxos_fate fate = paxos_status(peer->paxos, request->instance, &value);
     answer.fate = (Px__FateReply__Fate)fate; // the same order

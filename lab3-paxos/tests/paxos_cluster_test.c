@@ -156,6 +156,7 @@ static void propose_waits_for_the_decision(struct cluster *c)
     peers_start(p, "s1", 2, "e");
     ck_assert_int_eq(peers_wait(p, "s2", 2, SOON), FATE_DECIDED);
     expect_others_to_take_over(c, p, 3);
+    peers_begin_wait(p, "s2", 9, 100 * SOON); // until s2 is stopped
     peers_end(p);
 }
 
@@ -377,7 +378,8 @@ static const struct cluster_test tests[] = {
     TEST("1.2", 1, GRADED_PROGRESS, "Propose waits for the decision",
          propose_waits_for_the_decision,
          "Propose returns when the instance is decided, with its value. If "
-         "one thread gives up, another one that proposes goes on."),
+         "one thread gives up, another one that proposes goes on. A peer that "
+         "is stopped ends all waits."),
     TEST("1.2", 1, GRADED_PROGRESS, "Propose ends at its deadline",
          propose_ends_at_its_deadline,
          "Propose gives up at its deadline, and no thread continues for it. "

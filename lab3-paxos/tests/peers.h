@@ -88,6 +88,9 @@ void peers_begin_propose(struct peers *p, const char *name, int64_t instance,
 // paxos_wait at one peer, for so many ticks. FATE_PENDING: it has timed out.
 enum fate peers_wait(struct peers *p, const char *name, int64_t instance,
                      int ticks);
+// Begins it in a thread of the peer, like peers_begin_propose.
+void peers_begin_wait(struct peers *p, const char *name, int64_t instance,
+                      int ticks);
 
 // --- Single messages of the paper ------------------------------------------
 

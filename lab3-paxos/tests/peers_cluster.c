@@ -314,14 +314,21 @@ static Px__ProposeRequest to_propose(struct peers *p, int64_t instance,
     return request;
 }
 
+// The handler goes on after this has returned.
+static void begin_call(struct peers *p, const char *name, const char *method,
+                       const ProtobufCMessage *request)
+{
+    struct rpc_method m = {&px__paxos_control__descriptor, method};
+    struct rpc_answer answer;
+    cluster_peek(p->c, name, &m, request, &answer);
+    rpc_answer_release(&answer);
+}
+
 void peers_begin_propose(struct peers *p, const char *name, int64_t instance,
                          const char *value, int ticks)
 {
-    struct rpc_method m = {&px__paxos_control__descriptor, "Propose"};
     Px__ProposeRequest request = to_propose(p, instance, value, ticks);
-    struct rpc_answer answer;
-    cluster_peek(p->c, name, &m, &request.base, &answer);
-    rpc_answer_release(&answer);
+    begin_call(p, name, "Propose", &request.base);
 }
 
 bool peers_propose(struct peers *p, const char *name, int64_t instance,
@@ -339,12 +346,25 @@ bool peers_propose(struct peers *p, const char *name, int64_t instance,
     return decided;
 }
 
-enum fate peers_wait(struct peers *p, const char *name, int64_t instance,
-                     int ticks)
+static Px__WaitRequest to_wait(int64_t instance, int ticks)
 {
     Px__WaitRequest request = PX__WAIT_REQUEST__INIT;
     request.instance = instance;
     request.timeout_ms = (uint32_t)(ticks * cluster_tick_ms());
+    return request;
+}
+
+void peers_begin_wait(struct peers *p, const char *name, int64_t instance,
+                      int ticks)
+{
+    Px__WaitRequest request = to_wait(instance, ticks);
+    begin_call(p, name, "Wait", &request.base);
+}
+
+enum fate peers_wait(struct peers *p, const char *name, int64_t instance,
+                     int ticks)
+{
+    Px__WaitRequest request = to_wait(instance, ticks);
     struct rpc_answer answer;
     const Px__FateReply *reply =
         (const Px__FateReply *)ask(p, name, "Wait", &request.base, &answer);
