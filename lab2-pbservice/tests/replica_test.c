@@ -188,6 +188,8 @@ static void a_demoted_server_counts_as_empty(void *arg)
     ck_assert_uint_eq(s2.ping, 3); // it would count as restarted with 0
     adopt(4, "s1", "s2", true);
     ck_assert_int_eq(s2.state, BACKUP_EMPTY);
+    replica_installed(&s2, 6); // s1 never learned that s2 had batch 7
+    ck_assert_int_eq(replica_check_forward(&s2, 4, "s1", 7), REPLICA_APPLY);
 }
 
 // --- Consent ---------------------------------------------------------------

@@ -326,6 +326,17 @@ static void expect_a_join_balances_moves(void)
                       shards_of(result(), gid));
 }
 
+static void expect_a_leave_balances_moves(void)
+{
+    begin();
+    join_two(1, 2);
+    join_two(3, 4);
+    for (uint32_t s = 0; s < SHARDS; s++)
+        move(s, 1);
+    expect(OK, leave_two(3, 4)); // they have no shard
+    expect_share(2, SHARDS / 2);
+}
+
 static void all_groups_join_or_none(void *arg)
 {
     begin();
@@ -343,6 +354,7 @@ static void all_groups_join_or_none(void *arg)
     expect_the_last_group_may_leave();
     expect_a_group_may_rejoin();
     expect_a_join_balances_moves();
+    expect_a_leave_balances_moves();
 }
 
 // --- C3: Move --------------------------------------------------------------

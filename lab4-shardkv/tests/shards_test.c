@@ -553,6 +553,22 @@ static void expect_malformed_pieces_to_be_refused(void)
     end();
 }
 
+// The only piece of an empty shard has no items: it looks like the next one
+// even after it was installed.
+static void expect_an_empty_piece_once(void)
+{
+    begin();
+    all_adopt(1, "1111");
+    all_adopt(2, "2111");
+    struct frozen_id id = incoming(2, 0).id;
+    bool last;
+    Kv__State piece = fetch(__LINE__, 1, id, 0, SHARDS_OK, &last);
+    expect_installed(2, id, 0, &piece, last);
+    expect_not_installed(2, id, 0, &piece, last);
+    expect_all_arrived(2);
+    end();
+}
+
 // Pieces that are fetched twice, late, or for another configuration.
 static void each_piece_is_installed_once(void *arg)
 {
@@ -582,6 +598,7 @@ static void each_piece_is_installed_once(void *arg)
     expect_count("deletions that group 2 has to request", 1,
                  deletes_of(2).count);
     end();
+    expect_an_empty_piece_once();
     expect_a_large_shard_in_pieces();
     expect_malformed_pieces_to_be_refused();
 }

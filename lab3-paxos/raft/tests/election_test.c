@@ -102,6 +102,22 @@ static void a_voter_waits_for_the_new_leader(void *arg)
     servers_end();
 }
 
+static void late_votes_do_not_count(void *arg)
+{
+    servers_begin(3, 1);
+    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+    struct raft_request late;
+    ck_assert(raft_next(raft(0), 1, now_ms, &late)); // a pre-vote
+    ProtobufCMessage *reply = server_answer(1, &late);
+    send_one(0, 2);
+    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
+    raft_on_reply(raft(0), 1, &late, reply, now_ms);
+    raft_request_release(&late);
+    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
+    free(reply);
+    servers_end();
+}
+
 // Servers 0 and 1 stand for election at the same time.
 static void a_split_vote_has_a_second_round(void *arg)
 {
@@ -140,6 +156,9 @@ static void a_split_vote_has_a_second_round(void *arg)
     election_on_reply(raft(0), 1, &first, &late, now_ms);
     ck_assert_str_eq(log_text(0), "2-");
     servers_end();
+    late_votes_do_not_count(arg);
+    a_majority_elects_a_leader(arg);
+    a_single_server_elects_itself(arg);
 }
 
 static void a_candidate_follows_the_leader_of_its_term(void *arg)
@@ -300,22 +319,6 @@ static void a_higher_term_makes_a_follower(void *arg)
     ck_assert_uint_eq(replication_on_request(raft(1), &heartbeat, now_ms).term,
                       4);
     expect_a_candidate_to_learn_it();
-    servers_end();
-}
-
-static void late_votes_do_not_count(void *arg)
-{
-    servers_begin(3, 1);
-    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
-    struct raft_request late;
-    ck_assert(raft_next(raft(0), 1, now_ms, &late)); // a pre-vote
-    ProtobufCMessage *reply = server_answer(1, &late);
-    send_one(0, 2);
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
-    raft_on_reply(raft(0), 1, &late, reply, now_ms);
-    raft_request_release(&late);
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
-    free(reply);
     servers_end();
 }
 

@@ -39,6 +39,25 @@ static void a_majority_commits(void *arg)
     three_servers_commit(4); // half of them are no majority
 }
 
+// The two followers are a majority, however slow the leader's disk is.
+static void expect_commit_without_the_leaders_disk(void)
+{
+    servers_begin(3, 1);
+    ck_assert(elect(0, "12"));
+    send_all(0, 1);
+    send_all(0, 2);
+    replication_propose(raft(0), slice_text("a"));
+    for (unsigned i = 1; i < 3; i++) {
+        struct raft_request request;
+        ck_assert(raft_next(raft(0), i, now_ms, &request));
+        deliver(0, i, &request);
+    }
+    ck_assert_msg(raft(0)->commit_index == 2,
+                  "both followers have entry 2, and the leader does not commit "
+                  "it before its own disk has it");
+    servers_end();
+}
+
 static void the_leader_counts_when_its_disk_has_the_entry(void *arg)
 {
     servers_begin(3, 1);
@@ -53,6 +72,7 @@ static void the_leader_counts_when_its_disk_has_the_entry(void *arg)
     server_save(0);
     ck_assert_uint_eq(raft(0)->commit_index, 2); // D3
     servers_end();
+    expect_commit_without_the_leaders_disk();
 }
 
 // The logs of Figure 7, at the servers 1 to 6; server 0 is the leader for term
@@ -397,7 +417,8 @@ static const struct graded_test tests[] = {
               "learn of that."),
     CORE_TEST("R3", "3.2", 1, "the leader counts when its disk has the entry",
               the_leader_counts_when_its_disk_has_the_entry,
-              "The leader's own log counts when its disk has the entry."),
+              "The leader's own log counts when its disk has the entry. A "
+              "majority need not include the leader."),
     CORE_TEST("R2", "2.3", 1, "figure 7: all logs become the leader's",
               figure_7_all_logs_become_the_leaders,
               "Whatever the others' logs have, they become the leader's, after "

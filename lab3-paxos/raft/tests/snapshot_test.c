@@ -150,6 +150,10 @@ static void a_newer_snapshot_does_not_disturb_a_transfer(void *arg)
     send_one(0, 2);
     send_one(0, 2);
     expect_snapshot(2, 3);
+    ck_assert_msg(raft(0)->progress[2].match_index == 3,
+                  "server 2 has installed the snapshot up to entry 3, and its "
+                  "match_index is %d; the leader has a newer snapshot by now",
+                  (int)raft(0)->progress[2].match_index);
     send_all(0, 2);
     ck_assert_uint_eq(raft(2)->log.snapshot_index, 4);
     servers_end();
@@ -245,6 +249,9 @@ static void pieces_may_be_lost_and_are_not_mixed(void *arg)
     expect_pieces_of_one_snapshot();
     expect_match_index(0, 3);
     expect_match_index(4, 4);
+    a_server_that_is_behind_gets_the_snapshot(arg);
+    a_newer_snapshot_does_not_disturb_a_transfer(arg);
+    a_deposed_leader_ends_its_transfers(arg);
 }
 
 static void entries_that_follow_stay_if_the_logs_agree(void *arg)
@@ -334,7 +341,8 @@ static const struct graded_test tests[] = {
     CORE_TEST("R4", "4.2", 1, "pieces may be lost, and are not mixed",
               pieces_may_be_lost_and_are_not_mixed,
               "Pieces of a snapshot may be lost, and may arrive twice. A new "
-              "leader begins with the first one."),
+              "leader begins with the first one; a transfer ends with the "
+              "snapshot that it began with."),
     CORE_TEST("R4", "4.2", 0, "a piece confirms only earlier reads",
               a_piece_confirms_only_earlier_reads,
               "An answer to a piece confirms the reads that arrived before it "
