@@ -508,11 +508,16 @@ static void changes_run_once_despite_lost_messages(struct cluster *c)
 
 // --- What is kept ----------------------------------------------------------
 
-// Has this master discarded all slots of its log but the last few?
+// Has this master discarded all slots of its log but the last few? If not, a
+// Query follows: a master learns how far the others are only with the messages
+// of later slots.
 static bool has_discarded(struct cluster *c, const char *name, int64_t slots)
 {
     Shard__MasterStatusReply status = master_status(c, name);
-    return status.min >= slots && status.min + 5 >= status.next;
+    if (status.min >= slots && status.min + 5 >= status.next)
+        return true;
+    ask(c, "k1", "query");
+    return false;
 }
 
 // Old slots of the log are discarded, and the configurations are not.
