@@ -58,7 +58,8 @@ void sessions_record(struct sessions *s, uint64_t client, uint64_t sequence,
                      struct slice answer);
 
 // The client needs no more answers: `sequence` is the one after its last
-// operation. Does nothing if the session is not known or has gone on.
+// operation, which may not have arrived. Does nothing if the session is not
+// known or has gone on.
 void sessions_close(struct sessions *s, uint64_t client, uint64_t sequence);
 
 // For a state transfer, where answers are packed Kv.Answers. sessions_fill sets

@@ -178,9 +178,11 @@ static void expect_no_wait_for_others(struct cluster *c, struct peers *p,
 }
 
 // After many failed rounds the next one begins much later than the deadline.
+// The rounds of another thread, for another instance, do not cut a wait short.
 static void expect_short_waits(struct peers *p, int64_t instance)
 {
     enum { TIMES = 20, SHORT = 2, LIMIT = 8 }; // ticks for each
+    peers_begin_propose(p, "s1", instance + 2, "b", 3 * TIMES * SHORT / 4);
     int64_t begun_ms = clock_now_ms();
     for (int i = 0; i < TIMES; i++)
         peers_fail_to_decide(p, "s1", instance, "a", SHORT);

@@ -343,33 +343,46 @@ static int64_t slow_lowest(void *self)
     return 0;
 }
 
+// A replica on that log, without a node.
+static void start_slow_replica(struct replica *r,
+                               int (*propose)(void *, int64_t, struct slice,
+                                              int64_t),
+                               int64_t (*highest)(void *))
+{
+    r->log = (struct engine){.propose = propose,
+                             .wait = slow_wait,
+                             .read = slow_read,
+                             .done = slow_done,
+                             .highest = highest,
+                             .lowest = slow_lowest};
+    const struct state_machine machine = {counter_apply, &r->counter};
+    mutex_init(&slow.lock);
+    ck_assert_int_eq(rsm_start(&r->log, &machine, TICK_MS, &r->rsm), ERR_OK);
+}
+
+static void stop_slow_replica(struct replica *r)
+{
+    mutex_lock(&slow.lock);
+    slow.is_stopping = true;
+    mutex_unlock(&slow.lock);
+    rsm_stop(r->rsm);
+    rsm_free(r->rsm);
+    mutex_destroy(&slow.lock);
+}
+
 // However long it has waited for the slot before that was started, a replica
 // leaves it to the other one for a few ticks.
 static void expect_patience(void)
 {
-    const struct engine log = {.propose = slow_propose,
-                               .wait = slow_wait,
-                               .read = slow_read,
-                               .done = slow_done,
-                               .highest = slow_highest,
-                               .lowest = slow_lowest};
-    struct counter counter = {0};
-    const struct state_machine machine = {counter_apply, &counter};
-    struct rsm *rsm;
-    mutex_init(&slow.lock);
-    ck_assert_int_eq(rsm_start(&log, &machine, TICK_MS, &rsm), ERR_OK);
+    struct replica r = {0};
+    start_slow_replica(&r, slow_propose, slow_highest);
     int64_t deadline_ms = clock_now_ms() + SOON_MS;
     while (!slow_is_done() && clock_now_ms() < deadline_ms)
         clock_sleep_ms(1);
-    ck_assert_int_eq(rsm_status(rsm).next, 1);
+    ck_assert_int_eq(rsm_status(r.rsm).next, 1);
     ck_assert_msg(slow_is_done(), "a replica has applied a slot that it has "
                                   "proposed itself, and does not call done");
-    mutex_lock(&slow.lock);
-    slow.is_stopping = true;
-    mutex_unlock(&slow.lock);
-    rsm_stop(rsm);
-    rsm_free(rsm);
-    mutex_destroy(&slow.lock);
+    stop_slow_replica(&r);
     ck_assert_msg(slow.filled_ms - slow.started_ms >= 2 * TICK_MS,
                   "a replica proposes for a slot %d ms after another one has "
                   "started it",
@@ -398,8 +411,44 @@ static void a_gap_is_filled(void *arg)
     end();
 }
 
+static int64_t proposed_until_ms; // guarded by slow.lock
+
+static int propose_without_quorum(void *self, int64_t slot, struct slice batch,
+                                  int64_t deadline_ms)
+{
+    mutex_lock(&slow.lock);
+    if (deadline_ms > proposed_until_ms)
+        proposed_until_ms = deadline_ms;
+    mutex_unlock(&slow.lock);
+    return slow_wait(self, slot, deadline_ms);
+}
+
+static int64_t none_is_started(void *self)
+{
+    return -1;
+}
+
+// On a busy machine rsm_submit may return late. That is a mistake only if the
+// log was given more time than the client has.
+static void expect_the_clients_deadline(void)
+{
+    struct replica r = {0};
+    start_slow_replica(&r, propose_without_quorum, none_is_started);
+    uint64_t number;
+    int64_t begun_ms = clock_now_ms();
+    ck_assert_int_eq(submit(&r, "add", BRIEF_MS, &number), ERR_TIMEOUT);
+    int64_t took_ms = clock_now_ms() - begun_ms;
+    stop_slow_replica(&r);
+    ck_assert_msg(took_ms < 4L * BRIEF_MS ||
+                      proposed_until_ms - begun_ms < 4L * BRIEF_MS,
+                  "rsm_submit had a deadline after %d ms, and returned after "
+                  "%d: propose got a later deadline than the client's",
+                  BRIEF_MS, (int)took_ms);
+}
+
 static void without_a_quorum_the_deadline_ends_the_wait(void *arg)
 {
+    expect_the_clients_deadline();
     begin();
     expect_number(&replicas[0], 0);
     stop_replica(&replicas[1]);
