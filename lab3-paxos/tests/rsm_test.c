@@ -270,13 +270,14 @@ static void the_next_slot_waits_for_all(void *arg)
 }
 // STAFF END
 
-// A log with one slot. Another replica starts it at the moment when the replica
-// under test has waited for it until its deadline, and then crashes.
+// A log with two slots, which other replicas start before they crash: the first
+// at the moment when the replica under test has waited for it until its
+// deadline, the second when that replica has filled the first.
 static struct {
     struct mutex lock; // guards the rest
     bool is_stopping;
-    bool is_done;                  // with the slot
-    int64_t started_ms, filled_ms; // 0: not yet
+    bool is_done;                        // with both slots
+    int64_t started_ms[2], filled_ms[2]; // 0: not yet
 } slow;
 
 static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
@@ -290,8 +291,8 @@ static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
     }
     if (slow.is_stopping)
         err = ERR_CLOSED;
-    else if (slow.started_ms == 0)
-        slow.started_ms = clock_now_ms();
+    else if (slow.started_ms[0] == 0)
+        slow.started_ms[0] = clock_now_ms();
     mutex_unlock(&slow.lock);
     return err;
 }
@@ -300,8 +301,9 @@ static int slow_propose(void *self, int64_t slot, struct slice batch,
                         int64_t deadline_ms)
 {
     mutex_lock(&slow.lock);
-    if (slow.filled_ms == 0)
-        slow.filled_ms = clock_now_ms();
+    if (slot < 2 && slow.filled_ms[slot] == 0)
+        slow.filled_ms[slot] = clock_now_ms();
+    slow.started_ms[1] = slow.filled_ms[0];
     mutex_unlock(&slow.lock);
     return ERR_OK;
 }
@@ -309,7 +311,7 @@ static int slow_propose(void *self, int64_t slot, struct slice batch,
 static bool slow_read(void *self, int64_t *slot, struct buf *batch)
 {
     mutex_lock(&slow.lock);
-    bool can_read = *slot == 0 && slow.filled_ms != 0;
+    bool can_read = *slot < 2 && slow.filled_ms[*slot] != 0;
     mutex_unlock(&slow.lock);
     buf_clear(batch);
     return can_read;
@@ -318,7 +320,7 @@ static bool slow_read(void *self, int64_t *slot, struct buf *batch)
 static void slow_done(void *self, int64_t slot)
 {
     mutex_lock(&slow.lock);
-    slow.is_done = slow.is_done || slot >= 0;
+    slow.is_done = slow.is_done || slot >= 1;
     mutex_unlock(&slow.lock);
 }
 
@@ -333,7 +335,7 @@ static bool slow_is_done(void)
 static int64_t slow_highest(void *self)
 {
     mutex_lock(&slow.lock);
-    int64_t highest = slow.started_ms != 0 ? 0 : -1;
+    int64_t highest = (slow.started_ms[0] != 0) + (slow.started_ms[1] != 0) - 1;
     mutex_unlock(&slow.lock);
     return highest;
 }
@@ -379,14 +381,17 @@ static void expect_patience(void)
     int64_t deadline_ms = clock_now_ms() + SOON_MS;
     while (!slow_is_done() && clock_now_ms() < deadline_ms)
         clock_sleep_ms(1);
-    ck_assert_int_eq(rsm_status(r.rsm).next, 1);
+    ck_assert_int_eq(rsm_status(r.rsm).next, 2);
     ck_assert_msg(slow_is_done(), "a replica has applied a slot that it has "
                                   "proposed itself, and does not call done");
     stop_slow_replica(&r);
-    ck_assert_msg(slow.filled_ms - slow.started_ms >= 2 * TICK_MS,
-                  "a replica proposes for a slot %d ms after another one has "
-                  "started it",
-                  (int)(slow.filled_ms - slow.started_ms));
+    for (int slot = 0; slot < 2; slot++) {
+        int waited_ms = (int)(slow.filled_ms[slot] - slow.started_ms[slot]);
+        ck_assert_msg(waited_ms >= 2 * TICK_MS,
+                      "a replica proposes for slot %d, the highest one, %d ms "
+                      "after another replica has started it",
+                      slot, waited_ms);
+    }
 }
 
 // Slot 1 is decided, and no replica has proposed for slot 0.
@@ -411,44 +416,63 @@ static void a_gap_is_filled(void *arg)
     end();
 }
 
-static int64_t proposed_until_ms; // guarded by slow.lock
+// A log that decides nothing. Guarded by slow.lock.
+static struct {
+    int calls;         // of propose
+    int threads, most; // in propose: now, and at any time
+    int64_t until_ms;  // the deadline of the first call
+} stuck;
 
-static int propose_without_quorum(void *self, int64_t slot, struct slice batch,
-                                  int64_t deadline_ms)
+static int stuck_propose(void *self, int64_t slot, struct slice batch,
+                         int64_t deadline_ms)
 {
     mutex_lock(&slow.lock);
-    if (deadline_ms > proposed_until_ms)
-        proposed_until_ms = deadline_ms;
+    if (stuck.calls++ == 0)
+        stuck.until_ms = deadline_ms;
+    if (++stuck.threads > stuck.most)
+        stuck.most = stuck.threads;
     mutex_unlock(&slow.lock);
-    return slow_wait(self, slot, deadline_ms);
+    int err = slow_wait(self, slot, deadline_ms);
+    mutex_lock(&slow.lock);
+    stuck.threads--;
+    mutex_unlock(&slow.lock);
+    return err;
 }
 
-static int64_t none_is_started(void *self)
+static int64_t stuck_highest(void *self)
 {
-    return -1;
+    mutex_lock(&slow.lock);
+    int64_t highest = stuck.calls > 0 ? 0 : -1;
+    mutex_unlock(&slow.lock);
+    return highest;
 }
 
-// On a busy machine rsm_submit may return late. That is a mistake only if the
-// log was given more time than the client has.
-static void expect_the_clients_deadline(void)
+// A client waits for so long that its slot looks like a gap. On a busy machine
+// rsm_submit may return late: that is a mistake only if the log was given more
+// time than the client has.
+static void expect_one_proposer_until_the_deadline(void)
 {
+    enum { WAIT_MS = 40 * TICK_MS, LATE_MS = 60 * TICK_MS };
     struct replica r = {0};
-    start_slow_replica(&r, propose_without_quorum, none_is_started);
+    start_slow_replica(&r, stuck_propose, stuck_highest);
     uint64_t number;
     int64_t begun_ms = clock_now_ms();
-    ck_assert_int_eq(submit(&r, "add", BRIEF_MS, &number), ERR_TIMEOUT);
+    ck_assert_int_eq(submit(&r, "add", WAIT_MS, &number), ERR_TIMEOUT);
     int64_t took_ms = clock_now_ms() - begun_ms;
     stop_slow_replica(&r);
-    ck_assert_msg(took_ms < 4L * BRIEF_MS ||
-                      proposed_until_ms - begun_ms < 4L * BRIEF_MS,
+    ck_assert_msg(took_ms < LATE_MS || stuck.until_ms - begun_ms < LATE_MS,
                   "rsm_submit had a deadline after %d ms, and returned after "
                   "%d: propose got a later deadline than the client's",
-                  BRIEF_MS, (int)took_ms);
+                  WAIT_MS, (int)took_ms);
+    ck_assert_msg(stuck.most == 1,
+                  "%d threads are in propose at the same time: a gap is filled "
+                  "through group commit, which lets one thread propose",
+                  stuck.most);
 }
 
 static void without_a_quorum_the_deadline_ends_the_wait(void *arg)
 {
-    expect_the_clients_deadline();
+    expect_one_proposer_until_the_deadline();
     begin();
     expect_number(&replicas[0], 0);
     stop_replica(&replicas[1]);
@@ -518,7 +542,7 @@ static struct graded_test tests[] = {
            "without a quorum the deadline ends the wait",
            without_a_quorum_the_deadline_ends_the_wait,
            "Without a quorum an operation has no outcome, and its thread "
-           "leaves at the deadline."),
+           "leaves at the deadline. Meanwhile no other thread proposes."),
     GRADED("2.4", 1, GRADED_PROGRESS, "a stop ends all waits",
            a_stop_ends_all_waits,
            "When a replica stops, all threads that wait for it return."),
