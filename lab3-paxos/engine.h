@@ -67,7 +67,7 @@ struct engine {
     bool (*read)(void *self, int64_t *slot, struct buf *batch);
     // This replica has applied all slots up to `slot`, and needs them no more.
     void (*done)(void *self, int64_t slot);
-    int64_t (*highest)(void *self); // slot that was started anywhere; -1: none
+    int64_t (*highest)(void *self); // slot known here to be started; -1: none
     int64_t (*lowest)(void *self);  // slot that is not deleted here
     // STAFF BEGIN raft
     // Without a lock, too. For reads that need no slot: *slot is the last one
