@@ -29,6 +29,12 @@
 #include "lab1-mapreduce/message.h"
 #include "lab1-mapreduce/peer.pb-c.h"
 
+// These check that the caller holds the lock.
+#define job_request(...) MUTEX_NEEDED(job_request, __VA_ARGS__)
+#define job_report(...) MUTEX_NEEDED(job_report, __VA_ARGS__)
+#define job_heartbeat(...) MUTEX_NEEDED(job_heartbeat, __VA_ARGS__)
+#define job_tick(...) MUTEX_NEEDED(job_tick, __VA_ARGS__)
+
 enum {
     // How long RequestTask waits for work before the worker has to ask again.
     // Not longer: if the worker dies meanwhile, the next task goes to a dead

@@ -15,6 +15,18 @@
 #include "lab2-pbservice/peer.pb-c.h"
 #include "lab2-pbservice/replica.h"
 
+// These check that the caller holds the lock.
+#define replica_check_forward(...)                                             \
+    MUTEX_NEEDED(replica_check_forward, __VA_ARGS__)
+#define replica_check_transfer(...)                                            \
+    MUTEX_NEEDED(replica_check_transfer, __VA_ARGS__)
+#define replica_installed(...) MUTEX_NEEDED(replica_installed, __VA_ARGS__)
+#define replica_superseded(...) MUTEX_NEEDED(replica_superseded, __VA_ARGS__)
+#define replica_backup_synced(...)                                             \
+    MUTEX_NEEDED(replica_backup_synced, __VA_ARGS__)
+#define replica_backup_silent(...)                                             \
+    MUTEX_NEEDED(replica_backup_silent, __VA_ARGS__)
+
 struct peer_side {
     Pb__Replica_Service service; // first
     struct server *server;

@@ -14,6 +14,11 @@
 #include "lab2-pbservice/api.pb-c.h"
 #include "lab2-pbservice/views.h"
 
+// These check that the caller holds the lock.
+#define views_ping(...) MUTEX_NEEDED(views_ping, __VA_ARGS__)
+#define views_current(...) MUTEX_NEEDED(views_current, __VA_ARGS__)
+#define views_acknowledged(...) MUTEX_NEEDED(views_acknowledged, __VA_ARGS__)
+
 struct inspect {
     Pb__ViewInspect_Service service;
     struct viewd *viewd;

@@ -26,6 +26,18 @@ void mutex_unlock(struct mutex *m);
 // each function whose name ends in _locked.
 void mutex_assert_held(const struct mutex *m);
 
+// A core has no lock of its own, and a call of it without the shell's lock
+// does harm in one run of thousands. After
+//
+//     #define job_tick(...) MUTEX_NEEDED(job_tick, __VA_ARGS__)
+//
+// each call by a thread that holds no mutex ends the program, and stderr names
+// the line. A shell in which one thread alone uses the core needs no such line.
+#define MUTEX_NEEDED(function, ...)                                            \
+    (mutex_assert_any_held(#function, __FILE__, __LINE__),                     \
+     (function)(__VA_ARGS__))
+void mutex_assert_any_held(const char *function, const char *file, int line);
+
 #include "common/compat/names.h" // IWYU pragma: export
 
 #endif

@@ -31,3 +31,15 @@ void unlocked_check(const char *wait, const struct mutex *own,
     if (is_node())
         abort();
 }
+
+// The opposite rule, of mutex.h.
+void mutex_assert_any_held(const char *function, const char *file, int line)
+{
+    if (mutex_impl_held(NULL) != NULL)
+        return;
+    dprintf(2,
+            "%s:%d: %s is called without a lock, while other threads may use "
+            "the same core (a data race)\n",
+            file, line, function);
+    abort();
+}

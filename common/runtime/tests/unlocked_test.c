@@ -1,6 +1,7 @@
 // unlocked_test.c - no thread waits for other nodes while it holds a mutex.
 #include <signal.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -109,6 +110,31 @@ START_TEST(a_test_is_told_once_and_goes_on)
 }
 END_TEST
 
+static int twice(int n)
+{
+    return 2 * n;
+}
+
+static void call_with_a_lock_and_without(const void *node)
+{
+    begin(node);
+    mutex_lock(&outer);
+    dprintf(2, "result %d\n", MUTEX_NEEDED(twice, 21));
+    mutex_unlock(&outer);
+    MUTEX_NEEDED(twice, 1);
+}
+
+START_TEST(a_call_of_a_core_needs_a_lock)
+{
+    struct child_end end = child_run(call_with_a_lock_and_without, "s1");
+    ck_assert(WIFSIGNALED(end.status));
+    ck_assert_msg(strstr(end.text, "result 42\n" __FILE__ ":") != NULL &&
+                      strstr(end.text, "twice is called without a lock") !=
+                          NULL,
+                  "%s", end.text);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -118,6 +144,8 @@ int main(int argc, char **argv)
          a_thread_without_a_mutex_may_wait, 0},
         {"runtime", "a test that waits with a mutex is told once",
          a_test_is_told_once_and_goes_on, 0},
+        {"runtime", "a call of a core without a lock ends the program",
+         a_call_of_a_core_needs_a_lock, 0},
     };
     return unit_main(argc, argv, "unlocked", tests,
                      sizeof tests / sizeof tests[0]);
