@@ -174,10 +174,13 @@ static void end(void)
     mutex_destroy(&lock);
 }
 
+static uint8_t key; // of all operations: one byte
+
 // True: there was an answer.
 static bool run(Kv__Kind kind, int64_t timeout_ms)
 {
     Kv__Operation op = KV__OPERATION__INIT;
+    op.key = (ProtobufCBinaryData){1, &key};
     op.kind = kind;
     uint32_t attempts = 0;
     Kv__Answer *answer =
@@ -229,6 +232,39 @@ static void expect_append(const char *next, const char *called, int asked,
     free(story);
 }
 
+// The shards with odd numbers go to a second group. It has the same servers,
+// in the same order.
+static void add_group(void)
+{
+    mutex_lock(&lock);
+    Shard__Config *copy = config_copy(config);
+    config->groups = xrealloc(config->groups, 2 * sizeof(Shard__Group *));
+    config->groups[config->n_groups++] = copy->groups[--copy->n_groups];
+    config->groups[1]->gid = 2;
+    for (size_t i = 1; i < config->n_owners; i += 2)
+        config->owners[i] = 2;
+    mutex_unlock(&lock);
+    config_free(copy);
+}
+
+static void use_a_key_of(uint64_t gid)
+{
+    while (config->owners[config_shard_of(slice_of(&key, 1), CONFIG_SHARDS)] !=
+           gid)
+        key++; // ends: both groups have keys of one byte
+}
+
+// A server that fails in one group changes nothing for another group.
+static void expect_a_server_for_each_group(void)
+{
+    use_a_key_of(2);
+    expect_append("x", "12", 0, true);
+    use_a_key_of(1);
+    expect_append("", "1", 0, true);
+    use_a_key_of(2);
+    expect_append("", "2", 0, true);
+}
+
 // An attempt runs, and its reply is lost; then the session has expired. So the
 // clerk cannot know the outcome, and must not run the operation again. That one
 // more server refuses it in between changes nothing.
@@ -254,6 +290,8 @@ static void a_refused_operation_gets_a_new_session(void *arg)
 {
     begin();
     set_config(1, CONFIG_SHARDS, 'a');
+    add_group();
+    use_a_key_of(1);
     expect_append("", "1", 1, true);
     uint64_t before = session;
     expect_append("ww", "111", 2, true);
@@ -263,6 +301,7 @@ static void a_refused_operation_gets_a_new_session(void *arg)
     ck_assert_int_eq(appends, 3);
     ck_assert_msg(session != before && sequence == 1,
                   "the operation was repeated in the session that has expired");
+    expect_a_server_for_each_group();
     end();
 }
 
@@ -342,7 +381,8 @@ static const struct graded_test tests[] = {
     TEST("2.6", 1, GRADED_SAFETY, "a refused operation gets a new session",
          a_refused_operation_gets_a_new_session,
          "A refused operation is repeated under its number, at a server that "
-         "answers; in a new session if its own has expired."),
+         "answers; in a new session if its own has expired. The clerk stays "
+         "with one server of each group."),
     // STAFF BEGIN
     TEST("2.3", 0, GRADED_PROGRESS, "absent masters delay no clerk",
          absent_masters_delay_no_clerk,

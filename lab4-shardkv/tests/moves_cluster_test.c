@@ -231,6 +231,26 @@ static bool all_have(struct cluster *c, char group, uint64_t number)
     return all;
 }
 
+static uint64_t fetches_of_b1(struct cluster *c)
+{
+    return cluster_sent(c, "b1", NULL, "Shards.Fetch").calls;
+}
+
+// No server of a replies: b1 gives up each Fetch at the deadline of the mover,
+// which is much earlier than that of its own log.
+static void expect_fetches_to_end(struct cluster *c)
+{
+    cluster_lose(c, GROUP_A, "Shards.Fetch", 100, 0);
+    uint64_t before = fetches_of_b1(c);
+    cluster_heal(c);
+    eventually(c, fetches_of_b1(c) > before, SOON, "b1 sends a Fetch");
+    before = fetches_of_b1(c);
+    eventually(c, fetches_of_b1(c) > before, SUBMITTED * 3 / 4,
+               "b1 gives up a Fetch at its deadline, and asks the next server");
+    cluster_cut(c, GROUP_B, GROUP_A, CUT_REFUSE);
+    cluster_clear(c);
+}
+
 // Five shards leave a, where they are frozen, and its first server hangs. The
 // receiver waits for that server once, and not for each shard.
 static void pass_a_hung_server(struct cluster *c)
@@ -241,6 +261,7 @@ static void pass_a_hung_server(struct cluster *c)
     uint64_t number = newest(c).number;
     eventually(c, all_have(c, 'a', number), SOON,
                "all servers of a have configuration %d", (int)number);
+    expect_fetches_to_end(c);
     uint64_t before = cluster_sent(c, NULL, "a1", "Shards.Fetch").calls;
     cluster_pause(c, "a1");
     cluster_heal(c);

@@ -243,7 +243,7 @@ static void a_request_has_a_limited_size(void *arg)
     send_all(0, 1);
     for (int i = 0; i <= APPEND_ENTRIES; i++)
         propose(0, 'a');
-    for (int i = 0; i < 2; i++)
+    for (int i = 0; i < 3; i++) // a request begins with the second one
         replication_propose(raft(0), slice_of(zeros, APPEND_BYTES / 2 + 1));
     uint64_t last =
         replication_propose(raft(0), slice_of(zeros, APPEND_BYTES + 1));
