@@ -8,13 +8,13 @@
 #include "common/rpc/server.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
-#include "common/runtime/mutex.h"
 #include "common/runtime/thread.h"
 #include "common/runtime/world.h"
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/rsm.h"
 #include "lab3-paxos/tests/counter.h"
+#include "lab3-paxos/tests/scripted_log.h"
 
 enum {
     REPLICAS = 3,
@@ -270,134 +270,11 @@ static void the_next_slot_waits_for_all(void *arg)
 }
 // STAFF END
 
-// A log with two slots, which other replicas start before they crash: the first
-// at the moment when the replica under test has waited for it until its
-// deadline, the second when that replica has filled the first.
-static struct {
-    struct mutex lock; // guards the rest
-    bool is_stopping;
-    bool is_done;                        // with both slots
-    int64_t started_ms[2], filled_ms[2]; // 0: not yet
-} slow;
-
-static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
-{
-    int err = ERR_TIMEOUT;
-    mutex_lock(&slow.lock);
-    while (!slow.is_stopping && clock_now_ms() < deadline_ms) {
-        mutex_unlock(&slow.lock);
-        clock_sleep_ms(1);
-        mutex_lock(&slow.lock);
-    }
-    if (slow.is_stopping)
-        err = ERR_CLOSED;
-    else if (slow.started_ms[0] == 0)
-        slow.started_ms[0] = clock_now_ms();
-    mutex_unlock(&slow.lock);
-    return err;
-}
-
-static int slow_propose(void *self, int64_t slot, struct slice batch,
-                        int64_t deadline_ms)
-{
-    mutex_lock(&slow.lock);
-    if (slot < 2 && slow.filled_ms[slot] == 0)
-        slow.filled_ms[slot] = clock_now_ms();
-    slow.started_ms[1] = slow.filled_ms[0];
-    mutex_unlock(&slow.lock);
-    return ERR_OK;
-}
-
-static bool slow_read(void *self, int64_t *slot, struct buf *batch)
-{
-    mutex_lock(&slow.lock);
-    bool can_read = *slot < 2 && slow.filled_ms[*slot] != 0;
-    mutex_unlock(&slow.lock);
-    buf_clear(batch);
-    return can_read;
-}
-
-static void slow_done(void *self, int64_t slot)
-{
-    mutex_lock(&slow.lock);
-    slow.is_done = slow.is_done || slot >= 1;
-    mutex_unlock(&slow.lock);
-}
-
-static bool slow_is_done(void)
-{
-    mutex_lock(&slow.lock);
-    bool is_done = slow.is_done;
-    mutex_unlock(&slow.lock);
-    return is_done;
-}
-
-static int64_t slow_highest(void *self)
-{
-    mutex_lock(&slow.lock);
-    int64_t highest = (slow.started_ms[0] != 0) + (slow.started_ms[1] != 0) - 1;
-    mutex_unlock(&slow.lock);
-    return highest;
-}
-
-static int64_t slow_lowest(void *self)
-{
-    return 0;
-}
-
-// A replica on that log, without a node.
-static void start_slow_replica(struct replica *r,
-                               int (*propose)(void *, int64_t, struct slice,
-                                              int64_t),
-                               int64_t (*highest)(void *))
-{
-    r->log = (struct engine){.propose = propose,
-                             .wait = slow_wait,
-                             .read = slow_read,
-                             .done = slow_done,
-                             .highest = highest,
-                             .lowest = slow_lowest};
-    const struct state_machine machine = {counter_apply, &r->counter};
-    mutex_init(&slow.lock);
-    ck_assert_int_eq(rsm_start(&r->log, &machine, TICK_MS, &r->rsm), ERR_OK);
-}
-
-static void stop_slow_replica(struct replica *r)
-{
-    mutex_lock(&slow.lock);
-    slow.is_stopping = true;
-    mutex_unlock(&slow.lock);
-    rsm_stop(r->rsm);
-    rsm_free(r->rsm);
-    mutex_destroy(&slow.lock);
-}
-
-// However long it has waited for the slot before that was started, a replica
-// leaves it to the other one for a few ticks.
-static void expect_patience(void)
-{
-    struct replica r = {0};
-    start_slow_replica(&r, slow_propose, slow_highest);
-    int64_t deadline_ms = clock_now_ms() + SOON_MS;
-    while (!slow_is_done() && clock_now_ms() < deadline_ms)
-        clock_sleep_ms(1);
-    ck_assert_int_eq(rsm_status(r.rsm).next, 2);
-    ck_assert_msg(slow_is_done(), "a replica has applied a slot that it has "
-                                  "proposed itself, and does not call done");
-    stop_slow_replica(&r);
-    for (int slot = 0; slot < 2; slot++) {
-        int waited_ms = (int)(slow.filled_ms[slot] - slow.started_ms[slot]);
-        ck_assert_msg(waited_ms >= 2 * TICK_MS,
-                      "a replica proposes for slot %d, the highest one, %d ms "
-                      "after another replica has started it",
-                      slot, waited_ms);
-    }
-}
-
 // Slot 1 is decided, and no replica has proposed for slot 0.
 static void a_gap_is_filled(void *arg)
 {
     expect_patience();
+    expect_no_gap_after_a_late_decision();
     begin();
     const struct engine *log = &replicas[1].log;
     ck_assert_int_eq(
@@ -414,60 +291,6 @@ static void a_gap_is_filled(void *arg)
     expect_number(&replicas[2], 0);
     expect_equal_states(1);
     end();
-}
-
-// A log that decides nothing. Guarded by slow.lock.
-static struct {
-    int calls;         // of propose
-    int threads, most; // in propose: now, and at any time
-    int64_t until_ms;  // the deadline of the first call
-} stuck;
-
-static int stuck_propose(void *self, int64_t slot, struct slice batch,
-                         int64_t deadline_ms)
-{
-    mutex_lock(&slow.lock);
-    if (stuck.calls++ == 0)
-        stuck.until_ms = deadline_ms;
-    if (++stuck.threads > stuck.most)
-        stuck.most = stuck.threads;
-    mutex_unlock(&slow.lock);
-    int err = slow_wait(self, slot, deadline_ms);
-    mutex_lock(&slow.lock);
-    stuck.threads--;
-    mutex_unlock(&slow.lock);
-    return err;
-}
-
-static int64_t stuck_highest(void *self)
-{
-    mutex_lock(&slow.lock);
-    int64_t highest = stuck.calls > 0 ? 0 : -1;
-    mutex_unlock(&slow.lock);
-    return highest;
-}
-
-// A client waits for so long that its slot looks like a gap. On a busy machine
-// rsm_submit may return late: that is a mistake only if the log was given more
-// time than the client has.
-static void expect_one_proposer_until_the_deadline(void)
-{
-    enum { WAIT_MS = 40 * TICK_MS, LATE_MS = 60 * TICK_MS };
-    struct replica r = {0};
-    start_slow_replica(&r, stuck_propose, stuck_highest);
-    uint64_t number;
-    int64_t begun_ms = clock_now_ms();
-    ck_assert_int_eq(submit(&r, "add", WAIT_MS, &number), ERR_TIMEOUT);
-    int64_t took_ms = clock_now_ms() - begun_ms;
-    stop_slow_replica(&r);
-    ck_assert_msg(took_ms < LATE_MS || stuck.until_ms - begun_ms < LATE_MS,
-                  "rsm_submit had a deadline after %d ms, and returned after "
-                  "%d: propose got a later deadline than the client's",
-                  WAIT_MS, (int)took_ms);
-    ck_assert_msg(stuck.most == 1,
-                  "%d threads are in propose at the same time: a gap is filled "
-                  "through group commit, which lets one thread propose",
-                  stuck.most);
 }
 
 static void without_a_quorum_the_deadline_ends_the_wait(void *arg)

@@ -1,0 +1,241 @@
+// scripted_log.c - see scripted_log.h.
+#include "lab3-paxos/tests/scripted_log.h"
+
+#include <check.h>
+#include <string.h>
+
+#include "common/runtime/clock.h"
+#include "common/runtime/err.h"
+#include "common/runtime/mutex.h"
+#include "lab3-paxos/engine.h"
+#include "lab3-paxos/rsm.h"
+#include "lab3-paxos/tests/counter.h"
+
+enum {
+    TICK_MS = 25,
+    SOON_MS = 8000,
+};
+
+struct replica {
+    struct engine log;
+    struct rsm *rsm;
+    struct counter counter;
+};
+
+// A log with two slots, which other replicas start before they crash: the first
+// at the moment when the replica under test has waited for it until its
+// deadline, the second when that replica has filled the first.
+static struct {
+    struct mutex lock; // guards the rest
+    bool is_stopping;
+    int64_t done; // the replica is done with so many slots
+    int64_t started_ms[2], filled_ms[2]; // 0: not yet
+} slow;
+
+static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
+{
+    int err = ERR_TIMEOUT;
+    mutex_lock(&slow.lock);
+    while (!slow.is_stopping && clock_now_ms() < deadline_ms) {
+        mutex_unlock(&slow.lock);
+        clock_sleep_ms(1);
+        mutex_lock(&slow.lock);
+    }
+    if (slow.is_stopping)
+        err = ERR_CLOSED;
+    else if (slow.started_ms[0] == 0)
+        slow.started_ms[0] = clock_now_ms();
+    mutex_unlock(&slow.lock);
+    return err;
+}
+
+static int slow_propose(void *self, int64_t slot, struct slice batch,
+                        int64_t deadline_ms)
+{
+    mutex_lock(&slow.lock);
+    if (slot < 2 && slow.filled_ms[slot] == 0)
+        slow.filled_ms[slot] = clock_now_ms();
+    slow.started_ms[1] = slow.filled_ms[0];
+    mutex_unlock(&slow.lock);
+    return ERR_OK;
+}
+
+static bool slow_read(void *self, int64_t *slot, struct buf *batch)
+{
+    mutex_lock(&slow.lock);
+    bool can_read = *slot < 2 && slow.filled_ms[*slot] != 0;
+    mutex_unlock(&slow.lock);
+    buf_clear(batch);
+    return can_read;
+}
+
+static void slow_done(void *self, int64_t slot)
+{
+    mutex_lock(&slow.lock);
+    if (slot >= slow.done)
+        slow.done = slot + 1;
+    mutex_unlock(&slow.lock);
+}
+
+static bool slow_is_done(int64_t slots)
+{
+    mutex_lock(&slow.lock);
+    bool is_done = slow.done >= slots;
+    mutex_unlock(&slow.lock);
+    return is_done;
+}
+
+static int64_t slow_highest(void *self)
+{
+    mutex_lock(&slow.lock);
+    int64_t highest = (slow.started_ms[0] != 0) + (slow.started_ms[1] != 0) - 1;
+    mutex_unlock(&slow.lock);
+    return highest;
+}
+
+static int64_t slow_lowest(void *self)
+{
+    return 0;
+}
+
+static const struct engine slow_log = {.propose = slow_propose,
+                                       .wait = slow_wait,
+                                       .read = slow_read,
+                                       .done = slow_done,
+                                       .highest = slow_highest,
+                                       .lowest = slow_lowest};
+
+// A replica without a node, on r->log: slow_log, or one that differs from it.
+static void start_slow_replica(struct replica *r)
+{
+    memset(&slow, 0, sizeof slow);
+    const struct state_machine machine = {counter_apply, &r->counter};
+    mutex_init(&slow.lock);
+    ck_assert_int_eq(rsm_start(&r->log, &machine, TICK_MS, &r->rsm), ERR_OK);
+}
+
+static void stop_slow_replica(struct replica *r)
+{
+    mutex_lock(&slow.lock);
+    slow.is_stopping = true;
+    mutex_unlock(&slow.lock);
+    rsm_stop(r->rsm);
+    rsm_free(r->rsm);
+    mutex_destroy(&slow.lock);
+}
+
+static void await_done(struct replica *r, int64_t slots)
+{
+    int64_t deadline_ms = clock_now_ms() + SOON_MS;
+    while (!slow_is_done(slots) && clock_now_ms() < deadline_ms)
+        clock_sleep_ms(1);
+    ck_assert_int_ge(rsm_status(r->rsm).next, slots);
+    ck_assert_msg(slow_is_done(slots),
+                  "a replica has applied a slot, and does not call done");
+}
+
+void expect_patience(void)
+{
+    struct replica r = {.log = slow_log};
+    start_slow_replica(&r);
+    await_done(&r, 2);
+    stop_slow_replica(&r);
+    for (int slot = 0; slot < 2; slot++) {
+        int waited_ms = (int)(slow.filled_ms[slot] - slow.started_ms[slot]);
+        ck_assert_msg(waited_ms >= 2 * TICK_MS,
+                      "a replica proposes for slot %d, the highest one, %d ms "
+                      "after another replica has started it",
+                      slot, waited_ms);
+    }
+}
+
+// The decision for slot 0 arrives just as a wait for it has timed out.
+static int wait_too_short(void *self, int64_t slot, int64_t deadline_ms)
+{
+    int err = slow_wait(self, slot, deadline_ms);
+    mutex_lock(&slow.lock);
+    slow.filled_ms[0] = clock_now_ms();
+    mutex_unlock(&slow.lock);
+    return err;
+}
+
+static int64_t first_is_highest(void *self)
+{
+    return 0;
+}
+
+void expect_no_gap_after_a_late_decision(void)
+{
+    struct replica r = {.log = slow_log};
+    r.log.wait = wait_too_short;
+    r.log.highest = first_is_highest;
+    start_slow_replica(&r);
+    await_done(&r, 1);
+    clock_sleep_ms(2L * TICK_MS); // for what must not happen
+    stop_slow_replica(&r);
+    ck_assert_msg(slow.filled_ms[1] == 0,
+                  "slot 0 was decided just after the wait for it had timed "
+                  "out; the replica has applied it, and proposes for slot 1, "
+                  "which no replica has started");
+}
+
+// A log that decides nothing. Guarded by slow.lock.
+static struct {
+    int calls;         // of propose
+    int threads, most; // in propose: now, and at any time
+    int64_t until_ms;  // the deadline of the first call
+} stuck;
+
+static int stuck_propose(void *self, int64_t slot, struct slice batch,
+                         int64_t deadline_ms)
+{
+    mutex_lock(&slow.lock);
+    if (stuck.calls++ == 0)
+        stuck.until_ms = deadline_ms;
+    if (++stuck.threads > stuck.most)
+        stuck.most = stuck.threads;
+    mutex_unlock(&slow.lock);
+    int err = slow_wait(self, slot, deadline_ms);
+    mutex_lock(&slow.lock);
+    stuck.threads--;
+    mutex_unlock(&slow.lock);
+    return err;
+}
+
+static int64_t stuck_highest(void *self)
+{
+    mutex_lock(&slow.lock);
+    int64_t highest = stuck.calls > 0 ? 0 : -1;
+    mutex_unlock(&slow.lock);
+    return highest;
+}
+
+// On a busy machine rsm_submit may return late: that is a mistake only if the
+// log was given more time than the client has.
+void expect_one_proposer_until_the_deadline(void)
+{
+    enum { WAIT_MS = 40 * TICK_MS, LATE_MS = 60 * TICK_MS };
+    struct replica r = {.log = slow_log};
+    r.log.propose = stuck_propose;
+    r.log.highest = stuck_highest;
+    start_slow_replica(&r);
+    struct buf reply;
+    buf_init(&reply, GROUP_COMMIT_REPLY_MAX);
+    int64_t begun_ms = clock_now_ms();
+    int err = rsm_submit(r.rsm, slice_text("add"), begun_ms + WAIT_MS, &reply);
+    int64_t took_ms = clock_now_ms() - begun_ms;
+    buf_release(&reply);
+    ck_assert_int_eq(err, ERR_TIMEOUT);
+    stop_slow_replica(&r);
+    ck_assert_msg(took_ms < LATE_MS || stuck.until_ms - begun_ms < LATE_MS,
+                  "rsm_submit had a deadline after %d ms, and returned after "
+                  "%d: propose got a later deadline than the client's",
+                  WAIT_MS, (int)took_ms);
+    ck_assert_msg(stuck.most == 1,
+                  "%d threads are in propose at the same time: a gap is filled "
+                  "through group commit, which lets one thread propose",
+                  stuck.most);
+    ck_assert_msg(slow.done == 0,
+                  "propose has timed out, and the replica "
+                  "calls done for a slot that it has not applied");
+}
