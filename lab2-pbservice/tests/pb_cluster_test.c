@@ -385,7 +385,7 @@ static void a_replaced_primary_answers_no_client(struct cluster *c)
     kv_begin_get(c, "d1", "a");
     expect_not_served(c, "d1");
     kv_begin_put(c, "d1", "a", "older");
-    expect_not_served(c, "d1");
+    expect_end(c, "d1", KV__STATUS__WRONG_SERVER); // s2 has refused the Get
     kv_expect(c, "c2", "a", "new");
 }
 
