@@ -22,10 +22,6 @@
     MUTEX_NEEDED(replica_check_transfer, __VA_ARGS__)
 #define replica_installed(...) MUTEX_NEEDED(replica_installed, __VA_ARGS__)
 #define replica_superseded(...) MUTEX_NEEDED(replica_superseded, __VA_ARGS__)
-#define replica_backup_synced(...)                                             \
-    MUTEX_NEEDED(replica_backup_synced, __VA_ARGS__)
-#define replica_backup_silent(...)                                             \
-    MUTEX_NEEDED(replica_backup_silent, __VA_ARGS__)
 
 struct peer_side {
     Pb__Replica_Service service; // first

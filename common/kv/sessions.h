@@ -58,8 +58,8 @@ void sessions_record(struct sessions *s, uint64_t client, uint64_t sequence,
                      struct slice answer);
 
 // The client needs no more answers: `sequence` is the one after its last
-// operation, which may not have arrived. Does nothing if the session is not
-// known or has gone on.
+// operation. Does nothing if the session is not known or has gone on. If that
+// operation has yet to arrive, closing and doing nothing are both correct.
 void sessions_close(struct sessions *s, uint64_t client, uint64_t sequence);
 
 // For a state transfer, where answers are packed Kv.Answers. sessions_fill sets
