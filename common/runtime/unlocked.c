@@ -38,8 +38,8 @@ void mutex_assert_any_held(const char *function, const char *file, int line)
     if (mutex_impl_held(NULL) != NULL)
         return;
     dprintf(2,
-            "%s:%d: %s is called without a lock, while other threads may use "
-            "the same core (a data race)\n",
+            "mutex missing at %s:%d: %s is called without a lock, while other "
+            "threads may use the same core (a data race)\n",
             file, line, function);
     abort();
 }

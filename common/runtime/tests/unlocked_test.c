@@ -128,10 +128,10 @@ START_TEST(a_call_of_a_core_needs_a_lock)
 {
     struct child_end end = child_run(call_with_a_lock_and_without, "s1");
     ck_assert(WIFSIGNALED(end.status));
-    ck_assert_msg(strstr(end.text, "result 42\n" __FILE__ ":") != NULL &&
-                      strstr(end.text, "twice is called without a lock") !=
-                          NULL,
-                  "%s", end.text);
+    ck_assert_msg(
+        strstr(end.text, "result 42\nmutex missing at " __FILE__ ":") != NULL &&
+            strstr(end.text, "twice is called without a lock") != NULL,
+        "%s", end.text);
 }
 END_TEST
 
