@@ -54,7 +54,7 @@ bool shards_client(struct shards *s, const Kv__Operation *operation,
 bool shards_reconfigure(struct shards *s, const Shard__Config *next);
 
 // Installs a piece that begins with item `from`. False: it is not the next one
-// (G5), or it is malformed; then its shard starts again with item 0.
+// (G5). Or it is, but is malformed: then its shard starts again with item 0.
 bool shards_install(struct shards *s, struct frozen_id id, uint64_t from,
                     const Kv__State *piece, bool last);
 

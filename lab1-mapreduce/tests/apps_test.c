@@ -46,10 +46,13 @@ static const char *map(const struct mr_app *app, const char *text)
     return map_at(app, NULL, "f", 0, slice_text(text));
 }
 
-// Values for reduce: "1 22 333".
+// Values for reduce: "1 22 333". A slice has no NUL at its end, so in `bytes`
+// a digit follows each value.
 struct word_values {
     struct values values;
     const char *rest;
+    char bytes[256];
+    size_t used;
 };
 
 static bool next_word(struct values *values, struct slice *value)
@@ -57,7 +60,10 @@ static bool next_word(struct values *values, struct slice *value)
     struct word_values *v = (struct word_values *)values;
     v->rest += strspn(v->rest, " ");
     size_t size = strcspn(v->rest, " ");
-    *value = slice_of(v->rest, size);
+    ck_assert_uint_lt(v->used + size + 1, sizeof v->bytes);
+    *value = slice_of(memcpy(v->bytes + v->used, v->rest, size), size);
+    v->used += size;
+    v->bytes[v->used++] = '7';
     v->rest += size;
     return size > 0;
 }
@@ -66,7 +72,7 @@ static const char *reduce(const struct mr_app *app, const char *key,
                           const char *words)
 {
     printer = (struct printer){.emitter.emit = print_pair};
-    struct word_values v = {{next_word}, words};
+    struct word_values v = {.values = {next_word}, .rest = words};
     app->reduce(slice_text(key), &v.values, &printer.emitter);
     return printer.text;
 }

@@ -416,6 +416,20 @@ static void expect_kinds_told_apart(void)
     job_free(job);
 }
 
+// A worker that was forgotten is known again from its next heartbeat on.
+static void expect_a_heartbeat_to_make_known(void)
+{
+    begin_job(0, 1);
+    struct assignment r0 = expect_work("old", TASK_REDUCE, 0, 1);
+    done("old", r0);
+    ask_as_others(JOB_WORKERS_MAX);
+    heard("old", r0);
+    ck_assert_msg(job_workers_to_dismiss(job, now_ms) == 1,
+                  "a worker that was forgotten sends a heartbeat, and does not "
+                  "count among the workers to dismiss");
+    job_free(job);
+}
+
 START_TEST(only_its_own_heartbeat_keeps_a_task)
 {
     begin_job(2, 1);
@@ -430,6 +444,7 @@ START_TEST(only_its_own_heartbeat_keeps_a_task)
     expect_work("cid", TASK_MAP, 1, 2);
     job_free(job);
     expect_kinds_told_apart();
+    expect_a_heartbeat_to_make_known();
 }
 END_TEST
 
@@ -533,6 +548,17 @@ static void expect_copy_to_survive_a_failure(void)
     job_free(job);
 }
 
+// The failures of backup copies count, although the first attempt still runs.
+static void expect_failed_copies_to_count(void)
+{
+    begin_job(1, 1);
+    pass(JOB_BACKUP_MS, "ann", expect_work("ann", TASK_MAP, 0, 1));
+    for (uint32_t i = 0; i < JOB_FAILURES_MAX; i++)
+        failed("bob", expect_work("bob", TASK_MAP, 0, 2 + i));
+    expect_order("bob", JOB_EXIT);
+    job_free(job);
+}
+
 START_TEST(backup_goes_to_an_idle_worker)
 {
     begin_job(2, 1);
@@ -552,6 +578,7 @@ START_TEST(backup_goes_to_an_idle_worker)
     expect_copy_continues();
     expect_both_to_be_given_up();
     expect_copy_to_survive_a_failure();
+    expect_failed_copies_to_count();
 }
 END_TEST
 
@@ -675,6 +702,21 @@ static void expect_time_of_the_copy(void)
     job_free(job);
 }
 
+// Nor does a late success get the time of the attempt that runs now.
+static void expect_time_of_another_not_counted(void)
+{
+    begin_job(2, 1);
+    struct assignment late = expect_work("ann", TASK_MAP, 0, 1);
+    now_ms += JOB_SILENT_MS;
+    tick();
+    pass(10 * JOB_BACKUP_MS, "bob", expect_work("bob", TASK_MAP, 0, 2));
+    done("ann", late);
+    struct assignment slow = expect_work("ann", TASK_MAP, 1, 1);
+    pass(JOB_BACKUP_MS, "ann", slow);
+    expect_work("bob", TASK_MAP, 1, 2);
+    job_free(job);
+}
+
 // An attempt that failed has not done its task, however long it took.
 static void expect_failed_time_not_counted(void)
 {
@@ -702,6 +744,7 @@ START_TEST(mean_time_is_that_of_the_same_kind)
     job_free(job);
     expect_lost_time_not_counted();
     expect_time_of_the_copy();
+    expect_time_of_another_not_counted();
     expect_failed_time_not_counted();
 }
 END_TEST

@@ -337,6 +337,23 @@ static void expect_a_leave_balances_moves(void)
     expect_share(2, SHARDS / 2);
 }
 
+// To balance after each of the two groups would move a shard of group 1, too.
+static void expect_two_groups_to_leave_at_once(void)
+{
+    static const uint64_t owners[SHARDS] = {3, 4, 1, 1, 1, 1, 1, 2, 2, 2};
+    begin();
+    join_two(1, 2);
+    join_two(3, 4);
+    for (uint32_t s = 0; s < SHARDS; s++)
+        move(s, owners[s]);
+    expect(OK, leave_two(3, 4));
+    for (uint32_t s = 2; s < SHARDS; s++)
+        ck_assert_msg(result()->owners[s] == owners[s],
+                      "groups 3 and 4 leave together, and shard %u of group %d "
+                      "moves without need",
+                      s, (int)owners[s]);
+}
+
 static void all_groups_join_or_none(void *arg)
 {
     begin();
@@ -355,6 +372,7 @@ static void all_groups_join_or_none(void *arg)
     expect_a_group_may_rejoin();
     expect_a_join_balances_moves();
     expect_a_leave_balances_moves();
+    expect_two_groups_to_leave_at_once();
 }
 
 // --- C3: Move --------------------------------------------------------------
@@ -418,6 +436,7 @@ static void expect_unknown_groups_are_refused(void)
     begin();
     expect(NO_GROUP, leave(1));
     expect(NO_GROUP, move(0, 1));
+    expect(NO_GROUP, move(0, 0)); // the shard is unassigned, and 0 is no group
     join(1);
     join(2);
     leave(2);

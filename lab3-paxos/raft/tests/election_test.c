@@ -297,6 +297,22 @@ static void expect_a_candidate_to_learn_it(void)
     ck_assert_uint_eq(raft(2)->current_term, 4);
 }
 
+// The leader no longer needs this vote, but the term in the refusal counts.
+static void expect_a_late_refusal_to_count(void)
+{
+    servers_begin(3, 1);
+    ck_assert(elect(0, "1"));
+    Raft__VoteRequest request = RAFT__VOTE_REQUEST__INIT;
+    request.term = 1;
+    Raft__VoteReply refusal = RAFT__VOTE_REPLY__INIT;
+    refusal.term = 2;
+    election_on_reply(raft(0), 2, &request, &refusal, now_ms);
+    ck_assert_msg(raft(0)->role == RAFT_FOLLOWER && raft(0)->current_term == 2,
+                  "the leader of term 1 gets a late refusal of its vote with "
+                  "term 2, and does not become a follower in that term");
+    servers_end();
+}
+
 static void a_higher_term_makes_a_follower(void *arg)
 {
     servers_begin(3, 1);
@@ -320,6 +336,7 @@ static void a_higher_term_makes_a_follower(void *arg)
                       4);
     expect_a_candidate_to_learn_it();
     servers_end();
+    expect_a_late_refusal_to_count();
 }
 
 // --- The registry ----------------------------------------------------------
