@@ -59,7 +59,7 @@ void sessions_record(struct sessions *s, uint64_t client, uint64_t sequence,
 
 // The client needs no more answers: `sequence` is the one after its last
 // operation. Does nothing if the session is not known or has gone on. If that
-// operation has yet to arrive, closing and doing nothing are both correct.
+// operation has yet to arrive, the session may close or stay open.
 void sessions_close(struct sessions *s, uint64_t client, uint64_t sequence);
 
 // For a state transfer, where answers are packed Kv.Answers. sessions_fill sets
