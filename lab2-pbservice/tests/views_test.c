@@ -232,6 +232,11 @@ static void the_first_idle_server_becomes_backup(void *arg)
     expect(3, "s1", "s3");
 
     begin_with_three();
+    PASS(2, {"s1", 2}, {"s2", 2}, {"s4", 0}); // two pings of s3 are lost
+    ping("s2", 0);
+    expect(3, "s1", "s3");
+
+    begin_with_three();
     ping("s4", 0);
     ping("s5", 0);
     ping("s6", 0);
