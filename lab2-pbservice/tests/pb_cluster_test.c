@@ -986,7 +986,7 @@ a_backup_cut_off_from_the_view_service_is_replaced(struct cluster *c)
 // backup, and that server never serves.
 static void a_state_that_is_too_large_is_not_transferred(struct cluster *c)
 {
-    enum { SIZE = 1 << 20, KEYS = 65 };
+    enum { SIZE = 1 << 20, KEYS = 63 };
     begin_alone(c);
     char *value = malloc(SIZE);
     memset(value, 'x', SIZE);
@@ -997,6 +997,9 @@ static void a_state_that_is_too_large_is_not_transferred(struct cluster *c)
         kv_done(c, "c1");
     }
     free(value);
+    // The pairs alone would fit, but not with the answers to these Appends.
+    kv_append(c, "c2", "0", "");
+    kv_append(c, "c3", "0", "");
     start_server(c, "s2");
     await_view(c, "s1", "s2");
     kv_put(c, "c1", "a", "1");
