@@ -27,7 +27,7 @@ void mutex_unlock(struct mutex *m);
 void mutex_assert_held(const struct mutex *m);
 
 // A core has no lock of its own, and a call of it without the shell's lock
-// does harm in one run of thousands. After
+// seldom does harm in a test. After
 //
 //     #define job_tick(...) MUTEX_NEEDED(job_tick, __VA_ARGS__)
 //
