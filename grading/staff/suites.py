@@ -16,6 +16,7 @@ import record
 
 OUT = "build/debug"
 RUN_TESTS = OUT + "/bin/run-tests"
+SEARCHES = "search_cluster_test-sim"  # how the names of their programs end
 POLL_S = 0.01
 END = object()  # of an iterator
 GRACE_S = 10  # run-tests ends what it has started within it

@@ -39,7 +39,7 @@ def share() -> int:
 
 def worlds(tests: Iterable[suites.Test]) -> list[str]:
     return sorted({test.program for test in tests
-                   if test.program.endswith("search_cluster_test-sim")})
+                   if test.program.endswith(suites.SEARCHES)})
 
 
 def drawn(tests: Iterable[suites.Test]) -> list[suites.Test]:
