@@ -17,6 +17,8 @@
 enum {
     KILL_MS = 5,  // from one kill to the next, as long as there is progress
     IN_VAIN = 10, // kills without progress: then they come half as often
+    KILLS = 10,   // the test is about more than so many
+    JOBS_MAX = 10,
 };
 
 static void begin_bible(void)
@@ -103,9 +105,9 @@ static size_t kill_until_end(pid_t run)
     return killed;
 }
 
-START_TEST(killed_workers_do_not_matter)
+// How many workers were killed in one job; 0 if no task had to run again.
+static size_t run_with_kills(void)
 {
-    begin_bible();
     const char *const arguments[] = {"run",   "--app",     "wc",  "--split",
                                      "30000", "--out",     "out", "--workers",
                                      "3",     "bible.txt", NULL};
@@ -113,11 +115,26 @@ START_TEST(killed_workers_do_not_matter)
     size_t killed = kill_until_end(run);
     int status = shell_wait(run);
     char *text = shell_read("stderr", NULL);
-    ck_assert_msg(status == 0 && strstr(text, "re-executions: 0,") == NULL,
-                  "%s", text);
+    ck_assert_msg(status == 0, "%s", text);
+    bool ran_again = strstr(text, "re-executions: 0,") == NULL;
     free(text);
-    ck_assert_uint_gt(killed, 10);
     expect_wanted("out");
+    ck_assert_int_eq(shell_run("rm -r out"), 0);
+    return ran_again ? killed : 0;
+}
+
+// On a busy machine a job can end while this process waits for its turn to
+// kill. So kills are added up over jobs, each of which must be right.
+START_TEST(killed_workers_do_not_matter)
+{
+    begin_bible();
+    size_t killed = 0;
+    for (int job = 0; job < JOBS_MAX && killed <= KILLS; job++)
+        killed += run_with_kills();
+    ck_assert_msg(killed > KILLS,
+                  "of %d jobs, those that report re-executions have lost %zu "
+                  "workers; the test needs more than %d",
+                  JOBS_MAX, killed, KILLS);
 }
 END_TEST
 
