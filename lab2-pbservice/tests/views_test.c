@@ -247,6 +247,12 @@ static void the_first_idle_server_becomes_backup(void *arg)
     ping("s1", 3);
     ping("s4", 0);
     expect(4, "s1", "s2");
+
+    begin_with_three();
+    PASS(VIEWS_DEAD_TICKS, {"s1", 2}, {"s2", 2}, {"s4", 2});
+    ping("s3", 2); // it was dead, so it is newer than s4 now
+    ping("s2", 0);
+    expect(3, "s1", "s4");
 }
 
 static void a_silent_primary_without_a_backup_stays(void *arg)
