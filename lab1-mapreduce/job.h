@@ -4,7 +4,7 @@
 // attempt, with a number of its own. Several attempts at one task do no harm,
 // since each file that they write appears once (engine/task.h). So the master
 // need not know whether a worker is dead: if an attempt shows no sign of life
-// for too long, it gives the task to another worker, and the first report
+// for too long, it gives the task to another worker, and the first success
 // counts (section 3.3 of the paper).
 //
 // No function here waits, locks, reads a clock or sends: each one goes from

@@ -174,6 +174,8 @@ START_TEST(tasks_are_given_out_until_all_are_done)
     ck_assert_ptr_null(job_failure(job));
     expect_order("ann", JOB_EXIT);
     struct job_status status = job_status(job);
+    ck_assert_uint_eq(status.maps, 2);
+    ck_assert_uint_eq(status.reduces, 1);
     ck_assert_uint_eq(status.maps_done, 2);
     ck_assert_uint_eq(status.reduces_done, 1);
     ck_assert_uint_eq(status.attempts, 3);
@@ -246,6 +248,33 @@ static void expect_forgotten_worker_to_be_dismissed(void)
     job_free(job);
 }
 
+static void expect_waiting_worker_to_be_dismissed(void)
+{
+    begin_job(0, 1);
+    struct assignment last = expect_work("ann", TASK_REDUCE, 0, 1);
+    expect_order("cid", JOB_WAIT);
+    now_ms += JOB_SILENT_MS / 2;
+    expect_order("cid", JOB_WAIT); // a message, too
+    done("ann", last);
+    expect_order("ann", JOB_EXIT);
+    now_ms += JOB_LEAVE_MS - 1;
+    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    job_free(job);
+}
+
+static void expect_dismissed_worker_to_stay_so(void)
+{
+    begin_job(2, 1);
+    do_task("ann");
+    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    do_task("ann");
+    do_task("ann");
+    expect_order("ann", JOB_EXIT);
+    done("ann", (struct assignment){TASK_REDUCE, 0, 1}); // arrives late
+    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 0);
+    job_free(job);
+}
+
 START_TEST(each_worker_is_told_to_exit)
 {
     begin_job(1, 1);
@@ -267,6 +296,8 @@ START_TEST(each_worker_is_told_to_exit)
     }
     job_free(job);
     expect_forgotten_worker_to_be_dismissed();
+    expect_waiting_worker_to_be_dismissed();
+    expect_dismissed_worker_to_stay_so();
 }
 END_TEST
 
@@ -380,6 +411,17 @@ static void expect_last_heartbeats_to_count(void)
     job_free(job);
 }
 
+static void expect_unknown_attempts_not_wanted(void)
+{
+    begin_job(2, 1);
+    expect_work("ann", TASK_MAP, 0, 1);
+    ck_assert(!heard("ann", (struct assignment){TASK_MAP, 0, 0}));
+    ck_assert(!heard("ann", (struct assignment){TASK_MAP, 0, 2}));
+    ck_assert(!heard("ann", (struct assignment){TASK_MAP, 1, 1}));
+    ck_assert(!heard("ann", (struct assignment){TASK_REDUCE, 0, 1}));
+    job_free(job);
+}
+
 START_TEST(worker_that_is_heard_keeps_its_task)
 {
     begin_job(1, 1);
@@ -398,6 +440,7 @@ START_TEST(worker_that_is_heard_keeps_its_task)
     expect_nothing_wanted_of_a_failed_job();
     expect_heartbeats_to_count_as_messages();
     expect_last_heartbeats_to_count();
+    expect_unknown_attempts_not_wanted();
 }
 END_TEST
 
@@ -448,6 +491,19 @@ START_TEST(only_its_own_heartbeat_keeps_a_task)
 }
 END_TEST
 
+static void expect_restart_is_no_failure(void)
+{
+    begin_job(1, 1);
+    uint32_t attempt = 1;
+    while (attempt <= 2 * JOB_FAILURES_MAX) // restarted again and again
+        expect_work("ann", TASK_MAP, 0, attempt++);
+    ck_assert_uint_eq(job_status(job).failures, 0);
+    for (int i = 1; i < JOB_FAILURES_MAX; i++)
+        failed("ann", expect_work("ann", TASK_MAP, 0, attempt++));
+    ck_assert(!job_is_over(job));
+    job_free(job);
+}
+
 START_TEST(worker_that_asks_again_has_lost_its_task)
 {
     begin_job(2, 1);
@@ -459,8 +515,23 @@ START_TEST(worker_that_asks_again_has_lost_its_task)
     pass(JOB_SILENT_MS, "ann", lost); // which does not keep the other one
     ck_assert_uint_eq(job_status(job).live, 0);
     job_free(job);
+    expect_restart_is_no_failure();
 }
 END_TEST
+
+static void expect_success_from_any_worker(void)
+{
+    begin_job(2, 1);
+    done("bob", expect_work("ann", TASK_MAP, 0, 1));
+    ck_assert_uint_eq(job_status(job).maps_done, 1);
+    ck_assert_uint_eq(job_status(job).live, 0);
+    struct assignment old = expect_work("ann", TASK_MAP, 1, 1);
+    now_ms += JOB_SILENT_MS;
+    tick();
+    done("cid", old);
+    ck_assert_uint_eq(job_status(job).maps_done, 2);
+    job_free(job);
+}
 
 START_TEST(late_report_counts_and_harms_nobody)
 {
@@ -486,6 +557,7 @@ START_TEST(late_report_counts_and_harms_nobody)
     done("ann", r0);
     ck_assert(!heard("ann", r0)); // the job is over
     job_free(job);
+    expect_success_from_any_worker();
 }
 END_TEST
 
@@ -559,6 +631,33 @@ static void expect_failed_copies_to_count(void)
     job_free(job);
 }
 
+static void expect_restart_to_end_one_attempt(void)
+{
+    begin_with_copy();
+    expect_order("ann", JOB_WAIT); // restarted; bob's copy goes on
+    ck_assert_uint_eq(job_status(job).live, 1);
+    job_free(job);
+    begin_with_copy();
+    expect_work("bob", TASK_MAP, 0, 3); // restarted; ann's attempt goes on
+    ck_assert_uint_eq(job_status(job).live, 2);
+    ck_assert_uint_eq(job_status(job).backups, 2);
+    job_free(job);
+}
+
+static void expect_failed_job_to_end_both(void)
+{
+    begin_job(0, 2);
+    pass(JOB_BACKUP_MS, "ann", expect_work("ann", TASK_REDUCE, 0, 1));
+    struct assignment bad = expect_work("bob", TASK_REDUCE, 1, 1);
+    expect_work("cid", TASK_REDUCE, 0, 2);
+    failed("bob", bad);
+    for (uint32_t i = 2; i <= JOB_FAILURES_MAX; i++)
+        failed("bob", expect_work("bob", TASK_REDUCE, 1, i));
+    ck_assert(job_is_over(job));
+    ck_assert_uint_eq(job_status(job).live, 0);
+    job_free(job);
+}
+
 START_TEST(backup_goes_to_an_idle_worker)
 {
     begin_job(2, 1);
@@ -571,6 +670,7 @@ START_TEST(backup_goes_to_an_idle_worker)
     struct assignment copy = expect_work("bob", TASK_MAP, 0, 2);
     expect_order("cid", JOB_WAIT); // two are enough
     done("bob", copy);
+    ck_assert_uint_eq(job_status(job).live, 0);
     ck_assert(!heard("ann", slow));
     ck_assert_uint_eq(job_status(job).backups, 1);
     ck_assert_uint_eq(job_status(job).reexecutions, 0);
@@ -579,6 +679,8 @@ START_TEST(backup_goes_to_an_idle_worker)
     expect_both_to_be_given_up();
     expect_copy_to_survive_a_failure();
     expect_failed_copies_to_count();
+    expect_restart_to_end_one_attempt();
+    expect_failed_job_to_end_both();
 }
 END_TEST
 
@@ -652,6 +754,21 @@ static void expect_mean_of_known_times(void)
     job_free(job);
 }
 
+static void expect_mean_time_of_reduces(void)
+{
+    begin_job(1, 2);
+    do_task("ann");
+    struct assignment r0 = expect_work("ann", TASK_REDUCE, 0, 1);
+    pass(4000, "ann", r0);
+    done("ann", r0);
+    struct assignment r1 = expect_work("ann", TASK_REDUCE, 1, 1);
+    pass(7900, "ann", r1);
+    expect_order("bob", JOB_WAIT);
+    pass(100, "ann", r1);
+    expect_work("bob", TASK_REDUCE, 1, 2);
+    job_free(job);
+}
+
 START_TEST(long_tasks_are_no_stragglers)
 {
     begin_job(2, 1);
@@ -666,6 +783,7 @@ START_TEST(long_tasks_are_no_stragglers)
     job_free(job);
     expect_mean_of_all_done_tasks();
     expect_mean_of_known_times();
+    expect_mean_time_of_reduces();
 }
 END_TEST
 
@@ -762,6 +880,33 @@ END_TEST
 
 // --- Failures --------------------------------------------------------------
 
+// The order in which tasks became idle does not matter.
+static void expect_smallest_number_first(void)
+{
+    begin_job(4, 1);
+    struct assignment m0 = expect_work("ann", TASK_MAP, 0, 1);
+    struct assignment m1 = expect_work("bob", TASK_MAP, 1, 1);
+    struct assignment m2 = expect_work("cid", TASK_MAP, 2, 1);
+    failed("bob", m1);
+    failed("ann", m0);
+    failed("cid", m2);
+    expect_work("ann", TASK_MAP, 0, 2);
+    expect_work("bob", TASK_MAP, 1, 2);
+    expect_work("cid", TASK_MAP, 2, 2);
+    job_free(job);
+}
+
+static void expect_job_to_recover(void)
+{
+    begin_job(0, 1);
+    failed("ann", expect_work("ann", TASK_REDUCE, 0, 1));
+    ck_assert_ptr_null(job_failure(job));
+    do_task("ann");
+    ck_assert(job_is_over(job));
+    ck_assert_ptr_null(job_failure(job));
+    job_free(job);
+}
+
 START_TEST(failed_task_is_tried_again)
 {
     begin_job(1, 1);
@@ -773,6 +918,8 @@ START_TEST(failed_task_is_tried_again)
     ck_assert_uint_eq(job_status(job).failures, JOB_FAILURES_MAX - 1);
     ck_assert_uint_eq(job_status(job).reexecutions, JOB_FAILURES_MAX - 1);
     job_free(job);
+    expect_smallest_number_first();
+    expect_job_to_recover();
 }
 END_TEST
 
