@@ -1075,6 +1075,11 @@ static void expect_pauses_after_failures(struct cluster *c)
     cluster_kill(c, "s2");
     cluster_kill(c, "s1");
     expect_pauses(c, "ViewService.Get");
+    cluster_restart(c, "s1", DISK_LOST); // both answer WRONG_SERVER permanently
+    cluster_restart(c, "s2", DISK_LOST);
+    uint64_t puts = calls_of(c, "KeyValue.Put");
+    eventually(c, calls_of(c, "KeyValue.Put") > puts, SOON, "c1 tries again");
+    expect_pauses(c, "ViewService.Get");
 }
 
 // All calls between all nodes, but pings and clients' operations.

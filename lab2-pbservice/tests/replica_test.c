@@ -180,16 +180,22 @@ static void expect_old_views_ignored(void)
 static void a_demoted_server_counts_as_empty(void *arg)
 {
     begin_as_primary();
-    adopt(2, "s1", "s2", true);
+    ck_assert(adopt(2, "s1", "s2", true));
     ck_assert_int_eq(s2.state, BACKUP_EMPTY);
     begin_as_backup();
-    adopt(3, "s1", "s3", true);
+    ck_assert(adopt(3, "s1", "s3", true));
     ck_assert_int_eq(s2.state, IDLE);
     ck_assert_uint_eq(s2.ping, 3); // it would count as restarted with 0
     adopt(4, "s1", "s2", true);
     ck_assert_int_eq(s2.state, BACKUP_EMPTY);
+    ck_assert_int_eq(replica_check_forward(&s2, 4, "s1", 7), REPLICA_WAIT);
     replica_installed(&s2, 6); // s1 never learned that s2 had batch 7
     ck_assert_int_eq(replica_check_forward(&s2, 4, "s1", 7), REPLICA_APPLY);
+
+    begin_as_backup();
+    adopt(4, "s1", "s2", false); // it has missed view 3, in which s1 was alone
+    ck_assert_int_eq(s2.state, BACKUP_EMPTY);
+    ck_assert_int_eq(replica_check_transfer(&s2, 4, "s1"), REPLICA_APPLY);
 }
 
 // --- Consent ---------------------------------------------------------------
@@ -255,6 +261,9 @@ static void a_superseded_primary_serves_no_client(void *arg)
     adopt(3, "s2", "", false); // it is primary of the newer view as well
     adopt(3, "s2", "", true);
     ck_assert(replica_serves(&s2));
+    adopt(4, "s2", "s3", false);
+    replica_superseded(&s2, 4); // during the state transfer
+    ck_assert(!replica_is_primary(&s2));
 }
 
 // --- The registry ----------------------------------------------------------

@@ -82,6 +82,14 @@ static void expect_oldest_session_removed(void)
     ck_assert_uint_eq(sessions_count(table), SESSIONS_MAX);
     ck_assert_int_eq(find(1, 2), SESSIONS_RETRY);
     ck_assert_int_eq(find(2, 2), SESSIONS_EXPIRED);
+    enum { SIZE = SESSIONS_BYTES_MAX / 4 }; // both limits at once
+    char *large = calloc(1, SIZE);
+    ck_assert_ptr_nonnull(large);
+    for (uint64_t i = 2; i <= 6; i++)
+        sessions_record(table, SESSIONS_MAX + i, 1, slice_of(large, SIZE));
+    free(large);
+    ck_assert_uint_eq(sessions_count(table), SESSIONS_MAX);
+    ck_assert_uint_le(sessions_bytes(table), SESSIONS_BYTES_MAX);
     sessions_free(table);
 }
 
@@ -101,7 +109,7 @@ static void expect_oldest_answers_removed(void)
                   "an empty answer was removed, although that makes no room");
     ck_assert_int_eq(find(1, 1), SESSIONS_EXPIRED); // it ran: it is not NEW
     ck_assert_int_eq(find(1, 2), SESSIONS_NEW);
-    ck_assert_int_eq(find(4, 1), SESSIONS_RETRY); // there is room for this one
+    ck_assert_int_eq(find(3, 1), SESSIONS_RETRY); // it just fits
     ck_assert_int_eq(find(6, 1), SESSIONS_RETRY);
     sessions_record(table, 1, 2, slice_text("small")); // the session goes on
     ck_assert_int_eq(find(1, 2), SESSIONS_RETRY);

@@ -154,6 +154,9 @@ static void the_view_stays_while_its_members_are_alive(void *arg)
     PASS(1000, {"s1", 2}, {"s2", 2}, {"s3", 2});
     PASS(2 * VIEWS_DEAD_TICKS, {"s1", 1}, {"s2", 1}, {"s3", 1}); // late pings
     expect(2, "s1", "s2");
+    PASS(2 * VIEWS_DEAD_TICKS, {"s1", 77}, {"s2", 77}); // numbers of no view
+    ping("s1", 2);
+    expect(2, "s1", "s2");
 }
 
 // --- Deaths ----------------------------------------------------------------
@@ -195,6 +198,15 @@ static void promotion_and_a_new_backup_are_one_step(void *arg)
 {
     begin_with_three();
     PASS(VIEWS_DEAD_TICKS, {"s2", 2}, {"s3", 2});
+    expect(3, "s2", "s3");
+}
+
+static void a_dead_backup_never_becomes_primary(void *arg)
+{
+    begin_with_three();
+    PASS(2 * VIEWS_DEAD_TICKS, {"s3", 2}); // s1 and s2 die together
+    expect(2, "s1", "s2");
+    ping("s2", 2); // it was paused
     expect(3, "s2", "s3");
 }
 
@@ -263,6 +275,9 @@ static void a_silent_primary_without_a_backup_stays(void *arg)
     for (int i = 0; i < 3 * VIEWS_DEAD_TICKS; i++)
         tick();
     expect(1, "s1", "");
+    struct views_server s;
+    ck_assert(views_server(views, 0, &s));
+    ck_assert_int_eq(s.missed, VIEWS_DEAD_TICKS);
     ping("s2", 0);
     expect(1, "s1", ""); // s1 may be dead: who would send the data?
     ping("s1", 1);
@@ -274,11 +289,8 @@ static void a_silent_primary_without_a_backup_stays(void *arg)
 static void a_restarted_primary_is_replaced_at_once(void *arg)
 {
     begin_with_three();
-    ping("s1", 0); // it restarts within a tick
-    struct view now = views_current(views);
-    ck_assert_uint_eq(now.number, 3);
-    ck_assert_str_eq(now.primary.text, "s2");
-    ck_assert(!node_name_is_none(&now.backup));
+    ping("s1", 0);         // it restarts within a tick
+    expect(3, "s2", "s1"); // s1 is idle now, and has pinged before s3
 }
 
 static void a_restarted_primary_can_be_backup_at_once(void *arg)
@@ -327,6 +339,7 @@ static void a_restarted_idle_server_is_listed_once(void *arg)
     ping("s3", 0);
     struct views_server s;
     ck_assert(views_server(views, 2, &s));
+    ck_assert_msg(!s.empty, "s3 is not in the view, so it is not empty");
     ck_assert(!views_server(views, 3, &s));
     PASS(VIEWS_DEAD_TICKS, {"s1", 2}, {"s3", 2});
     expect(3, "s1", "s3");
@@ -389,6 +402,15 @@ static void a_backup_that_dies_before_the_acknowledgement_is_replaced(void *arg)
     expect(2, "s1", "s2");
     ping("s1", 2);
     expect(3, "s1", "s3");
+
+    begin();
+    ping("s1", 0);
+    ping("s1", 1);
+    ping("s2", 0);
+    PASS(VIEWS_DEAD_TICKS, {"s1", 1});
+    ping("s2", 2); // it was paused, and is alive again
+    ping("s1", 2);
+    expect(2, "s1", "s2");
 }
 
 static void only_the_primary_acknowledges_a_view(void *arg)
@@ -617,10 +639,11 @@ static const struct graded_test tests[] = {
         a_restarted_idle_server_is_listed_once),
     GRADED_EACH("1.4", 1, GRADED_SAFETY,
                 "an empty server never becomes primary",
-                "The next primary is a member of this view that has not "
-                "restarted in it.",
+                "The next primary is a member of this view that is alive and "
+                "has not restarted in it.",
                 an_empty_server_never_becomes_primary,
                 an_idle_server_never_becomes_primary,
+                a_dead_backup_never_becomes_primary,
                 a_lone_restarted_primary_is_never_its_own_backup,
                 the_rules_hold_for_random_pings),
     GRADED("1.5", 0, GRADED_SAFETY,
