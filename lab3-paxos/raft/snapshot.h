@@ -8,7 +8,8 @@
 //
 //  I1  It refuses if the leader's term is lower than its own.
 //
-//  I2  The first piece begins a new snapshot.
+//  I2  The first piece begins a new snapshot. If it is a duplicate, the pieces
+//      that have arrived since may stay.
 //
 //  I3  A piece is added at its offset.
 //

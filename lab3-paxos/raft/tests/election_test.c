@@ -118,6 +118,29 @@ static void late_votes_do_not_count(void *arg)
     servers_end();
 }
 
+static void expect_each_server_to_count_once(void)
+{
+    servers_begin(5, 1);
+    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+    Raft__VoteRequest request = vote_request(0, 0, 0, 0);
+    request.pre_vote = true;
+    Raft__VoteReply yes = RAFT__VOTE_REPLY__INIT;
+    yes.vote_granted = true;
+    for (int i = 0; i < 2; i++)
+        election_on_reply(raft(0), 1, &request, &yes, now_ms);
+    ck_assert_int_eq(raft(0)->role, RAFT_PRE_CANDIDATE);
+    send_one(0, 2);
+    request.pre_vote = false;
+    request.term = yes.term = 1;
+    for (int i = 0; i < 2; i++)
+        election_on_reply(raft(0), 1, &request, &yes, now_ms);
+    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
+    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+    send_one(0, 2); // one promise; server 1's vote is not one
+    ck_assert_int_eq(raft(0)->role, RAFT_PRE_CANDIDATE);
+    servers_end();
+}
+
 // Servers 0 and 1 stand for election at the same time.
 static void a_split_vote_has_a_second_round(void *arg)
 {
@@ -132,6 +155,7 @@ static void a_split_vote_has_a_second_round(void *arg)
     }
     ck_assert(!votes(0, 1, 1, 0, 0));
     ck_assert(!votes(1, 0, 1, 0, 0));
+    ck_assert(promises(0, 1, 1, 0, 0)); // E2: a candidate has no leader
     raft_tick(raft(0), pass(2 * ELECTION_TICKS)); // C4
     // A vote of the first round arrives now. It is not a promise in the
     // pre-vote, and does not count in the second round.
@@ -156,6 +180,7 @@ static void a_split_vote_has_a_second_round(void *arg)
     election_on_reply(raft(0), 1, &first, &late, now_ms);
     ck_assert_str_eq(log_text(0), "2-");
     servers_end();
+    expect_each_server_to_count_once();
     late_votes_do_not_count(arg);
     a_majority_elects_a_leader(arg);
     a_single_server_elects_itself(arg);
@@ -263,6 +288,26 @@ static void a_server_that_was_cut_off_does_not_depose_the_leader(void *arg)
     servers_end();
 }
 
+static void expect_half_to_be_no_majority(void)
+{
+    servers_begin(4, 1);
+    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+    send_one(0, 1);
+    ck_assert_int_eq(raft(0)->role, RAFT_PRE_CANDIDATE);
+    send_one(0, 2);
+    send_one(0, 1);
+    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
+    send_one(0, 2);
+    ck_assert_int_eq(raft(0)->role, RAFT_LEADER);
+    for (int i = 0; i < 2 && raft(0)->role == RAFT_LEADER; i++) {
+        pass(2 * ELECTION_TICKS);
+        send_all(0, 1);
+        raft_tick(raft(0), now_ms);
+    }
+    ck_assert_int_eq(raft(0)->role, RAFT_FOLLOWER);
+    servers_end();
+}
+
 static void a_leader_without_a_majority_resigns(void *arg)
 {
     servers_begin(5, 1);
@@ -285,6 +330,7 @@ static void a_leader_without_a_majority_resigns(void *arg)
     ck_assert_int_eq(raft(0)->leader, NO_SERVER);
     ck_assert(!votes(0, 1, 1, 9, 1)); // V2: it has voted for itself
     servers_end();
+    expect_half_to_be_no_majority();
 }
 
 // Server 1, in term 4, refuses its vote to server 2, which has an earlier term.

@@ -224,6 +224,16 @@ static void a_follower_commits_what_it_shares_with_the_leader(void *arg)
     ck_assert_uint_eq(raft(4)->commit_index, 1); // A2
     send_all(0, 4);
     ck_assert_str_eq(log_text(4), log_text(0));
+    ck_assert_uint_eq(raft(4)->commit_index, 3);
+    propose(0, 'x');
+    send_all(0, 1);
+    send_all(0, 2);
+    heartbeat.prev_log_index = 0; // as from a leader that knows no match_index
+    heartbeat.prev_log_term = 0;
+    heartbeat.leader_commit = 4;
+    ck_assert(replication_on_request(raft(4), &heartbeat, now_ms).success);
+    ck_assert_msg(raft(4)->commit_index == 3,
+                  "a heartbeat lowers commit_index");
     servers_end();
 }
 
@@ -300,7 +310,8 @@ static void expect_no_entry_twice(void)
     servers_end();
 }
 
-// A heartbeat overtakes the request with entry 1, and is answered.
+// A heartbeat overtakes the request with entry 1, and is answered; another one
+// is lost.
 static void expect_heartbeat_to_free_no_request(void)
 {
     servers_begin(3, 1);
@@ -314,7 +325,31 @@ static void expect_heartbeat_to_free_no_request(void)
                       "entry 1 is sent again after the answer to a heartbeat");
         deliver(0, 1, &next);
     }
+    ck_assert(raft_next(raft(0), 1, pass(HEARTBEAT_TICKS), &next));
+    raft_on_reply(raft(0), 1, &next, NULL, now_ms);
+    raft_request_release(&next);
+    ck_assert(raft_next(raft(0), 1, pass(HEARTBEAT_TICKS), &next));
+    ck_assert_msg(next.append.n_entries == 0,
+                  "entry 1 is sent again after a heartbeat was lost");
+    deliver(0, 1, &next);
     deliver(0, 1, &slow);
+    servers_end();
+}
+
+static void expect_few_requests_in_flight(void)
+{
+    servers_begin(3, 1);
+    ck_assert(elect(0, "12"));
+    send_all(0, 1);
+    struct raft_request sent[APPENDS_IN_FLIGHT + 1];
+    size_t count = 0;
+    for (size_t i = 0; i <= APPENDS_IN_FLIGHT; i++) {
+        propose(0, 'a');
+        count += raft_next(raft(0), 1, now_ms, &sent[count]);
+    }
+    ck_assert_uint_le(count, APPENDS_IN_FLIGHT);
+    for (size_t i = 0; i < count; i++)
+        deliver(0, 1, &sent[i]);
     servers_end();
 }
 
@@ -324,6 +359,7 @@ static void only_what_was_acknowledged_counts(void *arg)
     expect_lost_entries_again();
     expect_no_entry_twice();
     expect_heartbeat_to_free_no_request();
+    expect_few_requests_in_flight();
     servers_begin(3, 1);
     ck_assert(elect(0, "12"));
     send_all(0, 1);

@@ -176,20 +176,32 @@ void server_put_disk(unsigned i, const struct image *copy)
 
 // --- Messages --------------------------------------------------------------
 
+static void expect_own_term(unsigned server, const char *call, uint64_t term)
+{
+    uint64_t own = servers[server].raft.current_term;
+    ck_assert_msg(term == own,
+                  "server %u is in term %" PRIu64 ", and its reply to %s has "
+                  "term %" PRIu64,
+                  server, own, call, term);
+}
+
 ProtobufCMessage *server_answer(unsigned to, const struct raft_request *request)
 {
     struct raft *r = &servers[to].raft;
     if (request->call == RAFT_REQUEST_VOTE) {
         Raft__VoteReply reply = election_on_request(r, &request->vote, now_ms);
+        expect_own_term(to, "RequestVote", reply.term);
         return xmemdup(&reply, sizeof reply);
     }
     if (request->call == RAFT_APPEND_ENTRIES) {
         Raft__AppendReply reply =
             replication_on_request(r, &request->append, now_ms);
+        expect_own_term(to, "AppendEntries", reply.term);
         return xmemdup(&reply, sizeof reply);
     }
     Raft__SnapshotReply reply =
         snapshot_on_request(r, &request->snapshot, now_ms);
+    expect_own_term(to, "InstallSnapshot", reply.term);
     return xmemdup(&reply, sizeof reply);
 }
 

@@ -72,6 +72,7 @@ static void a_snapshot_survives_a_crash(void *arg)
     ck_assert(!durable_load_snapshot(raft(0), 4, 2, other));
     ck_assert(!durable_load_entry(raft(0), 3, 1, other));
     snapshot_take(raft(0), 3, other); // it has one that is as new
+    snapshot_take(raft(0), 2, other);
     expect_snapshot(0, 3);
     ck_assert(!durable_has_next(raft(0)));
     ck_assert(elect(0, "12")); // its log is as long as before
@@ -94,8 +95,11 @@ static void expect_match_index(uint64_t before, uint64_t after)
     request.last_included_index = 3;
     Raft__SnapshotReply reply = RAFT__SNAPSHOT_REPLY__INIT;
     reply.installed = true;
+    unsigned users = p->snapshot->users;
     snapshot_on_reply(raft(0), 2, &request, &reply);
     ck_assert_ptr_null(p->snapshot);
+    ck_assert_msg(raft(0)->log.snapshot->users == users - 1,
+                  "an installed snapshot is not released by entry_drop");
     ck_assert_uint_eq(p->match_index, after);
     ck_assert_uint_eq(p->next_index, after + 1);
     servers_end();
@@ -113,6 +117,7 @@ static void expect_lost_pieces_again(void)
     free(server_answer(2, &piece)); // the answer is lost
     raft_on_reply(raft(0), 2, &piece, NULL, now_ms);
     raft_request_release(&piece);
+    ck_assert_uint_eq(raft(0)->progress[2].offset, SNAPSHOT_PIECE); // the same
     pass(1);
     send_one(0, 2);
     ck_assert_uint_eq(raft(0)->progress[2].offset, 2UL * SNAPSHOT_PIECE);
@@ -290,7 +295,14 @@ static void a_snapshot_that_is_not_needed_changes_nothing(void *arg)
     ck_assert_str_eq(log_text(1), "1- 1a 1b 1c");
     ck_assert_uint_eq(raft(1)->commit_index, 4);
     request.term = 8; // I1
-    ck_assert(!snapshot_on_request(raft(1), &request, now_ms).installed);
+    request.leader_id = 0;
+    int64_t election_ms = raft(1)->election_ms;
+    reply = snapshot_on_request(raft(1), &request, pass(2 * ELECTION_TICKS));
+    ck_assert(!reply.installed);
+    ck_assert_uint_eq(reply.term, 9); // so its sender resigns
+    ck_assert_msg(raft(1)->leader == 2 && raft(1)->election_ms == election_ms,
+                  "a server follows a leader of an earlier term that sends a "
+                  "piece of a snapshot");
     servers_end();
 }
 

@@ -85,6 +85,8 @@ static void expect_checked_records(void)
     ck_assert(durable_load_entry(&raft, 2, 1, none));
     ck_assert_uint_eq(raft_log_last_index(&raft.log), 2);
     ck_assert_uint_eq(raft.durable.saved_index, 2);
+    ck_assert(durable_load_vote(&raft, 6, NO_SERVER)); // no vote in this term
+    ck_assert_int_eq(raft.voted_for, NO_SERVER);
 }
 
 static void a_restarted_server_has_its_vote_and_its_log(void *arg)
