@@ -79,7 +79,7 @@ enum proposer_state proposer_on_vote(struct proposer *p, unsigned peer,
                                      const Px__Vote *vote);
 
 // PHASE_2: the value to be accepted. DECIDED: the decided value. Borrowed until
-// the next round.
+// the next vote or round.
 struct slice proposer_value(const struct proposer *p);
 
 #endif

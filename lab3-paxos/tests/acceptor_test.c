@@ -133,6 +133,7 @@ static void a_decided_value_never_changes(void *arg)
     EXPECT_VOTE(accept(ballot(2, 0), "c"), DECIDED, 0, "b");
     ck_assert(acceptor_decide(&a, slice_text("b"))); // again
     ck_assert(!acceptor_decide(&a, slice_text("c")));
+    ck_assert(!acceptor_decide(&a, slice_text("")));
     EXPECT_VOTE(acceptor_prepare(&a, ballot(9, 0)), DECIDED, 0, "b");
     EXPECT_VOTE(accept(ballot(9, 0), "c"), DECIDED, 0, "b");
     EXPECT_VOTE(accept(ballot(1, 0), "a"), DECIDED, 0, "b");

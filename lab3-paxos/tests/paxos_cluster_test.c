@@ -115,7 +115,8 @@ static void start_returns_at_once(struct cluster *c)
         peers_await(p, "s1 s2 s3", i, SOON);
     peers_expect(p, 0, "first");
     peers_expect(p, 1, "");
-    peers_start(p, "s1 s2", 0, "third"); // too late
+    peers_start(p, "s1 s2", 0, "third");                // too late
+    peers_start_value(p, "s3", 0, slice_text("third")); // but not forgotten
     never(c, !peers_all_know(p, "s1 s2 s3", 0), WHILE / 4,
           "a peer no longer knows the value of instance 0");
     expect_decisions_soon(c, p);
@@ -139,6 +140,21 @@ static void expect_others_to_take_over(struct cluster *c, struct peers *p,
     peers_await(p, "s1", instance + 1, SOON);
 }
 
+// The decision of another instance does not end a wait.
+static void expect_a_wait_to_go_on(struct cluster *c, struct peers *p)
+{
+    cluster_inject(c, &(struct cluster_rule){.delay_percent = 100,
+                                             .delay_min_ticks = 3,
+                                             .delay_max_ticks = 3});
+    peers_start(p, "s2", 7, "another");
+    int64_t begun_ms = clock_now_ms();
+    ck_assert_int_eq(peers_wait(p, "s2", 8, WHILE / 2), FATE_PENDING);
+    if (clock_now_ms() - begun_ms < (WHILE / 2 - 1) * cluster_tick_ms())
+        cluster_fail(c, "s2 waits for instance 8 and learns the value of "
+                        "instance 7: paxos_wait returns before its deadline");
+    cluster_clear(c);
+}
+
 static void propose_waits_for_the_decision(struct cluster *c)
 {
     struct peers *p = peers_begin(c, 3);
@@ -156,6 +172,7 @@ static void propose_waits_for_the_decision(struct cluster *c)
     peers_start(p, "s1", 2, "e");
     ck_assert_int_eq(peers_wait(p, "s2", 2, SOON), FATE_DECIDED);
     expect_others_to_take_over(c, p, 3);
+    expect_a_wait_to_go_on(c, p);
     peers_begin_wait(p, "s2", 9, 100 * SOON); // until s2 is stopped
     peers_end(p);
 }
@@ -213,6 +230,7 @@ static void propose_ends_at_its_deadline(struct cluster *c)
     peers_expect_fate(p, "s1", 0, FATE_PENDING);
     cluster_heal(c);
     peers_decide(p, "s1", 0, "c", SOON); // and nothing is stuck
+    peers_expect(p, 0, "c"); // "a" and "b" had no quorum of promises
     peers_await(p, "s1 s2 s3", 0, SOON);
     peers_await(p, "s1 s2 s3", 2, SOON);
 

@@ -95,12 +95,15 @@ static void delay(struct cluster *c, const char *method)
 static void expect_time_for_large(struct cluster *c, struct peers *p)
 {
     uint64_t before = calls(c, "Paxos.Accept");
+    uint64_t prepares = calls(c, "Paxos.Prepare");
+    delay(c, "Paxos.Prepare");
     delay(c, "Paxos.Accept");
     char *value = calloc(1, LARGE);
     peers_start_value(p, "s1", SERIAL, slice_of(value, LARGE));
     peers_await(p, "s1", SERIAL, SOON);
     free(value);
     ck_assert_uint_eq(calls(c, "Paxos.Accept"), before + 2);
+    ck_assert_uint_eq(calls(c, "Paxos.Prepare"), prepares + 2);
 }
 
 // The same for an adopted value: s1 has crashed and left a large one at s2,

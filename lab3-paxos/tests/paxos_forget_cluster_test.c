@@ -168,6 +168,23 @@ static void expect_no_wait(struct cluster *c, struct peers *p, int64_t instance)
                      instance);
 }
 
+// Instance 25 is forgotten, undecided, while s1 waits for it. Kills s3.
+static void expect_a_wait_to_end(struct cluster *c, struct peers *p)
+{
+    peers_done(p, "s1 s3", 29);
+    agree(c, p, "s3", 30); // s1 knows of all but s2
+    cluster_kill(c, "s3");
+    cluster_inject(c, &(struct cluster_rule){.at = "s2",
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = 6,
+                                             .delay_max_ticks = 6});
+    peers_done(p, "s2", 29);
+    peers_start(p, "s1", 31, "news");
+    if (peers_wait(p, "s1", 25, SOON) != FATE_FORGOTTEN)
+        cluster_fail(c, "s1 forgets instance 25 while paxos_wait waits for "
+                        "it: the result is not ERR_NOT_FOUND");
+}
+
 // Whatever is started later, and whatever messages arrive late.
 static void forgotten_instances_stay_forgotten(struct cluster *c)
 {
@@ -192,6 +209,7 @@ static void forgotten_instances_stay_forgotten(struct cluster *c)
     ck_assert_int_eq(peers_max(p, "s1"), 6);
     never(c, peers_know(p, all, 2) + peers_know(p, all, 3) != 0, WHILE / 4,
           "a peer knows a value of a forgotten instance");
+    expect_a_wait_to_end(c, p);
     peers_end(p);
 }
 
@@ -233,7 +251,9 @@ static void a_late_proposer_forgets_as_well(struct cluster *c)
     eventually(c, peers_min(p, "s1") == 1 && peers_min(p, "s2") == 1, SOON,
                "Min is 1 at s1 and s2");
     ck_assert_int_eq(peers_min(p, "s3"), 0);
-    peers_fail_to_decide(p, "s3", 0, "late", SOON);
+    if (peers_propose_fate(p, "s3", 0, "late", SOON) != FATE_FORGOTTEN)
+        cluster_fail(c, "s3 proposes for instance 0, which the others have "
+                        "forgotten: the result is not ERR_NOT_FOUND");
     peers_expect_fate(p, "s3", 0, FATE_FORGOTTEN);
     peers_end(p);
 }

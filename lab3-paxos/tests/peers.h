@@ -72,8 +72,10 @@ int64_t peers_max(struct peers *p, const char *name);
 // A peer's own status, without lists.
 Px__PaxosStatusReply peers_status(struct peers *p, const char *name);
 
-// paxos_propose at one peer, for so many ticks. True: it is decided.
-// peers_decide: it must be; peers_fail_to_decide: it must not.
+// paxos_propose at one peer, for so many ticks. peers_propose is true if it is
+// decided. peers_decide: it must be; peers_fail_to_decide: it must not.
+enum fate peers_propose_fate(struct peers *p, const char *name,
+                             int64_t instance, const char *value, int ticks);
 bool peers_propose(struct peers *p, const char *name, int64_t instance,
                    const char *value, int ticks);
 void peers_decide(struct peers *p, const char *name, int64_t instance,

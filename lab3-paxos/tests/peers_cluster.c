@@ -331,19 +331,31 @@ void peers_begin_propose(struct peers *p, const char *name, int64_t instance,
     begin_call(p, name, "Propose", &request.base);
 }
 
+static enum fate ask_for_fate(struct peers *p, const char *name,
+                              const char *method,
+                              const ProtobufCMessage *request, int64_t instance)
+{
+    struct rpc_answer answer;
+    const Px__FateReply *reply =
+        (const Px__FateReply *)ask(p, name, method, request, &answer);
+    bool has_ended =
+        reply != NULL && reply->fate != PX__FATE_REPLY__FATE__PENDING;
+    enum fate fate = has_ended ? note(p, name, instance, reply) : FATE_PENDING;
+    rpc_answer_release(&answer);
+    return fate;
+}
+
+enum fate peers_propose_fate(struct peers *p, const char *name,
+                             int64_t instance, const char *value, int ticks)
+{
+    Px__ProposeRequest request = to_propose(p, instance, value, ticks);
+    return ask_for_fate(p, name, "Propose", &request.base, instance);
+}
+
 bool peers_propose(struct peers *p, const char *name, int64_t instance,
                    const char *value, int ticks)
 {
-    Px__ProposeRequest request = to_propose(p, instance, value, ticks);
-    struct rpc_answer answer;
-    const Px__FateReply *reply =
-        (const Px__FateReply *)ask(p, name, "Propose", &request.base, &answer);
-    bool decided =
-        reply != NULL && reply->fate == PX__FATE_REPLY__FATE__DECIDED;
-    if (decided)
-        note(p, name, instance, reply);
-    rpc_answer_release(&answer);
-    return decided;
+    return peers_propose_fate(p, name, instance, value, ticks) == FATE_DECIDED;
 }
 
 static Px__WaitRequest to_wait(int64_t instance, int ticks)
@@ -365,14 +377,7 @@ enum fate peers_wait(struct peers *p, const char *name, int64_t instance,
                      int ticks)
 {
     Px__WaitRequest request = to_wait(instance, ticks);
-    struct rpc_answer answer;
-    const Px__FateReply *reply =
-        (const Px__FateReply *)ask(p, name, "Wait", &request.base, &answer);
-    bool has_ended =
-        reply != NULL && reply->fate != PX__FATE_REPLY__FATE__PENDING;
-    enum fate fate = has_ended ? note(p, name, instance, reply) : FATE_PENDING;
-    rpc_answer_release(&answer);
-    return fate;
+    return ask_for_fate(p, name, "Wait", &request.base, instance);
 }
 
 void peers_decide(struct peers *p, const char *name, int64_t instance,

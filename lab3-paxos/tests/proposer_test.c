@@ -170,6 +170,13 @@ static void a_round_fails_when_no_quorum_is_possible(void *arg)
     forgotten.verdict = PX__VERDICT__FORGOTTEN;
     ck_assert_int_eq(on_vote(2, forgotten), PROPOSER_FAILED);
     proposer_release(&p);
+
+    begin(3, 0);
+    rejected(1, ballot(30, 1));
+    ck_assert_int_eq(rejected(2, ballot(9, 2)), PROPOSER_FAILED);
+    proposer_begin(&p, 0);
+    ck_assert_uint_gt(p.ballot, ballot(30, 1)); // the highest, not the last
+    proposer_release(&p);
 }
 
 static void expect_choice(const uint64_t of[3], const char *const values[3],

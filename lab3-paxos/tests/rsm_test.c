@@ -275,6 +275,7 @@ static void a_gap_is_filled(void *arg)
 {
     expect_patience();
     expect_no_gap_after_a_late_decision();
+    expect_a_gap_to_be_tried_again();
     begin();
     const struct engine *log = &replicas[1].log;
     ck_assert_int_eq(
@@ -332,6 +333,12 @@ static void a_stop_ends_all_waits(void *arg)
         clock_sleep_ms(1);
     node_cancel(replicas[0].node);
     replicas[0].log.stop(replicas[0].log.self);
+    int64_t deadline_ms = clock_now_ms() + SOON_MS;
+    while (rsm_status(replicas[0].rsm).waiting > 0 &&
+           clock_now_ms() < deadline_ms)
+        clock_sleep_ms(1);
+    ck_assert_msg(rsm_status(replicas[0].rsm).waiting == 0,
+                  "propose has returned ERR_CLOSED, and operations still wait");
     rsm_stop(replicas[0].rsm);
     for (size_t i = 0; i < 4; i++) {
         thread_join(threads[i]);

@@ -30,6 +30,7 @@ static struct {
     bool is_stopping;
     int64_t done; // the replica is done with so many slots
     int64_t started_ms[2], filled_ms[2]; // 0: not yet
+    int64_t heal_ms;                     // of cut_propose
 } slow;
 
 static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
@@ -177,6 +178,37 @@ void expect_no_gap_after_a_late_decision(void)
                   "slot 0 was decided just after the wait for it had timed "
                   "out; the replica has applied it, and proposes for slot 1, "
                   "which no replica has started");
+}
+
+// There is no quorum for 120 ticks from the first proposal on.
+static int cut_propose(void *self, int64_t slot, struct slice batch,
+                       int64_t deadline_ms)
+{
+    mutex_lock(&slow.lock);
+    if (slow.heal_ms == 0)
+        slow.heal_ms = clock_now_ms() + 120L * TICK_MS;
+    int64_t heal_ms = slow.heal_ms;
+    mutex_unlock(&slow.lock);
+    if (deadline_ms < heal_ms)
+        return slow_wait(self, slot, deadline_ms);
+    if (slow_wait(self, slot, heal_ms) == ERR_CLOSED)
+        return ERR_CLOSED;
+    return slow_propose(self, slot, batch, deadline_ms);
+}
+
+void expect_a_gap_to_be_tried_again(void)
+{
+    struct replica r = {.log = slow_log};
+    r.log.propose = cut_propose;
+    r.log.highest = first_is_highest;
+    start_slow_replica(&r);
+    int64_t deadline_ms = clock_now_ms() + 2L * SOON_MS;
+    while (!slow_is_done(1) && clock_now_ms() < deadline_ms)
+        clock_sleep_ms(TICK_MS);
+    ck_assert_msg(slow_is_done(1),
+                  "a gap stays: the first proposals for it had no quorum, and "
+                  "the replica does not propose again");
+    stop_slow_replica(&r);
 }
 
 // A log that decides nothing. Guarded by slow.lock.

@@ -10,6 +10,9 @@ void expect_patience(void);
 // A slot whose decision arrives just after the wait has timed out is not a gap.
 void expect_no_gap_after_a_late_decision(void);
 
+// A replica keeps proposing for a gap until there is a quorum again.
+void expect_a_gap_to_be_tried_again(void);
+
 // A client waits for so long that its slot looks like a gap. No second thread
 // proposes meanwhile, the client leaves at its deadline, and the replica is not
 // done with the slot.
