@@ -73,6 +73,8 @@ static void serve_run(Txn__Transactions_Service *service,
     Txn__Answer answer = TXN__ANSWER__INIT;
     if (next == 'w')
         answer.status = TXN__STATUS__WRONG_GROUP;
+    if (next == 't')
+        answer.status = TXN__STATUS__TOO_LARGE;
     if (next == 'e')
         answer.status = TXN__STATUS__SESSION_EXPIRED;
     if (next == 'a') {
@@ -124,7 +126,8 @@ static bool run(const char *next, bool *may_have_run)
         txn_clerk_run(clerk, acts, 1, clock_now_ms() + SOON_MS, may_have_run);
     bool is_answered = answer != NULL;
     if (is_answered)
-        ck_assert_int_eq(answer->status, TXN__STATUS__OK);
+        ck_assert_int_eq(answer->status, *next == 't' ? TXN__STATUS__TOO_LARGE
+                                                      : TXN__STATUS__OK);
     txn__answer__free_unpacked(answer, NULL);
     return is_answered;
 }
@@ -160,6 +163,7 @@ static void a_refused_transaction_begins_again(void *arg)
                   "the clerk gives up, though no attempt can have run");
     ck_assert_msg(session != before && sequence == 1,
                   "it was repeated in the session that has expired");
+    ck_assert(run("t", &may_have_run)); // any other answer is final
     ck_assert_int_eq(runs, 3);
     end();
 }

@@ -9,6 +9,7 @@
 #include "lab4-shardkv/transactions/acts.h"
 #include "lab4-shardkv/transactions/due.h"
 #include "lab4-shardkv/transactions/tests/scenes.h"
+#include "lab4-shardkv/transactions/votes.h"
 
 // --- In one group: X3, X4, X6, X14, X16 -------------------------------------
 
@@ -240,6 +241,29 @@ static void too_much_is_found(void *arg)
 
 // --- Across groups: X1, X5, X7, X8, X10 --------------------------------------
 
+// A retry joins, whether the part holds its locks or waits.
+static void expect_retries_to_join(unsigned ann)
+{
+    expect(begin(ANN, 1, "1=a 3=a"), YES);
+    expect(begin(BOB, 1, "1=b"), WAIT);
+    unsigned twice = begin(BOB, 1, "1=b");
+    ck_assert_uint_eq(txns_state(shards_txns(groups[1]))->n_parts, 2);
+    unlock(ann);
+    expect(twice, OK);
+}
+
+// Group 2 confirms nothing, not even the end of `ann`.
+static void expect_room_to_be_checked(unsigned ann)
+{
+    for (int i = 1; i < TXNS_ENDS_MAX; i++)
+        unlock(begin(ANN, 1, "1=a 3=a"));
+    expect(begin(ANN, 1, "1=a 3=a"), AGAIN);
+    confirm(2, ann);
+    expect(begin(ANN, 1, "1=a 3=a"), YES); // AGAIN has left no trace
+    unlock(begin(EVE, 1, "2=e 3"));
+    expect(begin(ANN, 1, "1=a 3=a"), YES); // a retry needs no room
+}
+
 static void the_home_is_first(void *arg)
 {
     scenes_begin();
@@ -259,6 +283,8 @@ static void the_home_is_first(void *arg)
     expect(ann, YES);
     ck_assert_uint_eq(answer_of(ann)->number->gid, 1);
     ck_assert_ptr_null(value_at(1, 1)); // nothing is decided
+    expect_retries_to_join(ann);
+    expect_room_to_be_checked(ann);
     scenes_end();
 }
 
@@ -271,6 +297,9 @@ static void a_vote_is_repeated_not_cast_again(void *arg)
     ck_assert_uint_eq(txns_state(shards_txns(groups[2]))->n_parts, 1);
     finish(2, ann, true);
     ck_assert(txns_are_idle(shards_txns(groups[2])));
+    for (int i = 0; i < TXNS_ENDS_MAX; i++) // nothing more begins there
+        unlock(begin(BOB, 1, "0 2"));
+    expect(prepare(2, begin(EVE, 1, "5 7")), YES);
     scenes_end();
 }
 
@@ -282,10 +311,31 @@ static void a_waiting_vote_is_answered(void *arg)
     unsigned ann = begin(ANN, 1, "2=a 3=a");
     unsigned vote = prepare(2, ann);
     expect(vote, WAIT);
+    vote = prepare(2, ann); // the part has this ticket now
+    ck_assert_uint_eq(txns_state(shards_txns(groups[2]))->n_parts, 2);
     give_up(ann);
     finish(2, ann, false);
     expect(vote, OVER);
     scenes_end();
+}
+
+// Group 1 is the home, and the only member votes like this.
+static void expect_decision(unsigned begun, Txn__Status vote, Txn__Status is)
+{
+    const Txn__Transaction *txn = answer_of(begun)->txn;
+    Txn__Answer member = TXN__ANSWER__INIT;
+    member.status = vote;
+    Txn__Answer *votes[] = {(Txn__Answer *)answer_of(begun), &member};
+    Txn__Answer *decision = votes_decide(txn, votes);
+    ck_assert_ptr_nonnull(decision);
+    ck_assert_int_eq(decision->status, is);
+    if (is == TXN__STATUS__AGAIN) {
+        ck_assert_msg(decision->age != NULL, "AGAIN has no age");
+        ck_assert_uint_eq(decision->age->clock, txn->age->clock);
+        ck_assert_uint_eq(decision->age->gid, txn->age->gid);
+        ck_assert_uint_eq(decision->age->count, txn->age->count);
+    }
+    txn__answer__free_unpacked(decision, NULL);
 }
 
 static void all_votes_or_no_commit(void *arg)
@@ -305,8 +355,12 @@ static void all_votes_or_no_commit(void *arg)
     unsigned decided = decide_by(bob, (unsigned[GROUPS + 1]){0, 0, 0, voted});
     expect(decided, OVER); // an abort
     ck_assert_ptr_null(value_at(2, 0));
+    expect_decision(ann, TXN__STATUS__WRONG_GROUP, TXN__STATUS__AGAIN);
+    expect_decision(ann, TXN__STATUS__TOO_LARGE, TXN__STATUS__TOO_LARGE);
+    expect_decision(ann, TXN__STATUS__OVER, TXN__STATUS__OVER);
     expect(commit(ann, prepare(2, ann)), OK);
     scenes_end();
+    too_much_is_found(arg);
 }
 
 static void the_first_decision_counts(void *arg)
@@ -364,6 +418,19 @@ static void a_refusal_elsewhere_frees_all(void *arg)
     scenes_end();
 }
 
+// The clock of group 1 is ahead, so the transaction of group 2 is older.
+static void expect_the_clock_to_count_first(void)
+{
+    scenes_begin();
+    for (unsigned i = 1; i <= 3; i++)
+        expect(begin(EVE, i, "2=e"), OK);
+    unsigned ann = begin(ANN, 1, "1=a 3=a");
+    unsigned bob = begin(BOB, 1, "0 3=b 1=b");
+    expect(prepare(2, ann), WAIT);
+    expect(prepare(1, bob), YES);
+    scenes_end();
+}
+
 static void a_deadlock_is_broken(void *arg)
 {
     scenes_begin();
@@ -375,6 +442,7 @@ static void a_deadlock_is_broken(void *arg)
     expect(commit(ann, voted), OK);
     expect(give_up(bob), OVER);
     scenes_end();
+    expect_the_clock_to_count_first();
 }
 
 static void only_the_home_aborts(void *arg)
@@ -387,7 +455,11 @@ static void only_the_home_aborts(void *arg)
     expect(older, WAIT); // bob may be committed
     const Txn__State *member = txns_state(shards_txns(groups[2]));
     ck_assert(member->parts[0]->held && member->parts[0]->wounded);
+    unsigned eve = begin(EVE, 1, "2=e");
+    expect(eve, WAIT);
     expect(wound(bob), WAIT);
+    expect(eve, OK);          // the abort has freed its key
+    expect(wound(bob), WAIT); // decided, and not confirmed
     finish(2, bob, false);
     expect(older, YES);
     confirm(2, bob);
@@ -408,6 +480,16 @@ static void the_loser_keeps_its_age(void *arg)
     expect(give_up(eve), OVER);
     ck_assert_uint_ne(answer_of(again)->number->count,
                       answer_of(ann)->number->count);
+    // Each younger one in its way is aborted, and no other.
+    give_up(again);
+    expect(begin(EVE, 1, "1 2=e 3"), YES);
+    expect(begin(JOE, 1, "1 3"), YES);
+    unsigned other = begin(JOE + 1, 1, "6 7");
+    unsigned bob = begin(BOB, 4, "2=b");
+    expect(bob, WAIT);
+    expect(begin_again(ann, ANN, 1, "1=a 3"), YES);
+    expect(bob, OK);
+    expect(commit(other, prepare(2, other)), OK);
     scenes_end();
 }
 
@@ -449,6 +531,16 @@ static void expect_due(uint64_t gid, size_t n_orphans, size_t n_strays)
     due_release(&due);
 }
 
+// How many parts are due for a server that has seen them for so many ticks?
+static size_t due_after(uint64_t gid, int64_t ticks)
+{
+    struct due due = {.tick_ms = 1, .delay_ms = -ticks};
+    due_look(&due, shards_txns(groups[gid]), false);
+    size_t count = due.n_orphans + due.n_strays;
+    due_release(&due);
+    return count;
+}
+
 static void what_is_forgotten_is_found(void *arg)
 {
     scenes_begin();
@@ -457,6 +549,12 @@ static void what_is_forgotten_is_found(void *arg)
     expect(prepare(2, ann), YES);
     expect_due(1, 1, 0); // the home asks for the votes again
     expect_due(2, 0, 1); // the member asks the home
+    ck_assert_uint_eq(due_after(1, DUE_ORPHAN_TICKS - 1), 0);
+    ck_assert_uint_eq(due_after(1, DUE_ORPHAN_TICKS), 1);
+    ck_assert_uint_eq(due_after(2, DUE_STRAY_TICKS - 1), 0);
+    ck_assert_uint_eq(due_after(2, DUE_STRAY_TICKS), 1);
+    expect(prepare(2, begin(EVE, 1, "2=e 3=e")), WAIT);
+    expect_due(2, 0, 2); // also about a part that waits
     scenes_end();
 }
 
@@ -504,6 +602,17 @@ static void what_is_over_is_forgotten(void *arg)
     ck_assert_uint_eq(member->n_homes, 1);
     ck_assert_uint_le(member->homes[0]->n_over, 1);
     expect(prepare(2, ann), OVER);
+    // A late Prepare has the `low` of its time.
+    Txn__PrepareRequest late = TXN__PREPARE_REQUEST__INIT;
+    late.number = answer_of(ann)->number;
+    late.txn = answer_of(ann)->txn;
+    late.low = late.number->count;
+    Txn__Answer *vote = txns_prepare(shards_txns(groups[2]), &late);
+    ck_assert_int_eq(vote->status, TXN__STATUS__OVER);
+    txn__answer__free_unpacked(vote, NULL);
+    // The next number, whatever parts of other homes are here.
+    expect(prepare(1, begin(JOE, 1, "0 6")), YES);
+    ck_assert_uint_eq(txns_low(shards_txns(groups[1])), late.number->count + 1);
     // What is decided, and not confirmed, is not over yet.
     unsigned bob = begin(BOB, 1, "1=b 3=b");
     commit(bob, prepare(2, bob));
@@ -576,7 +685,11 @@ static void a_locked_shard_stays(void *arg)
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned bob = begin(BOB, 1, "1=b");
     expect(bob, WAIT);
+    expect(begin(JOE, 1, "1=j 2=j"), WAIT);
+    unsigned eve = begin(EVE, 1, "2=e");
+    expect(eve, WAIT);
     ck_assert(adopt(1, 2, "2212"));
+    expect(eve, OK); // it has waited only for one that was sent away
     ck_assert(!adopt(1, 2, "2212")); // offered again
     ck_assert(serves(1, 1));
     expect(bob, WRONG_GROUP); // it would wait for a key that leaves
@@ -601,6 +714,11 @@ static void a_move_is_not_starved(void *arg)
     commit(ann, voted);
     ck_assert(!serves(1, 1)); // bob is not in the way
     ck_assert(serves(1, 2));
+    ck_assert(!adopt(1, 2, "2212")); // G1, while bob is here
+    ck_assert(!adopt(1, 4, "2212"));
+    ck_assert(adopt(1, 3, "1212")); // no lock is in its way
+    ck_assert_uint_eq(shards_current(groups[1])->number, 3);
+    ck_assert(!adopt(1, 4, "1212")); // shard 0 is incoming
     scenes_end();
 }
 
