@@ -5,6 +5,10 @@
 // server to ask (mover.h). All of them may be called at several servers of the
 // group at the same time, or once more after they have been successful.
 //
+// The mover chooses its pauses and its next server by their results, and sees
+// in the group's state what is left to do. So a wrong result, or a wrong
+// verdict in the reply to a Fetch, costs only time (no test checks this).
+//
 // Read next: mover.h.
 #ifndef LAB4_TRANSFER_H
 #define LAB4_TRANSFER_H

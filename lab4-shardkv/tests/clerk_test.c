@@ -171,6 +171,7 @@ static void end(void)
     node_close(me);
     node_close(m1);
     config_free(config);
+    config = NULL;
     mutex_destroy(&lock);
 }
 
@@ -265,6 +266,16 @@ static void expect_a_server_for_each_group(void)
     expect_append("", "2", 0, true);
 }
 
+// A call to an unknown server is not sent, so it cannot have run.
+static void expect_an_unknown_server_to_run_nothing(void)
+{
+    begin();
+    set_config(1, CONFIG_SHARDS, 'a');
+    config->groups[0]->servers[0][0] = 'z';
+    expect_append("e", "22", 1, true);
+    end();
+}
+
 // An attempt runs, and its reply is lost; then the session has expired. So the
 // clerk cannot know the outcome, and must not run the operation again. That one
 // more server refuses it in between changes nothing.
@@ -302,7 +313,13 @@ static void a_refused_operation_gets_a_new_session(void *arg)
     ck_assert_msg(session != before && sequence == 1,
                   "the operation was repeated in the session that has expired");
     expect_a_server_for_each_group();
+    expect_append("e", "22", 0, true); // not for shard 0
+    before = session;
+    expect_append("", "2", 0, true);
+    ck_assert_msg(session == before && sequence == 2,
+                  "the shard's next operation is not in its new session");
     end();
+    expect_an_unknown_server_to_run_nothing();
 }
 
 // STAFF BEGIN

@@ -3,6 +3,7 @@
 // for processes and for the simulation.
 #include <string.h>
 
+#include "common/kv/store.h"
 #include "common/rpc/faults.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/tests/groups.h"
@@ -37,6 +38,9 @@ static void values_are_kept(struct cluster *c)
     kv_append(c, "k1", "new", "z");
     kv_expect(c, "k2", "new", "yz");
     expect_status(c, "k1", "", KV__STATUS__BAD_KEY); // an answer, too
+    char too_long[STORE_KEY_MAX + 2] = "";
+    memset(too_long, 'k', STORE_KEY_MAX + 1);
+    expect_status(c, "k1", too_long, KV__STATUS__TOO_LARGE);
     cluster_kill(c, "a1"); // nothing is at one server alone
     cluster_kill(c, "b1");
     kv_expect(c, "k1", key_in(0), "x");
@@ -217,6 +221,10 @@ static void unassigned_shards_are_not_lost(struct cluster *c)
                "configuration");
     for (unsigned s = 0; s < SHARDS; s++)
         expect_status(c, "d1", key_in(s), KV__STATUS__WRONG_GROUP);
+    kv_begin(c, "k1", KV__KIND__GET, key_in(0), slice_of(NULL, 0), WHILE / 4);
+    eventually(c, !kv_runs(c, "k1"), SOON,
+               "k1 gives up a Get of an unassigned shard at its deadline");
+    ck_assert_ptr_null(kv_end(c, "k1"));
     kv_begin_append(c, "k1", key_in(0), "2");
     kv_expect_waiting(c, "k1", WHILE);
     join(c, "b");

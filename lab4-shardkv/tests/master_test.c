@@ -426,6 +426,8 @@ static void expect_bad_groups_are_refused(void)
         {"a", "B"},   {"a", "../a"}, {"a", "0123456789abcdef"}};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         expect(BAD_GROUP, join_named(2, names[i][0], names[i][1]));
+    expect(BAD_GROUP, join_named(2, "B", "a"));
+    expect(BAD_GROUP, join_named(2, "2-3", "a")); // the first and the third
     Shard__MasterOperation op = operation(SHARD__MASTER_KIND__JOIN);
     expect(BAD_GROUP, apply(&op));
     expect_newest(1, 1);

@@ -325,19 +325,23 @@ static void a_minority_does_not_answer(struct cluster *c)
     begin_five(c);
     start_probe(c, "d1", "m1");
     start_probe(c, "d2", "m2");
+    start_probe(c, "d3", "m1");
     ask(c, "k2", "join 1=a1");
+    ask(c, "d3", "query 1"); // so m1 has this configuration
     cluster_partition(c, "m1 m2", "m3 m4 m5", CUT_SILENT);
     ask(c, "k1", "join 2=b1");
     eventually(c, master_status(c, "m1").waiting == 0, WHILE,
                "m1 gives up a Join at its deadline");
     ask_begin_as(c, "d1", 99, 1, "join 3=c1");
     ask_begin(c, "d2", "query");
-    never(c, !ask_runs(c, "d1") || !ask_runs(c, "d2"), WHILE,
-          "m1 or m2 answers, and they are two of five");
+    ask_begin(c, "d3", "query 1");
+    never(c, !ask_runs(c, "d1") || !ask_runs(c, "d2") || !ask_runs(c, "d3"),
+          WHILE, "m1 or m2 answers, and they are two of five");
     cluster_heal(c);
     expect_balanced(c, ask_end(c, "d1"), 3, 3);
     uint64_t number = ask_end(c, "d2")->number;
     expect_range(c, "the configuration that d2 gets", 2, 3, number);
+    expect_balanced(c, ask_end(c, "d3"), 1, 1);
 }
 
 static void two_of_five_masters_crash(struct cluster *c)

@@ -395,6 +395,7 @@ static void configurations_are_adopted_one_by_one(void *arg)
     expect_count("the number of the configuration", 1, number_of(1));
     expect(OK, append(1, 0, "a", ANN, 1));
     expect_not_adopted(1, 2, "11111"); // the number of shards never changes
+    expect_not_adopted(1, 2, "111");
     expect_adopted(1, 2, "1111");
     expect_value(1, 0, "a");
     end();
@@ -421,8 +422,21 @@ static void expect_nothing_before_configuration_1(void)
     end();
 }
 
+static void expect_the_owner_to_refuse_an_empty_key(void)
+{
+    begin();
+    Kv__Operation op = operation(KV__KIND__GET, 0, "", 0, 0);
+    op.key = bytes("");
+    expect(WRONG_GROUP, ask(1, op).status);
+    all_adopt(1, "1111");
+    expect(BAD_KEY, ask(1, op).status);
+    expect(WRONG_GROUP, ask(2, op).status);
+    end();
+}
+
 static void the_log_decides_who_serves(void *arg)
 {
+    expect_the_owner_to_refuse_an_empty_key();
     expect_nothing_before_configuration_1();
     begin();
     all_adopt(1, "1111");
@@ -468,9 +482,34 @@ static void refused_operations_leave_no_trace(void *arg)
 
 // --- G4: frozen at a place in the log --------------------------------------
 
+// Group 3 has a gid that is 1 in 32 bits.
+static void expect_a_donor_with_a_large_gid(void)
+{
+    const uint64_t large = (UINT64_C(1) << 63) + 1;
+    begin();
+    shards_free(groups[3]);
+    groups[3] = shards_new(large);
+    for (uint64_t number = 1; number <= 2; number++) {
+        Shard__Config *next = config(number, number == 1 ? "3331" : "1331");
+        next->groups[1]->gid = large;
+        for (size_t i = 0; i < SHARDS; i++)
+            next->owners[i] = next->owners[i] == 3 ? large : 1;
+        ck_assert(shards_reconfigure(groups[1], next));
+        ck_assert(shards_reconfigure(groups[3], next));
+        config_free(next);
+    }
+    expect_value(3, 1, NULL);
+    expect_refused(3, 0);
+    expect_count("the gid of the donor", large, incoming(1, 0).donor->gid);
+    expect_fetch(OK, 3, incoming(1, 0).id);
+    end();
+}
+
 static void no_shard_is_sent_before_it_is_frozen(void *arg)
 {
+    expect_a_donor_with_a_large_gid();
     begin();
+    expect_fetch(NOT_YET, 1, ((struct frozen_id){2, 0}));
     all_adopt(1, "1111");
     expect(OK, append(1, 0, "a", ANN, 1));
     expect_adopted(2, 2, "2111");
