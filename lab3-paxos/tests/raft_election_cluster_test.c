@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/runtime/clock.h"
 #include "grading/nemesis.h"
 #include "lab3-paxos/tests/raft_servers.h"
 
@@ -180,13 +181,16 @@ static void elections_take_few_messages(struct cluster *c)
     struct raft_view v = await_leader(c, NULL);
     ck_assert_uint_le(calls_of(c, "Raft.RequestVote"), UINT64_C(12) * ATTEMPTS);
     uint64_t votes = calls_of(c, "Raft.RequestVote");
+    int64_t begun_ms = clock_now_ms();
     uint64_t beats = calls_of(c, "Raft.AppendEntries");
     never(c, !is_led_by(c, "s1", v.leader, v.term), 2 * WHILE,
           "s1 no longer follows %s, the leader of term %" PRIu64, v.leader,
           v.term);
     ck_assert_uint_eq(calls_of(c, "Raft.RequestVote"), votes);
-    ck_assert_uint_le(calls_of(c, "Raft.AppendEntries") - beats,
-                      2 * (2 * WHILE / HEARTBEAT) + LATE_BEATS);
+    beats = calls_of(c, "Raft.AppendEntries") - beats;
+    uint64_t ticks =
+        (uint64_t)((clock_now_ms() - begun_ms) / cluster_tick_ms());
+    ck_assert_uint_le(beats, 2 * (ticks / HEARTBEAT) + LATE_BEATS);
 }
 
 // --- The registry ----------------------------------------------------------

@@ -5,6 +5,7 @@
 
 #include "common/kv/store.h"
 #include "common/rpc/faults.h"
+#include "common/runtime/clock.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/tests/groups.h"
 
@@ -746,18 +747,19 @@ static void idle_groups_send_little(struct cluster *c)
     leave(c, "b");
     await_settled(c, "ab");
     never(c, false, WHILE / 2); // the last Deletes
+    int64_t begun_ms = clock_now_ms();
     uint64_t transfers_before = transfers(c);
     uint64_t before[] = {queries_of(c, 'a'), queries_of(c, 'b')};
     uint64_t applied = applied_at(c, "a1");
-    const int ticks = 2 * WHILE;
-    never(c, false, ticks);
+    never(c, false, 2 * WHILE);
     uint64_t transfers_after = transfers(c);
     expect_range(c, "Fetches and Deletes of idle groups", 0, 0,
                  transfers_after - transfers_before);
     for (int i = 0; i < 2; i++) {
         uint64_t queries = queries_of(c, "ab"[i]) - before[i];
-        expect_range(c, "Queries of an idle group in 60 ticks", 0,
-                     2 * (uint64_t)ticks / 3, queries);
+        uint64_t ticks =
+            (uint64_t)((clock_now_ms() - begun_ms) / cluster_tick_ms());
+        expect_range(c, "Queries of an idle group", 0, 2 * ticks / 3, queries);
     }
     expect_range(c, "operations in an idle group's log in 60 ticks", 0, 2,
                  applied_at(c, "a1") - applied);

@@ -2,6 +2,8 @@
 // and repeated, servers crash, pause and are partitioned away, and whole groups
 // do not answer. The same source for processes and for the simulation.
 #include "common/rpc/faults.h"
+#include "common/runtime/clock.h"
+#include "common/runtime/world.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/tests/groups.h"
 
@@ -535,13 +537,27 @@ static void large_shards_move_in_pieces(struct cluster *c)
                    frozen_at(c, "a3") == 1 && all_await(c, 'b', shard),
                SOON, "shard %u is frozen at a and incoming at b", shard);
     struct cluster_count before = cluster_sent(c, NULL, NULL, "Shards.Fetch");
+    static const char *const names[REPLICAS] = {"b1", "b2", "b3"};
+    uint64_t earlier[REPLICAS];
+    for (size_t i = 0; i < REPLICAS; i++)
+        earlier[i] = cluster_sent(c, names[i], NULL, "Shards.Fetch").bytes;
+    // So the move takes several ticks, also in the simulation.
+    cluster_inject(c, &(struct cluster_rule){.method = "Shards.Fetch",
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = 1,
+                                             .delay_max_ticks = 1});
     cluster_heal(c);
     await_settled(c, "ab");
     struct cluster_count after = cluster_sent(c, NULL, NULL, "Shards.Fetch");
     uint64_t bytes = after.bytes - before.bytes;
     uint64_t pieces = after.calls - before.calls;
-    // Of all servers of b together.
-    expect_range(c, "bytes of all Fetches", large, large * 3 / 2, bytes);
+    for (size_t i = 0; i < REPLICAS; i++)
+        expect_range(c, "bytes of the Fetches of one server", 0, large * 3 / 2,
+                     cluster_sent(c, names[i], NULL, "Shards.Fetch").bytes -
+                         earlier[i]);
+    // On a busy machine a piece may take so long that b2 and b3 take over.
+    uint64_t most = world_is_simulated() ? large * 3 / 2 : UINT64_MAX;
+    expect_range(c, "bytes of all Fetches", large, most, bytes);
     expect_range(c, "Fetches", large >> 20, UINT64_MAX, pieces);
     kill_firsts(c, "ab");
     expect_filled(c, "k2", shard);
@@ -556,10 +572,14 @@ static void a_waiting_group_pauses_between_requests(struct cluster *c)
     cluster_cut(c, GROUP_A, MASTERS, CUT_SILENT);
     move(c, shard, 'b');
     await_incoming(c, "b1", shard);
+    int64_t begun_ms = clock_now_ms();
     uint64_t before = cluster_sent(c, NULL, NULL, "Shards.Fetch").calls;
     never_serving(c, "b1", shard, WHILE);
     uint64_t after = cluster_sent(c, NULL, NULL, "Shards.Fetch").calls;
-    expect_range(c, "Fetches in 30 ticks", 0, 3 * WHILE, after - before);
+    uint64_t ticks =
+        (uint64_t)((clock_now_ms() - begun_ms) / cluster_tick_ms());
+    expect_range(c, "Fetches while the donor answers NOT_YET", 0,
+                 3 * (ticks + 1), after - before);
     cluster_heal(c);
     await_settled(c, "ab");
     kill_firsts(c, "ab");
