@@ -594,10 +594,17 @@ static bool keeps_at_most(struct cluster *c, const char *name,
     return status.instances <= instances && status.bytes <= bytes;
 }
 
+// A server learns by the next agreements which slots the others have applied.
+// So a few small ones follow when all servers have caught up.
+static void spread_done(struct cluster *c)
+{
+    eventually(c, are_alike(c, "s1", "s2") && are_alike(c, "s1", "s3"), SOON,
+               "s1, s2 and s3 have applied the same slots");
+    put_many(c, "c1", 3);
+}
+
 // Overwritten values and old answers are freed in the end, at servers that
-// answer clients (s1 and s2) and at one that does not (s3). A server learns by
-// the next agreements which slots the others have applied: so a few follow, and
-// they are small.
+// answer clients (s1 and s2) and at one that does not (s3).
 static void old_slots_are_forgotten(struct cluster *c)
 {
     enum { SIZE = 64 << 10, TIMES = 1000, FEW = 8, BYTES = 8 << 20 };
@@ -613,6 +620,7 @@ static void old_slots_are_forgotten(struct cluster *c)
     free(value);
     for (int i = 0; i < FEW; i++)
         kv_put(c, "c1", "b", "0");
+    spread_done(c);
     const char *const names[] = {"s1", "s2", "s3"};
     for (size_t i = 0; i < 3; i++) {
         eventually(c, keeps_at_most(c, names[i], 8, 4 * SIZE), 2 * BRIEF,
@@ -633,9 +641,7 @@ static void a_paused_server_misses_nothing(struct cluster *c)
     put_many(c, "c1", 2 * MANY);
     cluster_resume(c, "s3");
     kv_expect(c, "d3", "b", "2");
-    eventually(c, are_alike(c, "s1", "s3"), SOON,
-               "s1 and s3 have applied the same slots");
-    put_many(c, "c1", 3);
+    spread_done(c);
     eventually(c, keeps_at_most(c, "s1", 8, 10000), 2 * BRIEF,
                "s1 has deleted all but 8 slots from its memory");
     expect_without_s1(c, "b", "2");
