@@ -718,19 +718,19 @@ START_TEST(backup_is_for_the_longest_running)
 END_TEST
 
 // They take two and four seconds, so a straggler takes six.
-static void expect_mean_of_all_done_tasks(void)
+static void expect_mean_of_all_done_tasks(enum task_kind kind)
 {
-    begin_job(3, 1);
+    begin_job(kind == TASK_MAP ? 3 : 0, 3);
     for (uint32_t i = 0; i < 2; i++) {
-        struct assignment m = expect_work("ann", TASK_MAP, i, 1);
+        struct assignment m = expect_work("ann", kind, i, 1);
         pass(2000 * (int64_t)(i + 1), "ann", m);
         done("ann", m);
     }
-    struct assignment slow = expect_work("ann", TASK_MAP, 2, 1);
+    struct assignment slow = expect_work("ann", kind, 2, 1);
     pass(5900, "ann", slow);
     expect_order("bob", JOB_WAIT);
     pass(100, "ann", slow);
-    expect_work("bob", TASK_MAP, 2, 2);
+    expect_work("bob", kind, 2, 2);
     job_free(job);
 }
 
@@ -754,21 +754,6 @@ static void expect_mean_of_known_times(void)
     job_free(job);
 }
 
-static void expect_mean_time_of_reduces(void)
-{
-    begin_job(1, 2);
-    do_task("ann");
-    struct assignment r0 = expect_work("ann", TASK_REDUCE, 0, 1);
-    pass(4000, "ann", r0);
-    done("ann", r0);
-    struct assignment r1 = expect_work("ann", TASK_REDUCE, 1, 1);
-    pass(7900, "ann", r1);
-    expect_order("bob", JOB_WAIT);
-    pass(100, "ann", r1);
-    expect_work("bob", TASK_REDUCE, 1, 2);
-    job_free(job);
-}
-
 START_TEST(long_tasks_are_no_stragglers)
 {
     begin_job(2, 1);
@@ -781,9 +766,9 @@ START_TEST(long_tasks_are_no_stragglers)
     pass(5000, "bob", m1);
     expect_work("ann", TASK_MAP, 1, 2);
     job_free(job);
-    expect_mean_of_all_done_tasks();
+    expect_mean_of_all_done_tasks(TASK_MAP);
+    expect_mean_of_all_done_tasks(TASK_REDUCE);
     expect_mean_of_known_times();
-    expect_mean_time_of_reduces();
 }
 END_TEST
 
