@@ -101,15 +101,18 @@ static void expect_oldest_answers_removed(void)
     ck_assert_ptr_nonnull(large);
     table = sessions_new();
     run(ANN, 1, "");
-    for (uint64_t client = 1; client <= 6; client++)
+    for (uint64_t client = 1; client <= 6; client++) {
         sessions_record(table, client, 1, slice_of(large, SIZE));
+        if (client >= 4) // four answers just fit
+            ck_assert_int_eq(find(client - 3, 1), SESSIONS_RETRY);
+    }
     free(large);
     ck_assert_uint_le(sessions_bytes(table), SESSIONS_BYTES_MAX);
     ck_assert_msg(find(ANN, 1) == SESSIONS_RETRY,
                   "an empty answer was removed, although that makes no room");
     ck_assert_int_eq(find(1, 1), SESSIONS_EXPIRED); // it ran: it is not NEW
     ck_assert_int_eq(find(1, 2), SESSIONS_NEW);
-    ck_assert_int_eq(find(3, 1), SESSIONS_RETRY); // it just fits
+    ck_assert_int_eq(find(4, 1), SESSIONS_RETRY); // there is room for this one
     ck_assert_int_eq(find(6, 1), SESSIONS_RETRY);
     sessions_record(table, 1, 2, slice_text("small")); // the session goes on
     ck_assert_int_eq(find(1, 2), SESSIONS_RETRY);
