@@ -623,18 +623,36 @@ static void what_is_over_is_forgotten(void *arg)
 }
 
 // Group 2 was shut down for a while, and its home has confirmed in its place.
-static void a_part_that_its_home_has_forgotten_goes(void *arg)
+// Then it gets the Prepare, which is for key 3.
+static void prepare_too_late(enum client client)
 {
-    scenes_begin();
-    unsigned ann = begin(ANN, 1, "1=a 3=a");
-    give_up(ann);
-    confirm(2, ann);
+    unsigned begun = begin(client, 1, "1=a 3=a");
+    give_up(begun);
+    confirm(2, begun);
     Txn__PrepareRequest late = TXN__PREPARE_REQUEST__INIT;
-    late.number = answer_of(ann)->number;
-    late.txn = answer_of(ann)->txn;
+    late.number = answer_of(begun)->number;
+    late.txn = answer_of(begun)->txn;
     late.low = 1;
     txn__answer__free_unpacked(txns_prepare(shards_txns(groups[2]), &late),
                                NULL);
+}
+
+// If it stayed, it would lock key 3 as soon as that is free.
+static void a_late_part_that_waits_goes(void)
+{
+    scenes_begin();
+    unsigned ann = begin(ANN, 1, "0=a 3=a 2");
+    prepare_too_late(EVE);
+    expect(prepare(2, begin(JOE, 1, "1=j 7")), YES); // with the next `low`
+    give_up(ann);
+    expect(begin(BOB, 1, "3=b"), OK);
+    scenes_end();
+}
+
+static void a_part_that_its_home_has_forgotten_goes(void *arg)
+{
+    scenes_begin();
+    prepare_too_late(ANN);
     unsigned bob = begin(BOB, 1, "3=b");
     expect(bob, WAIT);
     unsigned joe = begin(JOE, 1, "1=j 3");
@@ -647,6 +665,7 @@ static void a_part_that_its_home_has_forgotten_goes(void *arg)
     txns_finish(shards_txns(groups[1]), &own);
     expect(commit(joe, voted), OK); // `low` is for members
     scenes_end();
+    a_late_part_that_waits_goes();
 }
 
 static void a_silent_member_delays_only_its_own(void *arg)
