@@ -1096,9 +1096,22 @@ static void expect_pings(uint64_t pings, uint64_t ticks)
     ck_assert_uint_le(pings, SERVERS * (ticks + ticks / 2 + 1));
 }
 
+// As begin_with_two, but c1 has a Put before any server has started.
+static void expect_pauses_without_a_view(struct cluster *c)
+{
+    start_views(c);
+    cluster_start_clerks(c, "c1 c2 c3", "--tick %d", (int)cluster_tick_ms());
+    kv_begin_put(c, "c1", "a", "0");
+    expect_pauses(c, "ViewService.Get");
+    start_server(c, "s1");
+    kv_done(c, "c1");
+    start_server(c, "s2");
+    await_view(c, "s1", "s2");
+}
+
 static void a_put_is_two_calls(struct cluster *c)
 {
-    begin_with_two(c);
+    expect_pauses_without_a_view(c);
     settle(c);
     uint64_t puts = calls_of(c, "KeyValue.Put");
     uint64_t forwards = calls_of(c, "Replica.Forward");
