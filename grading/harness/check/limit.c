@@ -14,7 +14,7 @@ static double forgiven_s;
 static void (*on_late)(void);
 
 // Only what a signal handler may call: no sscanf.
-static double processor_wait_s(void)
+double limit_waited_s(void)
 {
     char text[128]; // ns run, ns waited, turns
     int fd = open("/proc/self/schedstat", O_RDONLY | O_CLOEXEC);
@@ -45,7 +45,7 @@ static void at_limit(int number)
     (void)number;
     int *error = &errno; // NOLINT(bugprone-signal-handler): POSIX allows it
     int saved = *error;
-    double waited_s = processor_wait_s();
+    double waited_s = limit_waited_s();
     double more_s = waited_s - forgiven_s;
     if (more_s > LEAST_S && waited_s < limit_s * (LIMIT_STRETCH - 1)) {
         forgiven_s = waited_s;
@@ -61,7 +61,7 @@ void limit_start(double seconds, void (*late)(void))
     struct sigevent event = {.sigev_notify = SIGEV_SIGNAL,
                              .sigev_signo = SIGRTMAX - 1};
     limit_s = seconds;
-    forgiven_s = processor_wait_s();
+    forgiven_s = limit_waited_s();
     on_late = late;
     signal(SIGRTMAX - 1, at_limit);
     if (timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)

@@ -14,4 +14,8 @@ enum {
 // Once in a process.
 void limit_start(double seconds, void (*late)(void));
 
+// How long the first thread of this process has waited for a processor so far.
+// 0: the kernel does not count that.
+double limit_waited_s(void);
+
 #endif

@@ -152,6 +152,9 @@ void cluster_notice(struct cluster *c);
 // clock_now_ms, but for the time in which the machine stood still: what is
 // waited for had none either. For all patience of the harness.
 int64_t cluster_clock_ms(const struct cluster *c);
+// 1, unless the machine is overloaded: the test has waited for a processor for
+// more than half of its time. Then by what factor that has slowed it, up to 5.
+double cluster_slowdown(const struct cluster *c);
 // Ends all nodes in order.
 void cluster_end_nodes(struct cluster *c);
 void cluster_free_nodes(struct cluster *c);

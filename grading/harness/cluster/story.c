@@ -91,6 +91,11 @@ static _Noreturn void end_test(struct cluster *c, const char *message,
     size_t size = strlen(text);
     snprintf(text + size, sizeof text - size, "%s", message);
     cluster_log(c, "FAILED: %.*s", (int)strcspn(text, "\n"), text);
+    size = strlen(text);
+    if (cluster_slowdown(c) > 1)
+        snprintf(text + size, sizeof text - size,
+                 "\nthe machine is overloaded: this test has waited for a "
+                 "processor most of the time (try J=1)");
     describe_nodes(c, text, sizeof text);
     size = strlen(text);
     snprintf(text + size, sizeof text - size, "%s%s",

@@ -3,11 +3,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/runtime/clock.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/limit.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 enum {
     TICK_MS = 25, // measured: nodes were never silent for 54 ms under load
+    // A wait of this length is for what must happen eventually, and does not
+    // measure how long it takes.
+    LONG_TICKS = 100,
+    SLOWDOWN_MAX = 5,
 };
 
 int64_t cluster_tick_ms(void)
@@ -18,6 +24,17 @@ int64_t cluster_tick_ms(void)
         scale = 1;
     int64_t tick_ms = (int64_t)(TICK_MS * scale);
     return tick_ms > 0 ? tick_ms : 1;
+}
+
+double cluster_slowdown(const struct cluster *c)
+{
+    if (world_is_simulated())
+        return 1;
+    double all_s = (double)(clock_now_ms() - c->started_ms) / 1000;
+    double rest_s = all_s - limit_waited_s();
+    if (2 * rest_s >= all_s)
+        return 1;
+    return SLOWDOWN_MAX * rest_s > all_s ? all_s / rest_s : SLOWDOWN_MAX;
 }
 
 struct cluster_wait cluster_wait_begin(struct cluster *c, const char *condition,
@@ -50,10 +67,21 @@ static const char *words_of(const struct cluster_wait *w)
     return w->words[0] != '\0' ? w->words : w->condition;
 }
 
+// The length of a tick is set before the first test starts. It knows nothing of
+// load that comes later, such as that of the other tests.
+static bool is_over(const struct cluster_wait *w)
+{
+    int64_t late_ms = cluster_clock_ms(w->cluster) - w->until_ms;
+    if (late_ms < 0 || w->ticks < LONG_TICKS)
+        return late_ms >= 0;
+    double length_ms = (double)(w->ticks * cluster_tick_ms());
+    return (double)late_ms >= (cluster_slowdown(w->cluster) - 1) * length_ms;
+}
+
 void cluster_wait_more(struct cluster_wait *w)
 {
     cluster_here(w->file, w->line); // the condition may have been elsewhere
-    if (cluster_clock_ms(w->cluster) >= w->until_ms)
+    if (is_over(w))
         cluster_fail_waiting(w->cluster, "not within %d ticks: %s", w->ticks,
                              words_of(w));
     cluster_step(w->cluster);

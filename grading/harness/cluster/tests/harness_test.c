@@ -5,7 +5,10 @@
 // which must fail. Otherwise it runs itself over each of those, and looks at
 // the verdict that the runner would get.
 #include <errno.h>
+#include <limits.h>
+#include <sched.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +18,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
+#include "common/runtime/thread.h"
 #include "grading/cluster.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
@@ -251,6 +255,57 @@ static void wait_in_vain(struct cluster *c)
     eventually(c, cluster_has_ended(c, "s1"), 4);
 }
 
+static void spin(void *ends)
+{
+    while (!atomic_load((atomic_bool *)ends))
+        continue;
+}
+
+// Works for a tick. Counts the looks that end after `limit_ms`.
+static int late_looks(int64_t limit_ms)
+{
+    static int count;
+    int64_t until_ms = clock_now_ms() + cluster_tick_ms();
+    while (clock_now_ms() < until_ms)
+        continue;
+    count += clock_now_ms() > limit_ms;
+    return count;
+}
+
+// Waits for `ticks`, beside threads that want the same processor. What it waits
+// for happens so many looks too late.
+static void wait_starved(struct cluster *c, int ticks, int looks)
+{
+    enum { OTHERS = 8 };
+    cpu_set_t one;
+    CPU_ZERO(&one);
+    CPU_SET((size_t)sched_getcpu(), &one);
+    ck_assert_int_eq(sched_setaffinity(0, sizeof one, &one), 0);
+    atomic_bool ends = false;
+    struct thread *others[OTHERS];
+    for (int i = 0; i < OTHERS; i++)
+        ck_assert_int_eq(thread_start("spin", spin, &ends, &others[i]), ERR_OK);
+    eventually(c, late_looks(wait_.until_ms) >= looks, ticks, "it is late");
+    atomic_store(&ends, true);
+    for (int i = 0; i < OTHERS; i++)
+        thread_join(others[i]);
+}
+
+static void long_wait_is_starved(struct cluster *c)
+{
+    wait_starved(c, 400, 2);
+}
+
+static void long_wait_is_starved_and_times_out(struct cluster *c)
+{
+    wait_starved(c, 100, INT_MAX);
+}
+
+static void short_wait_is_starved(struct cluster *c)
+{
+    wait_starved(c, 99, 2);
+}
+
 static void wait_in_words(struct cluster *c)
 {
     const char *name = "s1";
@@ -476,6 +531,11 @@ static const struct a_case cases[] = {
     {"a wait is in vain", wait_in_vain, "not within 4 ticks: "},
     {"a wait in words times out", wait_in_words,
      "\"not within 4 ticks: s1 has ended"},
+    {"starved: a long wait lasts longer", long_wait_is_starved, NULL},
+    {"starved: a long wait ends", long_wait_is_starved_and_times_out,
+     "the machine is overloaded"},
+    {"starved: a short wait keeps its limit", short_wait_is_starved,
+     "not within 99 ticks: it is late"},
     {"what must never happen does", never_happens, "must not happen: "},
     {"a mishap is told in words", never_in_words,
      "\"must not happen: s1 lives"},
@@ -557,8 +617,10 @@ static struct process *start_case(const struct a_case *a)
     char *result = xasprintf("UNIT_RESULT=%s", result_path);
     char *output = in_tmp("output");
     const char *argv[] = {own, NULL};
-    // It waits for all of its time.
-    const char *scale = a->run == node_is_deaf ? "LAB_TIME_SCALE=0.1" : NULL;
+    // These wait for all of their time.
+    bool is_slow =
+        a->run == node_is_deaf || strncmp(a->name, "starved:", 8) == 0;
+    const char *scale = is_slow ? "LAB_TIME_SCALE=0.1" : NULL;
     const char *sandbox =
         is_in_sandbox(a) ? "LAB_SANDBOX=1000000" : "LAB_SANDBOX=";
     const char *env[] = {bin,     pick,    result, "HARNESS_CASES=1",
