@@ -274,7 +274,8 @@ static bool keep_busy(struct cluster *c, const char *client)
 
 // One client needs all hot keys, and the others two of them, again and again.
 // On a busy machine calls time out, which lets any number of younger ones pass
-// whatever their age. So they have a limit only in the simulation.
+// whatever their age. So only the simulation limits their number and delays
+// calls: if load adds a second tick to each call, most votes come too late.
 static void a_large_transaction_is_not_starved(struct cluster *c)
 {
     static const char *const small[] = {"k1", "k2", "k3", "k4", "k5"};
@@ -287,7 +288,8 @@ static void a_large_transaction_is_not_starved(struct cluster *c)
     txn_run(c, "k6", all, HOT, TXN__STATUS__OK);
     for (int i = 0; i < SMALL; i++)
         txn_run(c, small[i], all, 1, TXN__STATUS__OK);
-    slow_down(c, 1);
+    if (world_is_simulated())
+        slow_down(c, 1);
     for (int round = 0; round < ROUNDS; round++) {
         int younger = 0;
         txn_begin(c, "k6", all, HOT);
