@@ -642,8 +642,9 @@ static void a_late_part_that_waits_goes(void)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "0=a 3=a 2");
+    expect(begin(JOE, 1, "1=j"), OK); // so EVE's is younger, and wounds none
     prepare_too_late(EVE);
-    expect(prepare(2, begin(JOE, 1, "1=j 7")), YES); // with the next `low`
+    expect(prepare(2, begin(JOE, 2, "1=j 7")), YES); // with the next `low`
     give_up(ann);
     expect(begin(BOB, 1, "3=b"), OK);
     scenes_end();
