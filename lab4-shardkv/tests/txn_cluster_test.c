@@ -275,7 +275,7 @@ static bool keep_busy(struct cluster *c, const char *client)
 // One client needs all hot keys, and the others two of them, again and again.
 // On a busy machine calls time out, which lets any number of younger ones pass
 // whatever their age. So only the simulation limits their number and delays
-// calls: if load adds a second tick to each call, most votes come too late.
+// calls: if load adds a second tick to each call, votes miss their timeout.
 static void a_large_transaction_is_not_starved(struct cluster *c)
 {
     static const char *const small[] = {"k1", "k2", "k3", "k4", "k5"};
