@@ -10,9 +10,10 @@
 
 enum {
     TICK_MS = 25, // measured: nodes were never silent for 54 ms under load
-    // A wait of this length is for what must happen eventually, and does not
-    // measure how long it takes.
-    LONG_TICKS = 100,
+    // The labs' SOON, for what must happen eventually. Shorter waits may
+    // measure how long something takes.
+    LONG_TICKS = 400,
+    YOUNG_TICKS = 40, // a test's start says nothing about the machine
     SLOWDOWN_MAX = 5,
 };
 
@@ -28,9 +29,10 @@ int64_t cluster_tick_ms(void)
 
 double cluster_slowdown(const struct cluster *c)
 {
-    if (world_is_simulated())
+    int64_t all_ms = clock_now_ms() - c->started_ms;
+    if (world_is_simulated() || all_ms < YOUNG_TICKS * cluster_tick_ms())
         return 1;
-    double all_s = (double)(clock_now_ms() - c->started_ms) / 1000;
+    double all_s = (double)all_ms / 1000;
     double rest_s = all_s - limit_waited_s();
     if (2 * rest_s >= all_s)
         return 1;

@@ -5,7 +5,6 @@
 // which must fail. Otherwise it runs itself over each of those, and looks at
 // the verdict that the runner would get.
 #include <errno.h>
-#include <limits.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -273,8 +272,8 @@ static int late_looks(int64_t limit_ms)
 }
 
 // Waits for `ticks`, beside threads that want the same processor. What it waits
-// for happens so many looks too late.
-static void wait_starved(struct cluster *c, int ticks, int looks)
+// for happens at the second look after `late_ticks` more.
+static void wait_starved(struct cluster *c, int ticks, int late_ticks)
 {
     enum { OTHERS = 8 };
     cpu_set_t one;
@@ -285,7 +284,9 @@ static void wait_starved(struct cluster *c, int ticks, int looks)
     struct thread *others[OTHERS];
     for (int i = 0; i < OTHERS; i++)
         ck_assert_int_eq(thread_start("spin", spin, &ends, &others[i]), ERR_OK);
-    eventually(c, late_looks(wait_.until_ms) >= looks, ticks, "it is late");
+    int64_t late_ms = late_ticks * cluster_tick_ms();
+    eventually(c, late_looks(wait_.until_ms + late_ms) >= 2, ticks,
+               "it is late");
     atomic_store(&ends, true);
     for (int i = 0; i < OTHERS; i++)
         thread_join(others[i]);
@@ -293,17 +294,24 @@ static void wait_starved(struct cluster *c, int ticks, int looks)
 
 static void long_wait_is_starved(struct cluster *c)
 {
-    wait_starved(c, 400, 2);
+    wait_starved(c, 400, 0);
 }
 
 static void long_wait_is_starved_and_times_out(struct cluster *c)
 {
-    wait_starved(c, 100, INT_MAX);
+    wait_starved(c, 400, 4 * 400);
 }
 
 static void short_wait_is_starved(struct cluster *c)
 {
-    wait_starved(c, 99, 2);
+    wait_starved(c, 399, 0);
+}
+
+static void young_test_is_starved(struct cluster *c)
+{
+    wait_starved(c, 400, -350);
+    setenv("LAB_TIME_SCALE", "100", 1); // so not one tick has passed
+    cluster_fail(c, "it fails");
 }
 
 static void wait_in_words(struct cluster *c)
@@ -535,7 +543,9 @@ static const struct a_case cases[] = {
     {"starved: a long wait ends", long_wait_is_starved_and_times_out,
      "the machine is overloaded"},
     {"starved: a short wait keeps its limit", short_wait_is_starved,
-     "not within 99 ticks: it is late"},
+     "not within 399 ticks: it is late"},
+    {"starved: a young test does not blame the machine", young_test_is_starved,
+     "\"it fails\""},
     {"what must never happen does", never_happens, "must not happen: "},
     {"a mishap is told in words", never_in_words,
      "\"must not happen: s1 lives"},
