@@ -12,16 +12,19 @@ enum {
     LIMIT_S = 60,
 };
 
-// Three replicas in folder c, which end with the script. `seen` waits until
-// the status says so, so many times. Options of all: $o.
+// Three replicas in folder c, which end with the script. `seen N TEXT` waits
+// until N lines of the status have that text, and runs its third argument, if
+// any, between two looks. Options of all: $o.
 static const char cluster[] =
     "o=\"--cluster c --tick $PERCENT\"\n"
     "trap 'kill -CONT $pids; kill $pids; wait' EXIT\n"
     "seen() { n=0\n"
-    "  until [ $(lab3 status $o 2>&1 | grep -c \"$2\") = $1 ]; do\n"
+    "  until lab3 status $o >status 2>&1; [ $(grep -c \"$2\" status) = $1 ]\n"
+    "  do $3\n"
     "  grep -h 'not implemented' log-* >&2 && exit 1\n"
     "  n=$((n + 1))\n"
-    "  [ $n -lt $((4 * PERCENT)) ] || { echo \"never: $2\" >&2; exit 1; }\n"
+    "  [ $n -lt $((4 * PERCENT)) ] || { cat status >&2\n"
+    "    echo \"this status does not have '$2' $1 times\" >&2; exit 1; }\n"
     "  sleep 0.05; done\n"
     // A server that has ended leaves its name to the next one.
     "  ! grep -h 'not implemented' log-* >&2 || exit 1; }\n"
@@ -166,17 +169,17 @@ START_TEST(two_servers_cannot_share_a_name)
 END_TEST
 
 // It may not be, and people do it all the same. It needs slot 0, and everybody
-// has forgotten that: it says so once, and does not ask all the time.
+// has forgotten that: it says so once, and does not ask all the time. Done
+// travels only with other messages, so a slow server needs further Puts.
 START_TEST(a_server_that_starts_anew_says_so)
 {
     shell_begin("lab3");
-    expect("for i in 1 2 3 4; do lab3 kv $o put king $i; done\n"
-           "seen 3 'instances [1-9]'\n"
+    expect("put() { lab3 kv $o put king be; }\n"
+           "seen 3 'instances [1-9]' put\n"
            "kill -KILL $s3; wait $s3 2>/dev/null\n"
            "kvd s3\n"
            "seen 3 ' operations, '\n"
-           "lab3 kv $o put king 5\n"
-           "seen 1 'ballot [1-9][0-9]*\\.2'\n"
+           "seen 1 'ballot [1-9][0-9]*\\.2' put\n"
            "sleep 1\n"
            "lab3 status $o | grep -c 'ballot [1-9][0-9]\\{0,2\\}\\.2'\n"
            "grep -c 'it was restarted, or its' log-s3\n",

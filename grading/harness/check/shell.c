@@ -115,8 +115,10 @@ void shell_expect(const char *script, int status, const char *out)
     char *said = shell_read("stdout", NULL);
     char *complaint = shell_read("stderr", NULL);
     ck_assert_msg(ended == status && strcmp(said, out) == 0,
-                  "%s: ended with %d, stdout holds: %sstderr holds: %s", script,
-                  ended, said, complaint);
+                  "the script below ended with status %d (expected: %d)\n"
+                  "--- its stderr\n%s--- its stdout\n%s--- expected stdout\n%s"
+                  "--- the script\n%s",
+                  ended, status, complaint, said, out, script);
     free(complaint);
     free(said);
 }
