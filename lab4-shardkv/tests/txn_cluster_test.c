@@ -225,8 +225,15 @@ static void slow_down(struct cluster *c, int ticks)
                                              .delay_max_ticks = ticks});
 }
 
-// Each call takes two ticks. So this measures how many calls there are one
-// after the other: 3 for a Put, and 8 for a transaction.
+// In ticks. If calls take more than two, votes begin to miss their timeout.
+// Between processes, one of the two is left for the machine's load.
+static int longest_delay(void)
+{
+    return world_is_simulated() ? 2 : 1;
+}
+
+// Each call is delayed. So this measures how many calls there are one after the
+// other: 3 for a Put, and 8 for a transaction.
 static void a_transaction_costs_three_puts(struct cluster *c)
 {
     struct pair key = begin(c);
@@ -236,7 +243,7 @@ static void a_transaction_costs_three_puts(struct cluster *c)
     char beside_a[KEY_SIZE];
     nth_key_in(first_of(&o, 'a'), 1, beside_a);
     cost(c, key.a, key.b); // the clients have a configuration
-    slow_down(c, 2);
+    slow_down(c, longest_delay());
     int put = 0;
     // First, so that what a transaction leaves to do does not slow them down.
     for (int i = 0; i < COSTS; i++) {
@@ -392,13 +399,13 @@ static void a_group_that_is_down_locks_nothing_elsewhere(struct cluster *c)
     txn_answer(c, "k1");
 }
 
-// Each call takes two ticks, and the pause is so long that each server of a has
+// Each call is delayed, and the pause is so long that each server of a has
 // asked b without success.
 static void slow_transactions_recover_from_a_pause(struct cluster *c)
 {
     struct pair key = begin(c);
     cost(c, key.a, key.b); // the client has a configuration
-    slow_down(c, 2);
+    slow_down(c, longest_delay());
     pause_group(c, 'b');
     const struct txn_act acts[] = {{key.a, NULL, "1"}, {key.b, NULL, "1"}};
     txn_begin(c, "k1", acts, 2);
