@@ -239,9 +239,9 @@ void client_stamps(struct cluster *c, const char *client, int64_t *begun,
 
 enum client_state client_wait(struct cluster *c, const char *client, int ticks)
 {
-    int64_t give_up_ms = cluster_clock_ms(c) + ticks * cluster_tick_ms();
+    int64_t begun_ms = cluster_clock_ms(c);
     while (client_result(c, client, NULL) == CLIENT_RUNNING &&
-           cluster_clock_ms(c) < give_up_ms)
+           !cluster_wait_is_over(c, begun_ms, ticks))
         cluster_step(c);
     return client_result(c, client, NULL);
 }

@@ -155,6 +155,9 @@ int64_t cluster_clock_ms(const struct cluster *c);
 // 1, unless the machine is overloaded: the test has waited for a processor for
 // more than half of its time. Then by what factor that has slowed it, up to 5.
 double cluster_slowdown(const struct cluster *c);
+// Is a wait of `ticks` over that began at `begun_ms` (cluster_clock_ms)? Long
+// waits are stretched by cluster_slowdown.
+bool cluster_wait_is_over(const struct cluster *c, int64_t begun_ms, int ticks);
 // Ends all nodes in order.
 void cluster_end_nodes(struct cluster *c);
 void cluster_free_nodes(struct cluster *c);

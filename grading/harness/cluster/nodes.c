@@ -178,11 +178,11 @@ static bool is_ready(struct cluster *c, const struct member *m)
 
 static void await_ready(struct cluster *c, struct member *m)
 {
-    int64_t give_up_ms = cluster_clock_ms(c) + READY_TICKS * cluster_tick_ms();
+    int64_t begun_ms = cluster_clock_ms(c);
     while (!is_ready(c, m)) {
         if (home_of(c, m)->state == MEMBER_ENDED)
             return; // in order, and quicker than we looked
-        if (cluster_clock_ms(c) > give_up_ms) {
+        if (cluster_wait_is_over(c, begun_ms, READY_TICKS)) {
             char *stacks = cluster_stacks(c, home_of(c, m));
             char *log = cluster_log_tail(c, home_of(c, m)->name);
             cluster_fail(c, "%s is not ready after %d ticks%s%s", m->name,
@@ -580,10 +580,10 @@ static struct member *await_end(struct cluster *c, const char *name, int ticks)
     struct member *home = home_of(c, cluster_member(c, name));
     if (home->state == MEMBER_NEW)
         cluster_fail(c, "%s was never started", name);
-    int64_t give_up_ms = cluster_clock_ms(c) + ticks * cluster_tick_ms();
+    int64_t begun_ms = cluster_clock_ms(c);
     home->told = true; // what it comes to is judged by the caller
     while (home->state == MEMBER_RUNS) {
-        if (cluster_clock_ms(c) > give_up_ms &&
+        if (cluster_wait_is_over(c, begun_ms, ticks) &&
             !process_is_leaving(home->process))
             cluster_fail_waiting(c, "%s has not ended within %d ticks", name,
                                  ticks);
@@ -641,10 +641,10 @@ static bool is_orderly(struct process_end end)
 
 static void end_one(struct cluster *c, struct member *home)
 {
-    int64_t give_up_ms = cluster_clock_ms(c) + END_TICKS * cluster_tick_ms();
+    int64_t begun_ms = cluster_clock_ms(c);
     struct process_end end;
     while (process_wait(home->process, 0, &end) != ERR_OK) {
-        if (cluster_clock_ms(c) > give_up_ms &&
+        if (cluster_wait_is_over(c, begun_ms, END_TICKS) &&
             !process_is_leaving(home->process)) {
             char *stacks = cluster_stacks(c, home);
             cluster_fail(c, "%s did not exit after SIGTERM%s", home->name,

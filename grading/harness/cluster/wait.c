@@ -71,19 +71,20 @@ static const char *words_of(const struct cluster_wait *w)
 
 // The length of a tick is set before the first test starts. It knows nothing of
 // load that comes later, such as that of the other tests.
-static bool is_over(const struct cluster_wait *w)
+bool cluster_wait_is_over(const struct cluster *c, int64_t begun_ms, int ticks)
 {
-    int64_t late_ms = cluster_clock_ms(w->cluster) - w->until_ms;
-    if (late_ms < 0 || w->ticks < LONG_TICKS)
-        return late_ms >= 0;
-    double length_ms = (double)(w->ticks * cluster_tick_ms());
-    return (double)late_ms >= (cluster_slowdown(w->cluster) - 1) * length_ms;
+    int64_t waited_ms = cluster_clock_ms(c) - begun_ms;
+    int64_t length_ms = ticks * cluster_tick_ms();
+    if (waited_ms < length_ms || ticks < LONG_TICKS)
+        return waited_ms >= length_ms;
+    return (double)waited_ms >= cluster_slowdown(c) * (double)length_ms;
 }
 
 void cluster_wait_more(struct cluster_wait *w)
 {
     cluster_here(w->file, w->line); // the condition may have been elsewhere
-    if (is_over(w))
+    int64_t begun_ms = w->until_ms - w->ticks * cluster_tick_ms();
+    if (cluster_wait_is_over(w->cluster, begun_ms, w->ticks))
         cluster_fail_waiting(w->cluster, "not within %d ticks: %s", w->ticks,
                              words_of(w));
     cluster_step(w->cluster);

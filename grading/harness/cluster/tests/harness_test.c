@@ -307,6 +307,17 @@ static void short_wait_is_starved(struct cluster *c)
     wait_starved(c, 399, 0);
 }
 
+static void wait_for_a_client_is_starved(struct cluster *c)
+{
+    cluster_start_clerks(c, "c1", "--quiet");
+    client_begin(c, "c1", &wait_for_ever, &nothing.base);
+    wait_starved(c, 400, 2 * 400);
+    int64_t begun_ms = clock_now_ms();
+    ck_assert_int_eq(client_wait(c, "c1", 400), CLIENT_RUNNING);
+    ck_assert_int_gt(clock_now_ms() - begun_ms, 500 * cluster_tick_ms());
+    cluster_kill(c, "c1");
+}
+
 static void young_test_is_starved(struct cluster *c)
 {
     wait_starved(c, 400, -350);
@@ -544,6 +555,8 @@ static const struct a_case cases[] = {
      "the machine is overloaded"},
     {"starved: a short wait keeps its limit", short_wait_is_starved,
      "not within 399 ticks: it is late"},
+    {"starved: a wait for a client lasts longer", wait_for_a_client_is_starved,
+     NULL},
     {"starved: a young test does not blame the machine", young_test_is_starved,
      "\"it fails\""},
     {"what must never happen does", never_happens, "must not happen: "},
