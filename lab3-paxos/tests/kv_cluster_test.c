@@ -152,17 +152,22 @@ static const char *const sixteen[CLIENTS] = {
     "m1", "m2",  "m3",  "m4",  "m5",  "m6",  "m7",  "m8",
     "m9", "m10", "m11", "m12", "m13", "m14", "m15", "m16"};
 
-static void start_sixteen(struct cluster *c, const char *servers)
+// Their timeouts are `factor` times the usual ones.
+static void start_sixteen(struct cluster *c, int factor)
 {
-    start_clerks(c, "m1 m2 m3 m4 m5 m6 m7 m8 m9 m10 m11 m12 m13 m14 m15 m16",
-                 servers);
+    cluster_start_clerks(
+        c, "m1 m2 m3 m4 m5 m6 m7 m8 m9 m10 m11 m12 m13 m14 m15 m16",
+        "--peers s1,s2,s3 --tick %d", factor * (int)cluster_tick_ms());
 }
 
+// The clients have long timeouts. On a busy machine they would otherwise send
+// their values again to the other servers, whose proposals then compete, and
+// each retry would make the next one more likely.
 static void sixteen_clients_with_large_values(struct cluster *c)
 {
     enum { SIZE = 1 << 20 };
     begin(c);
-    start_sixteen(c, "s1,s2,s3");
+    start_sixteen(c, CLIENTS);
     char *value = malloc(SIZE);
     memset(value, 'x', SIZE);
     for (size_t k = 0; k < CLIENTS; k++)
@@ -713,7 +718,7 @@ static void a_put_does_not_wait_for_decide(struct cluster *c)
 static void many_operations_share_a_slot(struct cluster *c)
 {
     begin(c);
-    start_sixteen(c, "s1,s2,s3");
+    start_sixteen(c, 1);
     for (size_t k = 0; k < CLIENTS; k++)
         kv_put(c, sixteen[k], "a", "0");
     uint64_t before = calls_of(c, "Paxos.Accept");
