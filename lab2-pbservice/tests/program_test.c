@@ -16,7 +16,7 @@ enum {
 // with the script. `view` waits for a line of the status. $o: common options.
 static const char cluster[] =
     "o=\"--cluster c --tick $PERCENT\"\n"
-    "trap 'kill $pids; wait' EXIT\n"
+    "trap 'kill $pids 2>/dev/null; wait' EXIT\n"
     "view() { n=0\n"
     "  until lab2 status $o >status 2>&1; grep -q \"$1\" status; do\n"
     "  grep -h 'not implemented' log-* >&2 && exit 1\n"

@@ -17,7 +17,7 @@ enum {
 // any, between two looks. Options of all: $o.
 static const char cluster[] =
     "o=\"--cluster c --tick $PERCENT\"\n"
-    "trap 'kill -CONT $pids; kill $pids; wait' EXIT\n"
+    "trap '{ kill -CONT $pids; kill $pids; } 2>/dev/null; wait' EXIT\n"
     "seen() { n=0\n"
     "  until lab3 status $o >status 2>&1; [ $(grep -c \"$2\" status) = $1 ]\n"
     "  do $3\n"

@@ -19,7 +19,7 @@ enum {
 // group has: the masters may choose (handout section 1.4).
 static const char cluster[] =
     "o=\"--cluster c --tick $((40 * PERCENT / 100))\"\n"
-    "trap 'kill $pids; wait' EXIT\n"
+    "trap 'kill $pids 2>/dev/null; wait' EXIT\n"
     "masterd() { lab4 masterd $o --name $1 --shards 10 >log-$1 2>&1 &\n"
     "  pids=\"$pids $!\"; }\n"
     "admin() { lab4 admin $o \"$@\"; s=$?\n"
