@@ -340,15 +340,24 @@ static void put_make(FILE *out, const char *label, const char *target,
     free(whole);
 }
 
+// The faults of a search are in its trace, not in the seed. `make search`
+// writes that trace, with logs and a page; `make test` does not.
+static void put_search(FILE *out, const struct block *b)
+{
+    if (b->kept && has(b->folder, ".", "run.trace")) {
+        put_label(out, "in gdb");
+        fprintf(out, "make replay FILE=%s/run.trace GDB=1", b->folder);
+        put_lab(out, b->program);
+    } else {
+        char *command = xasprintf("make search K=%d", b->test->faults);
+        put_command(out, "for logs", command, b);
+        free(command);
+    }
+    fputc('\n', out);
+}
+
 static void put_gdb(FILE *out, const struct block *b, const char *node)
 {
-    if (b->test->faults > 0 && is_simulated_cluster(b)) {
-        if (!b->kept)
-            return; // the faults are not known, and the seed has none
-        put_label(out, "in gdb");
-        fprintf(out, "make replay FILE=%s/run.trace GDB=1\n", b->folder);
-        return;
-    }
     put_make(out, "in gdb", "gdb", b);
     fprintf(out, " SEED=%" PRIu64, b->seed);
     // Simulated nodes are no processes: gdb gets them all.
@@ -382,7 +391,10 @@ void block_print(FILE *out, const struct block *b)
         put_make(out, "trace", "trace", b);
         fputc('\n', out);
     }
-    put_gdb(out, b, node);
+    if (b->test->faults > 0 && is_simulated_cluster(b))
+        put_search(out, b);
+    else
+        put_gdb(out, b, node);
     fputc('\n', out);
     free(node);
 }

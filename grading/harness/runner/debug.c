@@ -212,7 +212,7 @@ static void become_trace(const char *trace, char *folder, char **options)
     free(argv);
 }
 
-// Of a test that has no nodes there is what it has said.
+// Of a test without nodes, and of a search, only the failure's text is kept.
 static void show_failure(const char *folder)
 {
     char *path = xasprintf("%s/failure", folder);
@@ -223,8 +223,8 @@ static void show_failure(const char *folder)
         fputs(line, stdout);
     if (in != NULL)
         fclose(in);
-    printf("This test starts no nodes, so no messages were sent: use `make "
-           "gdb` to look into it.\n");
+    printf("No messages were recorded: this test starts no nodes, or it is a "
+           "search.\nUse the last command above to look into it.\n");
 }
 
 static bool has_nodes(const char *folder)

@@ -4,7 +4,7 @@
 #
 #     make test T='of the name' SEED=7 SIM=1      make trace T='of the name'
 #     make sim N=1000 T='of the name'             make gdb T='...' NODE=s1
-#     make replay FILE=out/failed/.../run.trace
+#     make replay FILE=out/failed/.../run.trace   make search K=1 T='...'
 DIR     := lab0-echo
 PROGRAM := lab0
 FLAGS   := -g -Wall -Wextra -Wno-unused-parameter -Iout -I.
@@ -19,14 +19,16 @@ build    = mkdir -p $(@D) && $(CC) $(FLAGS) -o $@ $(filter %.c,$^) \
 export T PART SEED KEEP
 export UNIT_FAILED := out/failed
 
-.PHONY: test sim replay trace gdb
+.PHONY: test sim search replay trace gdb
 .DELETE_ON_ERROR:
 test: $(TESTS) $(SIMS)
 	$(BIN)/run-tests -j 4 $(if $(SIM),,$(TESTS)) $(SIMS)
 sim: $(SIMS)
 	$(BIN)/sim -j 4 -n $(or $(N),100) -k out/failed $(if $(GDB),--gdb $(GDB)) $(SIMS)
+search: $(SIMS)
+	$(BIN)/sim -j 4 --search $(or $(K),1) -k out/failed $(SIMS)
 replay: $(SIMS)
-	$(BIN)/sim --replay '$(FILE)' $(SIMS)
+	$(BIN)/sim --replay '$(FILE)' $(if $(GDB),--gdb $(GDB)) $(SIMS)
 trace:
 	$(BIN)/run-tests --trace $(BIN)/trace
 gdb: $(TESTS)

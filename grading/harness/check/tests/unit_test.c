@@ -440,9 +440,9 @@ START_TEST(failure_says_where_and_how_to_repeat)
 }
 END_TEST
 
-static void expect_gdb_command(const char *program, const char *command)
+static void expect_command(const char *program, int faults, const char *command)
 {
-    const struct graded_test test = {.name = "one log"};
+    const struct graded_test test = {.name = "one log", .faults = faults};
     const struct trial trial = {.message = (char[]){"no"}};
     const struct block b = {.suite = "s",
                             .test = &test,
@@ -464,12 +464,19 @@ static void expect_gdb_command(const char *program, const char *command)
 START_TEST(command_for_gdb_fits_the_test)
 {
     setenv("UNIT_COMMAND", "make test", 1);
-    expect_gdb_command("build/debug/tests/lab3-paxos/rsm_test",
-                       "make gdb LAB=3 T='s: one log' SEED=7\n");
-    expect_gdb_command("build/debug/tests/lab3-paxos/rsm_test-sim",
-                       "make gdb LAB=3 T='s: one log' SEED=7\n");
-    expect_gdb_command("build/debug/tests/lab3-paxos/kv_cluster_test-sim",
-                       "make gdb LAB=3 T='s: one log' SEED=7\n");
+    expect_command("build/debug/tests/lab3-paxos/rsm_test", 0,
+                   "make gdb LAB=3 T='s: one log' SEED=7\n");
+    expect_command("build/debug/tests/lab3-paxos/rsm_test-sim", 0,
+                   "make gdb LAB=3 T='s: one log' SEED=7\n");
+    expect_command("build/debug/tests/lab3-paxos/kv_cluster_test-sim", 0,
+                   "make gdb LAB=3 T='s: one log' SEED=7\n");
+}
+END_TEST
+
+START_TEST(failed_search_names_make_search)
+{
+    expect_command("build/debug/tests/lab2-pbservice/search_cluster_test-sim",
+                   2, "for logs   make search K=2 LAB=2 T='s: one log'\n");
 }
 END_TEST
 
@@ -844,6 +851,8 @@ int main(int argc, char **argv)
          failure_says_where_and_how_to_repeat, 0},
         {"check", "the command for gdb fits the test",
          command_for_gdb_fits_the_test, 0},
+        {"check", "a failed search names the command that keeps its logs",
+         failed_search_names_make_search, 0},
         {"check", "a failure quotes calls without their places",
          places_of_calls_are_left_out, 0},
         {"check", "a crash is named, its command survives the shell",

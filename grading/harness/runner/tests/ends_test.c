@@ -182,7 +182,7 @@ START_TEST(trace_finds_the_last_failure)
     ck_assert_int_eq(run_victims("plain", no_words, all, text), 1);
     ck_assert_int_eq(finish_runner(start_runner(words, none), text), 0);
     assert_said(text, "two are not three");
-    assert_said(text, "This test starts no nodes");
+    assert_said(text, "No messages were recorded");
 
     const char *const later[] = {failed, "T=plain: ", NULL};
     ck_assert_int_eq(finish_runner(start_runner(words, later), text), 0);
