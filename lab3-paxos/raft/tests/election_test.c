@@ -212,7 +212,7 @@ static void a_candidate_follows_the_leader_of_its_term(void *arg)
 static void vote_and_restart(uint64_t term)
 {
     ck_assert(votes(0, 1, term, 0, 0));
-    ck_assert_uint_lt(raft(0)->durable.saved, durable_before_reply(raft(0)));
+    expect_reply_waits(raft(0), "its vote");
     server_save(0); // D1: only now may it answer
     server_crash(0);
     server_restart(0);
@@ -225,7 +225,7 @@ static void a_vote_survives_a_crash(void *arg)
     servers_begin(3, 1);
     vote_and_restart(5);
     adopt_term(raft(0), 6, now_ms); // it learns of the term, and votes later
-    ck_assert_uint_lt(raft(0)->durable.saved, durable_before_reply(raft(0)));
+    expect_reply_waits(raft(0), "the new term");
     server_save(0);
     vote_and_restart(6);
     servers_end();
@@ -237,13 +237,15 @@ static void a_candidate_asks_when_its_own_vote_is_durable(void *arg)
     raft_tick(raft(0), pass(2 * ELECTION_TICKS));
     struct raft_request request;
     ck_assert(raft_next(raft(0), 2, now_ms, &request));
-    ck_assert_uint_ge(raft(0)->durable.saved, request.after); // a pre-vote
+    expect_may_send(raft(0), &request); // a pre-vote
     deliver(0, 2, &request);
     ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
     ck_assert(raft_next(raft(0), 1, now_ms, &request));
-    ck_assert_uint_lt(raft(0)->durable.saved, request.after); // D2
+    ck_assert_msg(raft(0)->durable.saved < request.after,
+                  "server 0 may ask for votes before its own vote is on its "
+                  "disk (D2 in durable.h)");
     server_save(0);
-    ck_assert_uint_ge(raft(0)->durable.saved, request.after);
+    expect_may_send(raft(0), &request);
     ck_assert_int_eq(servers[0].disk.voted_for, 0);
     servers_end();
 }

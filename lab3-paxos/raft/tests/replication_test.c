@@ -65,8 +65,8 @@ static void the_leader_counts_when_its_disk_has_the_entry(void *arg)
     send_all(0, 1);
     ck_assert_uint_eq(replication_propose(raft(0), slice_text("a")), 2);
     struct raft_request request;
-    ck_assert(raft_next(raft(0), 1, now_ms, &request));       // before its disk
-    ck_assert_uint_ge(raft(0)->durable.saved, request.after); // D2
+    ck_assert(raft_next(raft(0), 1, now_ms, &request)); // before its disk
+    expect_may_send(raft(0), &request);
     deliver(0, 1, &request);
     ck_assert_uint_eq(raft(0)->commit_index, 1);
     server_save(0);

@@ -213,6 +213,23 @@ void deliver(unsigned from, unsigned to, struct raft_request *request)
     free(reply);
 }
 
+void expect_reply_waits(const struct raft *r, const char *change)
+{
+    ck_assert_msg(r->durable.saved < durable_before_reply(r),
+                  "server %u may answer before it has saved %s (D1 in "
+                  "durable.h): is the change noted, and does "
+                  "durable_before_reply wait for it?",
+                  r->me, change);
+}
+
+void expect_may_send(const struct raft *r, const struct raft_request *request)
+{
+    ck_assert_msg(r->durable.saved >= request->after,
+                  "a request of server %u waits for the disk, although its "
+                  "term and its vote are saved (D2 in durable.h)",
+                  r->me);
+}
+
 bool send_some(unsigned from, unsigned to, size_t entries)
 {
     struct raft *r = &servers[from].raft;
@@ -222,7 +239,7 @@ bool send_some(unsigned from, unsigned to, size_t entries)
     ck_assert_msg(++requests < REQUESTS_MAX, "server %u sends without end",
                   from);
     server_save(from);
-    ck_assert_uint_ge(r->durable.saved, request.after); // D2
+    expect_may_send(r, &request);
     size_t all = request.append.n_entries;
     bool cuts = request.call == RAFT_APPEND_ENTRIES && all > entries;
     if (cuts)

@@ -52,6 +52,10 @@ void write_put(unsigned i, const struct write *w, uint64_t entries);
 void write_release(struct write *w);
 void server_save(unsigned i); // writes until everything is durable
 
+// Checks of D1 and D2 (durable.h). `change` names what is not yet saved.
+void expect_reply_waits(const struct raft *r, const char *change);
+void expect_may_send(const struct raft *r, const struct raft_request *request);
+
 // A server that crashes forgets everything but its disk.
 void server_crash(unsigned i);
 void server_restart(unsigned i);

@@ -135,7 +135,7 @@ static void receive(uint64_t term, uint64_t previous, const char *commands[2])
     request.entries = (Raft__Entry **)entries;
     request.n_entries = 2;
     ck_assert(replication_on_request(&raft, &request, 0).success);
-    ck_assert_uint_lt(raft.durable.saved, durable_before_reply(&raft)); // D1
+    expect_reply_waits(&raft, "the new entries");
     for (int i = 0; i < 2; i++)
         entry_drop(entries[i]);
 }
