@@ -1,4 +1,4 @@
-"""add - writes what has changed in the working tree into a table of bugs.
+"""add - writes what has changed in a lab's code into its table of bugs.
 
     run add lab2 P99 'what it is'    a new bug, its header to be filled in
     run add lab2 P14                 its header stays
@@ -113,12 +113,15 @@ def add(lab: str, id_: str, title: str = "") -> int:
         print(f"\"{lab} {id_}\" is not a lab and a number, as in lab2 P14",
               file=sys.stderr)
         return 2
-    path = f"grading/staff/bugs/{'lab' * lab.isdigit()}{lab}.txt"
+    lab = "lab" * lab.isdigit() + lab
+    path = f"grading/staff/bugs/{lab}.txt"
     header = header_of(path, id_)
-    changed = [name for name in git("diff", "--name-only", "HEAD").splitlines()
-               if not name.startswith("grading/staff/bugs/")]
+    modified = git("diff", "--name-only", "--diff-filter=M", "HEAD")
+    changed = [name for name in modified.splitlines()
+               if tables.is_code_of(lab, name)]
     if not changed or not (header or title):
-        print("nothing has changed since the last commit" if not changed else
+        print(f"no code of {lab} has changed since the last commit"
+              if not changed else
               f"{path} has no {id_}: say in a few words what it is",
               file=sys.stderr)
         return 2
@@ -126,5 +129,5 @@ def add(lab: str, id_: str, title: str = "") -> int:
     before = {name: git("show", f"HEAD:{name}") for name in changed}
     put(path, id_, entry(id_, header or [f"Bug: {title}", *TO_FILL_IN],
                          before, after))
-    print(f"{path} has {id_}. Now: git checkout {' '.join(changed)}")
+    print(f"{path} has {id_}. Now: git checkout HEAD {' '.join(changed)}")
     return 0

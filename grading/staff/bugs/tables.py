@@ -64,6 +64,14 @@ LAB_WORDS = f"{', '.join(PLACES)}, or a lab's number, is needed"
 Line = tuple[int, str]  # with its number
 
 
+def is_code_of(lab: str, path: str) -> bool:
+    """May a bug of this lab ("lab2", "raft") change the file?"""
+    place = PLACES.get(lab, rf"({lab}-[a-z]+|common/kv)/(?!tests/)|"
+                            r"lab2-pbservice/sessions\.c")  # of the service
+    return bool(re.match(place, path)) and \
+        path.endswith((".c", ".h", ".proto"))
+
+
 class BadBug(Exception):
     """What is wrong, with file and line."""
 
@@ -156,9 +164,6 @@ class Bug:
         self.rules = re.findall(RULE, names[0]) if names else []
 
     def _changes(self, lines: list[Line]) -> Iterator[Change]:
-        place = PLACES.get(self.lab,
-                           rf"({self.lab}-[a-z]+|common/kv)/(?!tests/)|"
-                           r"lab2-pbservice/sessions\.c")  # of the service
         path = ""
         block: list[Line] = []
         for number, line in [*lines, (0, "@@")]:
@@ -172,7 +177,7 @@ class Bug:
                                  "\"+\", \"@@\" and \"File:\"")
             if line.startswith("File:"):
                 path = line.removeprefix("File:").strip()
-                if not re.match(place, path):
+                if not is_code_of(self.lab, path):
                     raise self.wrong(number, f"changes {path}, which is none "
                                      f"of the code that {self.lab} tests")
                 if not os.path.isfile(path):
