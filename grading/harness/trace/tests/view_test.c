@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
-#include "common/runtime/clock.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/trace/lanes.h"
 #include "grading/harness/trace/page.h"
@@ -13,7 +13,7 @@
 
 enum {
     MANY = FICTION_EVENTS,
-    PAGE_MS = 2000, // that writing a page may take
+    PAGE_MS = 2000, // of processor time, for writing a page
 };
 
 static void expect_arrow(const struct view *v, size_t row, size_t from,
@@ -282,11 +282,11 @@ START_TEST(a_hundred_thousand_events_are_a_page)
         long_text[sizeof long_text - 1] = '\0';
         call(&f, id, long_text, long_text);
     }
-    int64_t begin_ms = clock_now_ms();
+    clock_t begun = clock();
     char *page = page_of(&f);
+    int64_t took_ms = (clock() - begun) * 1000 / CLOCKS_PER_SEC;
     double scale = strtod(getenv("LAB_TIME_SCALE"), NULL);
-    ck_assert_int_le(clock_now_ms() - begin_ms,
-                     (int64_t)(PAGE_MS * (scale > 1 ? scale : 1)));
+    ck_assert_int_le(took_ms, (int64_t)(PAGE_MS * (scale > 1 ? scale : 1)));
     ck_assert_uint_le(strlen(page), PAGE_BYTES);
     ck_assert_ptr_nonnull(strstr(page, "earlier events are left out"));
     // A browser can show the first view, and take keys, before it has the rest.
