@@ -449,6 +449,7 @@ static void expect_command(const char *program, int faults, const char *command)
                             .trial = &trial,
                             .program = program,
                             .folder = "nowhere",
+                            .kept = true,
                             .seed = 7};
     char *text = NULL;
     size_t size = 0;
