@@ -116,9 +116,9 @@ def add(lab: str, id_: str, title: str = "") -> int:
     lab = "lab" * lab.isdigit() + lab
     path = f"grading/staff/bugs/{lab}.txt"
     header = header_of(path, id_)
-    modified = git("diff", "--name-only", "--diff-filter=M", "HEAD")
-    changed = [name for name in modified.splitlines()
-               if tables.is_code_of(lab, name)]
+    modified = git("diff", "--name-only", "--diff-filter=M",
+                   "HEAD").splitlines()
+    changed = [name for name in modified if tables.is_code_of(lab, name)]
     if not changed or not (header or title):
         print(f"no code of {lab} has changed since the last commit"
               if not changed else
@@ -130,4 +130,6 @@ def add(lab: str, id_: str, title: str = "") -> int:
     put(path, id_, entry(id_, header or [f"Bug: {title}", *TO_FILL_IN],
                          before, after))
     print(f"{path} has {id_}. Now: git checkout HEAD {' '.join(changed)}")
+    if others := [name for name in modified if name not in changed]:
+        print(f"left out, since this is not code of {lab}: {' '.join(others)}")
     return 0

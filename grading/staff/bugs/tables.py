@@ -53,9 +53,9 @@ BUG_MAX = 60
 RULE = r"([A-Z][0-9]+|[0-9]+\.[0-9]+)(?: \((\w+\.h)\))?"
 ID = r"[A-Z]+[0-9]+"
 # What the bugs of a lab may be planted in.
-PLACES = {"rpc": r"common/(rpc|runtime|kv)/(?!tests/)",
-          "linear": r"grading/linear/(?!tests/)",
-          **{name: rf"{assignments.folder_of(name)}(?!tests/)"
+PLACES = {"rpc": r"common/(rpc|runtime|kv)/",
+          "linear": r"grading/linear/",
+          **{name: rf"{assignments.folder_of(name)}"
              for name in assignments.OTHERS}}
 # What LAB can be, as an expression and in words.
 LAB = "|".join(PLACES) + "|[0-9]+"
@@ -66,9 +66,9 @@ Line = tuple[int, str]  # with its number
 
 def is_code_of(lab: str, path: str) -> bool:
     """May a bug of this lab ("lab2", "raft") change the file?"""
-    place = PLACES.get(lab, rf"({lab}-[a-z]+|common/kv)/(?!tests/)|"
+    place = PLACES.get(lab, rf"({lab}-[a-z]+|common/kv)/|"
                             r"lab2-pbservice/sessions\.c")  # of the service
-    return bool(re.match(place, path)) and \
+    return bool(re.match(place, path)) and "/tests/" not in path and \
         path.endswith((".c", ".h", ".proto"))
 
 
