@@ -126,8 +126,11 @@ static void each_but(struct cluster *c, const char *one,
 }
 
 // All but the leader wake up when their election timeouts have passed. Messages
-// take so long that each asks for votes before it hears of another candidate.
-static void let_all_compete(struct terms *terms)
+// take so long that each asks for pre-votes before it hears of a candidate. The
+// first candidate may still reject the others with its higher term. With
+// `two_rivals`, no call reaches two of the servers: both become candidates of
+// the same term, and ask the same voters.
+static void let_all_compete(struct terms *terms, bool two_rivals)
 {
     struct cluster *c = terms->cluster;
     struct raft_view old = await_leader(c, NULL);
@@ -139,10 +142,15 @@ static void let_all_compete(struct terms *terms)
                                              .delay_percent = 100,
                                              .delay_min_ticks = 4,
                                              .delay_max_ticks = 4});
+    if (two_rivals)
+        cluster_cut(c, "s1 s2 s3 s4 s5",
+                    strcmp(old.leader, "s3") < 0 ? "s4 s5" : "s1 s2",
+                    CUT_SILENT);
     each_but(c, old.leader, cluster_resume);
     never(c, !each_has_one(terms), ELECTION, "a term has two leaders");
     cluster_resume(c, old.leader);
     cluster_clear(c);
+    cluster_heal(c);
 }
 
 static void each_term_has_one_leader(struct cluster *c)
@@ -161,8 +169,9 @@ static void each_term_has_one_leader(struct cluster *c)
     await_leader(c, NULL);
     nemesis_run(c, NULL, &faults);
     nemesis_mend(c, &faults);
+    let_all_compete(&terms, true);
     for (int i = 0; i < CONTESTS; i++)
-        let_all_compete(&terms);
+        let_all_compete(&terms, false);
     await_leader(c, NULL);
     watch_terms(&terms);
     ck_assert_uint_ge(terms.seen, 1);
