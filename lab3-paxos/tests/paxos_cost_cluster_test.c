@@ -1,5 +1,6 @@
 // Part 3a: what agreements cost, in messages and bytes, as the harness counts
 // them. The same tests run between processes and in simulation.
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +15,7 @@ enum {
     HEAD = 200,        // the other bytes of a message and its reply, at most
     LARGE = 1 << 20,   // bytes of a value that may take
     LARGE_TICKS = 8,   // that long to arrive
-    MANY = 100,
+    MANY = 300,
 };
 
 static uint64_t calls(struct cluster *c, const char *method)
@@ -40,17 +41,40 @@ static void expect_one_round_at_a_time(struct cluster *c, struct peers *p)
     ck_assert_uint_le(calls(c, "Paxos.Prepare"), before + 5);
 }
 
+// Compares ten early agreements with the last ten. The first 128 do not count:
+// protobuf encodes their numbers in fewer bytes. A late reply is counted for
+// the next agreement, so the largest early one is compared with the smallest
+// late one.
+static void expect_no_growth(const uint64_t bytes_of[MANY])
+{
+    enum { EARLY = 130, COMPARED = 10 };
+    uint64_t early = 0;
+    uint64_t late = UINT64_MAX;
+    for (int i = 0; i < COMPARED; i++) {
+        if (bytes_of[EARLY + i] > early)
+            early = bytes_of[EARLY + i];
+        if (bytes_of[MANY - 1 - i] < late)
+            late = bytes_of[MANY - 1 - i];
+    }
+    ck_assert_msg(late <= early + early / 10,
+                  "messages grow with the number of instances: an agreement "
+                  "takes at most %" PRIu64 " bytes after %d instances, and at "
+                  "least %" PRIu64 " after %d",
+                  early, EARLY, late, MANY - COMPARED);
+}
+
 // Agreements without contention: Prepare, Accept and Decide, once for each.
 static void three_small_messages_to_each_peer(struct cluster *c)
 {
     enum { PEERS = 5 };
     struct peers *p = peers_begin(c, PEERS);
-    uint64_t at_first = 0;
+    uint64_t bytes_of[MANY];
+    uint64_t before = 0;
     for (int64_t i = 0; i < MANY; i++) { // no peer is done, none forgets
         peers_decide(p, i % 2 ? "s1" : "s2", i, "a short value", SOON);
         peers_await(p, "s1 s2 s3 s4 s5", i, SOON);
-        if (i == MANY / 10 - 1)
-            at_first = bytes(c, NULL);
+        bytes_of[i] = bytes(c, NULL) - before;
+        before += bytes_of[i];
     }
     ck_assert_uint_le(calls(c, "Paxos.Prepare"), MANY * PEERS);
     ck_assert_uint_le(calls(c, "Paxos.Accept"), MANY * PEERS);
@@ -59,8 +83,7 @@ static void three_small_messages_to_each_peer(struct cluster *c)
     for (unsigned k = 0; k < PEERS; k++) // a peer calls its acceptor directly
         ck_assert_uint_eq(
             cluster_sent(c, peer_name(k), peer_name(k), NULL).calls, 0);
-    // Ballots and instances are numbers that grow by a few bytes.
-    ck_assert_uint_le(bytes(c, NULL), at_first * 10 + at_first);
+    expect_no_growth(bytes_of);
     expect_one_round_at_a_time(c, p);
     peers_end(p);
 }
