@@ -568,10 +568,25 @@ static void a_late_put_overwrites_nothing(struct cluster *c)
     expect_without_s1(c, "a", "old, and newer");
 }
 
+// The first Append reaches s1 when the second one has run at another server.
+static void overtake_an_append(struct cluster *c)
+{
+    cluster_inject(c, &(struct cluster_rule){.at = "s1",
+                                             .method = "KeyValue.Append",
+                                             .late_percent = 100,
+                                             .late_ticks = LATE});
+    kv_append(c, "c1", "b", "1");
+    kv_append(c, "c1", "b", "2");
+    cluster_clear(c);
+    never(c, false, LATE + 5);
+    kv_expect(c, "c1", "b", "12");
+}
+
 static void late_requests_change_nothing(struct cluster *c)
 {
     begin(c);
     cluster_flags(c, FAULT_FAST_LOSS);
+    overtake_an_append(c);
     cluster_inject(c, &(struct cluster_rule){.at = "s1 s2 s3",
                                              .from = "c1",
                                              .late_percent = 50,
