@@ -32,14 +32,25 @@ static void one_proposes_all_learn(struct cluster *c)
     peers_end(p);
 }
 
+static void let_all_propose(struct peers *p, int64_t first, int64_t count)
+{
+    for (int64_t i = first; i < first + count; i++)
+        for (unsigned k = 0; k < 5; k++)
+            peers_start(p, peer_name(k), i, peer_name(k));
+    for (int64_t i = first; i < first + count; i++)
+        peers_await(p, "s1 s2 s3 s4 s5", i, SOON);
+}
+
+// s1 has often sent Decide before the others start. So in the second part
+// Decide is lost, and the others cannot ask s1: they have to find its value
+// among the accepted ones.
 static void all_propose_different_values(struct cluster *c)
 {
     struct peers *p = peers_begin(c, 5);
-    for (int64_t i = 0; i < MANY; i++)
-        for (unsigned k = 0; k < 5; k++)
-            peers_start(p, peer_name(k), i, peer_name(k));
-    for (int64_t i = 0; i < MANY; i++)
-        peers_await(p, "s1 s2 s3 s4 s5", i, SOON);
+    let_all_propose(p, 0, MANY);
+    cluster_lose(c, "s1 s2 s3 s4 s5", "Paxos.Decide", 100, 0);
+    cluster_cut(c, "s2 s3 s4 s5", "s1", CUT_REFUSE);
+    let_all_propose(p, MANY, MANY / 2);
     peers_end(p);
 }
 
