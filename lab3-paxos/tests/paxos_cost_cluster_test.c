@@ -16,6 +16,7 @@ enum {
     LARGE = 1 << 20,   // bytes of a value that may take
     LARGE_TICKS = 8,   // that long to arrive
     MANY = 300,
+    PEERS = 5,
 };
 
 static uint64_t calls(struct cluster *c, const char *method)
@@ -28,7 +29,8 @@ static uint64_t bytes(struct cluster *c, const char *method)
     return cluster_sent(c, NULL, NULL, method).bytes;
 }
 
-// Two threads of a peer propose for the same instance.
+// Two threads of a peer propose for the same instance. On a busy machine a
+// round may end before the second one begins, so there are several instances.
 static void expect_one_round_at_a_time(struct cluster *c, struct peers *p)
 {
     uint64_t before = calls(c, "Paxos.Prepare");
@@ -36,9 +38,16 @@ static void expect_one_round_at_a_time(struct cluster *c, struct peers *p)
                                              .delay_percent = 100,
                                              .delay_min_ticks = 1,
                                              .delay_max_ticks = 1});
-    peers_start(p, "s1", MANY, "by a worker");
-    peers_decide(p, "s1", MANY, "by this call", SOON);
-    ck_assert_uint_le(calls(c, "Paxos.Prepare"), before + 5);
+    for (int64_t i = MANY; i < MANY + SERIAL; i++) {
+        peers_start(p, "s1", i, "by a worker");
+        peers_decide(p, "s1", i, "by this call", SOON);
+    }
+    uint64_t prepares = calls(c, "Paxos.Prepare") - before;
+    ck_assert_msg(prepares <= SERIAL * PEERS,
+                  "two threads of s1 propose for each of %d instances, and s1 "
+                  "sends %" PRIu64 " Prepares (at most %d): only one thread at "
+                  "a time may run a round for an instance",
+                  SERIAL, prepares, SERIAL * PEERS);
 }
 
 // Compares ten early agreements with the last ten. The first 128 do not count:
@@ -66,7 +75,6 @@ static void expect_no_growth(const uint64_t bytes_of[MANY])
 // Agreements without contention: Prepare, Accept and Decide, once for each.
 static void three_small_messages_to_each_peer(struct cluster *c)
 {
-    enum { PEERS = 5 };
     struct peers *p = peers_begin(c, PEERS);
     uint64_t bytes_of[MANY];
     uint64_t before = 0;
