@@ -25,6 +25,7 @@ from typing import IO, Any, Optional, Sequence
 import disks
 import made
 import obstacles
+import suites
 from files import Bad, Rejected
 
 FILE_BYTES = 1 << 30     # that a test writes
@@ -285,12 +286,10 @@ class Sandbox:
         watch.process = process
         try:
             status = None if self._stopping or watch.ended else \
-                process.wait(seconds)
-        except subprocess.TimeoutExpired:
-            status = None
+                suites.status_within(process, seconds)
         finally:
             self._running.discard(process)
-            if process.poll() is None:
+            if suites.status_within(process) is None:
                 process.kill()
                 process.wait()
             if not self.works:

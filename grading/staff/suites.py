@@ -5,12 +5,14 @@ common/rpc and common/runtime. How a test ended is read from the rows that
 run-tests writes (grading/harness/check/row.h), never from what anything prints.
 """
 import collections
+import contextlib
 import json
 import os
 import re
 import signal
 import subprocess
 import time
+from typing import Optional
 
 import record
 
@@ -52,6 +54,25 @@ def dying_with_us(command):
     return ["setpriv", "--pdeathsig", "TERM", "--", *command]
 
 
+def status_within(process: "subprocess.Popen[bytes]",
+                  seconds: float = 0) -> Optional[int]:
+    """Its exit status, or None if it still runs after `seconds`.
+
+    Use it in place of Popen.poll and of Popen.wait with a timeout. If a signal
+    handler raises an exception inside of those, they can keep a lock, and the
+    next Popen.wait never returns.
+    """
+    deadline = time.monotonic() + seconds
+    only_look = os.WEXITED | os.WNOHANG | os.WNOWAIT
+    with contextlib.suppress(ChildProcessError):  # another call has reaped it
+        while process.returncode is None and \
+                not os.waitid(os.P_PID, process.pid, only_look):
+            if time.monotonic() >= deadline:
+                return None
+            time.sleep(POLL_S)
+    return process.wait()
+
+
 def tail(log, lines=20):
     """The end of what make has said."""
     with open(log, encoding="utf-8", errors="replace") as file:
@@ -69,7 +90,7 @@ def make(goals, log, jobs, base=".", **settings):
         try:
             return process.wait() == 0
         finally:  # asked to end, it removes what is half made
-            if process.poll() is None:
+            if status_within(process) is None:
                 process.terminate()
 
 
@@ -146,7 +167,7 @@ class Run:
                 stdout=out, stderr=subprocess.STDOUT)
 
     def has_ended(self):
-        self.status = self.process.poll()
+        self.status = status_within(self.process)
         self.seconds = time.monotonic() - self.begun
         if self.status is not None:
             return True
@@ -179,13 +200,11 @@ class Run:
 def stop(runs):
     """Ends them and all that they have started."""
     going = [run.process for run in runs if run.process is not None
-             and run.process.poll() is None]
+             and status_within(run.process) is None]
     for process in going:
         process.terminate()
     for process in going:
-        try:
-            process.wait(GRACE_S)
-        except subprocess.TimeoutExpired:
+        if status_within(process, GRACE_S) is None:
             process.kill()
             process.wait()
 

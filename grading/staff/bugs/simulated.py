@@ -34,12 +34,18 @@ def programs(tests):
 
 def call_sim(base, log, words, **settings):
     """Its exit status; what it prints is in the file `log`."""
-    with open(log, "wb") as out:
-        return subprocess.run(
-            suites.dying_with_us([f"{suites.OUT}/bin/sim", *words]), cwd=base,
-            env=suites.environment(**settings), stdin=subprocess.DEVNULL,
-            stdout=out, stderr=subprocess.STDOUT, timeout=HUNT_S,
-            check=False).returncode
+    command = suites.dying_with_us([f"{suites.OUT}/bin/sim", *words])
+    with open(log, "wb") as out, subprocess.Popen(
+            command, cwd=base, env=suites.environment(**settings),
+            stdin=subprocess.DEVNULL, stdout=out,
+            stderr=subprocess.STDOUT) as process:
+        try:
+            status = suites.status_within(process, HUNT_S)
+        finally:
+            process.kill()
+    if status is None:
+        raise subprocess.TimeoutExpired(command, HUNT_S)
+    return status
 
 
 def hunt(base, log, picked, first, jobs, shrink, only):
