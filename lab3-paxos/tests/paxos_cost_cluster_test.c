@@ -30,7 +30,7 @@ static uint64_t bytes(struct cluster *c, const char *method)
 }
 
 // Two threads of a peer propose for the same instance. On a busy machine a
-// round may end before the second one begins, so there are several instances.
+// round may end before the second thread begins, so this is tried many times.
 static void expect_one_round_at_a_time(struct cluster *c, struct peers *p)
 {
     uint64_t before = calls(c, "Paxos.Prepare");
