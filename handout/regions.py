@@ -7,6 +7,7 @@ In .c, .h and .proto files, each mark alone in its line:
     // STAFF BEGIN         what never ships: a hidden test, say
     // STAFF END
     // STAFF BEGIN raft    what ships with the assignment 3-raft alone
+    // STAFF BEGIN guided  what ships with all but the open form
     // LAB 1 BEGIN         what ships if lab 1 does: where shared code names a
     // LAB 1 END           lab
     // LAB 2+ BEGIN        what ships if lab 2 or a later one does
@@ -190,6 +191,11 @@ def is_there(piece: Piece, there: Iterable[int]) -> bool:
     return any(number in piece.labs for number in there)
 
 
+def ships_with(piece: Piece, log: str) -> bool:
+    """Does a region of the staff ship with this assignment?"""
+    return log != "open" if piece.part == "guided" else piece.part == log != ""
+
+
 def render(path: str, pieces: Iterable[Piece], solved: Collection[str],
            there: Iterable[int], log: str = "") -> str:
     """The file as students get it. solved: the parts that are; there: the
@@ -203,7 +209,7 @@ def render(path: str, pieces: Iterable[Piece], solved: Collection[str],
             stubbed = stubbed or bool(SAYS_SO.search(piece.stub or ""))
         elif piece.kind == "solution" or \
                 (piece.kind == "lab" and is_there(piece, there)) or \
-                (piece.kind == "staff" and piece.part == log != ""):
+                (piece.kind == "staff" and ships_with(piece, log)):
             lines += piece.lines[1:-1]
     if stubbed and INCLUDE + "\n" not in lines:
         lines.insert(place_of_include(path, lines), INCLUDE + "\n")

@@ -7,7 +7,8 @@
 //
 // So the functions that wait for other nodes call unlocked_check first:
 // rpc_call and rpc_gather, paxos_propose and paxos_wait, and
-// group_commit_submit_locked. Lab code need not call it.
+// group_commit_submit_locked. Lab code need not call it. The open form of an
+// assignment (form.h) does not have this rule.
 //
 //   the process is            a held mutex
 //   a node: a server, a       ends it, and stderr says where the wait begins

@@ -298,7 +298,8 @@ static void put_lab(FILE *out, const char *program)
     const char *at = strstr(program, folder);
     size_t digits = at != NULL ? strspn(at + strlen(folder), "0123456789") : 0;
     if (digits > 0)
-        fprintf(out, " LAB=%.*s", (int)digits, at + strlen(folder));
+        fprintf(out, " LAB=%.*s%s", (int)digits, at + strlen(folder),
+                form_is_open() ? "-open" : "");
 }
 
 // `command`, and what picks this test among all: its lab and its full name.

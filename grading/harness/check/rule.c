@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/form.h"
 
 static char *cut_section(const char *path, const char *text,
                          const char *section)
@@ -48,8 +49,8 @@ char *rule_read(const char *program, const char *part, const char *section)
     if (lab == NULL || section == NULL)
         return NULL;
     lab += strlen("/tests/");
-    char *pattern =
-        xasprintf("%.*s-*/{,*/}assignment.md", (int)strcspn(lab, "-"), lab);
+    char *pattern = xasprintf("%.*s-*/%sassignment.md", (int)strcspn(lab, "-"),
+                              lab, form_is_open() ? "{open/,}" : "{,*/}");
     char *mark = xasprintf(" Part %.*s:", (int)strcspn(part, " "), part);
     char *found = NULL;
     glob_t all = {0};

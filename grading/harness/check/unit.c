@@ -77,6 +77,22 @@ static void interrupt(int number)
 
 // --- which tests ---
 
+bool graded_apply_form(struct graded_test *test)
+{
+    if (!form_is_open())
+        return test->form != FORM_OPEN;
+    if (test->open.points != 0)
+        test->points = test->open.points == NO_POINTS ? 0 : test->open.points;
+    if (test->open.claim != NULL)
+        test->claim = test->open.claim;
+    if (test->open.section != NULL)
+        test->section = test->open.section;
+    if (test->open.marks != NULL)
+        test->marks = test->open.marks;
+    memset(&test->open, 0, sizeof test->open); // a second call changes nothing
+    return test->form != FORM_GUIDED;
+}
+
 // "3a" picks the parts "3a" and "3a unit".
 static bool part_matches(const char *part, const char *wanted)
 {
@@ -466,8 +482,12 @@ int graded_main(int argc, char **argv, const char *suite,
                 argv[0], argv[1]);
         return 2;
     }
-    struct run run = {
-        .program = argc > 0 ? argv[0] : "?", .tests = tests, .count = count};
+    struct graded_test *mine = xcalloc(count + 1, sizeof *mine);
+    struct run run = {.program = argc > 0 ? argv[0] : "?", .tests = mine};
+    for (size_t i = 0; i < count; i++) {
+        mine[run.count] = tests[i];
+        run.count += graded_apply_form(&mine[run.count]);
+    }
     run.suite = suite_name(suite, run.program);
     run.rows = open_memstream(&run.rows_text, &run.rows_size);
     process_keep_memory();
@@ -476,6 +496,7 @@ int graded_main(int argc, char **argv, const char *suite,
 
     int status = run_program(&run);
     release(&run);
+    free(mine);
     return status;
 }
 

@@ -11,11 +11,11 @@
 #include "common/runtime/sim/record.h"
 
 enum {
-    MARKS_BYTES = 4096, // of the text; those beyond are not kept
+    MARKS_BYTES = 8192, // of the text; those beyond are not kept
 };
 
 // Adds what the test has noted in a run, and a mark for each event that says
-// more than an order: "lose-reply Replica.Forward".
+// more than an order: "lose-reply KeyValue.Put".
 void marks_of_run(char marks[MARKS_BYTES], const struct sim_record *r);
 
 // Adds all of `more`.
