@@ -1,6 +1,8 @@
 // engine.c - see engine.h: the functions of paxos.h under the names of a log.
+// STAFF BEGIN guided
 //
 // Read next: rsm.h.
+// STAFF END
 #include "lab3-paxos/engine.h"
 
 #include "common/runtime/err.h"

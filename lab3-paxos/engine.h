@@ -1,12 +1,14 @@
-// engine.h - a replicated log: what rsm.h needs of the protocol below it.
+// engine.h - a replicated log: what a server needs of the protocol below it.
 //
 // The log has slots 0, 1, 2, ... A slot holds a batch, which is bytes, and the
 // replicas agree on it: once a replica can read a slot, it never changes, and
 // it is the same at all of them.
 //
 // With Paxos, slot n holds what is decided for instance n.
+// STAFF BEGIN guided
 //
 // Read next: rsm.h.
+// STAFF END
 #ifndef LAB3_ENGINE_H
 #define LAB3_ENGINE_H
 
@@ -76,7 +78,7 @@ struct engine {
     int (*confirm)(void *self, int64_t deadline_ms, int64_t *slot);
     // STAFF END
 
-    // For the owner (replica.h), which serves both services. To end the engine
+    // For the owner, which serves both services. To end the engine
     // it calls node_cancel; `stop`, which ends all waits (ERR_CLOSED);
     // rpc_server_stop; `free`.
     ProtobufCService *service; // for the other replicas

@@ -1,10 +1,12 @@
-// kvd.h - a server of the key/value service: the state machine of common/kv/,
-// replicated by the log of rsm.h.
+// kvd.h - a server of the key/value service. Each server answers each client.
+// STAFF BEGIN guided
 //
-// Each server answers each client. All that it knows of the other servers is
-// the log, which holds packed Kv.Operations. The replies are packed Kv.Answers.
+// It is the state machine of common/kv/, replicated by the log of rsm.h. All
+// that it knows of the other servers is the log, which holds packed
+// Kv.Operations. The replies are packed Kv.Answers.
 //
 // Read next: kvd.c, then clerk.h.
+// STAFF END
 #ifndef LAB3_KVD_H
 #define LAB3_KVD_H
 
@@ -12,8 +14,8 @@ struct engine_spec;
 struct kvd;
 struct node;
 
-// Serves at `n` until kvd_stop. ERR_OK and *out, or the error of replica_new or
-// replica_serve.
+// Serves at `n` until kvd_stop. ERR_OK and *out, or the error of starting its
+// log or its RPC servers.
 int kvd_start(struct node *n, const struct engine_spec *spec, struct kvd **out);
 // Call node_cancel first. NULL is fine.
 void kvd_stop(struct kvd *k);

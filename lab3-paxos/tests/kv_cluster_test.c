@@ -245,6 +245,20 @@ static void a_server_that_resumes_returns_no_stale_value(struct cluster *c)
     expect_without_s1(c, "a", "4");
 }
 
+// s3 has missed a Get of c1, and then receives one with the same bytes.
+static void a_repeated_get_returns_the_new_value(struct cluster *c)
+{
+    begin(c);
+    cluster_partition(c, "s3", "s1 s2", CUT_SILENT);
+    kv_put(c, "c1", "a", "old");
+    kv_expect(c, "c1", "a", "old");
+    kv_put(c, "c2", "a", "new");
+    cluster_heal(c);
+    cluster_cut(c, "c1", "s1 s2", CUT_REFUSE);
+    kv_expect(c, "c1", "a", "new");
+    expect_without_s1(c, "a", "new");
+}
+
 // Replicas that get requests at the same time propose for the same slots.
 static void clients_write_at_all_servers_at_once(struct cluster *c)
 {
@@ -288,14 +302,18 @@ static void a_crashed_servers_gap_is_filled(struct cluster *c)
     start_direct(c, "d2", "s2");
     cluster_cut(c, "s1", "s3 s4 s5", CUT_SILENT);
     kv_begin_append(c, "d1", "a", "1");
-    eventually(c, cluster_ran(c, "s1", "s2", "Paxos.Prepare") >= 2, SOON,
-               "s2 gets a message Prepare from s1");
+    if (form_is_open())
+        never(c, false, LATE);
+    else
+        eventually(c, cluster_ran(c, "s1", "s2", "Paxos.Prepare") >= 2, SOON,
+                   "s2 gets a message Prepare from s1");
     cluster_kill(c, "s1");
     cluster_heal(c);
     kv_put(c, "d2", "b", "1"); // s2 knows that the slot was started
     kv_expect(c, "c1", "b", "1");
     kv_append(c, "c2", "a", "2");
-    kv_expect(c, "c1", "a", "02");
+    if (!form_is_open()) // there s1 may have passed its Append on to s2
+        kv_expect(c, "c1", "a", "02");
 }
 
 // The same, and s2 has accepted the operation. It may be chosen or not, but it
@@ -366,6 +384,40 @@ static void a_server_that_is_behind_catches_up(struct cluster *c)
     kv_expect(c, "c2", "a", "2");
 }
 
+// A Get times out at s3. Then s1 and s2 append to "a", as to `value`.
+static void go_on_without_s3(struct cluster *c, char *value)
+{
+    kv_begin(c, "d3", KV__KIND__GET, "a", slice_of(NULL, 0), WHILE);
+    if (kv_end(c, "d3") != NULL)
+        cluster_fail(c, "%s: s3 answers, and has no quorum",
+                     client_operation(c, "d3"));
+    for (int i = 0; i < MANY; i++) {
+        kv_append(c, "d1", "a", "x");
+        kv_append(c, "d2", "a", "y");
+        strcat(value, "xy");
+    }
+}
+
+// At first s3 is cut off. Then it receives calls, but cannot make any: it
+// learns of later instances, and its replies say which ones it still needs.
+static void missed_operations_are_recovered(struct cluster *c)
+{
+    begin(c);
+    start_directs(c);
+    char value[3 * 2 * MANY + 1] = "";
+    kv_put(c, "d3", "a", value);
+    cluster_cut(c, "s3", "s1 s2", CUT_SILENT);
+    cluster_cut(c, "s1 s2", "s3", CUT_SILENT);
+    unsigned inbound = cluster_last_fault(c);
+    go_on_without_s3(c, value);
+    cluster_undo(c, inbound);
+    go_on_without_s3(c, value);
+    go_on_without_s3(c, value);
+    cluster_kill(c, "s1");
+    cluster_heal(c);
+    kv_expect(c, "d3", "a", value);
+}
+
 // --- Quorums ---------------------------------------------------------------
 
 static void a_minority_gives_no_answers(struct cluster *c)
@@ -384,16 +436,16 @@ static void a_minority_gives_no_answers(struct cluster *c)
     cluster_heal(c);
     cluster_partition(c, "s2", "s1 s3 s4 s5", CUT_SILENT);
     cluster_resume(c, "s2");
-    eventually(c, !kv_runs(c, "d1"), 2 * BRIEF, "%s has ended",
-               client_operation(c, "d1"));
+    eventually(c, !kv_runs(c, "d1"), ticks_to_recover(2 * BRIEF, 4),
+               "%s has ended", client_operation(c, "d1"));
     kv_done(c, "d1");
     kv_expect(c, "c2", "a", "3");
     kv_expect_waiting(c, "d2", WHILE);
 
     cluster_heal(c);
     cluster_partition(c, "s4 s5", "s1 s2 s3", CUT_SILENT);
-    eventually(c, !kv_runs(c, "d2"), 2 * BRIEF, "%s has ended",
-               client_operation(c, "d2"));
+    eventually(c, !kv_runs(c, "d2"), ticks_to_recover(2 * BRIEF, 4),
+               "%s has ended", client_operation(c, "d2"));
     kv_expect_answer(c, kv_end(c, "d2"), "3");
 }
 
@@ -416,8 +468,9 @@ static void a_minority_gives_up_at_the_deadline(struct cluster *c)
             cluster_fail(c, "%s: s1 answers, and has no quorum",
                          client_operation(c, "d1"));
     }
-    eventually(c, server_status(c, "s1").waiting == 0, BRIEF,
-               "s1 no longer keeps operations whose deadlines have passed");
+    if (!form_is_open())
+        eventually(c, server_status(c, "s1").waiting == 0, BRIEF,
+                   "s1 no longer keeps operations whose deadlines have passed");
     kv_put(c, "c2", "a", "2");
     cluster_heal(c);
     kv_expect(c, "d1", "a", "2");
@@ -443,7 +496,8 @@ static void a_hung_server_delays_no_client(struct cluster *c)
     kv_put(c, "c1", "a", "1");
     cluster_pause(c, "s4");
     cluster_pause(c, "s5");
-    kv_put_promptly(c, "c1", "prompt", MANY, PROMPT * MANY);
+    kv_put_promptly(c, "c1", "prompt", MANY,
+                    ticks_to_recover(PROMPT * MANY, MANY));
     cluster_kill(c, "s1"); // three are left, and only two of them awake
     kv_begin_get(c, "c2", "a");
     kv_expect_waiting(c, "c2", WHILE);
@@ -503,7 +557,8 @@ static void service_resumes_at_once_after_a_partition(struct cluster *c)
     kv_expect_waiting(c, "d1 d2 d3", 4 * WHILE);
     cluster_heal(c);
     eventually(c, !kv_runs(c, "d1") && !kv_runs(c, "d2") && !kv_runs(c, "d3"),
-               BRIEF, "the Appends of d1, d2 and d3 have ended");
+               ticks_to_recover(BRIEF, 3),
+               "the Appends of d1, d2 and d3 have ended");
     for (size_t k = 0; k < 3; k++)
         kv_done(c, direct[k]);
     expect_without_s1(c, "a", "1xxx");
@@ -536,8 +591,11 @@ static void an_operation_that_is_in_the_log_twice_runs_once(struct cluster *c)
                                              .late_percent = 100,
                                              .late_ticks = LATE});
     kv_append(c, "c1", "a", "2");
-    eventually(c, has_applied(c, "s1", 3), SOON,
-               "s1 has applied the Put, the Append and its duplicate");
+    if (form_is_open())
+        never(c, false, LATE + WHILE);
+    else
+        eventually(c, has_applied(c, "s1", 3), SOON,
+                   "s1 has applied the Put, the Append and its duplicate");
     kv_expect(c, "c2", "a", "12");
     kv_append(c, "c1", "a", "3");
     expect_without_s1(c, "a", "123");
@@ -560,13 +618,19 @@ static void lost_messages_change_nothing(struct cluster *c)
     expect_without_s1(c, "a", wanted);
 }
 
+static bool finds(struct cluster *c, const char *client, const char *key)
+{
+    kv_begin_get(c, client, key);
+    const Kv__Answer *answer = kv_end(c, client);
+    return answer != NULL && answer->found;
+}
+
 static void a_late_put_overwrites_nothing(struct cluster *c)
 {
     begin(c);
     cluster_lose(c, "s1 s2 s3", "KeyValue.Put", 0, 100);
     kv_begin_put(c, "c1", "a", "old");
-    eventually(c, has_applied(c, "s1", 1), SOON,
-               "s1 has applied the operations that others have");
+    eventually(c, finds(c, "c2", "a"), SOON, "c2 reads what c1 has put");
     kv_append(c, "c2", "a", ", and newer");
     cluster_clear(c);
     kv_done(c, "c1");
@@ -656,6 +720,30 @@ static void old_slots_are_forgotten(struct cluster *c)
     expect_without_s1(c, "a", "0");
 }
 
+// Each server has clients in the end, so it need not catch up by itself.
+static void memory_does_not_grow(struct cluster *c)
+{
+    enum { SIZE = 256 << 10, TIMES = 100, BYTES = 12 << 20, REST = 5 };
+    begin(c);
+    start_directs(c);
+    char *value = calloc(1, SIZE + 1);
+    memset(value, 'x', SIZE);
+    for (int i = 0; i < TIMES; i++) {
+        kv_put(c, "c1", "a", value);
+        kv_append(c, "c2", "a", "y"); // the answer is large
+    }
+    free(value);
+    for (int i = 0; i < MANY; i++) {
+        for (size_t k = 0; k < 3; k++)
+            kv_put(c, direct[k], "a", "0");
+        never(c, false, REST);
+    }
+    cluster_expect_memory(c, "s1", BYTES);
+    cluster_expect_memory(c, "s2", BYTES);
+    cluster_expect_memory(c, "s3", BYTES);
+    expect_without_s1(c, "a", "0");
+}
+
 static void a_paused_server_misses_nothing(struct cluster *c)
 {
     begin(c);
@@ -668,8 +756,9 @@ static void a_paused_server_misses_nothing(struct cluster *c)
     kv_expect(c, "d3", "b", "2");
     kv_expect(c, "c2", "b", "2"); // now all servers have caught up
     put_many(c, "c1", 3);
-    eventually(c, keeps_at_most(c, "s1", 8, 10000), 2 * BRIEF,
-               "s1 has deleted all but 8 slots from its memory");
+    if (!form_is_open())
+        eventually(c, keeps_at_most(c, "s1", 8, 10000), 2 * BRIEF,
+                   "s1 has deleted all but 8 slots from its memory");
     expect_without_s1(c, "b", "2");
 }
 
@@ -837,36 +926,51 @@ static const struct cluster_test tests[] = {
          "a server that is behind returns no stale value",
          a_server_that_is_behind_returns_no_stale_value,
          "A Get goes through the log: a server that is behind answers after it "
-         "has caught up."),
+         "has caught up.",
+         .open.claim = "A Get returns the writes that its server has missed."),
     TEST("2.2", 1, GRADED_SAFETY,
          "a server that resumes returns no stale value",
          a_server_that_resumes_returns_no_stale_value,
          "A server that was paused answers with the operations of that time."),
+    TEST("2.2", 1, GRADED_SAFETY, "a repeated Get returns the new value",
+         a_repeated_get_returns_the_new_value,
+         "A server does not mistake a client's earlier Get for its new one.",
+         .form = FORM_OPEN),
     TEST("2.2", 1, GRADED_SAFETY, "clients write at all servers at once",
          clients_write_at_all_servers_at_once,
          "Servers that get requests at the same time run each operation once, "
          "in one order."),
     TEST("2.3", 1, GRADED_PROGRESS, "a server recovers a lost decision",
          a_server_recovers_a_lost_decision,
-         "A server that gets no Decide finds out what was decided."),
+         "A server that gets no Decide finds out what was decided.",
+         .form = FORM_GUIDED),
     TEST("2.3", 1, GRADED_PROGRESS, "a crashed server's gap is filled",
          a_crashed_servers_gap_is_filled,
          "A slot that a crashed server has started does not stop the others."),
     TEST("2.3", 1, GRADED_SAFETY,
          "a crashed server's operation runs once or never",
          a_crashed_servers_operation_runs_once_or_never,
-         "An operation of a crashed server runs in its slot, or never."),
+         "An operation of a crashed server runs in its slot, or never.",
+         .form = FORM_GUIDED),
     TEST("2.3", 1, GRADED_PROGRESS, "a server that is behind catches up",
          a_server_that_is_behind_catches_up,
          "A server that has missed many slots recovers them promptly, without "
-         "a client's request."),
+         "a client's request.",
+         .form = FORM_GUIDED),
+    TEST("2.3", 2, GRADED_SAFETY, "missed operations are recovered",
+         missed_operations_are_recovered,
+         "A server whose requests have timed out in a partition can still "
+         "learn all that it has missed.",
+         .form = FORM_OPEN),
     TEST("2.4", 2, GRADED_SAFETY, "a minority gives no answers",
          a_minority_gives_no_answers,
          "Servers without a quorum answer no client until they have one."),
     TEST("2.4", 1, GRADED_PROGRESS, "a minority gives up at the deadline",
          a_minority_gives_up_at_the_deadline,
          "Without a quorum a client gets no answer until its deadline, and "
-         "then the server stops waiting for it."),
+         "then the server stops waiting for it.",
+         .open.claim = "Without a quorum a client gets no answer, and its "
+                       "clerk returns at the deadline."),
     TEST("2.4", 1, GRADED_PROGRESS, "two of five servers crash",
          two_of_five_servers_crash,
          "A quorum of the servers continues without the others."),
@@ -892,14 +996,17 @@ static const struct cluster_test tests[] = {
          "an operation that is in the log twice runs once",
          an_operation_that_is_in_the_log_twice_runs_once,
          "Duplicates are detected when they are applied, by all servers "
-         "alike."),
+         "alike.",
+         .open.claim =
+             "A late request that has run elsewhere changes nothing."),
     TEST("2.5", 1, GRADED_SAFETY, "lost messages change nothing",
          lost_messages_change_nothing,
          "However many messages are lost, each operation runs once, in the "
          "client's order.",
          .marks = "lose-request KeyValue.Append;lose-reply "
                   "KeyValue.Append;lose-request Paxos.Accept;lose-reply "
-                  "Paxos.Accept"),
+                  "Paxos.Accept",
+         .open.marks = "lose-reply c>s;lose-request s>s;lose-reply s>s"),
     TEST("2.5", 1, GRADED_SAFETY, "a late Put overwrites nothing",
          a_late_put_overwrites_nothing,
          "A Put that a client retries does not run again."),
@@ -911,31 +1018,43 @@ static const struct cluster_test tests[] = {
          old_slots_are_forgotten,
          "A slot that all servers have applied is deleted everywhere. A "
          "server's memory depends on the stored data, not on the length of the "
-         "log."),
+         "log.",
+         .form = FORM_GUIDED),
+    TEST("2.6", 2, GRADED_LIMIT, "memory does not grow", memory_does_not_grow,
+         "Servers free overwritten values, old answers and old instances.",
+         .form = FORM_OPEN),
     TEST("2.6", 1, GRADED_SAFETY, "a paused server misses nothing",
          a_paused_server_misses_nothing,
          "Servers keep a slot until all of them have applied it, and no "
-         "longer."),
+         "longer.",
+         .open.section = "2.3",
+         .open.claim = "A server serves again after a long pause."),
     TEST("2.6", 1, GRADED_LIMIT, "one answer is kept for each client",
          one_answer_is_kept_for_each_client,
-         "Servers keep the last answer to each client, not all."),
+         "Servers keep the last answer to each client, not all.",
+         .form = FORM_GUIDED),
     TEST("2.7", 1, GRADED_LIMIT, "a Put takes two rounds of messages",
          a_put_takes_two_rounds_of_messages,
          "A Put takes one call of the client, and two calls to each other "
-         "server before the answer."),
+         "server before the answer.",
+         .form = FORM_GUIDED),
     TEST("2.7", 1, GRADED_PROGRESS, "a Put does not wait for Decide",
          a_put_does_not_wait_for_decide,
-         "A client gets its answer before the other servers know."),
+         "A client gets its answer before the other servers know.",
+         .form = FORM_GUIDED),
     TEST("2.7", 1, GRADED_LIMIT, "many operations share a slot",
          many_operations_share_a_slot,
          "With 16 clients at one server a slot has at least four operations on "
-         "average."),
+         "average.",
+         .form = FORM_GUIDED),
     TEST("2.7", 1, GRADED_LIMIT, "a value is sent twice", a_value_is_sent_twice,
          "Each other server gets a value in Accept and in Decide, and not more "
-         "often."),
+         "often.",
+         .form = FORM_GUIDED),
     TEST("2.7", 1, GRADED_LIMIT, "idle servers send nothing",
          idle_servers_send_nothing,
-         "Servers that have applied all operations send no messages."),
+         "Servers that have applied all operations send no messages.",
+         .form = FORM_GUIDED),
 };
 
 int main(int argc, char **argv)

@@ -80,8 +80,9 @@ static void expect_equal_states(struct cluster *c, int ticks)
                    "%s catches up, and answers a Get", five[i]);
         kv_expect_answer(c, kv_end(c, readers[i]), NULL);
         first = first != NULL ? first : five[i];
-        eventually(c, are_alike(c, first, five[i]), SOON,
-                   "%s and %s have the same state", first, five[i]);
+        if (!form_is_open()) // there Status is optional
+            eventually(c, are_alike(c, first, five[i]), SOON,
+                       "%s and %s have the same state", first, five[i]);
     }
 }
 
@@ -102,7 +103,8 @@ static void messages_are_lost_and_late(struct cluster *c)
     cluster_inject(c, &(struct cluster_rule){.at = "s1 s2 s3",
                                              .lose_request_percent = 10,
                                              .lose_reply_percent = 18});
-    load_run(l, 2 * SOME, SOON);
+    const int open_ticks = 2 * SOME * OPEN_LOSSY;
+    load_run(l, 2 * SOME, form_is_open() ? open_ticks : SOON);
     cluster_clear(c);
     cluster_inject(c, &(struct cluster_rule){.at = "s1 s2 s3",
                                              .late_percent = 8,
@@ -110,7 +112,7 @@ static void messages_are_lost_and_late(struct cluster *c)
                                              .delay_percent = 20,
                                              .delay_min_ticks = 0,
                                              .delay_max_ticks = 2});
-    load_run(l, 2 * SOME, 2 * SOON);
+    load_run(l, 2 * SOME, form_is_open() ? open_ticks : 2 * SOON);
     cluster_clear(c);
     end_without_s1(c, l);
 }
@@ -149,7 +151,7 @@ static void servers_pause_and_are_partitioned(struct cluster *c)
     for (size_t i = 0; i < 3; i++) {
         cluster_pause(c, names[i]);
         load_run(l, 4, SOON); // its clients move to another server
-        load_run(l, 2 * SOME, SOON / 4);
+        load_run(l, 2 * SOME, ticks_to_recover(SOON / 4, 2 * SOME));
         cluster_resume(c, names[i]);
         load_run(l, SOME / 2, SOON);
     }
@@ -189,7 +191,7 @@ static const struct nemesis_spec bad_luck = {
     .every_kind = true,
 };
 
-// The status of all running servers.
+// The status of all running servers. In the open form only Paxos has one.
 struct survey {
     int64_t least; // slots that the last of them has applied
     int64_t most;  // and the first
@@ -202,7 +204,11 @@ static struct survey survey(struct cluster *c)
     for (size_t i = 0; i < 5; i++) {
         if (cluster_has_ended(c, five[i]))
             continue;
-        Px__ServerStatusReply s = server_status(c, five[i]);
+        Px__ServerStatusReply s = PX__SERVER_STATUS_REPLY__INIT;
+        if (form_is_open())
+            s.next = (int64_t)paxos_status_of(c, five[i]).decided;
+        else
+            s = server_status(c, five[i]);
         all.least = s.next < all.least ? s.next : all.least;
         if (s.next < all.most)
             continue;
@@ -254,14 +260,16 @@ static void anything_happens(struct cluster *c)
 static const struct cluster_test tests[] = {
     TEST("2.2", 1, GRADED_SAFETY, "clients share keys", clients_share_keys,
          "The history of all clients is linearizable, and the servers have "
-         "equal states in the end."),
+         "equal states in the end.",
+         .open.claim = "The history of all clients is linearizable."),
     TEST("2.5", 1, GRADED_SAFETY, "messages are lost and late",
          messages_are_lost_and_late,
          "The history is linearizable although messages are lost and late.",
          .marks = "lose-request KeyValue.Append;lose-reply "
                   "KeyValue.Append;lose-request Paxos.Accept;lose-reply "
                   "Paxos.Accept;lose-request Paxos.Decide;late "
-                  "KeyValue.Append;late Paxos.Accept;wait Paxos.Accept"),
+                  "KeyValue.Append;late Paxos.Accept;wait Paxos.Accept",
+         .open.marks = "lose-reply c>s;lose-reply s>s;late c>s;late s>s"),
     TEST("2.4", 1, GRADED_SAFETY, "servers crash", servers_crash,
          "The history is linearizable although two of five servers crash."),
     TEST("2.2", 1, GRADED_SAFETY, "servers pause and are partitioned",
@@ -288,6 +296,8 @@ static const struct cluster_test tests[] = {
                         "operations shared a slot;"
                         "a client went on at its second server;"
                         "a client went on at its third server",
+               .open.marks = "deed kill;deed pause;deed cut;deed part;"
+                             "lose-reply c>s;lose-reply s>s;late s>s",
                .repetitions = 4,
                .limit_s = 60},
      .nodes = NODES,

@@ -6,6 +6,16 @@
 #include "lab3-paxos/api.pb-c.h"
 #include "lab3-paxos/tests/lab3.h"
 
+// In ticks: what the open assignment allows any design (its section 2.7).
+enum {
+    OPEN_RECOVERY = 150, // to serve again after a fault
+    OPEN_LOSSY = 8,      // for each operation while messages are lost or late
+};
+
+// The time limit for so many operations after a fault: `guided_ticks`, or what
+// the open form allows.
+int ticks_to_recover(int guided_ticks, int operations);
+
 // Servers s1 to s3, or to s5, all of them ready.
 void start_servers(struct cluster *c, int count);
 
@@ -13,7 +23,8 @@ void start_servers(struct cluster *c, int count);
 // `servers` ("s1,s2,s3") as long as it answers.
 void start_clerks(struct cluster *c, const char *names, const char *servers);
 
-// A client that sends each request once, to this server.
+// A client that sends each request once, to this server. In the open form it
+// retries there, since a server may give a request up before its deadline.
 void start_direct(struct cluster *c, const char *name, const char *server);
 
 // The status of a server, which must answer.

@@ -181,6 +181,14 @@ static const char *call(const char *to, Kv__Kind kind, uint64_t client,
 #define APPEND KV__KIND__APPEND
 #define CLOSE KV__KIND__CLOSE
 
+// An Append of client 7, which waits no more. The open form allows any answer.
+static void send_late(const char *to, uint64_t sequence, const char *value)
+{
+    const char *found = call(to, APPEND, 7, sequence, value);
+    if (!form_is_open())
+        ck_assert_str_eq(found, "-");
+}
+
 static void late_duplicates_do_not_run(void *arg)
 {
     const struct engine_spec spec = {.peers = "s1,s2,s3", .tick_ms = TICK_MS};
@@ -193,9 +201,9 @@ static void late_duplicates_do_not_run(void *arg)
     ck_assert_str_eq(call("s1", APPEND, 7, 1, "1"), "");
     ck_assert_str_eq(call("s2", APPEND, 7, 1, "1"), ""); // a retry
     ck_assert_str_eq(call("s3", APPEND, 7, 2, "2"), "1");
-    ck_assert_str_eq(call("s1", APPEND, 7, 1, "1"), "-"); // a duplicate
+    send_late("s1", 1, "1");
     call("s2", CLOSE, 7, 3, "");
-    ck_assert_str_eq(call("s3", APPEND, 7, 2, "2"), "-");
+    send_late("s3", 2, "2");
     ck_assert_str_eq(call("s1", APPEND, 8, 1, "3"), "12");
     call("s2", CLOSE, 8, 2, "");
     call("s3", APPEND, 8, 1, "3"); // its session is closed
@@ -225,7 +233,7 @@ static const struct graded_test tests[] = {
      .claim =
          "A clerk tries the next server if one does not answer, stays with "
          "the one that does, and pauses when it has tried all.",
-     .run = a_clerk_stays_with_the_server_that_answers},
+     .form = FORM_GUIDED, .run = a_clerk_stays_with_the_server_that_answers},
     {ABOUT, .name = "late duplicates do not run",
      .claim = "A duplicate that arrives after the client's next operation, or "
               "after the client closed its session, does not run at any "
