@@ -720,24 +720,23 @@ static void old_slots_are_forgotten(struct cluster *c)
     expect_without_s1(c, "a", "0");
 }
 
-// Each server has clients in the end, so it need not catch up by itself.
+// A process keeps the pages that it has freed, so this measures the peak. All
+// servers have clients throughout, since an idle one may hold Min back.
 static void memory_does_not_grow(struct cluster *c)
 {
-    enum { SIZE = 256 << 10, TIMES = 100, BYTES = 12 << 20, REST = 5 };
+    enum { SIZE = 128 << 10, TIMES = 256, BYTES = 20 << 20 };
     begin(c);
     start_directs(c);
     char *value = calloc(1, SIZE + 1);
     memset(value, 'x', SIZE);
     for (int i = 0; i < TIMES; i++) {
-        kv_put(c, "c1", "a", value);
-        kv_append(c, "c2", "a", "y"); // the answer is large
+        kv_put(c, direct[i % 3], "a", value);
+        kv_append(c, direct[i % 3], "a", "y"); // the answer is large
+        if (i % 2 == 0)
+            never(c, false, 1); // for servers that clean up by a timer
     }
     free(value);
-    for (int i = 0; i < MANY; i++) {
-        for (size_t k = 0; k < 3; k++)
-            kv_put(c, direct[k], "a", "0");
-        never(c, false, REST);
-    }
+    kv_put(c, "c1", "a", "0");
     cluster_expect_memory(c, "s1", BYTES);
     cluster_expect_memory(c, "s2", BYTES);
     cluster_expect_memory(c, "s3", BYTES);
