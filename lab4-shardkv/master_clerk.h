@@ -6,8 +6,10 @@
 // most once.
 //
 // One thread at a time. A node may have several clerks.
+// STAFF BEGIN guided
 //
 // Read next: shards.h, where part 4b begins.
+// STAFF END
 #ifndef LAB4_MASTER_CLERK_H
 #define LAB4_MASTER_CLERK_H
 

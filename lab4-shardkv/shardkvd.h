@@ -1,8 +1,6 @@
-// shardkvd.h - a server of a group: its shards in a replicated log, and a
-// mover.
+// shardkvd.h - a server of a group: its shards in a replicated log.
 //
-// Any server of a group serves any client. Other groups fetch the shards that
-// this group has frozen for them, and have them deleted afterwards.
+// Any server of a group serves any client.
 //
 // Read next: clerk.h.
 #ifndef LAB4_SHARDKVD_H

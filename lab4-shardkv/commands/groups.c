@@ -14,6 +14,7 @@
 #include "common/runtime/process.h"
 #include "lab3-paxos/paxos.h"
 // STAFF BEGIN
+#include "common/runtime/form.h"
 #include "lab3-paxos/raft/raft_engine.h"
 // STAFF END
 #include "lab4-shardkv/clerk.h"
@@ -68,6 +69,8 @@ int command_shardkvd(const struct arguments *arguments)
     // STAFF BEGIN
     struct engine_spec log = {0};
     char *wrong = raft_engine_options(o->log, o->disk, o->start, &log);
+    if (wrong == NULL && log.disk != NULL && form_is_open())
+        wrong = xstrdup("--log raft: the open form runs on paxos only");
     if (wrong != NULL)
         return program_complain(&lab4_program, EXIT_USAGE, wrong);
     // STAFF END
@@ -173,7 +176,7 @@ static void print_server(const char *name, const Shard__ShardsStatusReply *r)
         bytes += r->shards[i]->bytes;
     }
     printf("%-12s  group %" PRIu64 ", configuration %" PRIu64, name, r->gid,
-           r->config->number);
+           r->config == NULL ? 0 : r->config->number);
     print_shards("serves", groups_serving(r));
     print_shards("waits for", groups_incoming(r));
     printf("\n%-12s  slot %" PRId64 ": %" PRIu64 " operations; %" PRIu64

@@ -1,8 +1,9 @@
 // groups.h - what the tests of lab 4's groups share.
 //
 // The masters are m1 m2 m3; a group's letter is its name: a1 a2 a3 are group a,
-// with gid 1; b1 b2 b3 group b, with gid 2. "adm" asks the masters for changes;
-// k1 k2 ... are clerks, d1 d2 ... ask one server alone.
+// with gid 1; b1 b2 b3 group b, with gid 2; group z has a gid of 64 bits. "adm"
+// asks the masters for changes; k1 k2 ... are clerks, d1 d2 ... ask one server
+// alone.
 #ifndef LAB4_TESTS_GROUPS_H
 #define LAB4_TESTS_GROUPS_H
 
@@ -32,6 +33,10 @@ void start_groups(struct cluster *c, const char *groups);
 // The same; and these have joined and serve: all of them, or the first ones.
 void begin_groups(struct cluster *c, const char *groups, const char *joined);
 
+// Groups a and b serve, and k1 and k2 run. Returns the first shard of a, whose
+// key_in has the value "1".
+unsigned begin_two_groups(struct cluster *c);
+
 // The servers of one more group.
 void start_group(struct cluster *c, char group);
 
@@ -45,6 +50,11 @@ void start_direct(struct cluster *c, const char *name, const char *server);
 void pause_group(struct cluster *c, char group);
 void resume_group(struct cluster *c, char group);
 void kill_group(struct cluster *c, char group);
+
+// Faults of all calls between groups a and b, in both directions: percentages
+// as in cluster_lose, and ticks.
+void lose_between(struct cluster *c, double requests, double replies);
+void delay_between(struct cluster *c, int least, int most);
 
 // A key of this shard: always the same one; the n-th.
 const char *key_in(unsigned shard);
@@ -99,7 +109,9 @@ bool serves(struct cluster *c, const char *server, unsigned shard);
 bool awaits(struct cluster *c, const char *server, unsigned shard);
 
 // Waits until the server serves the shard; until the shard is incoming there;
-// and until it is frozen at one server and incoming at the other.
+// and until it is frozen at one server and incoming at the other. A design of
+// the open form need not have these two states: it gets some time to notice the
+// newest configuration.
 void await_serving(struct cluster *c, const char *server, unsigned shard);
 void await_incoming(struct cluster *c, const char *server, unsigned shard);
 void await_transit(struct cluster *c, const char *from, const char *to,
@@ -146,6 +158,9 @@ void expect_each(struct cluster *c, const char *client, const char *value);
 void expect_status(struct cluster *c, const char *client, const char *key,
                    Kv__Status status);
 
+// The bytes of the value that a Get returns.
+size_t value_size(struct cluster *c, const char *client, const char *key);
+
 // A value of `size` equal bytes.
 void put_large(struct cluster *c, const char *client, const char *key,
                char fill, size_t size);
@@ -160,6 +175,7 @@ void expect_filled(struct cluster *c, const char *client, unsigned shard);
 #ifndef CLUSTER_NO_PLACES
 #define start_groups(...) CLUSTER_AT(start_groups(__VA_ARGS__))
 #define begin_groups(...) CLUSTER_AT(begin_groups(__VA_ARGS__))
+#define begin_two_groups(...) CLUSTER_AT(begin_two_groups(__VA_ARGS__))
 #define start_group(...) CLUSTER_AT(start_group(__VA_ARGS__))
 #define join(...) CLUSTER_AT(join(__VA_ARGS__))
 #define leave(...) CLUSTER_AT(leave(__VA_ARGS__))

@@ -1,19 +1,25 @@
 #define CLUSTER_NO_PLACES
 #include "lab4-shardkv/tests/groups.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "grading/workload.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/tests/names.h"
 
 #define MASTER_LIST "m1,m2,m3"
 
+enum {
+    NOTICE = 30, // ticks in which most servers learn of a configuration
+};
+
 // --- Names -----------------------------------------------------------------
 
 static uint64_t gid_of(char group)
 {
-    return (uint64_t)(group - 'a' + 1);
+    return (uint64_t)(group - 'a' + 1) + (group == 'z' ? UINT64_C(1) << 63 : 0);
 }
 
 static void server_name(char group, int number, char *name, size_t size)
@@ -45,9 +51,9 @@ static void launch_group(struct cluster *c, char group)
         char name[8];
         server_name(group, i, name, sizeof name);
         cluster_launch(c, name,
-                       "shardkvd --gid %d --peers %c1,%c2,%c3 --masters %s "
-                       "--tick %d",
-                       (int)gid_of(group), group, group, group, MASTER_LIST,
+                       "shardkvd --gid %" PRIu64 " --peers %c1,%c2,%c3 "
+                       "--masters %s --tick %d",
+                       gid_of(group), group, group, group, MASTER_LIST,
                        (int)cluster_tick_ms());
     }
 }
@@ -92,6 +98,16 @@ void begin_groups(struct cluster *c, const char *groups, const char *joined)
     await_settled(c, groups);
 }
 
+unsigned begin_two_groups(struct cluster *c)
+{
+    begin_groups(c, "ab", "ab");
+    start_clerks(c, "k1 k2");
+    struct owners o = newest(c);
+    unsigned shard = first_of(&o, 'a');
+    kv_put(c, "k1", key_in(shard), "1");
+    return shard;
+}
+
 void start_clerks(struct cluster *c, const char *names)
 {
     cluster_start_clerks(c, names, "--masters %s --tick %d", MASTER_LIST,
@@ -124,6 +140,29 @@ void kill_group(struct cluster *c, char group)
         cluster_retire(c, name);
         cluster_kill(c, name);
     }
+}
+
+static void inject_between(struct cluster *c, struct cluster_rule rule)
+{
+    rule.from = GROUP_A;
+    rule.at = GROUP_B;
+    cluster_inject(c, &rule);
+    rule.from = GROUP_B;
+    rule.at = GROUP_A;
+    cluster_inject(c, &rule);
+}
+
+void lose_between(struct cluster *c, double requests, double replies)
+{
+    inject_between(c, (struct cluster_rule){.lose_request_percent = requests,
+                                            .lose_reply_percent = replies});
+}
+
+void delay_between(struct cluster *c, int least, int most)
+{
+    inject_between(c, (struct cluster_rule){.delay_percent = 100,
+                                            .delay_min_ticks = least,
+                                            .delay_max_ticks = most});
 }
 
 // --- Configurations --------------------------------------------------------
@@ -271,7 +310,8 @@ struct owners newest(struct cluster *c)
 
 char owner_of(const struct owners *o, unsigned shard)
 {
-    return o->gids[shard] == 0 ? '-' : (char)('a' + o->gids[shard] - 1);
+    return o->gids[shard] == 0 ? '-'
+                               : (char)('a' + (uint8_t)o->gids[shard] - 1);
 }
 
 unsigned shards_of(const struct owners *o, char group)
@@ -338,8 +378,19 @@ void await_serving(struct cluster *c, const char *server, unsigned shard)
                shard);
 }
 
+static void let_notice(struct cluster *c, const char *server)
+{
+    uint64_t number = newest(c).number;
+    for (int i = 0; i < NOTICE && config_at(c, server) < number; i++)
+        never(c, false, 1);
+}
+
 void await_incoming(struct cluster *c, const char *server, unsigned shard)
 {
+    if (form_is_open()) {
+        let_notice(c, server);
+        return;
+    }
     eventually(c, awaits(c, server, shard), SOON, "shard %u is incoming at %s",
                shard, server);
 }
@@ -347,6 +398,11 @@ void await_incoming(struct cluster *c, const char *server, unsigned shard)
 void await_transit(struct cluster *c, const char *from, const char *to,
                    unsigned shard)
 {
+    if (form_is_open()) {
+        let_notice(c, from);
+        let_notice(c, to);
+        return;
+    }
     eventually(c, awaits(c, to, shard) && !serves(c, from, shard), SOON,
                "shard %u is frozen at %s and incoming at %s", shard, from, to);
 }

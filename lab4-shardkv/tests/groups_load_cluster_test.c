@@ -335,14 +335,13 @@ static const struct cluster_test tests[] = {
          "directions."),
     TEST("2.4", 1, "messages are lost under load", messages_are_lost_under_load,
          "What clients see is linearizable, though messages are lost.",
-         .marks =
-             "lose-request KeyValue.Append;lose-reply "
-             "KeyValue.Append;lose-request Paxos.Accept;lose-reply "
-             "Shards.Fetch;lose-reply Shards.Delete;lose-reply Master.Query"),
+         .marks = "lose-request KeyValue.Append;lose-reply "
+                  "KeyValue.Append;lose-request Paxos.Accept;lose-reply "
+                  "a>b;lose-reply b>a;lose-reply Master.Query"),
     TEST("2.4", 1, "messages are late under load", messages_are_late_under_load,
          "What clients see is linearizable, though messages are late.",
          .marks = "late KeyValue.Append;late Paxos.Accept;late "
-                  "Shards.Fetch;late Master.Query"),
+                  "a>b;late Master.Query"),
     TEST("2.4", 1, "servers crash under load", servers_crash_under_load,
          "What clients see is linearizable though a server of each group and a "
          "master crash."),
@@ -365,7 +364,7 @@ static const struct cluster_test tests[] = {
                .kind = GRADED_SAFETY,
                .marks = "a crash;a pause;a partition;an unreachable server;"
                         "a server without masters;lose-reply KeyValue.Append;"
-                        "lose-reply Shards.Fetch;late Paxos.Accept",
+                        "lose-reply a>b;late Paxos.Accept",
                .repetitions = 5, // one for each kind of fault
                .limit_s = 60},
      .nodes = NODES,

@@ -72,6 +72,12 @@ void expect_status(struct cluster *c, const char *client, const char *key,
                      kv_status_name(status));
 }
 
+size_t value_size(struct cluster *c, const char *client, const char *key)
+{
+    kv_begin_get(c, client, key);
+    return kv_done(c, client)->value.len;
+}
+
 // --- Large shards ----------------------------------------------------------
 
 void put_large(struct cluster *c, const char *client, const char *key,

@@ -1,0 +1,26 @@
+// none.c - the open form has neither transactions nor snapshots.
+//
+// Outside of a handout, the commands and the masters refer to both.
+#include "common/runtime/unsolved.h"
+#include "lab4-shardkv/snapshots/snapshots.h"
+#include "lab4-shardkv/transactions/clerk.h"
+#include "lab4-shardkv/transactions/command.h"
+
+int command_txn(const struct arguments *arguments)
+{
+    not_implemented("4b transactions in the open form");
+}
+
+ProtobufCService *txn_clerk_start(struct node *n, const void *arg)
+{
+    not_implemented("4b transactions in the open form");
+}
+
+void txn_clerk_stop(ProtobufCService *clerk)
+{
+}
+
+struct snapshots master_snapshots(struct master *m)
+{
+    return (struct snapshots){NULL, NULL, m};
+}

@@ -1,0 +1,323 @@
+// Part 4b: a move is interrupted at one of its calls, whichever group makes it
+// and whatever it means. The same source for processes and for the simulation.
+#include "grading/workload.h"
+#include "lab4-shardkv/config.h"
+#include "lab4-shardkv/tests/groups.h"
+
+enum {
+    FLIGHT = 3, // ticks of a call between groups: time to interrupt it
+    WHILE = 40, // for what a server does soon, if at all
+    LONG = 150, // for a server to give up a wait, and to try again
+    STEPS = 2,  // calls of a move at which it is interrupted
+    SERVERS = 2 * REPLICAS,
+    VALUES = 3,
+    LARGE = 600 * 1000, // bytes of a value: some designs send it alone
+};
+
+// Each server, the rest of its group, and the other group.
+static const struct server {
+    const char *name, *peers, *others;
+} servers[SERVERS] = {
+    {"a1", "a2 a3", GROUP_B}, {"a2", "a1 a3", GROUP_B},
+    {"a3", "a1 a2", GROUP_B}, {"b1", "b2 b3", GROUP_A},
+    {"b2", "b1 b3", GROUP_A}, {"b3", "b1 b2", GROUP_A},
+};
+
+// --- Calls between the groups ----------------------------------------------
+
+struct calls {
+    uint64_t sent[SERVERS][SERVERS];
+    const struct server *caller; // of the last one
+    const struct server *at_b;   // its caller or its receiver
+};
+
+static bool has_new_call(struct cluster *c, struct calls *calls)
+{
+    bool found = false;
+    for (int from = 0; from < SERVERS; from++) {
+        for (int to = 0; to < SERVERS; to++) {
+            if (from / REPLICAS == to / REPLICAS)
+                continue;
+            uint64_t sent =
+                cluster_sent(c, servers[from].name, servers[to].name, NULL)
+                    .calls;
+            if (!found && sent > calls->sent[from][to]) {
+                found = true;
+                calls->caller = &servers[from];
+                calls->at_b = &servers[from > to ? from : to];
+            }
+            calls->sent[from][to] = sent;
+        }
+    }
+    return found;
+}
+
+// Waits until `count` more calls were sent, or no other one follows. Calls in
+// the same tick count as one.
+static struct calls await_calls(struct cluster *c, int count)
+{
+    struct calls calls = {.caller = &servers[0], .at_b = &servers[REPLICAS]};
+    has_new_call(c, &calls);
+    for (int quiet = 0; count > 0 && quiet < WHILE; quiet++) {
+        never(c, false, 1);
+        if (has_new_call(c, &calls)) {
+            count--;
+            quiet = 0;
+        }
+    }
+    return calls;
+}
+
+// Assigns the shard to b while the groups cannot reach each other. Returns that
+// partition.
+static unsigned prepare_move(struct cluster *c, unsigned shard)
+{
+    cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
+    unsigned partition = cluster_last_fault(c);
+    move(c, shard, 'b');
+    await_transit(c, "a2", "b2", shard);
+    return partition;
+}
+
+// Moves the shard to b, until call number `step` is in flight.
+static struct calls move_until(struct cluster *c, unsigned shard, int step)
+{
+    unsigned partition = prepare_move(c, shard);
+    delay_between(c, FLIGHT, FLIGHT);
+    cluster_undo(c, partition);
+    struct calls calls = await_calls(c, step);
+    cluster_clear(c);
+    return calls;
+}
+
+// A server that the others have left behind, and the partitions that hold it.
+struct straggler {
+    const struct server *server;
+    unsigned from_peers;
+    unsigned from_others;
+};
+
+// The server that makes call number `step` of a move gets its reply, but can
+// tell no other server.
+static struct straggler strand_caller(struct cluster *c, unsigned shard,
+                                      int step)
+{
+    struct straggler s = {.server = move_until(c, shard, step).caller};
+    cluster_partition(c, s.server->name, s.server->peers, CUT_REFUSE);
+    s.from_peers = cluster_last_fault(c);
+    cluster_cut(c, "k1 k2", s.server->name, CUT_REFUSE);
+    never(c, false, 2 * FLIGHT);
+    cluster_partition(c, s.server->name, s.server->others, CUT_REFUSE);
+    s.from_others = cluster_last_fault(c);
+    return s;
+}
+
+// --- Values ----------------------------------------------------------------
+
+static void write_values(struct cluster *c, unsigned shard, char fill,
+                         size_t size)
+{
+    for (unsigned i = 1; i <= VALUES; i++) {
+        char key[KEY_SIZE];
+        nth_key_in(shard, i, key);
+        put_large(c, "k1", key, fill, size);
+    }
+}
+
+static void return_to_a(struct cluster *c, unsigned shard)
+{
+    await_mostly_settled(c, "ab");
+    move(c, shard, 'a');
+    await_mostly_settled(c, "ab");
+}
+
+// Ends all partitions. The shard must reach b, and then a, with these values.
+static void expect_values(struct cluster *c, unsigned shard, char fill,
+                          size_t size)
+{
+    cluster_heal(c);
+    return_to_a(c, shard);
+    for (unsigned i = 1; i <= VALUES; i++) {
+        char key[KEY_SIZE];
+        nth_key_in(shard, i, key);
+        expect_large(c, "k2", key, fill, size);
+    }
+}
+
+// --- Tests -----------------------------------------------------------------
+
+// The shard of the load moves from a to b, and some calls fail. k1 can call
+// only a, and k2 only b: each uses its group whenever that serves.
+static void a_shard_has_one_owner_at_a_time(struct cluster *c)
+{
+    static const char *const cuts[][2] = {{GROUP_A, MASTERS},
+                                          {GROUP_B, MASTERS},
+                                          {GROUP_A, GROUP_B},
+                                          {GROUP_B, GROUP_A}};
+    begin_groups(c, "ab", "a");
+    start_clerks(c, "k1 k2 k3");
+    struct load *l = load_begin(
+        c, &(struct load_spec){
+               .clients = "k1 k2", .reader = "k3", .keys = 1, .rest = 2});
+    unsigned shard = (unsigned)config_shard_of(slice_text("k0"), SHARDS);
+    join(c, "b");
+    for (size_t i = 0; i < sizeof cuts / sizeof *cuts; i++) {
+        return_to_a(c, shard);
+        load_run(l, 10, SOON);
+        cluster_cut(c, "k1", GROUP_B, CUT_REFUSE);
+        cluster_cut(c, "k2", GROUP_A, CUT_REFUSE);
+        cluster_cut(c, cuts[i][0], cuts[i][1], CUT_REFUSE);
+        move(c, shard, 'b');
+        load_drift(l, WHILE);
+        cluster_heal(c);
+        load_run(l, 10, SOON);
+    }
+    kill_firsts(c, "ab");
+    load_end(l);
+}
+
+// Only one server of b is in touch with a, and not with its own group. Whatever
+// it has received is lost when it crashes.
+static void one_server_cannot_accept_a_shard(struct cluster *c)
+{
+    unsigned shard = begin_two_groups(c);
+    write_values(c, shard, 'x', 1);
+    const struct server *alone = move_until(c, shard, 1).at_b;
+    cluster_partition(c, alone->name, alone->peers, CUT_SILENT);
+    cluster_partition(c, alone->peers, GROUP_A, CUT_REFUSE);
+    never(c, false, LONG);
+    cluster_kill(c, alone->name);
+    expect_values(c, shard, 'x', 1);
+}
+
+// A server completes its step after others have finished the move, and clients
+// have written. The first time the shard is empty.
+static void a_repeated_step_changes_nothing(struct cluster *c)
+{
+    begin_groups(c, "ab", "ab");
+    start_clerks(c, "k1 k2");
+    struct owners o = newest(c);
+    unsigned shard = first_of(&o, 'a');
+    for (int i = 0; i <= STEPS; i++) {
+        strand_caller(c, shard, i == 0 ? 1 : i);
+        await_mostly_settled(c, "ab");
+        write_values(c, shard, (char)('0' + i), 1);
+        cluster_heal(c);
+        never(c, false, WHILE);
+        expect_values(c, shard, (char)('0' + i), 1);
+    }
+}
+
+// The shard has been at b and back, and is about to move again. Then a server
+// that is still in the first move reaches the other group.
+static void requests_of_an_old_move_change_nothing(struct cluster *c)
+{
+    unsigned shard = begin_two_groups(c);
+    for (int step = 1; step <= STEPS; step++) {
+        struct straggler s = strand_caller(c, shard, step);
+        return_to_a(c, shard);
+        write_values(c, shard, (char)('0' + step), 1);
+        unsigned partition = prepare_move(c, shard);
+        cluster_partition(c, s.server->peers, s.server->others, CUT_REFUSE);
+        cluster_undo(c, partition);
+        cluster_undo(c, s.from_others);
+        never(c, false, LONG);
+        expect_values(c, shard, (char)('0' + step), 1);
+    }
+}
+
+// The second move has come as far as the first one had. Then the server reaches
+// its own group, with the reply that it got in the first move.
+static void replies_of_an_old_move_change_nothing(struct cluster *c)
+{
+    unsigned shard = begin_two_groups(c);
+    for (int step = 1; step <= STEPS; step++) {
+        struct straggler s = strand_caller(c, shard, step);
+        return_to_a(c, shard);
+        write_values(c, shard, (char)('0' + step), LARGE);
+        move_until(c, shard, step);
+        cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
+        cluster_undo(c, s.from_peers);
+        never(c, false, WHILE);
+        expect_values(c, shard, (char)('0' + step), LARGE);
+    }
+}
+
+// The Append of k2 has run, and its reply was lost. Each session keeps a large
+// value as its answer.
+static void a_large_shard_moves_with_its_sessions(struct cluster *c)
+{
+    unsigned shard = begin_two_groups(c);
+    const char *key = key_in(shard);
+    write_values(c, shard, 'x', LARGE);
+    put_large(c, "k1", key, 'z', LARGE);
+    kv_append(c, "k1", key, "z");
+    cluster_inject(c, &(struct cluster_rule){.at = GROUP_A,
+                                             .from = "k2",
+                                             .lose_reply_percent = 100});
+    kv_begin_append(c, "k2", key, "z");
+    eventually(c, value_size(c, "k1", key) > LARGE + 1, SOON,
+               "the Append of k2 runs");
+    move(c, shard, 'b');
+    kv_done(c, "k2");
+    cluster_clear(c);
+    expect_large(c, "k1", key, 'z', LARGE + 2);
+    expect_values(c, shard, 'x', LARGE);
+}
+
+static void a_gid_has_64_bits(struct cluster *c)
+{
+    begin_groups(c, "az", "a");
+    start_clerks(c, "k1");
+    append_all(c, "k1", "1");
+    join(c, "z");
+    await_settled(c, "az");
+    append_all(c, "k1", "2");
+    leave(c, "z");
+    await_settled(c, "az");
+    kill_firsts(c, "az");
+    expect_each(c, "k1", "12");
+}
+
+// --- The registry ----------------------------------------------------------
+
+#define NODES                                                                  \
+    MASTERS " " GROUP_A " " GROUP_B " " GROUP_C " z1 z2 z3 adm k1 k2 k3"
+#define TEST(section, points, ...)                                             \
+    CLUSTER_TEST("4b", 90, NODES, section, points, GRADED_SAFETY, __VA_ARGS__, \
+                 .form = FORM_OPEN)
+
+static const struct cluster_test tests[] = {
+    TEST("2.4", 2, "a shard has one owner at a time",
+         a_shard_has_one_owner_at_a_time,
+         "Clients of the old and of the new owner see one history, whichever "
+         "group learns of the move first."),
+    TEST("2.4", 2, "one server cannot accept a shard",
+         one_server_cannot_accept_a_shard,
+         "A shard is not lost with the only server of its new group that has "
+         "received it."),
+    TEST("2.4", 2, "a repeated step changes nothing",
+         a_repeated_step_changes_nothing,
+         "A server that goes on with a move that others have finished undoes "
+         "no write, and blocks no later move."),
+    TEST("2.4", 2, "requests of an old move change nothing",
+         requests_of_an_old_move_change_nothing,
+         "A request that a lagging server sends to another group does not "
+         "count for a later move of the same shard."),
+    TEST("2.4", 2, "replies of an old move change nothing",
+         replies_of_an_old_move_change_nothing,
+         "A reply that a lagging server brings to its group does not count "
+         "for a later move of the same shard."),
+    TEST("2.4", 1, "a large shard moves with its sessions",
+         a_large_shard_moves_with_its_sessions,
+         "A shard of several megabytes arrives whole, and its new owner "
+         "detects a retry."),
+    TEST("2.3", 1, "a gid has 64 bits", a_gid_has_64_bits,
+         "A group whose gid exceeds 2^63 gets shards, and hands them over."),
+};
+
+int main(int argc, char **argv)
+{
+    return cluster_main(argc, argv, "lab4 handoff", &lab4, tests,
+                        sizeof tests / sizeof tests[0]);
+}
