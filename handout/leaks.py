@@ -14,6 +14,7 @@ Objects that ship (archives) are searched by nm and strings: for names of all
 labs, and for strings of this lab and later ones. Strings of earlier labs are
 in their objects, and have to be.
 """
+import os
 import re
 import subprocess
 
@@ -98,6 +99,24 @@ def in_text(path, text, secrets):
         if string in text:
             yield (f"{path}:{line_of(text, string)}: a string of a solution: "
                    f"\"{string}\"")
+
+
+def design_of(absent: dict[str, str], shipped: list[str]) -> set[str]:
+    """The words that betray a lab's other form: the names of its files, and
+    its methods as Service.Method. absent: its sources, by path."""
+    words = {*absent, *map(os.path.basename, absent)} - \
+        set(map(os.path.basename, shipped))
+    for text in (t for path, t in absent.items() if path.endswith(".proto")):
+        for service, body in re.findall(r"(?ms)^service (\w+)(.*?)^}", text):
+            words |= {f"{service}.{method}"
+                      for method in re.findall(r"rpc (\w+)", body)}
+    return words
+
+
+def design_in(path: str, text: str, words: set[str]) -> list[str]:
+    return [f"{path}:{line_of(text, word)}: names the other form's {word}"
+            for word in sorted(words) if word in text and
+            re.search(rf"(?<![\w/]){re.escape(word)}\b", text)]
 
 
 def in_object(path, file, all_names, strings):

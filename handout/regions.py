@@ -31,6 +31,7 @@ UNSOLVED = re.compile(
     r'(return )?(?:not_implemented|not_yet)\("([^"]*)"\)(?(1), \w+);')
 SAYS_SO = re.compile(r"\b(?:not_implemented|not_yet)\b")
 FUNCTION = re.compile(r"(?:[A-Za-z]\w* .*?)?\b(\w+)\(")
+GUIDED = re.compile(rb"(?ms)^ *// STAFF BEGIN guided$.*?// STAFF END\n")
 QUOTED = re.compile(r'#include "([^"]+)"')
 
 
@@ -222,7 +223,7 @@ def render(path: str, pieces: Iterable[Piece], solved: Collection[str],
 
 
 def lay_back(skeleton: str, reference: list[Piece],
-             there: Iterable[int]) -> Optional[str]:
+             there: Iterable[int], log: str = "") -> Optional[str]:
     """The reference's pieces put into a skeleton as it was handed out, with
     these labs; None if the skeleton is not the reference with nothing but its
     regions gone."""
@@ -233,10 +234,10 @@ def lay_back(skeleton: str, reference: list[Piece],
         ships = piece.lines
         if piece.kind == "solution":
             ships = placeholder(piece)
-        elif piece.kind == "staff" or \
+        elif piece.kind == "staff" and not ships_with(piece, log) or \
                 (piece.kind == "lab" and not is_there(piece, there)):
             ships = []
-        elif piece.kind == "lab":
+        elif piece.kind != "text":
             ships = piece.lines[1:-1]
         if not rest.startswith("".join(ships)):
             return None

@@ -14,15 +14,20 @@ from handout import assignments, labs, owned, texts, tree
 
 def sources(number: int) -> list[str]:
     return [path for path in owned.tests_of(labs.LABS[number], owned.sources())
-            if not path.endswith("search_cluster_test.c")]
+            if labs.LABS[number].log == labs.OPEN
+            or not path.endswith("search_cluster_test.c")]
 
 
 def rows(number: int, paths: list[str]) -> list[dict[str, Any]]:
     """Builds these test programs, and lists the tests of the assignment."""
     programs = list(map(suites.program_of, paths))
+    goals = programs
+    if labs.LABS[number].log == labs.OPEN:
+        programs = [p.replace("/tests/", "/open/tests/") for p in programs]
+        goals = [*programs, f"LAB={tree.name_of(number)}"]
     with tempfile.TemporaryDirectory() as scratch:
         log = f"{scratch}/log"
-        if programs and not suites.make(programs, log, os.cpu_count()):
+        if programs and not suites.make(goals, log, os.cpu_count()):
             raise tree.Unusable("the tests do not build:\n"
                                 + suites.tail(log, 20))
         return [test.about for test in suites.tests_of(programs, log)

@@ -93,7 +93,7 @@ def handouts(whole: tree.Reference, names: list[str]
 
 
 def main() -> int:
-    files = {path: tree.read(path) for path in owned.sources()}
+    files = {path: tree.page_or_file(path) for path in owned.sources()}
     found = {"tree": [*faults(files), *manual_faults(files),
                       *reference.stale()]}
     for name, handout in handouts(tree.Reference(), list(assignments.NAMES)):

@@ -8,7 +8,7 @@
 //
 //     preempt s1/pinger.lock #17
 //     delay c1>s1 #3 = 2500
-//     lose-reply s1>s2:Replica.Forward #2
+//     lose-reply c1>s2:KeyValue.Put #2
 //
 // Which ones occur is drawn from the seed by keyed dice, or read from a list.
 // Both ways what has occurred is kept (record.h): a run that reads the list of

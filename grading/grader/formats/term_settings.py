@@ -242,6 +242,8 @@ def read(top: Path) -> Term:
     labs = table.table("lab").allow(
         *(name for name in assignments.NAMES if name != "0"),
         *(path.stem[3:] for path in top.glob("record/lab*.json")))
+    for name, why in assignments.given_away(list(labs.values)).items():
+        labs.refuse(name, why)
     for name in labs.values:
         add_lab(term, name, labs.table(name))
     term.deadlines.sort(key=lambda each: each.due)

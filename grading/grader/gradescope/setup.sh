@@ -12,7 +12,7 @@ mkdir tree
 tar -xzf handout.tar.gz -C tree --strip-components=1
 make -C tree deps-student
 # Compiles them. Nothing is written yet, so none can pass.
-make -C tree test "LAB=$(sed -n 's/^lab //p' tree/MANIFEST)" WITHOUT=%-sim ||
+make -C tree test "LAB=$(sed -n 's/^lab //p' tree/MANIFEST)" 'WITHOUT=$(UNGRADED)' ||
     true
 # A row for each test. Results of a submission never stand beside them.
 mv tree/build/tests-debug.jsonl tests.jsonl

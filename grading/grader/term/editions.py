@@ -29,6 +29,8 @@ from grading.grader.intake.lab_releases import (
 from grading.grader.judging import runs, scheduler, trees
 from grading.grader.term import scheme
 from grading.support import record, suites, workbench
+from handout import owned
+from handout.labs import OPEN
 
 KINDS = ("tests", "hidden")  # directories of a term
 
@@ -211,9 +213,14 @@ def placed(lab: Lab, edition: Edition, *kinds: str) -> dict[str, bytes]:
         if kind == "hidden" and (name in given or f"tests/{lab.name}/{name}"
                                  in edition.files):
             raise Bad(f"{path}: students get a file of this name: rename it")
+        below = "" if lab.log == OPEN else lab.log
+        to = given.get(name) or os.path.normpath(
+            f"{lab.folder}/{below}/tests/{name}")
+        if owned.matches(to, lab.reserved):
+            raise Bad(f"{path}: another assignment of the lab reserves this "
+                      "name: rename it")
         if kind in kinds:
-            found[given.get(name) or os.path.normpath(
-                f"{lab.folder}/{lab.log}/tests/{name}")] = text.encode()
+            found[to] = text.encode()
     return found
 
 

@@ -8,7 +8,7 @@
 //     run: 1874 calls, 5b0c...
 //     events:
 //     deed nemesis #2  -- at 31.200 ms: kill s1
-//     lose-reply s1>s2:Replica.Forward #3  -- at 40.100 ms
+//     lose-reply c1>s2:KeyValue.Put #3  -- at 40.100 ms
 //
 // Lines that begin with # are for people. The events' names say what they are
 // about, and survive small changes of the code under test: one that does not

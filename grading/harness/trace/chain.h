@@ -3,7 +3,7 @@
 //
 //     c1 asks s1: KeyValue.Append #3 {kind: APPEND, key: "a", value: "2"}
 //         since 1204 ms: it has arrived, and has no answer yet
-//       s1 asks s2: Replica.Forward #104 {view: 2, number: 7}
+//       s1 asks s2: Example.Update #104 {view: 2, number: 7}
 //           103 times since 1210 ms: {done: false, stale: true}
 //
 // What counts is how the last calls went of one method from one node to another
