@@ -1,8 +1,8 @@
 """Builds the course's web site: `make site`.
 
-build/site/students is made of the handouts that LAB lists (default: all but the
-open forms), and is written only if it contains no solution. build/site/staff
-has all pages and headers of this tree, solutions included.
+build/site/students is made of the handouts that LAB lists (default: all but
+the open forms), and is written only if it contains no solution.
+build/site/staff has all pages and headers of this tree, solutions included.
 
 Exit status: 0; 1, a leak or a dead link; 2, a wrong LAB, or MkDocs has failed.
 """
@@ -175,7 +175,8 @@ def main() -> int:
     whole = tree.Reference()
     names = os.environ.get("LAB", "").replace(",", " ").split()
     title = "Distributed systems, in C"
-    names = names or [n for n in assignments.NAMES if n not in assignments.OPEN]
+    names = names or [n for n in assignments.NAMES
+                      if n not in assignments.OPEN]
     for name, why in assignments.given_away(names).items():
         raise tree.Unusable(f"LAB has {name}: {why}")
     students = students_files(whole, names)
