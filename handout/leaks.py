@@ -14,6 +14,7 @@ Objects that ship (archives) are searched by nm and strings: for names of all
 labs, and for strings of this lab and later ones. Strings of earlier labs are
 in their objects, and have to be.
 """
+import functools
 import os
 import re
 import subprocess
@@ -33,17 +34,20 @@ GENERATED = re.compile(r"[A-Z]\w*__[A-Z]\w*|\w+__(?:init|pack|unpack|"
 OBJECTS = (".a", ".o", ".so")
 
 
+@functools.cache
 def without_comments(text):
     return TOKEN.sub(
         lambda m: " " if m.group().startswith("/") else m.group(), text)
 
 
+@functools.cache
 def names_in(text):
     """The identifiers of code, those in strings aside."""
     bare = TOKEN.sub(" ", text)
     return set(NAME.findall(bare))
 
 
+@functools.cache
 def strings_in(text):
     return {m.group()[1:-1] for m in TOKEN.finditer(INCLUDE.sub("", text))
             if m.group().startswith('"')}
@@ -52,6 +56,19 @@ def strings_in(text):
 def packed(text):
     """Any blanks are one blank: so an indent or a break hides nothing."""
     return re.sub(r"\s+", " ", text)
+
+
+@functools.cache
+def inner_words(line: str) -> frozenset[str]:
+    """Those that a text has whole if it contains the line."""
+    return frozenset(re.split(r"\W+", line)[1:-1])
+
+
+def lines_in(text: str, lines: set[str]) -> set[str]:
+    """Their words rule out most lines, much faster than a search."""
+    flat, words = " ".join(text.split()), set(re.split(r"\W+", text))
+    return {line for line in lines
+            if inner_words(line) <= words and line in flat}
 
 
 class Secrets:
@@ -70,8 +87,8 @@ class Secrets:
         known = set().union(*(names_in(text) for text in given))
         said = set().union(*(strings_in(without_comments(text))
                              for text in given))
-        given = packed("\n".join(map(without_comments, given)))
-        self.lines = {line for line in self.lines if line not in given}
+        self.lines -= lines_in("\n".join(map(without_comments, given)),
+                               self.lines)
         self.names = {n for n in names - known if "_" in n.strip("_")}
         self.strings = {s for s in strings - said
                         if sum(map(str.isalpha, FORMAT.sub("", s)))
@@ -88,10 +105,8 @@ def line_of(text, what):
 
 def in_text(path, text, secrets):
     """Sentences about the secrets in one shipped text."""
-    flat = packed(text)
-    for line in sorted(secrets.lines):
-        if line in flat:
-            yield f"{path}:{line_of(text, line)}: a line of a solution: {line}"
+    for line in sorted(lines_in(text, secrets.lines)):
+        yield f"{path}:{line_of(text, line)}: a line of a solution: {line}"
     words = set(NAME.findall(text))
     for name in sorted(secrets.names & words):
         yield f"{path}:{line_of(text, name)}: a name of a solution: {name}"
