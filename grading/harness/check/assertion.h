@@ -1,9 +1,9 @@
 // assertion.h - what an assertion of Check has found, in words.
 //
-//     Assertion 'shards_fetch(s, id) == SHARDS_OK' failed:
-//         shards_fetch(s, id) == 2, SHARDS_OK == 0
+//     Assertion 'table_lookup(s, id) == TABLE_OK' failed:
+//         table_lookup(s, id) == 2, TABLE_OK == 0
 //
-// becomes "shards_fetch(s, id) is SHARDS_DELETED; it should be SHARDS_OK". The
+// becomes "table_lookup(s, id) is TABLE_MISSING; it should be TABLE_OK". The
 // names of enumerators come from the program's debugging information, by gdb;
 // without gdb there are numbers.
 #ifndef COMMON_CHECK_ASSERTION_H
