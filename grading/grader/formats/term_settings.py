@@ -180,6 +180,7 @@ def parse(path: Path) -> Section:
     except Bad as bad:
         raise Bad(str(bad).replace(spreadsheet.SAVE_AS,
                                    "save it as text in UTF-8")) from None
+    text = text.replace("\xa0", " ")  # in text copied from a web page
     try:
         return Section(path, "", toml.loads(text))
     except (ValueError, RecursionError) as error:
@@ -225,10 +226,12 @@ def add_lab(term: Term, name: str, table: Section) -> None:
 
 def read(top: Path) -> Term:
     table = parse(top / FILE)
-    if table.whole("format") != FORMAT:
+    if table.number("format", FORMAT) != FORMAT:
         table.refuse("format", f"this release reads format = {FORMAT}; a "
                      "higher one needs a newer release of the course")
     table.allow("format", "name", "zone", "late", "lab")
+    for key in sorted({"format", "name", "zone"} - table.values.keys()):
+        table.refuse(key, "is missing")
     zone_name = table.text("zone")
     try:
         zone = datetimes.zone_of(zone_name)

@@ -60,7 +60,7 @@ def read(out: str, deadline: Deadline | None) \
     path = os.path.join(out, FILE)
     most = dict(deadline.manual) if deadline else {}
     entries = []
-    for row in spreadsheet.read(path, ["student"])[0] \
+    for row in spreadsheet.read(path, ["student"], "comment")[0] \
             if os.path.exists(path) else ():
         entry = Entry(f"{path}:{row.line}", row.cells.pop("student"), {},
                       row.cells.pop("comment", ""))

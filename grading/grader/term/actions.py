@@ -58,9 +58,12 @@ def check_files(term: Term) -> None:
         check_readable(str(term.top / directory), 1)
     for path in term.top.glob("grades/*/students"):
         if str(path.parent) not in outs:
+            free = [f"lab{each.name}" for each in term.deadlines
+                    if each.number in results.labs(str(path.parent))
+                    and not graded([each])]
             raise Bad(f"{path.parent}: has results, but no deadline in "
                       f"{term.path}: rename it, or move it out of the term"
-                      + nearest(str(path.parent), outs))
+                      + nearest(path.parent.name, free))
     for name in class_scores.FILES:
         if name != "roster.csv" and (term.top / name).exists():
             raise Bad(f"{term.top / name}: belongs in the directory of a "
@@ -206,6 +209,7 @@ def check(term: Term, args: Namespace) -> int:
         elif edition.course != editions.installed():
             print("  handed out with another release of the course, which "
                   "still grades it")
+    print(*publish.late_rules(term) or ["Late work loses no points."])
     return 0
 
 
@@ -260,9 +264,10 @@ def handout(term: Term, args: Namespace, name: str) -> int:
 
 def correct(term: Term, args: Namespace, name: str) -> int:
     edition = drafted(term, name, args.upgrade)
+    chosen = correction.chosen(term, edition, args)
     if not args.dry_run:
         hand_out(term, edition)
-    status = max(correction.regrade(each, edition, args)
+    status = max(correction.regrade(each, edition, args, chosen)
                  for each in term.deadlines_of(term.lab(name)))
     if args.dry_run:
         describe(term, edition)
@@ -309,6 +314,7 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
         print("for the total, give its assignment's worksheet with --roster")
     else:
         print(*course_systems.fill(system, str(term.top), totals, args.column))
+        export.say_missing(totals)
     return 0
 
 
@@ -336,11 +342,11 @@ def site(term: Term, args: Namespace) -> int:
 ACTIONS: dict[str, tuple[Callable[..., int], str, str]] = {
     "new": (new, "DIR", ""), "check": (check, "", ""),
     "tests": (tests, "LAB [FILE]", ""), "handout": (handout, "LAB", "upgrade"),
-    "correct": (correct, "LAB", "upgrade dry-run"),
+    "correct": (correct, "LAB", "upgrade dry-run memory search"),
     "table": (table, "", "roster"),
     "export": (export_all, "WHAT", "roster column"),
     "gradescope": (gradescope, "LAB", ""), "site": (site, "", "")}
-OPTIONS = ("upgrade", "dry-run", "roster", "column")
+OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search")
 
 
 def run(args: Namespace) -> int:

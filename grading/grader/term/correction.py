@@ -7,7 +7,8 @@ import argparse
 import os
 
 from grading.grader.commands import grade_class
-from grading.grader.formats.term_settings import Deadline
+from grading.grader.commands.replay import CHECKS
+from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.scoring import class_scores, grading_dir, results
@@ -51,16 +52,36 @@ def rehearsal(out: str) -> str:
     return copy
 
 
-def regrade(deadline: Deadline, edition: Edition,
-            args: argparse.Namespace) -> int:
-    """The exit status. Each submission gets the checks that it had."""
+def chosen(term: Term, edition: Edition,
+           args: argparse.Namespace) -> dict[str, set[str]]:
+    """The submissions that --memory and --search name, if these are given. A
+    name need not occur at each of the lab's deadlines."""
+    given = {check: getattr(args, check) for check in CHECKS
+             if getattr(args, check) is not None}
+    if not given:
+        return {}
+    lab = editions.lab_of(term, edition)
+    stored: list[Submission] = [
+        Stored(result, lab)
+        for each in term.deadlines_of(term.lab(edition.name))
+        for result in results.load_brief(each.out, each.number).values()]
+    return {check: {one.name for one in grade_class.chosen(check, whom, stored)}
+            for check, whom in given.items()}
+
+
+def regrade(deadline: Deadline, edition: Edition, args: argparse.Namespace,
+            whom: dict[str, set[str]]) -> int:
+    """The exit status. A check that is not in `whom` goes to the submissions
+    that had it."""
     old = outdated(deadline, edition)
     if not old:
         return 0
     print(f"\nlab {deadline.name}:")
     lab = editions.lab_of(deadline.term, edition)
-    checks = {check: ",".join(r.name for r in old if check in r.checks)
-              or "none" for check in ("memory", "search")}
+    checks = {check: ",".join(
+        r.name for r in old
+        if (r.name in whom[check] if check in whom else check in r.checks))
+        or "none" for check in CHECKS}
     call = argparse.Namespace(**{
         **vars(args), **checks, "lab": deadline.number, "names": "",
         "parts": ",".join(deadline.parts) or "all",

@@ -43,11 +43,7 @@ def worth(deadline: Deadline, edition: Edition) -> str:
         f" ({each})" * (len(items) > 1)
 
 
-def announcement(term: Term, edition: Edition) -> str:
-    """The term's dates and rules, in Markdown."""
-    rows = [f"| lab {each.name} | {', '.join(parts_of(each, edition))} | "
-            f"{datetimes.said(each.due)} | {cell(worth(each, edition))} |"
-            for each in term.deadlines_of(term.labs[edition.name])]
+def late_rules(term: Term) -> list[str]:
     rules = []
     if term.percent_a_day:
         rules.append(f"Late work loses {term.percent_a_day:g} % of its points "
@@ -57,6 +53,15 @@ def announcement(term: Term, edition: Edition) -> str:
     if term.last_day is not None:
         rules.append(f"Work that is more than {term.last_day} days late gets "
                      "no points.")
+    return rules
+
+
+def announcement(term: Term, edition: Edition) -> str:
+    """The term's dates and rules, in Markdown."""
+    rows = [f"| lab {each.name} | {', '.join(parts_of(each, edition))} | "
+            f"{datetimes.said(each.due)} | {cell(worth(each, edition))} |"
+            for each in term.deadlines_of(term.labs[edition.name])]
+    rules = late_rules(term)
     if edition.safety_cap is not None:
         rules.append("If a safety test finds a violation, its part gets at "
                      f"most {edition.safety_cap:g} % of its maximum.")

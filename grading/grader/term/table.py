@@ -8,6 +8,7 @@ import dataclasses
 from collections.abc import Iterator
 
 from grading.grader.base.text import clean
+from grading.grader.exports.course_systems import TOTAL
 from grading.grader.formats import datetimes
 from grading.grader.formats.people import Index, Person, key_of, spellings
 from grading.grader.formats.term_settings import Term
@@ -26,6 +27,8 @@ class Row:
     person: Person
     work: dict[str, Result] = dataclasses.field(default_factory=dict)
     got: dict[str, float | None] = dataclasses.field(default_factory=dict)
+    # Why `got` is None, if the work has a result.
+    why: dict[str, str] = dataclasses.field(default_factory=dict)
     notes: list[str] = dataclasses.field(default_factory=list)
     free_days: int = 0  # left
     total: float | None = None  # percent
@@ -39,6 +42,14 @@ def authors(book: Book, result: Result) -> Iterator[tuple[str, list[str]]]:
     else:
         for name, *keys, _ in result.named:
             yield name, [key_of(key) for key in keys if key]
+
+
+def why_blank(result: Result, score: Score) -> str:
+    if result.rejected is not None:
+        return "the submission could not be read"
+    if score.not_entered:
+        return clean(f"manual.csv lacks {', '.join(score.not_entered)}")
+    return "some tests could not be judged"
 
 
 class Table:
@@ -76,6 +87,7 @@ class Table:
                 row = self._row_of(*author)
                 row.work[name] = result
                 row.got[name] = points.exported(result, score)
+                row.why[name] = why_blank(result, score)
                 if book.late[result.name].days is None:
                     row.notes.append(f"lab {name}: days late are unknown")
                 if self.roster and row.person.row < 0:
@@ -90,7 +102,8 @@ class Table:
                    if each.name in self.books and each.weight}
         for name in self.books:
             if name in row.got:
-                note = "not graded yet" * (row.got[name] is None)
+                note = row.why.get(name, "not graded yet") \
+                    if row.got[name] is None else ""
             elif name in self.unmatched:
                 row.got[name] = None
                 note = "a submission matches no student: see who.csv"
@@ -172,9 +185,9 @@ class Table:
 
     def totals(self) -> Book:
         """For an export, as if they were a lab of 100 points."""
-        book = Book("total", [], {}, {}, self.roster, [])
+        book = Book(TOTAL, [], {}, {}, self.roster, [])
         for at, row in self.rows.items():
-            if self.roster and at >= 0 and row.work:
+            if self.roster and at >= 0 and (row.work or row.total is None):
                 result = self.roster.work[at] = Result(
                     str(at), row.person.name, title="Lab total")
                 book.scored.append(

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from grading.grader.base.errors import Bad
+from grading.grader.scoring import results
 from grading.grader.term import editions, publish
 from grading.support import suites, workbench
 from handout.labs import TOP
@@ -55,6 +56,7 @@ def hand_out():
                                    + '[lab.1]\ndrop = ["part III"]\n')
     workbench.lay({"hidden/1/tilde_test.c": HIDDEN.encode()}, ".")
     grade("term", "handout", "1")
+    assert "Late work loses 10 %" in grade("term", "check")
     shutil.unpack_archive("handouts/lab1.tar.gz", "..")
     text = Path("../lab1/lab1-mapreduce/assignment.md").read_text()
     assert "| each word is counted | safety | 18 |" in text
@@ -94,7 +96,10 @@ def correct():
     before = runs(), rows("grades/lab1-a/gradebook.csv")
     assert "Bob B 31.5 to 34.2" in grade("term", "correct", "1", "--dry-run")
     assert rows("grades/lab1-a/gradebook.csv") == before[1]
-    assert "Bob B 31.5 to 34.2" in grade("term", "correct", "1")
+    assert '"cy"' in grade("term", "correct", "1", "--memory=cy", status=2)
+    assert "Bob B 31.5 to 34.2" in grade("term", "correct", "1", "--search=bob")
+    assert [result.checks for _, result in sorted(results.load_brief(
+        "grades/lab1-a", "1").items())] == [[], ["search"]]
     assert "points changed" not in grade("1-a", "../a")
     assert runs() == before[0] + 2, "only the corrected test has run again"
     grade("term", "export", "canvas")

@@ -3,6 +3,7 @@ import hashlib
 import json
 import os
 import subprocess
+from argparse import Namespace
 from pathlib import Path
 
 import pytest
@@ -17,7 +18,7 @@ from grading.grader.scoring import grading_dir, manual_items, points, results
 from grading.grader.term import actions, scheme
 from grading.grader.term.table import Table
 from grading.grader.tests.builders import (
-    CANVAS, a_book, a_result, book_of, error_of, read, refused, write)
+    CANVAS, MOODLE, a_book, a_result, book_of, error_of, read, refused, write)
 from grading.support import workbench
 from handout import tree
 from handout.labs import TOP
@@ -57,6 +58,7 @@ def store(out, *found):
 @pytest.mark.parametrize("old, new, said", [
     ("free_days", "freedays", 'late.freedays: is unknown here; the nearest is '
      '"free_days"'),
+    (SETTINGS, "f\0o", "cut short"), ("format = 1", "\xa0", "is missing"),
     ("lab.2", "lab.3-rfat", '"3-raft"'), ("Berlin", "Berlni", "zone: "),
     ("= 1", "= 2", "newer release"), ("= 2", "= true", "late.free_days"),
     ("10-12", "02-30", "lab.2.due"), ("10-12", "03-29 02:30", "skip"),
@@ -260,3 +262,59 @@ def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):
     write(scratch, "new.csv", "name,id\nAnn Lee,1\n")
     grading_dir.keep_roster(scratch, f"{scratch}/new.csv")
     assert capsys.readouterr().out.endswith("no longer listed: Cy Doe\n")
+    assert "Cy Doe" in read(scratch, "roster-before.csv")
+
+
+@pytest.mark.parametrize("name, text, said", [
+    ("days.csv", LATE + "days,1,jdoe\n", "not a class list"),
+    ("manual.csv", "student,style\njdoe,1\n", "not a class list"),
+    ("other.csv", "name\nAnn Lee\n", "has no student of")])
+def test_other_tables_do_not_replace_the_class_list(scratch, name, text, said):
+    term = a_term(scratch)
+    write(scratch, "roster.csv", CANVAS)
+    store(term.deadlines[0].out, a_result("j", "Jane Doe"))
+    write(scratch, name, text)
+    assert said in error_of(grading_dir.keep_roster, scratch,
+                            f"{scratch}/{name}")
+    assert "Roe" in read(scratch, "roster.csv")
+
+
+def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
+    monkeypatch.setattr(actions, "check_corrected", lambda _: None)
+    term = a_term(scratch, SETTINGS + "manual = {style = 20}")
+    out = term.deadlines[0].out
+    write(scratch, "roster.csv", "Student,ID,Section,Lab 2 (7)\n"
+          "Points Possible,,,12\nAnn A,1,s,\nBob B,2,s,\nCy C,3,s,\n")
+    write(out, "manual.csv", "student,style,comment\na,10\n")
+    store(out, a_result("a", "Ann A"), a_result("b", "Bob B"))
+    actions.export_all(term, Namespace(roster=None, column=""), "canvas")
+    said = capsys.readouterr().err
+    assert "points out of 120 are scaled to 12," in said
+    assert "table has their total: Bob B\n" in said
+    for gap in "students without work (1)", "handed in nothing: Cy C\n":
+        assert said.count(gap) == 2, "for the lab, and for the total"
+    assert "lab 2: manual.csv lacks style" in read(scratch, "term.csv")
+
+
+def test_the_column_of_a_deadline(scratch):
+    out = a_term(scratch).deadlines[0].out
+    write(out, "roster.csv", "Username,Views Points Grade <Numeric "
+          "MaxPoints:50>,End-of-Line Indicator\n#jdoe,,#\n")
+    store(out, a_result("j", "jdoe"), a_result("e", "Eva Müller"))
+    assert "lab.2.column" in error_of(export.export, out, "2", "brightspace")
+    a_term(scratch, SETTINGS + 'column = "Views"')
+    export.export(out, "2", "brightspace")
+    assert '"45"' in read(out, "export/brightspace.csv")
+    write(out, "roster.csv", MOODLE)
+    export.export(out, "2", "moodle")
+    assert '"180"' in read(out, "export/moodle.csv")
+
+
+def test_a_renamed_deadline_is_suggested(scratch):
+    text = SETTINGS.replace("2]", "1]") + "".join(
+        f'[lab.2.deadline.{name}]\nparts = ["2{name}"]\ndue = "2026-11-01"\n'
+        for name in "ab")
+    for each in a_term(scratch, text).deadlines[1:]:
+        store(each.out, a_result("ann", "ann"))
+    renamed = a_term(scratch, text.replace(".a]", ".views]"))
+    assert error_of(actions.check_files, renamed).endswith('"lab2-views"')
