@@ -26,15 +26,22 @@ struct options {
 
 static const struct program lab5;
 
+// The result is owned.
+static char *own_disk_path(const struct options *o, const char *name,
+                           bool is_server)
+{
+    return o->disk != NULL ? xstrdup(o->disk)
+                           : xasprintf("%s/%s.%s", o->cluster, name,
+                                       is_server ? "disk" : "tokens");
+}
+
 // Opens the disk of the node `name`; a client has no `peers`. A disk remembers
 // whose it is, since the vectors on it depend on --peers. 0, or the exit status
 // after a message.
 static int open_own_disk(const struct options *o, const char *name,
                          const char *peers, struct disk **out)
 {
-    char *path = o->disk != NULL ? xstrdup(o->disk)
-                                 : xasprintf("%s/%s.%s", o->cluster, name,
-                                             peers != NULL ? "disk" : "tokens");
+    char *path = own_disk_path(o, name, peers != NULL);
     char *me =
         xasprintf("%s of %s", name, peers != NULL ? peers : "the clients");
     char *wrong = NULL;
@@ -61,6 +68,21 @@ static int by_name(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
+static int run_server(const struct options *o, const struct server_spec *spec)
+{
+    struct server *server = NULL;
+    int err = server_start(spec, &server);
+    if (err != ERR_OK) { // the log has the name of the file or socket
+        char *path = own_disk_path(o, o->name, true);
+        char *why = xasprintf("cannot serve from %s: %s", path, err_text(err));
+        free(path);
+        return program_complain(&lab5, EXIT_FAILED, why);
+    }
+    int status = program_serve(&lab5, spec->node, ERR_OK);
+    server_stop(server);
+    return status;
+}
+
 static int command_kvd(const struct arguments *arguments)
 {
     const struct options *o = (const struct options *)arguments;
@@ -81,10 +103,8 @@ static int command_kvd(const struct arguments *arguments)
     int status = program_join(&lab5, o->cluster, o->name, &spec.node);
     if (status == 0)
         status = open_own_disk(o, o->name, sorted, &spec.disk);
-    struct server *server = NULL;
     if (status == 0)
-        status = program_serve(&lab5, spec.node, server_start(&spec, &server));
-    server_stop(server);
+        status = run_server(o, &spec);
     disk_close(spec.disk);
     node_close(spec.node);
     free(names);

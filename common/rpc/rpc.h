@@ -6,8 +6,7 @@
 //   RPC_UNKNOWN  it may have run, may still run, or may never run
 // So a retry after RPC_UNKNOWN may run the operation twice, unless the server
 // can recognize the duplicate by a number in the request (Birrell & Nelson,
-// "Implementing Remote Procedure Calls", 1984, section 3.2; here:
-// common/kv/sessions.h).
+// "Implementing Remote Procedure Calls", 1984, section 3.2).
 //
 //   what happens                                      outcome   when
 //   no server listens there, refusing partition,      REFUSED   at once

@@ -228,10 +228,13 @@ int journal_open(struct disk *d, const char *name,
         journal_restart(j);
         err = journal_flush(j);
     }
-    if (err != ERR_OK)
+    if (err != ERR_OK) {
+        log_error("journal", "cannot open the file %s: %s", name,
+                  err_text(err));
         journal_close(j);
-    else
+    } else {
         *out = j;
+    }
     return err;
 }
 

@@ -19,8 +19,8 @@ LARGEST = "x" * 65536
 def kv(scratch):
     subprocess.run(["make", "-s", LAB5], env=suites.environment(), check=True)
 
-    def run(*words, status=0, command="kv"):
-        done = subprocess.run([LAB5, command, "--cluster", scratch, *words],
+    def run(*words, status=0, command="kv", cluster=scratch):
+        done = subprocess.run([LAB5, command, "--cluster", cluster, *words],
                               capture_output=True, text=True, timeout=20)
         assert status in (None, done.returncode), done.stderr
         return done.stdout + done.stderr
@@ -91,6 +91,14 @@ def test_bad_input_is_refused(kv, kvd, scratch):
         assert "session" in kv("get", "k", status=1)
     assert "belongs to s1 of s1,s2,s3" in kv(
         "--name=s1", "--peers=s0,s1", command="kvd", status=2)
+
+
+def test_a_server_that_cannot_start_names_the_place(kv, scratch):
+    Path(scratch, "s1.disk/deltas").mkdir(parents=True)
+    said = kv("--name=s1", command="kvd", status=1)
+    assert "file deltas: " in said and f"{scratch}/s1.disk: " in said
+    assert "none: no such directory (create it" in kv(
+        "get", "k", cluster=f"{scratch}/none", status=2)
 
 
 def test_the_log_is_trimmed_and_a_full_disk_loses_nothing(kv, kvd):
