@@ -68,9 +68,9 @@ test_a_package_name_is_taken_once() {
 }
 
 with_mistake() { # FILE SED-SCRIPT COMMAND...
-    cp "lab11-notes/$1" "$work/kept" && sed -i "$2" "lab11-notes/$1" && "${@:3}"
+    cp "$1" "$work/kept" && sed -i "$2" "$1" && "${@:3}"
     local status=$?
-    cp "$work/kept" "lab11-notes/$1"
+    cp "$work/kept" "$1"
     return $status
 }
 
@@ -84,7 +84,8 @@ stops_lab_11_alone() { # MESSAGE
 test_a_mistake_in_lab_json_or_a_mark_stops_no_other_lab() {
     local file script message
     while IFS='|' read -r file script message; do
-        with_mistake "$file" "$script" stops_lab_11_alone "$file:$message" || return
+        with_mistake "lab11-notes/$file" "$script" \
+            stops_lab_11_alone "$file:$message" || return
     done <<'END'
 lab.json|1s/{/{,/|1: Expecting
 lab.json|s/"name"/"nam"/| parts.0.: unknown key "nam"
@@ -100,10 +101,16 @@ END
 test_a_mistake_in_a_proto_or_lab_mk_stops_no_other_lab() {
     local file
     echo >lab11-notes/lab.mk
-    for file in api.proto lab.mk; do
-        with_mistake $file '1i oops' says '^4 passed' make test LAB=5 PART=5a T=clocks &&
-            grep -E "^lab11-notes/$file:[0-9]" "$work/log" || return
+    for file in lab11-notes/{api.proto,lab.mk} lab{0,2}-*/api.proto; do
+        with_mistake "$file" '1i oops' says '^4 passed' make test LAB=5 PART=5a T=clocks &&
+            grep -E "^$file:[0-9]" "$work/log" || return
     done
+}
+
+test_lab_5_does_not_need_lab_2() {
+    with_mistake lab2-pbservice/sessions.c '1i oops' make build/debug/bin/lab5 &&
+        with_mistake lab2-pbservice/lab.json '1i oops' make handout LAB=5 &&
+        ! ls build/handout/lab5/common/kv/store.h
 }
 
 test_a_handout_has_no_unused_checker_and_no_stray_mark() {
