@@ -21,10 +21,9 @@ def sources(number: int) -> list[str]:
 def rows(number: int, paths: list[str]) -> list[dict[str, Any]]:
     """Builds these test programs, and lists the tests of the assignment."""
     programs = list(map(suites.program_of, paths))
-    goals = programs
     if labs.LABS[number].log == labs.OPEN:
         programs = [p.replace("/tests/", "/open/tests/") for p in programs]
-        goals = [*programs, f"LAB={tree.name_of(number)}"]
+    goals = [*programs, f"LAB={tree.name_of(number)}"]
     with tempfile.TemporaryDirectory() as scratch:
         log = f"{scratch}/log"
         if programs and not suites.make(goals, log, os.cpu_count()):

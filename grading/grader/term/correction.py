@@ -65,7 +65,7 @@ def chosen(term: Term, edition: Edition,
         Stored(result, lab)
         for each in term.deadlines_of(term.lab(edition.name))
         for result in results.load_brief(each.out, each.number).values()]
-    return {check: {one.name for one in grade_class.chosen(check, whom, stored)}
+    return {check: {s.name for s in grade_class.chosen(check, whom, stored)}
             for check, whom in given.items()}
 
 

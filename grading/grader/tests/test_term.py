@@ -97,7 +97,8 @@ def correct():
     assert "Bob B 31.5 to 34.2" in grade("term", "correct", "1", "--dry-run")
     assert rows("grades/lab1-a/gradebook.csv") == before[1]
     assert '"cy"' in grade("term", "correct", "1", "--memory=cy", status=2)
-    assert "Bob B 31.5 to 34.2" in grade("term", "correct", "1", "--search=bob")
+    assert "Bob B 31.5 to 34.2" in grade("term", "correct", "1",
+                                         "--search=bob")
     assert [result.checks for _, result in sorted(results.load_brief(
         "grades/lab1-a", "1").items())] == [[], ["search"]]
     assert "points changed" not in grade("1-a", "../a")

@@ -109,6 +109,7 @@ test_a_mistake_in_a_proto_or_lab_mk_stops_no_other_lab() {
 
 test_lab_5_does_not_need_lab_2() {
     with_mistake lab2-pbservice/sessions.c '1i oops' make build/debug/bin/lab5 &&
+        with_mistake lab2-pbservice/api.proto '1i oops' make handout LAB=5 &&
         with_mistake lab2-pbservice/lab.json '1i oops' make handout LAB=5 &&
         ! ls build/handout/lab5/common/kv/store.h
 }
