@@ -111,7 +111,7 @@ test_lab_5_does_not_need_lab_2() {
     with_mistake lab2-pbservice/sessions.c '1i oops' make build/debug/bin/lab5 &&
         with_mistake lab2-pbservice/api.proto '1i oops' make handout LAB=5 &&
         with_mistake lab2-pbservice/lab.json '1i oops' make handout LAB=5 &&
-        ! ls build/handout/lab5/common/kv/store.h
+        ! grep -E 'common/(kv/|clerks/servers)' build/handout/lab5/MANIFEST
 }
 
 test_a_handout_has_no_unused_checker_and_no_stray_mark() {
