@@ -2,15 +2,22 @@
 #include "grading/search.h"
 #include "lab5-causal/tests/clients.h"
 
+// At first s3 cannot call, or a pull would replace a lost push before c3 reads.
 static void question_and_answer(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, WITH_SESSIONS);
     r->timeout_ticks = 3;
+    cluster_cut(c, "s3", "s1 s2", CUT_REFUSE);
+    unsigned cut = cluster_last_fault(c);
     cluster_search_begin(c, &(struct cluster_search){.late_ticks = 5});
     TRY_PUT(r, 1, 1, 1);
     never(c, false, 3);
     TRY_GET(r, 2, 2, 1);
     TRY_PUT(r, 2, 2, 2);
+    never(c, false, 1);
+    TRY_GET(r, 3, 3, 2);
+    TRY_GET(r, 3, 3, 1);
+    cluster_undo(c, cut);
     never(c, false, 3);
     TRY_GET(r, 3, 3, 2);
     TRY_GET(r, 3, 3, 1);
