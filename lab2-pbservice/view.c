@@ -35,3 +35,11 @@ struct view view_from_message(const Pb__View *message)
     return (struct view){message->number, node_name_of(message->primary),
                          node_name_of(message->backup)};
 }
+
+const char *view_role_text(Pb__ServerStatusReply__State state)
+{
+    static const char *const texts[] = {"idle", "backup, empty", "backup",
+                                        "primary, syncing", "primary"};
+    // The number may come from another node.
+    return (size_t)state < sizeof texts / sizeof *texts ? texts[state] : "?";
+}

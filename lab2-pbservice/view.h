@@ -30,4 +30,7 @@ bool node_name_equal(const struct node_name *a, const struct node_name *b);
 void view_to_message(const struct view *view, Pb__View *out);
 struct view view_from_message(const Pb__View *message);
 
+// A server's state in its view, in words.
+const char *view_role_text(Pb__ServerStatusReply__State state);
+
 #endif

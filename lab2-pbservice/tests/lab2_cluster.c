@@ -44,8 +44,13 @@ static void describe_server(struct cluster *c, const char *name, FILE *out)
             ? NULL
             : protobuf_c_enum_descriptor_get_value(
                   &pb__server_status_reply__state__descriptor, (int)r->state);
-    if (state == NULL || r->view == NULL)
+    if (state == NULL)
         fprintf(out, "%s: does not answer\n", name);
+    else if (r->view == NULL)
+        fprintf(out, "%s: its Status has no view\n", name);
+    else if (form_is_open())
+        fprintf(out, "%s: %s in view %" PRIu64 "\n", name, state->name,
+                r->view->number);
     else
         fprintf(out,
                 "%s: %s in view %" PRIu64 ", %" PRIu64 " batches applied, "
@@ -125,14 +130,13 @@ static bool is_still_stable(struct cluster *c, uint64_t view)
     return is;
 }
 
-// Does the server itself report this state, in this view? After a restart it
-// does not, even if the view service has not noticed the restart yet.
-static bool is_what(struct cluster *c, const char *name, uint64_t view,
-                    Pb__ServerStatusReply__State state)
+bool server_is(struct cluster *c, const char *name, uint64_t view,
+               Pb__ServerStatusReply__State state)
 {
     struct rpc_answer answer;
     const Pb__ServerStatusReply *r = ask_server(c, name, &answer);
-    bool is = r != NULL && r->view->number == view && r->state == state;
+    bool is = r != NULL && r->view != NULL && r->view->number == view &&
+              r->state == state;
     rpc_answer_release(&answer);
     return is;
 }
@@ -147,10 +151,10 @@ bool service_is_settled(struct cluster *c)
     const Pb__ViewStatusReply *r = ask_views(c, &answer);
     const Pb__View *view = r->view;
     bool settled = is_stable(r) &&
-                   is_what(c, view->primary, view->number,
-                           PB__SERVER_STATUS_REPLY__STATE__PRIMARY) &&
-                   is_what(c, view->backup, view->number,
-                           PB__SERVER_STATUS_REPLY__STATE__BACKUP) &&
+                   server_is(c, view->primary, view->number,
+                             PB__SERVER_STATUS_REPLY__STATE__PRIMARY) &&
+                   server_is(c, view->backup, view->number,
+                             PB__SERVER_STATUS_REPLY__STATE__BACKUP) &&
                    is_still_stable(c, view->number);
     rpc_answer_release(&answer);
     return settled;

@@ -83,6 +83,8 @@ bool graded_apply_form(struct graded_test *test)
         return test->form != FORM_OPEN;
     if (test->open.points != 0)
         test->points = test->open.points == NO_POINTS ? 0 : test->open.points;
+    if (test->open.repetitions != 0)
+        test->repetitions = test->open.repetitions;
     if (test->open.claim != NULL)
         test->claim = test->open.claim;
     if (test->open.section != NULL)

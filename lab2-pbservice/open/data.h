@@ -1,0 +1,29 @@
+// data.h - the data of a server, if you want to keep it apart from the
+// protocol.
+#ifndef LAB2_OPEN_DATA_H
+#define LAB2_OPEN_DATA_H
+
+#include "common/kv/api.pb-c.h"
+#include "common/kv/store.h"
+
+// SOLUTION BEGIN 2b
+// One thread at a time: the owner locks.
+struct data {
+    struct store *store;
+    Kv__Session **receipts; // each client's last write, with its answer
+    size_t clients;
+};
+
+void data_init(struct data *d);
+void data_release(struct data *d);
+
+// Runs an operation unless it has run. The answer borrows from `d`.
+Kv__Answer data_execute(struct data *d, const Kv__Operation *op);
+
+// Fills an empty *state, which borrows from `d` until data_unfill.
+void data_fill(const struct data *d, Kv__State *state);
+void data_unfill(Kv__State *state);
+void data_replace(struct data *d, const Kv__State *state); // copies
+// SOLUTION END
+
+#endif
