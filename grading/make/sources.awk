@@ -7,7 +7,7 @@
 #       that make can handle;
 #   F3  it defines neither main() nor what another file of the lab defines.
 #
-# F3 finds copies under any name: forward_backup.c may be a copy of forward.c,
+# F3 finds copies under any name: views_backup.c may be a copy of views.c,
 # or code that forwards to the backup. It only leaves out files that could not
 # be linked. Where the text leaves a doubt, the file stays and the linker
 # decides.

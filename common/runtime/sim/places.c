@@ -64,7 +64,7 @@ const char *place_offset(const void *where)
     return text;
 }
 
-// "lab2-pbservice/server.c:71" of the whole path: the name alone is that of a
+// "lab2-pbservice/viewd.c:71" of the whole path: the name alone is that of a
 // file in common/rpc, too.
 static const char *with_folder(const char *path)
 {

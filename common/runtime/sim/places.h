@@ -8,7 +8,7 @@ enum {
     PLACES_MAX = 256, // at a time
 };
 
-// "lab2-pbservice/server.c:71 (ping_locked)" for each of them, by addr2line:
+// "lab2-pbservice/viewd.c:71 (view_ping)" for each of them, by addr2line:
 // slow, for when something has gone wrong. Texts are owned, never NULL.
 void places_find(const void *const *where, size_t count, char **texts);
 

@@ -65,7 +65,7 @@ static bool read_thread(const char *line, struct stand *s)
     return true;
 }
 
-// `#3  serve (command=...) at lab2-pbservice/server.c:12`; the system's own
+// `#3  serve (command=...) at lab2-pbservice/viewd.c:12`; the system's own
 // calls are in no folder of ours.
 static void read_call(const char *line, struct stand *s, int *calls)
 {
