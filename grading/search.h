@@ -46,6 +46,9 @@ struct cluster_search {
     enum cluster_crashes crashes;
     int late_ticks;  // of a late request
     int stall_ticks; // of a thread
+    // Nodes that suffer no fault, nor do their messages: names between blanks.
+    // The search is shorter without a service that another world covers.
+    const char *spared;
 };
 
 void cluster_search_begin(struct cluster *c, const struct cluster_search *s);

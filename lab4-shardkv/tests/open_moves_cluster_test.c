@@ -191,7 +191,8 @@ static void one_server_cannot_accept_a_shard(struct cluster *c)
 }
 
 // A server completes its step after others have finished the move, and clients
-// have written. The first time the shard is empty.
+// have written. The first time the shard is empty. The second time the server
+// reaches the other group long before its own.
 static void a_repeated_step_changes_nothing(struct cluster *c)
 {
     begin_groups(c, "ab", "ab");
@@ -199,9 +200,12 @@ static void a_repeated_step_changes_nothing(struct cluster *c)
     struct owners o = newest(c);
     unsigned shard = first_of(&o, 'a');
     for (int i = 0; i <= STEPS; i++) {
-        strand_caller(c, shard, i == 0 ? 1 : i);
+        struct straggler s = strand_caller(c, shard, i == 0 ? 1 : i);
         await_mostly_settled(c, "ab");
         write_values(c, shard, (char)('0' + i), 1);
+        cluster_undo(c, s.from_others);
+        if (i == 1)
+            never(c, false, LONG);
         cluster_heal(c);
         never(c, false, WHILE);
         expect_values(c, shard, (char)('0' + i), 1);

@@ -72,6 +72,11 @@ void plan_deviate(const struct plan_event *events, size_t count);
 // can be offered for a kind. plan_offer_nothing ends all of it.
 void plan_offer(enum plan_kind kind, int64_t value);
 void plan_offer_nothing(void);
+// No occasion that involves one of these nodes is a choice: names between
+// blanks, borrowed; NULL: none.
+void plan_spare(const char *nodes);
+// Is this name, of `size` bytes, in such a list?
+bool plan_is_listed(const char *names, const char *name, size_t size);
 
 // What has been chosen at this occasion; 0: nothing. `k` is 0 if the caller
 // does not count occasions: then they are counted from the first offer on. In a

@@ -85,6 +85,7 @@ void world_offer(const struct world_offers *o)
         return;
     has_offered = true;
     offers = *o;
+    plan_spare(o->spared);
     offer(PLAN_LOSE_REQUEST, 1);
     offer(PLAN_LOSE_REPLY, 1);
     offer(PLAN_LATE, o->late_ms);
@@ -103,25 +104,13 @@ bool world_is_searched(void)
     return searched;
 }
 
-// Is this name, of `size` bytes, in the list?
-static bool is_listed(const char *names, const char *name, size_t size)
-{
-    for (const char *at = names; *at != '\0'; at += strspn(at, " ")) {
-        size_t length = strcspn(at, " ");
-        if (length == size && memcmp(at, name, size) == 0)
-            return true;
-        at += length;
-    }
-    return false;
-}
-
 int64_t world_choose(enum world_event what, const char *who, uint64_t k)
 {
     char node[PLAN_WHO_MAX];
     if (what < WORLD_CRASH)
         return plan_choose(kinds[what], who, k);
     size_t size = strcspn(who, ":");
-    if (!is_listed(offers.nodes, who, size))
+    if (!plan_is_listed(offers.nodes, who, size))
         return 0;
     int64_t value = plan_choose(kinds[what], who, k);
     if (value == 0)

@@ -182,6 +182,7 @@ void cluster_search_begin(struct cluster *c, const struct cluster_search *s)
     int64_t tick_ms = cluster_tick_ms();
     world_offer(&(struct world_offers){
         .nodes = c->searched,
+        .spared = s->spared,
         .crashes = s->crashes == CRASHES_ANY,
         .restarts = s->crashes != CRASHES_NONE && restarts(c),
         .pause_ms = {s->pause_ticks[0] * tick_ms, s->pause_ticks[1] * tick_ms},
