@@ -499,8 +499,10 @@ static void run_world(void *arg)
 static void run_careful_world(void *arg)
 {
     (void)arg;
-    world_offer(&(struct world_offers){.nodes = "", .stall_us = 5000});
+    world_offer(&(struct world_offers){
+        .nodes = "", .stall_us = 5000, .spared = "node2"});
     expect_applied_once("applies three with care");
+    expect_applied_once("applies three"); // careless, but spared
     world_offer(NULL);
     world_mark("the end");
 }
