@@ -30,7 +30,7 @@ static void view(struct cluster *c, struct member *m, void *arg)
     if (m->role == NULL)
         return; // it was never started: all is 0
     char *path = cluster_path(c, "cnt/%s", m->name);
-    int err = count_page_view(path, false, &p->pages[m->number]);
+    int err = count_peers_view(path, c->count, &p->pages[m->number]);
     free(path);
     if (err != ERR_OK)
         cluster_fail(c, "the counters of %s are spoiled: %s", m->name,
