@@ -90,7 +90,11 @@ def c_string(text: str) -> str:
 
 def changes(term: Term, edition: Edition, parts: Sequence[str]) -> bytes:
     """term.def, for `make test`. Tests of other parts are dropped."""
-    lines = []
+    kept = {test["part"] for test in edition.tests if test["part"] in parts
+            and edition.points[test["title"]] != scheme.DROPPED}
+    # By the part's name, since its small worlds are not in `edition.tests`.
+    lines = [f'{{"", {c_string(part)}, DROPPED}},'
+             for part in edition.parts if part not in kept]
     for test in (t for t in edition.tests if not t["hidden"]):
         name, points = c_string(test["name"]), edition.points[test["title"]]
         if points == scheme.DROPPED or test["part"] not in parts:

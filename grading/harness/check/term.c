@@ -5,7 +5,7 @@
 enum { DROPPED = -1 };
 
 static const struct change {
-    const char *suite; // NULL ends the table
+    const char *suite; // NULL ends the table; "": `name` is a whole part
     const char *name;
     int points;
 } changes[] = {
@@ -13,10 +13,18 @@ static const struct change {
     {NULL, NULL, 0},
 };
 
+static bool applies(const struct change *c, const char *suite,
+                    const struct graded_test *test)
+{
+    if (c->suite[0] == '\0')
+        return strcmp(c->name, test->part) == 0;
+    return strcmp(c->suite, suite) == 0 && strcmp(c->name, test->name) == 0;
+}
+
 static int changed_points(const char *suite, const struct graded_test *test)
 {
     for (const struct change *c = changes; c->suite != NULL; c++)
-        if (strcmp(c->suite, suite) == 0 && strcmp(c->name, test->name) == 0)
+        if (applies(c, suite, test))
             return c->points;
     return test->points;
 }
@@ -29,6 +37,14 @@ int term_points(const char *suite, const struct graded_test *test)
 bool term_drops(const char *suite, const struct graded_test *test)
 {
     return changed_points(suite, test) == DROPPED;
+}
+
+bool term_drops_any(void)
+{
+    for (const struct change *c = changes; c->suite != NULL; c++)
+        if (c->points == DROPPED)
+            return true;
+    return false;
 }
 
 const char *term_note(void)

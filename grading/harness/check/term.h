@@ -14,6 +14,9 @@ int term_points(const char *suite, const struct graded_test *test);
 // Whether the test is left out.
 bool term_drops(const char *suite, const struct graded_test *test);
 
+// Whether any test is left out: then a test program may have none.
+bool term_drops_any(void);
+
 // A line about the points that `make test` cannot show; NULL: there are none.
 const char *term_note(void);
 

@@ -9,11 +9,12 @@
 #include "common/runtime/err.h"
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/check/term.h"
 #include "grading/harness/runner/show.h"
 
 static bool picky(void)
 {
-    return setting("T") != NULL || setting("PART") != NULL;
+    return setting("T") != NULL || setting("PART") != NULL || term_drops_any();
 }
 
 struct result {

@@ -14,6 +14,7 @@
 #include "common/runtime/sim/heap.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/check/term.h"
 #include "grading/harness/seeds/search.h"
 #include "grading/harness/seeds/states.h"
 
@@ -208,8 +209,8 @@ static bool is_picked(const char *suite, const struct graded_test *test)
 {
     const char *wanted = setting("T");
     char *title = xasprintf("%s: %s", suite, test->name);
-    bool picked =
-        test->faults > 0 && (wanted == NULL || strstr(title, wanted) != NULL);
+    bool picked = test->faults > 0 && !term_drops(suite, test) &&
+                  (wanted == NULL || strstr(title, wanted) != NULL);
     free(title);
     return picked;
 }

@@ -114,6 +114,12 @@ test_lab_5_does_not_need_lab_2() {
         ! grep -E 'common/(kv/|clerks/servers)' build/handout/lab5/MANIFEST
 }
 
+test_dropped_parts_fail_no_test_program() {
+    with_mistake grading/harness/check/term.def \
+        '1i {"", "5b", DROPPED}, {"", "5c", DROPPED},' \
+        says '^4 passed, 0 failed' make test LAB=5
+}
+
 test_a_handout_has_no_unused_checker_and_no_stray_mark() {
     make handout LAB=5 && cd build/handout/lab5 && ls grading/nemesis.h &&
         ! ls grading/linear && grep -x '// Your code here (5b, 5c).' lab5-causal/server.c
