@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -54,6 +55,23 @@ static void at_limit(int number)
         on_late();
     }
     *error = saved;
+}
+
+bool limit_extend(pid_t running)
+{
+    struct rusage ended;
+    struct timespec used = {0};
+    clockid_t clock;
+    getrusage(RUSAGE_CHILDREN, &ended);
+    if (running > 0 && clock_getcpuclockid(running, &clock) == 0)
+        clock_gettime(clock, &used);
+    double left_s =
+        limit_s - (double)used.tv_nsec / 1e9 -
+        (double)(ended.ru_utime.tv_usec + ended.ru_stime.tv_usec) / 1e6 -
+        (double)(used.tv_sec + ended.ru_utime.tv_sec + ended.ru_stime.tv_sec);
+    if (left_s > LEAST_S)
+        arm(left_s);
+    return left_s > LEAST_S;
 }
 
 void limit_start(double seconds, void (*late)(void))

@@ -40,7 +40,8 @@ struct page {
     pid_t finished; // the same, once the body has come to its end
     double limit_s;
     int own_fds[2];
-    bool late; // it has ended itself
+    bool late;     // it has ended itself
+    bool searches; // its children run a small world
     struct crash crash;
     struct focus focus;
     struct trial_rule rule;
@@ -49,6 +50,7 @@ struct page {
 
 // Check's functions take no argument. One test runs at a time.
 static struct page *page;
+static struct page *own; // this process's, also while it runs tests itself
 static const struct graded_test *current;
 
 void trial_unsolved(const char *what)
@@ -95,7 +97,9 @@ static void note_unsolved(void *arg, const char *what)
 // not made that group yet, Check kills nothing and waits forever.
 static void end_late(void)
 {
-    page->late = true;
+    if (own->searches && limit_extend(page != own ? page->child : 0))
+        return;
+    own->late = true;
     if (getpgrp() == getpid())
         killpg(0, SIGKILL);
     kill(getpid(), SIGKILL);
@@ -121,6 +125,7 @@ static void enter_test(void)
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         if (getppid() != page->parent) // it died before we could ask
             raise(SIGKILL);
+        own = page;
         limit_start(page->limit_s, end_late);
         close_own(page->own_fds);
     }
@@ -202,7 +207,8 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
     int status = 0;
     if (page->late || strcmp(message, "Test timeout expired") == 0)
         failed(t, VERDICT_TIMEOUT,
-               xasprintf("not done after %g s, its limit", limit_s));
+               xasprintf("%snot done after %g s, its limit",
+                         page->searches ? "the search is " : "", limit_s));
     else if (sscanf(message, "Early exit with return value %d", &status) == 1 &&
              status == UNSOLVED_STATUS)
         failed(t, VERDICT_UNSOLVED,
@@ -298,6 +304,8 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
     *t = (struct trial){.verdict = VERDICT_PASS};
     struct page *outer_page = page; // a test may run tests
     const struct graded_test *outer = current;
+    if (outer != NULL && outer->faults > 0)
+        outer_page->searches = true;
     page = mmap(NULL, sizeof *page, PROT_READ | PROT_WRITE,
                 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert(page != MAP_FAILED);
@@ -317,8 +325,9 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
         end_processes(t, o->grace_ms);
 
     srunner_free(runner);
-    munmap(page, sizeof *page);
-    page = outer_page;
+    struct page *done = page;
+    page = outer_page; // first, for end_late
+    munmap(done, sizeof *done);
     focus_use(page != NULL ? &page->focus : NULL);
     current = outer;
 }

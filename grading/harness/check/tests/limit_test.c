@@ -1,0 +1,64 @@
+// limit_test.c - the limit of a search is on the processor time of its runs.
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "grading/harness/check/orphans.h"
+#include "grading/harness/check/trial.h"
+#include "grading/harness/check/unit.h"
+
+static const double SEARCH_S = 0.25;
+
+static void waits(void *arg)
+{
+    (void)arg;
+    usleep((useconds_t)(2e6 * SEARCH_S));
+}
+
+static void spins(void *arg)
+{
+    (void)arg;
+    for (;;) // ends: at the limit
+        getpid();
+}
+
+static void search(void *run)
+{
+    const struct trial_options o = {.suite = "s", .fork = true, .limit_s = 60};
+    struct trial t;
+    trial_run(run, &o, &t);
+    trial_release(&t);
+}
+
+// Before unit_main, since Check nests runs only once.
+static struct trial waited, spun;
+
+static void try_search(void (*each)(void *), struct trial *t)
+{
+    struct graded_test run = {.name = "run", .run = each};
+    const struct graded_test world = {
+        .name = "world", .faults = 1, .run = search, .arg = &run};
+    const struct trial_options o = {
+        .suite = "s", .fork = true, .limit_s = SEARCH_S, .grace_ms = 500};
+    trial_run(&world, &o, t);
+}
+
+START_TEST(a_search_ends_at_its_limit)
+{
+    ck_assert_int_eq(waited.verdict, VERDICT_PASS);
+    ck_assert_str_eq(spun.message,
+                     "the search is not done after 0.25 s, its limit");
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    if (getenv("UNIT_LIST") == NULL) {
+        orphans_adopt();
+        try_search(waits, &waited);
+        try_search(spins, &spun);
+    }
+    const struct unit_test tests[] = {
+        {"check", "a search ends at its limit", a_search_ends_at_its_limit, 30},
+    };
+    return unit_main(argc, argv, "limit", tests, 1);
+}
