@@ -123,6 +123,14 @@ static void print_points(FILE *out, const char *part, struct points p)
             part, p.got, p.of);
 }
 
+static bool all_are_simulated(const struct run *run)
+{
+    for (size_t i = 0; i < run->test_count; i++)
+        if (!setting_is_simulated(run->tests[i]->program))
+            return false;
+    return true;
+}
+
 void sum_parts(FILE *out, const struct run *run, bool brief)
 {
     for (const char *part = next_part(run, NULL, true); part != NULL;
@@ -139,6 +147,9 @@ void sum_parts(FILE *out, const struct run *run, bool brief)
     }
     if (parts > 1)
         print_points(out, "all", points_of(run, NULL));
+    if (parts > 0 && all_are_simulated(run))
+        fprintf(out, "%*sof simulated tests only; most points need processes\n",
+                LABEL_COLUMNS, "");
     if (parts > 0 && term_note() != NULL)
         fprintf(out, "%-*s%s\n", LABEL_COLUMNS, "later", term_note());
 }
