@@ -18,8 +18,9 @@
 //   reply malformed or too large                      UNKNOWN   at once
 //
 // Messages are protobuf-c's. Any thread may call that holds no mutex: a server
-// that holds one ends with a message (common/runtime/unlocked.h). A peer is
-// named by its node name or, if it has a slash, by the path of its socket.
+// that holds one ends with a message (common/runtime/unlocked.h), except in an
+// open assignment. A peer is named by its node name or, if it has a slash, by
+// the path of its socket.
 //
 // Read next: server.h (the other side), faults.h (faults that tests inject).
 #ifndef COMMON_RPC_RPC_H
