@@ -51,6 +51,8 @@ int disk_file_append(struct disk_file *f, const void *data, size_t size);
 // to each reader of the file (Rebello et al., "Can Applications Recover from
 // fsync Failures?", USENIX ATC 2020). So a file that has come to an error, or
 // whose process has, must be written again under another name.
+//
+// From its second sync until it is closed, a file may end in additional zeros.
 int disk_file_sync(struct disk_file *f);
 
 // Appends all of it to *out. ERR_LIMIT if it does not fit.

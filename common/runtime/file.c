@@ -29,17 +29,27 @@ int file_write(int fd, const void *data, size_t size)
     return ERR_OK;
 }
 
-int file_sync(int fd)
+static int sync_with(int (*flush)(int fd), int fd)
 {
     int failed = -1;
     if (!world_syncing())
         return ERR_OK;
     do
-        failed = fsync(fd);
+        failed = flush(fd);
     while (failed != 0 && errno == EINTR);
     if (failed == 0 || errno == EINVAL) // EINVAL: nothing to sync in this kind
         return ERR_OK;
     return err_from_errno(errno);
+}
+
+int file_sync(int fd)
+{
+    return sync_with(fsync, fd);
+}
+
+int file_sync_data(int fd)
+{
+    return sync_with(fdatasync, fd);
 }
 
 int file_sync_folder(int at, const char *path)

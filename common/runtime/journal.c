@@ -202,6 +202,8 @@ static int load(struct journal *j, struct reader *r)
         if (err != ERR_OK)
             log_damage(j, r, end, size);
     }
+    while (size > end && bytes.data[size - 1] == 0) // see disk_file_sync
+        size--;
     buf_release(&bytes);
     if (err != ERR_OK)
         return err;

@@ -15,12 +15,19 @@
 #include "common/runtime/folder.h"
 #include "common/runtime/self.h"
 
+enum {
+    PADDING = 32 << 10, // a padded file's size is a multiple of it
+};
+
 struct disk {
     int fd; // of the directory; also holds its lock
 };
 
 struct disk_file {
     int fd;
+    bool synced;  // at least once
+    off_t size;   // of what was appended
+    off_t padded; // zeros follow up to here
 };
 
 static int lock_folder(int fd)
@@ -115,7 +122,7 @@ static int open_file(struct disk *d, const char *name, int flags,
     int fd = openat(d->fd, name, flags | O_NOFOLLOW | O_CLOEXEC, 0666);
     if (fd < 0)
         return err_from_errno(errno);
-    *out = xmalloc(sizeof **out);
+    *out = xcalloc(1, sizeof **out);
     (*out)->fd = fd;
     return ERR_OK;
 }
@@ -134,6 +141,10 @@ void disk_file_close(struct disk_file *f)
 {
     if (f == NULL)
         return;
+    if (f->padded > f->size) {
+        int failed = ftruncate(f->fd, f->size);
+        (void)failed; // then the zeros stay, as after a crash
+    }
     close(f->fd);
     free(f);
 }
@@ -142,14 +153,32 @@ int disk_file_append(struct disk_file *f, const void *data, size_t size)
 {
     if (self_disk_state() == DISK_FULL)
         return ERR_FULL;
+    f->size += (off_t)size;
     return file_write(f->fd, data, size);
+}
+
+// A sync of a file that has grown has to write its metadata too, which takes
+// longer than the data. Without room for the zeros, syncs are only slower.
+static void pad(struct disk_file *f)
+{
+    static char zeros[PADDING];
+    size_t size = PADDING - (size_t)(f->size % PADDING);
+    ssize_t written = pwrite(f->fd, zeros, size, f->size);
+    if (written > 0)
+        f->padded = f->size + written;
 }
 
 int disk_file_sync(struct disk_file *f)
 {
     if (self_disk_state() == DISK_FAILS)
         return ERR_IO;
-    return file_sync(f->fd);
+    if (!f->synced) {
+        f->synced = true;
+        return file_sync(f->fd);
+    }
+    if (f->size > f->padded)
+        pad(f);
+    return file_sync_data(f->fd);
 }
 
 // Fills exactly `size` bytes. Only its owner changes a file, so an early end is

@@ -421,9 +421,56 @@ START_TEST(a_full_disk_keeps_what_was_flushed)
 }
 END_TEST
 
+static off_t file_size(void)
+{
+    struct stat now;
+    ck_assert_int_eq(stat(in_folder("disk/log"), &now), 0);
+    return now.st_size;
+}
+
+START_TEST(most_flushes_do_not_grow_the_file)
+{
+    ck_assert_int_eq(try_open(), ERR_OK);
+    add("one");
+    ck_assert_int_eq(journal_flush(journal), ERR_OK);
+    off_t padded = file_size();
+    add("two");
+    ck_assert_int_eq(journal_flush(journal), ERR_OK);
+    ck_assert_int_eq(file_size(), padded);
+    off_t size = (off_t)journal_size(journal);
+    struct slice at_crash = read_file();
+    end();
+    ck_assert_int_eq(file_size(), size);
+    write_file(at_crash);
+    expect("one two ");
+}
+END_TEST
+
+static void flush_unsynced(const void *arg)
+{
+    (void)arg;
+    if (disk_open(in_folder("disk"), &disk) != ERR_OK)
+        _exit(1);
+    child_refuse_call_on(SYS_fdatasync, next_descriptor(), EIO);
+    if (journal_open(disk, "log", note_text, NULL, &journal) != ERR_OK)
+        _exit(2);
+    add("one");
+    _exit(journal_flush(journal) == ERR_IO ? 0 : 3);
+}
+
+START_TEST(a_failed_sync_fails_the_flush)
+{
+    ck_assert_int_eq(child_run(flush_unsynced, NULL).status, 0);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
+        {"runtime", "most flushes do not grow the file",
+         most_flushes_do_not_grow_the_file, 0},
+        {"runtime", "a failed sync fails the flush",
+         a_failed_sync_fails_the_flush, 0},
         {"runtime", "records are read in order", records_are_read_in_order, 0},
         {"runtime", "a restart replaces all records",
          a_restart_replaces_all_records, 0},
