@@ -28,15 +28,7 @@ void json_space(struct json *j)
         j->at++;
 }
 
-bool json_take(struct json *j, unsigned char c)
-{
-    if (j->at < j->end && *j->at <= ' ')
-        json_space(j);
-    if (j->at == j->end || *j->at != c)
-        return false;
-    j->at++;
-    return true;
-}
+extern inline bool json_take(struct json *j, unsigned char c);
 
 static bool read_string(struct json *j, struct json_value *value)
 {

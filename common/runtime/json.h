@@ -36,7 +36,15 @@ struct json_value {
 bool json_fail(struct json *j, const char *why); // false
 void json_space(struct json *j);
 // Takes `c` and the space before it, if that is what comes.
-bool json_take(struct json *j, unsigned char c);
+inline bool json_take(struct json *j, unsigned char c)
+{
+    if (j->at < j->end && *j->at <= ' ')
+        json_space(j);
+    if (j->at == j->end || *j->at != c)
+        return false;
+    j->at++;
+    return true;
+}
 bool json_read(struct json *j, struct json_value *value);
 // "name": and the space around.
 bool json_name(struct json *j, struct json_value *name);

@@ -12,6 +12,7 @@
 enum {
     PIECE = 64 * 1024,
     ROOM_LEAST = 64,
+    AHEAD = 8, // records: fetched from memory before they are filled
 };
 
 struct linear_memory {
@@ -81,6 +82,8 @@ struct linear_op *linear_history_add(struct linear_history *h)
     if (h->times != NULL)
         h->times[h->count][0] = h->times[h->count][1] = LINEAR_PENDING;
     h->count++;
+    if (h->count + AHEAD < h->room)
+        __builtin_prefetch(op + AHEAD, 1);
     *op = (struct linear_op){.ret = LINEAR_PENDING,
                              .wanted = LINEAR_NO_VERSION,
                              .version = LINEAR_NO_VERSION};

@@ -31,7 +31,7 @@ static uint64_t load(const unsigned char *data)
 
 // 1 to 7 bytes: the first four and the last four, or three of one to three. A
 // call of memcpy would take longer than all the rest.
-static uint64_t load_few(const unsigned char *data, size_t size)
+static inline uint64_t load_few(const unsigned char *data, size_t size)
 {
     uint32_t first;
     uint32_t last;
@@ -44,7 +44,7 @@ static uint64_t load_few(const unsigned char *data, size_t size)
 }
 
 // Most are short: a call of memcmp would take longer, too.
-static bool same(struct slice a, struct slice b)
+static inline bool same(struct slice a, struct slice b)
 {
     if (a.size != b.size)
         return false;
@@ -154,7 +154,9 @@ uint32_t texts_add_recent(struct texts *t, struct slice text,
     size_t size = text.size;
     unsigned last = size > 0 ? text.data[size - 1] : 0;
     unsigned other = size > 1 ? text.data[size - 2] : 0;
-    uint32_t *number = &recent->numbers[(last + other * 10) % 256];
+    unsigned third = size > 2 ? text.data[size - 3] : 0;
+    uint32_t *number =
+        &recent->numbers[(last + other * 10 + third * 100) % TEXTS_RECENT];
     if (*number < t->count && same(t->at[*number], text))
         return *number;
     *number = texts_add(t, text, NULL);

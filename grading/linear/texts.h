@@ -38,10 +38,11 @@ uint32_t texts_add(struct texts *t, struct slice text, bool *added);
 // The same if its hash is known.
 uint32_t texts_add_hashed(struct texts *t, struct slice text, uint32_t hash,
                           bool *added);
+enum { TEXTS_RECENT = 1024 };
 // Numbers of texts that came not long ago, by their last bytes: sooner found
 // than by their hash.
 struct texts_recent {
-    uint32_t numbers[256];
+    uint32_t numbers[TEXTS_RECENT];
 };
 // Like texts_add, with `recent`, which is zeroed at first, and for `t` alone.
 uint32_t texts_add_recent(struct texts *t, struct slice text,

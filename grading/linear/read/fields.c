@@ -76,19 +76,55 @@ static const unsigned char *simple_name(const unsigned char *at,
     return NULL;
 }
 
+// Behind a string without escapes, if more follows.
+static inline const unsigned char *simple_string(const unsigned char *at,
+                                                 const unsigned char *end,
+                                                 const unsigned char *readable)
+{
+    if (at >= end || *at != '"')
+        return NULL;
+    const unsigned char *stop = scan_string(at + 1, readable);
+    return end - stop > 1 && *stop == '"' ? stop + 1 : NULL;
+}
+
+// At a bracket: behind a list of objects that have only such strings.
+static const unsigned char *simple_list(const unsigned char *at,
+                                        const unsigned char *end,
+                                        const unsigned char *readable)
+{
+    do { // ends: each turn takes bytes
+        if (++at == end || *at != '{')
+            return NULL;
+        do {
+            at = simple_string(at + 1, end, readable);
+            if (at == NULL || *at != ':')
+                return NULL;
+            at = simple_string(at + 1, end, readable);
+        } while (at != NULL && *at == ',');
+        if (at == NULL || *at != '}' || end - ++at < 2)
+            return NULL;
+    } while (*at == ',');
+    return *at == ']' ? at + 1 : NULL;
+}
+
 static const unsigned char *simple_value(const unsigned char *at,
                                          const unsigned char *end,
+                                         const unsigned char *readable,
                                          struct json_value *value)
 {
     value->escaped = false;
-    if (*at == '"') {
-        const unsigned char *stop = scan_string(++at, end);
-        value->type = JSON_STRING;
-        value->text = (struct slice){at, (size_t)(stop - at)};
-        return end - stop > 1 && *stop == '"' ? stop + 1 : NULL;
+    if (*at == '"' || *at == '[') {
+        const unsigned char *behind = *at == '"'
+                                          ? simple_string(at, end, readable)
+                                          : simple_list(at, end, readable);
+        value->type = *at == '"' ? JSON_STRING : JSON_ARRAY;
+        if (behind != NULL)
+            value->text = (struct slice){at + 1, (size_t)(behind - at) - 2};
+        return behind;
     }
-    const unsigned char *stop = at;
     uint64_t integer = 0;
+    const unsigned char *stop =
+        readable - at >= 8 ? at + scan_digits(scan_load(at), &integer) : at;
     for (; stop < end && *stop >= '0' && *stop <= '9'; stop++)
         integer = integer * 10 + (*stop - (unsigned)'0');
     value->type = JSON_NUMBER;
@@ -106,13 +142,21 @@ read_simple(struct fields *f, const unsigned char *at, const unsigned char *end)
     const unsigned char *behind = NULL;
     uint32_t has = f->has;
     enum field field = FIELDS;
-    while (end - at > SIMPLE_LEAST && *at == '"') { // each turn takes bytes
+    // Whole words are loaded, also where they reach into the next line.
+    struct slice all = f->in->bytes;
+    const unsigned char *readable =
+        (uintptr_t)end - (uintptr_t)all.data < all.size ? all.data + all.size
+                                                        : end;
+    while (at < end && readable - at > SIMPLE_LEAST &&
+           *at == '"') { // each turn takes bytes
         struct fields_next *next = &f->next[field];
         const unsigned char *value = simple_name(at, next);
         field = next->field;
-        if (value == NULL || ((has | f->nulls) >> field & 1) != 0)
+        if (value == NULL || value >= end ||
+            ((has | f->nulls) >> field & 1) != 0)
             break;
-        const unsigned char *stop = simple_value(value, end, &f->values[field]);
+        const unsigned char *stop =
+            simple_value(value, end, readable, &f->values[field]);
         if (stop == NULL)
             break;
         has |= UINT32_C(1) << field;
@@ -223,7 +267,7 @@ static bool decode(struct fields *f, enum field field, struct slice *out)
                          why);
 }
 
-bool fields_text(struct fields *f, enum field field, struct slice *out)
+bool fields_any_text(struct fields *f, enum field field, struct slice *out)
 {
     const struct json_value *value = &f->values[field];
     if (fields_has(f, field + 1))
@@ -265,12 +309,4 @@ bool fields_integer(struct fields *f, enum field field, int64_t most,
                              "\"%s\" is not an integer from 0 to %" PRId64,
                              names[field], most);
     return true;
-}
-
-struct slice fields_word(const struct fields *f, enum field field)
-{
-    const struct json_value *value = &f->values[field];
-    if (!fields_has(f, field) || value->type != JSON_STRING || value->escaped)
-        return slice_of(NULL, 0);
-    return value->text;
 }

@@ -78,7 +78,18 @@ static inline bool fields_has_text(const struct fields *f, enum field field)
 }
 
 // A text, or its base64, that must be there.
-bool fields_text(struct fields *f, enum field field, struct slice *out);
+bool fields_any_text(struct fields *f, enum field field, struct slice *out);
+// The same, and faster for a string without escapes.
+static inline bool fields_text(struct fields *f, enum field field,
+                               struct slice *out)
+{
+    const struct json_value *value = &f->values[field];
+    if ((f->has >> field & 3) != 1 || value->type != JSON_STRING ||
+        value->escaped)
+        return fields_any_text(f, field, out);
+    *out = value->text;
+    return true;
+}
 // A text that may be a number, as written.
 bool fields_label(struct fields *f, enum field field, struct slice *out);
 // A whole number up to `most`, that must be there; a string of its digits will
@@ -86,6 +97,12 @@ bool fields_label(struct fields *f, enum field field, struct slice *out);
 bool fields_integer(struct fields *f, enum field field, int64_t most,
                     int64_t *out);
 // The string `field` without escapes, if it is one; else of size 0.
-struct slice fields_word(const struct fields *f, enum field field);
+static inline struct slice fields_word(const struct fields *f, enum field field)
+{
+    const struct json_value *value = &f->values[field];
+    if (!fields_has(f, field) || value->type != JSON_STRING || value->escaped)
+        return slice_of(NULL, 0);
+    return value->text;
+}
 
 #endif

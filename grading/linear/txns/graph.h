@@ -115,6 +115,19 @@ static inline const struct linear_op *graph_op(const struct graph *g,
     return &g->h->ops[txn];
 }
 
+// Fetches a transaction and an act from memory, if they exist. Always inline:
+// gcc drops calls of a function that does nothing else.
+__attribute__((always_inline)) static inline void
+graph_expect(const struct graph *g, size_t txn, size_t act)
+{
+    if (txn < g->h->count)
+        __builtin_prefetch(&g->h->ops[txn].first_act);
+    if (act < g->act_count) {
+        __builtin_prefetch(&g->acts[act]);
+        __builtin_prefetch(&g->links[act]);
+    }
+}
+
 // Whether the act has changed its key, if its transaction has happened.
 static inline bool graph_writes(const struct graph *g, uint32_t act)
 {

@@ -12,6 +12,9 @@
 
 enum {
     MOVES = 64, // of each moment, on average, before another sort pays
+    AHEAD =
+        128, // transactions, which mostly get their places in the file's order
+    ACTS_AHEAD = 4096, // most values are replaced by then
 };
 
 void graph_remember(struct graph *g, uint32_t *at)
@@ -119,7 +122,8 @@ void graph_begin(struct graph *g)
     pass_time(g);
 }
 
-static void follow(void *arg, uint32_t txn, enum edge_why why, uint32_t key)
+static inline void follow(void *arg, uint32_t txn, enum edge_why why,
+                          uint32_t key)
 {
     (void)why;
     (void)key;
@@ -147,6 +151,8 @@ void graph_place(struct graph *g)
     graph_set(g, &g->waits[txn], IS_OUT);
     graph_follow(g, txn, follow, g);
     const struct linear_op *op = graph_op(g, txn);
+    for (uint32_t i = 0; i < op->act_count; i++)
+        graph_expect(g, txn + AHEAD, op->first_act + i + ACTS_AHEAD);
     for (uint32_t i = 0; i < op->act_count && g->piece_of != NULL; i++)
         leave_piece(g, op->first_act + i);
     pass_time(g);

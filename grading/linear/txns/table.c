@@ -34,8 +34,8 @@ static uint32_t hash_of(uint32_t key, struct slice value)
 }
 
 // The slot of a value, or the free one where it belongs.
-static struct table_slot *slot_of(const struct table *t, uint32_t hash,
-                                  uint32_t key, struct slice value)
+static inline struct table_slot *slot_of(const struct table *t, uint32_t hash,
+                                         uint32_t key, struct slice value)
 {
     for (uint32_t i = hash & t->mask;; i = (i + 1) & t->mask) {
         struct table_slot *slot = &t->slots[i]; // ends: some are free
@@ -51,10 +51,9 @@ uint32_t table_find(const struct table *t, uint32_t key, struct slice value)
     return slot_of(t, hash_of(key, value), key, value)->act;
 }
 
-uint32_t table_add(struct table *t, uint32_t act)
+uint32_t table_add_hashed(struct table *t, uint32_t act, uint32_t hash)
 {
     const struct linear_act *a = &t->acts[act];
-    uint32_t hash = hash_of(a->key, a->written);
     struct table_slot *slot = slot_of(t, hash, a->key, a->written);
     uint32_t other = slot->act;
     if (other == FREE)
@@ -62,12 +61,21 @@ uint32_t table_add(struct table *t, uint32_t act)
     return other;
 }
 
-void table_expect(const struct table *t, uint32_t key, struct slice value)
+uint32_t table_add(struct table *t, uint32_t act)
 {
-    __builtin_prefetch(&t->slots[hash_of(key, value) & t->mask]);
+    return table_add_hashed(t, act,
+                            hash_of(t->acts[act].key, t->acts[act].written));
 }
 
-uint32_t table_guess(const struct table *t, uint32_t key, struct slice value)
+uint32_t table_expect(const struct table *t, uint32_t key, struct slice value)
 {
-    return t->slots[hash_of(key, value) & t->mask].act;
+    uint32_t hash = hash_of(key, value);
+    __builtin_prefetch(&t->slots[hash & t->mask]);
+    return hash;
+}
+
+uint32_t table_find_hashed(const struct table *t, uint32_t key,
+                           struct slice value, uint32_t hash)
+{
+    return slot_of(t, hash, key, value)->act;
 }

@@ -24,9 +24,11 @@ uint32_t table_find(const struct table *t, uint32_t key, struct slice value);
 // Adds acts[act]. UINT32_MAX, or the one that has written the same, which
 // stays.
 uint32_t table_add(struct table *t, uint32_t act);
-// The value will be asked for soon: its slot is fetched from memory. A little
-// later that says which act it probably is; UINT32_MAX: none.
-void table_expect(const struct table *t, uint32_t key, struct slice value);
-uint32_t table_guess(const struct table *t, uint32_t key, struct slice value);
+// The value will be asked for soon: its slot is fetched from memory. Returns
+// the hash, for the next two.
+uint32_t table_expect(const struct table *t, uint32_t key, struct slice value);
+uint32_t table_add_hashed(struct table *t, uint32_t act, uint32_t hash);
+uint32_t table_find_hashed(const struct table *t, uint32_t key,
+                           struct slice value, uint32_t hash);
 
 #endif

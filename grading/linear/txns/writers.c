@@ -13,7 +13,8 @@
 #include "grading/linear/txns/table.h"
 
 enum {
-    AHEAD = 16, // acts: fetched from memory before their turn comes
+    AHEAD = 16,  // acts: fetched from memory before their turn comes
+    LATER = 256, // acts: by then the writer of what one found is mostly known
 };
 
 struct writers {
@@ -22,6 +23,8 @@ struct writers {
     struct table failed; // of what certainly was not; made when it is needed
     size_t queued; // of g->order: those of unknown outcome that have happened
     size_t traced;
+    // By act that found a value: its writer; NONE: the table has to be asked.
+    uint32_t *sources;
     // With begins_any, by key: the first act that found what no transaction
     // wrote, plus 1. The key began with that.
     uint32_t *beginnings;
@@ -59,17 +62,40 @@ static bool is_written(const struct graph *g, uint32_t act)
            graph_op(g, g->links[act].txn)->outcome != LINEAR_FAILED;
 }
 
+// Waiting for memory takes most of the time. So one pass does all that needs
+// the text of an act: it hashes, adds AHEAD acts later, and looks up LATER.
 static bool add_writes(struct writers *w)
 {
     const struct graph *g = w->g;
-    table_init(&w->table, g->acts, g->act_count);
-    for (uint32_t a = 0; a < g->act_count; a++) {
-        if (a + AHEAD < g->act_count && g->acts[a + AHEAD].writes)
-            table_expect(&w->table, g->acts[a + AHEAD].key,
-                         g->acts[a + AHEAD].written);
-        uint32_t other = is_written(g, a) ? table_add(&w->table, a) : NONE;
+    const struct linear_act *acts = g->acts;
+    const size_t count = g->act_count;
+    uint32_t written[AHEAD] = {0}; // hashes
+    uint32_t found[LATER] = {0};
+    table_init(&w->table, acts, count);
+    w->sources = big_alloc(count + 1, sizeof w->sources[0]);
+    for (uint32_t a = 0; a < count + LATER; a++) {
+        uint32_t b = a - AHEAD;
+        uint32_t other =
+            a >= AHEAD && b < count && is_written(g, b)
+                ? table_add_hashed(&w->table, b, written[b % AHEAD])
+                : NONE;
         if (other != NONE)
-            return wrong(w, FLAW_REPEATED, a, other);
+            return wrong(w, FLAW_REPEATED, b, other);
+        b = a - LATER;
+        if (a >= LATER && acts[b].seen == LINEAR_SAW_VALUE)
+            w->sources[b] = table_find_hashed(&w->table, acts[b].key,
+                                              acts[b].found, found[b % LATER]);
+        if (a + 4 * AHEAD < count) {
+            __builtin_prefetch(&acts[a + 4 * AHEAD]);
+            __builtin_prefetch(acts[a + AHEAD].found.data);
+            __builtin_prefetch(graph_op(g, g->links[a].txn));
+        }
+        if (a < count && acts[a].writes)
+            written[a % AHEAD] =
+                table_expect(&w->table, acts[a].key, acts[a].written);
+        if (a < count && acts[a].seen == LINEAR_SAW_VALUE)
+            found[a % LATER] =
+                table_expect(&w->table, acts[a].key, acts[a].found);
     }
     return true;
 }
@@ -115,9 +141,10 @@ static bool is_beginning(struct writers *w, const struct linear_act *act)
 // The version that the act found; NONE: there is none.
 static uint32_t version_of(struct writers *w, const struct linear_act *act)
 {
-    uint32_t writer = act->seen == LINEAR_SAW_VALUE
-                          ? table_find(&w->table, act->key, act->found)
-                          : NONE;
+    bool saw = act->seen == LINEAR_SAW_VALUE;
+    uint32_t writer = saw ? w->sources[act - w->g->acts] : NONE;
+    if (saw && writer == NONE)
+        writer = table_find(&w->table, act->key, act->found);
     return writer == NONE && is_beginning(w, act)
                ? (uint32_t)w->g->act_count + act->key
                : writer;
@@ -172,22 +199,15 @@ static bool trace_act(struct writers *w, uint32_t a)
 }
 
 // The memory that later acts will need.
-static void expect(const struct writers *w, uint32_t act)
+__attribute__((always_inline)) static inline void
+expect(const struct writers *w, uint32_t act)
 {
     const struct graph *g = w->g;
-    const struct linear_act *soon = &g->acts[act + AHEAD];
-    const struct linear_act *later = &g->acts[act + 2 * AHEAD];
-    if (act + 2 * AHEAD >= g->act_count)
-        return;
-    if (later->seen == LINEAR_SAW_VALUE)
-        table_expect(&w->table, later->key, later->found);
-    uint32_t version = soon->seen == LINEAR_SAW_VALUE
-                           ? table_guess(&w->table, soon->key, soon->found)
-                           : NONE;
-    if (version == NONE)
-        return;
-    __builtin_prefetch(&g->acts[version]);
-    __builtin_prefetch(&g->links[version], 1);
+    uint32_t soon = act + AHEAD;
+    graph_expect(g, g->links[act].txn + 2 * AHEAD, act + 4 * AHEAD);
+    if (soon < g->act_count && g->acts[soon].seen == LINEAR_SAW_VALUE &&
+        w->sources[soon] != NONE)
+        __builtin_prefetch(&g->links[w->sources[soon]], 1);
 }
 
 static bool trace_txn(struct writers *w, uint32_t txn)
@@ -233,6 +253,7 @@ bool graph_link(struct graph *g)
         w.beginnings = xcalloc(g->h->keys.count + 1, sizeof w.beginnings[0]);
     bool fine = add_writes(&w) && trace_all(&w);
     free(w.beginnings);
+    free(w.sources);
     table_release(&w.table);
     table_release(&w.failed);
     g->counted = true;
