@@ -40,6 +40,7 @@ enum {
     KEPT_MAX = 64,       // idle connections to one path
     OWING_LOOKED_AT = 4, // of the oldest, when a connection is needed
     REDIAL_MS = 2,       // a full backlog is tried again after this
+    LOOKS_SKIPPED = 7,   // after a look that has found no reply
 };
 
 struct connection {
@@ -48,6 +49,7 @@ struct connection {
     ino_t inode;
     int64_t until_ms; // idle: when it is too old; owing: when it is closed
     struct frame_reader reader; // of the reply that is awaited or owed
+    int skips;                  // so many exchanges wait without a look
     struct connection *prev;
     struct connection *next;
 };
@@ -427,19 +429,29 @@ static void advance(struct exchange *e, const struct pollfd *fd)
         dial_and_push(e);
 }
 
-// The first that is over, or -1. Looks into each socket once before it waits
-// for it: where caller and server share a CPU the reply is there already, and
-// elsewhere the look is free, since the caller would only wait.
+// Looks into the socket before waiting for it: where caller and server share a
+// CPU, the reply may be there already. Otherwise it wastes a system call.
+static void look(struct exchange *e)
+{
+    e->looked = true;
+    if (e->connection->skips > 0) {
+        e->connection->skips--;
+        return;
+    }
+    pull_reply(e);
+    if (!is_over(e))
+        e->connection->skips = LOOKS_SKIPPED;
+}
+
+// The first that is over, or -1.
 static int find_over(struct exchange *const *all, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         struct exchange *e = all[i];
         if (e == NULL)
             continue;
-        if (!e->looked && !is_over(e) && e->all_sent) {
-            e->looked = true;
-            pull_reply(e);
-        }
+        if (!e->looked && !is_over(e) && e->all_sent)
+            look(e);
         if (is_over(e))
             return (int)i;
     }

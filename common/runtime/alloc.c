@@ -12,6 +12,10 @@
 #error "asserts are part of this program: build without NDEBUG"
 #endif
 
+enum {
+    CACHED_MAX = 1024, // bytes of a block in a thread's cache
+};
+
 static _Noreturn void out_of_memory(size_t size)
 {
     dprintf(2, "out of memory: no room for %zu bytes more\n", size);
@@ -34,6 +38,14 @@ void *xmalloc(size_t size)
 
 void *xcalloc(size_t count, size_t size)
 {
+    // Before glibc 2.41 calloc never takes from the thread's cache, which free
+    // fills: the blocks would stay there, and fragment the heap. (A compiler
+    // would turn malloc and memset into calloc.)
+    if (count == 1 && size <= CACHED_MAX) {
+        void *cached = xmalloc(size);
+        explicit_bzero(cached, size);
+        return cached;
+    }
     void *data = calloc(at_least_one(count), at_least_one(size));
     if (data == NULL) // calloc has checked that count * size is a number
         out_of_memory(size);

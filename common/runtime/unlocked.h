@@ -33,4 +33,8 @@ const struct mutex_impl *mutex_impl_held(const struct mutex *own);
 void mutex_impl_tell(const struct mutex_impl *m, const char *what,
                      const void *place);
 
+// How many threads of this process are blocked on mutexes, and so should go on
+// in a moment. 0 in a simulation, where that moment takes no time.
+int mutex_impl_blocked(void);
+
 #endif

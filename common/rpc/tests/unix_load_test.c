@@ -11,6 +11,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "common/rpc/server.h"
 #include "common/rpc/tests/ask.h"
 #include "common/rpc/tests/echo.h"
 #include "common/rpc/tests/echo.pb-c.h"
@@ -19,9 +20,11 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "common/runtime/mutex.h"
 #include "common/runtime/process.h"
 #include "common/runtime/random.h"
 #include "common/runtime/thread.h"
+#include "common/runtime/unlocked.h"
 #include "grading/harness/check/unit.h"
 
 enum {
@@ -322,6 +325,60 @@ START_TEST(of_too_many_connections_the_longest_idle_goes)
 }
 END_TEST
 
+// --- Lock convoys ------------------------------------------------------------
+
+static struct mutex contended;
+static _Atomic uint64_t handlers;
+
+static void say_when_free(Echo_Service *service, const SayRequest *request,
+                          SayReply_Closure reply, void *call)
+{
+    (void)service;
+    (void)request;
+    atomic_fetch_add(&handlers, 1);
+    mutex_lock(&contended);
+    mutex_unlock(&contended);
+    reply(&(SayReply)SAY_REPLY__INIT, call);
+}
+
+START_TEST(a_convoy_gets_more_workers_slowly)
+{
+    enum { CALLERS = 40, LEAST_MS = 100 };
+    struct world w;
+    world_init(&w);
+    mutex_init(&contended);
+    Echo_Service echo = {.base = ECHO__BASE_INIT, .say = say_when_free};
+    struct world_path path = world_path(&w, "convoy");
+    struct rpc_server *server;
+    ck_assert_int_eq(rpc_server_start(w.me, path.text,
+                                      (ProtobufCService *[]){&echo.base}, 1,
+                                      &server),
+                     ERR_OK);
+    SayRequest say = SAY_REQUEST__INIT;
+    struct asking calls[CALLERS];
+    mutex_lock(&contended);
+    int64_t begin_ms = clock_now_ms();
+    for (int i = 0; i < CALLERS; i++) {
+        calls[i] = (struct asking){.w = &w,
+                                   .to = path.text,
+                                   .method = "Say",
+                                   .request = &say.base,
+                                   .timeout_ms = WORLD_WAIT_MS};
+        ask_begin(&calls[i]);
+        while (i == CALLERS / 4 && mutex_impl_blocked() < i / 2)
+            clock_sleep_ms(1); // ends: the first handlers block
+    }
+    world_await(&handlers, CALLERS);
+    ck_assert_int_ge(clock_now_ms() - begin_ms, LEAST_MS);
+    mutex_unlock(&contended);
+    for (int i = 0; i < CALLERS; i++)
+        ck_assert_int_eq(ask_end(&calls[i]).outcome, RPC_OK);
+    rpc_server_stop(server);
+    mutex_destroy(&contended);
+    world_release(&w);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "node") == 0) {
@@ -330,6 +387,8 @@ int main(int argc, char **argv)
         return node_main(argc, argv);
     }
     const struct unit_test tests[] = {
+        {"rpc", "a lock convoy gets more workers, but slowly",
+         a_convoy_gets_more_workers_slowly, 60},
         {"rpc", "signals disturb neither side", signals_disturb_neither_side,
          20},
         {"rpc", "large frames pass through tiny buffers",

@@ -28,6 +28,13 @@ enum {
 // What this thread holds: the one that it locked last comes first.
 static _Thread_local struct mutex_impl *held;
 
+static atomic_int blocked;
+
+int mutex_impl_blocked(void)
+{
+    return atomic_load_explicit(&blocked, memory_order_relaxed);
+}
+
 static int this_thread(void)
 {
     // Asked once a thread: a system call costs more than the whole lock.
@@ -157,7 +164,9 @@ static int wait_for(struct mutex_impl *m, const void *place)
     struct timespec until;
     clock_gettime(CLOCK_REALTIME, &until);
     until.tv_sec += PATIENCE_S;
+    atomic_fetch_add_explicit(&blocked, 1, memory_order_relaxed);
     int failed = pthread_mutex_timedlock(&m->lock, &until);
+    atomic_fetch_sub_explicit(&blocked, 1, memory_order_relaxed);
     if (failed != ETIMEDOUT)
         return failed;
     mutex_impl_tell(m, "not acquired within 2 s", place);
