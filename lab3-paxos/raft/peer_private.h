@@ -44,7 +44,7 @@ struct raft_peer {
     struct raft raft;
     bool stopping;
     uint64_t announced; // commit_index, when the owner was last woken
-    char logged[80];    // what the log has said last of this server's role
+    int64_t logged[4];  // what the log has said last of this server's role
     bool rejoins;       // and of its disk: rejoin.h
     uint64_t disk_bytes;
     uint64_t replies; // to calls of this server, so far

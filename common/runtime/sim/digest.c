@@ -46,11 +46,15 @@ static uint64_t hash_of(const unsigned char *bytes, size_t size)
 // The test's folder has another name in each run: it is left out.
 static uint64_t hash_without_folder(const unsigned char *bytes, size_t size)
 {
-    const char *folder = getenv("TMPDIR");
+    static const char *folder;
+    if (folder == NULL || sim_record()->messages == 0)
+        folder = getenv("TMPDIR");
     size_t length = folder != NULL ? strlen(folder) : 0;
     uint64_t hash = 0;
     const unsigned char *at;
-    while (length > 0 && (at = memmem(bytes, size, folder, length)) != NULL) {
+    while (length > 0 && size >= length &&
+           memchr(bytes, *folder, size) != NULL &&
+           (at = memmem(bytes, size, folder, length)) != NULL) {
         size_t before = (size_t)(at - bytes);
         hash = random_mix(hash, hash_of(bytes, before));
         bytes += before + length;

@@ -7,7 +7,7 @@
 // Not copied is anonymous memory that was mapped as shared (MAP_SHARED): what
 // one run has to leave to the next stands there. What the system knows of the
 // process does not come back either, but for open files: those that a run has
-// opened are closed. So ports, which are files, are the caller's to mend.
+// opened are closed. For ports, which are files, see names.h.
 #ifndef COMMON_RUNTIME_SIM_SNAPSHOT_H
 #define COMMON_RUNTIME_SIM_SNAPSHOT_H
 

@@ -28,7 +28,8 @@ static struct sim_stack *map_stack(size_t size)
     mprotect(guard, GUARD, PROT_NONE);
     char *bottom = guard + GUARD;
     struct sim_stack *s = (struct sim_stack *)(void *)(bottom + size) - 1;
-    *s = (struct sim_stack){.bottom = bottom, .size = size, .older = newest};
+    *s = (struct sim_stack){
+        .bottom = bottom, .size = size, .taken = true, .older = newest};
     newest = s;
     mapped += size;
     return s;
@@ -50,6 +51,7 @@ struct sim_stack *sim_stack_take(void)
     if (s == NULL)
         return new_stack();
     spares = s->next_spare;
+    s->taken = true;
     return s;
 }
 
@@ -85,6 +87,8 @@ void sim_stacks_reuse(int count)
         if (s != NULL)
             sim_stack_give_back(s);
     }
+    for (struct sim_stack *s = spares; s != NULL; s = s->next_spare)
+        s->taken = false;
     newest_kept = newest;
 }
 

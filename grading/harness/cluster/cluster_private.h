@@ -71,7 +71,6 @@ struct member {
     // Of a search:
     int64_t resume_ms; // it is paused until then; 0: it is not
     bool returns;      // it has crashed, and is restarted at once
-    ino_t sockets[2];  // that it had when the search began; 0: none
 };
 
 enum link_cut { LINK_WHOLE, LINK_SILENT, LINK_REFUSED };
@@ -212,9 +211,6 @@ void leave_with_gdb(void) __attribute__((noreturn)); // the same, at once
 void end_gdb(const struct member *home);             // and the node
 
 // --- network.c: links ---
-
-// The node has its old socket again: others find that.
-void cluster_links_again(struct cluster *c, const struct member *m);
 // The node has a new socket: others find it.
 void cluster_link_new(struct cluster *c, struct member *m);
 

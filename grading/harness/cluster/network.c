@@ -62,20 +62,6 @@ static void set_links_to(struct cluster *c, int name)
         set_link(c, me, name);
 }
 
-// Another run may have left links to other sockets.
-void cluster_links_again(struct cluster *c, const struct member *m)
-{
-    for (int me = 0; me < c->count; me++) {
-        if (c->linked[me][m->number]) {
-            put_link(c, me, m->number);
-            continue;
-        }
-        char *path = cluster_path(c, "net/%s/%s", c->members[me].name, m->name);
-        unlink(path);
-        free(path);
-    }
-}
-
 void cluster_link_new(struct cluster *c, struct member *m)
 {
     if (!m->role->serves)

@@ -4,11 +4,8 @@
 // (common/runtime/sim/plan.h). What happens to nodes goes through the same
 // functions as the faults that tests order, so that the fault model holds and
 // the story names them.
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
@@ -101,79 +98,11 @@ static bool restarts(const struct cluster *c)
     return false;
 }
 
-// --- Sockets ---------------------------------------------------------------
-//
-// When a run begins where another one did, nodes have their old sockets, and
-// files may be those of nodes that were restarted. So each has a second name.
-
-enum {
-    SERVES,     // sock/NODE/s
-    CONTROLLED, // sock/NODE/c
-};
-
-static char *socket_of(struct cluster *c, const struct member *m, int which)
-{
-    return cluster_path(c, "sock/%s/%c", m->name, which == SERVES ? 's' : 'c');
-}
-
-static char *kept_socket(struct cluster *c, const struct member *m, int which)
-{
-    return cluster_path(c, "ctl/.%s.%c", m->name, which == SERVES ? 's' : 'c');
-}
-
-// 0: there is none.
-static ino_t inode_at(const char *path)
-{
-    struct stat file;
-    return stat(path, &file) == 0 ? file.st_ino : 0;
-}
-
-static void keep_socket(struct cluster *c, struct member *m, int which)
-{
-    char *socket = socket_of(c, m, which);
-    char *kept = kept_socket(c, m, which);
-    if (link(socket, kept) != 0 && errno != ENOENT)
-        cluster_fail(c, "cannot link %s: %s", kept, strerror(errno));
-    m->sockets[which] = inode_at(kept);
-    free(kept);
-    free(socket);
-}
-
-static void put_back_socket(struct cluster *c, struct member *m, int which)
-{
-    if (m->sockets[which] == 0)
-        return;
-    char *socket = socket_of(c, m, which);
-    if (inode_at(socket) != m->sockets[which]) {
-        char *kept = kept_socket(c, m, which);
-        unlink(socket);
-        if (link(kept, socket) != 0)
-            cluster_fail(c, "cannot link %s: %s", socket, strerror(errno));
-        if (which == SERVES)
-            cluster_links_again(c, m);
-        free(kept);
-    }
-    free(socket);
-}
-
-static void each_socket(struct cluster *c,
-                        void (*each)(struct cluster *c, struct member *m,
-                                     int which))
-{
-    for (int i = 0; i < c->count; i++) {
-        each(c, &c->members[i], SERVES);
-        each(c, &c->members[i], CONTROLLED);
-    }
-}
-
 // --- The search ------------------------------------------------------------
 
 void cluster_search_begin(struct cluster *c, const struct cluster_search *s)
 {
     cluster_log(c, "from here on faults may occur");
-    bool repeats = world_repeats();
-    if (repeats)
-        each_socket(c, keep_socket);
     c->looks_less = world_is_simulated();
     c->nap_ms = 1;
     c->searched = list_nodes(c);
@@ -192,12 +121,8 @@ void cluster_search_begin(struct cluster *c, const struct cluster_search *s)
         .chosen = suffer,
         .arg = c,
     });
-    if (!repeats)
-        return;
-    c->story = NULL; // it is not shown
-    if (world_has_renamed())
-        each_socket(c, put_back_socket);
-    world_has_renamed(); // that was us
+    if (world_repeats())
+        c->story = NULL; // it is not shown
 }
 
 void cluster_search_end(struct cluster *c)

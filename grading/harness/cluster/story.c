@@ -176,7 +176,9 @@ char *cluster_path(const struct cluster *c, const char *format, ...)
     va_start(args, format);
     vsnprintf(rest, sizeof rest, format, args);
     va_end(args);
-    return xasprintf("%s/%s", c->folder, rest);
+    char *path = xmalloc(strlen(c->folder) + strlen(rest) + 2);
+    stpcpy(stpcpy(stpcpy(path, c->folder), "/"), rest);
+    return path;
 }
 
 char *cluster_log_tail(const struct cluster *c, const char *name)

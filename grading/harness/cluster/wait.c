@@ -20,9 +20,11 @@ enum {
 
 int64_t cluster_tick_ms(void)
 {
+    if (world_is_simulated()) // no machine is slow there
+        return TICK_MS;
     const char *text = getenv("LAB_TIME_SCALE");
     double scale = text != NULL ? strtod(text, NULL) : 1;
-    if (scale <= 0 || world_is_simulated()) // no machine is slow there
+    if (scale <= 0)
         scale = 1;
     int64_t tick_ms = (int64_t)(TICK_MS * scale);
     return tick_ms > 0 ? tick_ms : 1;
