@@ -1,5 +1,6 @@
 // Part 4b: a move is interrupted at one of its calls, whichever group makes it
 // and whatever it means. The same source for processes and for the simulation.
+#include "common/rpc/faults.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/tests/groups.h"
@@ -72,6 +73,7 @@ static struct calls await_calls(struct cluster *c, int count)
 // partition.
 static unsigned prepare_move(struct cluster *c, unsigned shard)
 {
+    never(c, false, 2 * FLIGHT); // for the last calls of the move before
     cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
     unsigned partition = cluster_last_fault(c);
     move(c, shard, 'b');
@@ -97,16 +99,21 @@ struct straggler {
     unsigned from_others;
 };
 
-// The server that makes call number `step` of a move gets its reply, but can
-// tell no other server.
+enum call_end {
+    ANSWERED, // its caller has a reply that the rest of its group lacks
+    LOST,     // its caller will send it again
+};
+
+// Isolates the server that makes call number `step` of a move.
 static struct straggler strand_caller(struct cluster *c, unsigned shard,
-                                      int step)
+                                      int step, enum call_end end)
 {
     struct straggler s = {.server = move_until(c, shard, step).caller};
     cluster_partition(c, s.server->name, s.server->peers, CUT_REFUSE);
     s.from_peers = cluster_last_fault(c);
     cluster_cut(c, "k1 k2", s.server->name, CUT_REFUSE);
-    never(c, false, 2 * FLIGHT);
+    if (end == ANSWERED)
+        never(c, false, 2 * FLIGHT);
     cluster_partition(c, s.server->name, s.server->others, CUT_REFUSE);
     s.from_others = cluster_last_fault(c);
     return s;
@@ -190,6 +197,32 @@ static void one_server_cannot_accept_a_shard(struct cluster *c)
     expect_values(c, shard, 'x', 1);
 }
 
+// For a while every call runs, and no caller learns that.
+static void a_move_outlasts_lost_replies(struct cluster *c)
+{
+    unsigned shard = begin_two_groups(c);
+    write_values(c, shard, 'x', 1);
+    cluster_flags(c, FAULT_FAST_LOSS);
+    lose_between(c, 0, 100);
+    move(c, shard, 'b');
+    never(c, false, 2 * WHILE);
+    cluster_clear(c);
+    expect_values(c, shard, 'x', 1);
+}
+
+// A server completes the first step while others are at a later one.
+static void repeat_during_a_move(struct cluster *c, unsigned shard)
+{
+    write_values(c, shard, 'x', LARGE);
+    struct straggler s = strand_caller(c, shard, 1, ANSWERED);
+    delay_between(c, 3 * FLIGHT, 3 * FLIGHT);
+    await_calls(c, VALUES);
+    cluster_undo(c, s.from_peers);
+    cluster_clear(c);
+    await_mostly_settled(c, "ab");
+    expect_values(c, shard, 'x', LARGE);
+}
+
 // A server completes its step after others have finished the move, and clients
 // have written. The first time the shard is empty. The second time the server
 // reaches the other group long before its own.
@@ -199,17 +232,19 @@ static void a_repeated_step_changes_nothing(struct cluster *c)
     start_clerks(c, "k1 k2");
     struct owners o = newest(c);
     unsigned shard = first_of(&o, 'a');
-    for (int i = 0; i <= STEPS; i++) {
-        struct straggler s = strand_caller(c, shard, i == 0 ? 1 : i);
+    for (int i = 0; i < 3; i++) {
+        struct straggler s =
+            strand_caller(c, shard, 1, i == 1 ? LOST : ANSWERED);
         await_mostly_settled(c, "ab");
         write_values(c, shard, (char)('0' + i), 1);
         cluster_undo(c, s.from_others);
         if (i == 1)
-            never(c, false, LONG);
+            never(c, false, 2 * WHILE);
         cluster_heal(c);
         never(c, false, WHILE);
         expect_values(c, shard, (char)('0' + i), 1);
     }
+    repeat_during_a_move(c, shard);
 }
 
 // The shard has been at b and back, and is about to move again. Then a server
@@ -218,7 +253,7 @@ static void requests_of_an_old_move_change_nothing(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
     for (int step = 1; step <= STEPS; step++) {
-        struct straggler s = strand_caller(c, shard, step);
+        struct straggler s = strand_caller(c, shard, step, LOST);
         return_to_a(c, shard);
         write_values(c, shard, (char)('0' + step), 1);
         unsigned partition = prepare_move(c, shard);
@@ -236,10 +271,13 @@ static void replies_of_an_old_move_change_nothing(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
     for (int step = 1; step <= STEPS; step++) {
-        struct straggler s = strand_caller(c, shard, step);
+        struct straggler s = strand_caller(c, shard, step, ANSWERED);
         return_to_a(c, shard);
         write_values(c, shard, (char)('0' + step), LARGE);
-        move_until(c, shard, step);
+        if (step == 1)
+            prepare_move(c, shard);
+        else
+            move_until(c, shard, step);
         cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
         cluster_undo(c, s.from_peers);
         never(c, false, WHILE);
@@ -300,6 +338,9 @@ static const struct cluster_test tests[] = {
          one_server_cannot_accept_a_shard,
          "A shard is not lost with the only server of its new group that has "
          "received it."),
+    TEST("2.4", 1, "a move outlasts lost replies", a_move_outlasts_lost_replies,
+         "A shard arrives, though for a while all replies between the groups "
+         "are lost."),
     TEST("2.4", 2, "a repeated step changes nothing",
          a_repeated_step_changes_nothing,
          "A server that goes on with a move that others have finished undoes "
