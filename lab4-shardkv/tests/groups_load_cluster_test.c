@@ -318,6 +318,9 @@ static void random_faults(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define NODES MASTERS " " ALL " adm " CLIENTS " " READER
+#define RANDOM_MARKS                                                           \
+    "a crash;a pause;a partition;an unreachable server;"                       \
+    "a server without masters;lose-reply KeyValue.Append;late Paxos.Accept"
 #define TEST(section, points, name, run, claim, ...)                           \
     CLUSTER_TEST("4b", 60, NODES, section, points, GRADED_SAFETY, name, run,   \
                  claim, __VA_ARGS__)
@@ -362,9 +365,10 @@ static const struct cluster_test tests[] = {
                .section = "2.4",
                .points = 1,
                .kind = GRADED_SAFETY,
-               .marks = "a crash;a pause;a partition;an unreachable server;"
-                        "a server without masters;lose-reply KeyValue.Append;"
-                        "lose-reply a>b;late Paxos.Accept",
+               // STAFF BEGIN guided
+               .marks = RANDOM_MARKS ";lose-reply Shards.Fetch",
+               // STAFF END
+               .open.marks = RANDOM_MARKS,
                .repetitions = 5, // one for each kind of fault
                .limit_s = 60},
      .nodes = NODES,

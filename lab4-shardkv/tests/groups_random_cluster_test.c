@@ -47,18 +47,6 @@ static void add_work(void *arg)
     load_extend(ch->load, OPERATIONS / 4);
 }
 
-static uint64_t calls_between_groups(struct cluster *c)
-{
-    static const char *const all[] = {"a1", "a2", "a3", "b1", "b2",
-                                      "b3", "c1", "c2", "c3"};
-    uint64_t calls = 0;
-    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
-        for (size_t k = 0; k < sizeof all / sizeof *all; k++)
-            if (all[i][0] != all[k][0])
-                calls += cluster_sent(c, all[i], all[k], NULL).calls;
-    return calls;
-}
-
 static void anything_at_any_time(struct cluster *c)
 {
     begin_groups(c, "abc", "ab");
@@ -99,8 +87,11 @@ static void anything_at_any_time(struct cluster *c)
     kill_firsts(c, "abc");
     if (newest(c).number >= 5)
         cluster_mark(c, "five configurations");
-    if (calls_between_groups(c) >= 20)
-        cluster_mark(c, "twenty calls between groups");
+    // STAFF BEGIN guided
+    if (!form_is_open() &&
+        cluster_sent(c, NULL, NULL, "Shards.Fetch").calls >= 20)
+        cluster_mark(c, "twenty pieces");
+    // STAFF END
     load_end(l);
 }
 
@@ -114,11 +105,14 @@ static const struct cluster_test tests[] = {
                .section = "2.4",
                .points = 1,
                .kind = GRADED_SAFETY,
-               .marks =
-                   "deed kill;deed crash;deed pause;deed cut;deed part;"
-                   "deed hold;lose-reply KeyValue.Append;"
-                   "lose-reply a>b;lose-reply b>a;"
-                   "late a>b;five configurations;twenty calls between groups",
+               // STAFF BEGIN guided
+               .marks = "deed kill;deed crash;deed pause;deed cut;deed part;"
+                        "deed hold;lose-reply KeyValue.Append;"
+                        "lose-reply Shards.Fetch;lose-reply Shards.Delete;"
+                        "late Shards.Fetch;five configurations;twenty pieces",
+               // STAFF END
+               .open.marks = "deed kill;deed pause;deed cut;deed part;"
+                             "lose-reply KeyValue.Append;five configurations",
                .limit_s = 60},
      .nodes = MASTERS " " ALL " adm " CLIENTS " " READER,
      .simulated = 4,
