@@ -64,8 +64,8 @@ const char *place_offset(const void *where)
     return text;
 }
 
-// "lab2-pbservice/viewd.c:71" of the whole path: the name alone is that of a
-// file in common/rpc, too.
+// "lab2-pbservice/viewd.c:71" of the whole path: the name alone may be that
+// of a file in common/, too.
 static const char *with_folder(const char *path)
 {
     const char *at = path + strlen(path);
