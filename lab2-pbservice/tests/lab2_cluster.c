@@ -77,8 +77,7 @@ static void describe(struct cluster *c, FILE *out)
 void start_slow_views(struct cluster *c, int ticks)
 {
     cluster_describe(c, describe);
-    cluster_start(c, "views", "viewd --tick %d",
-                  ticks * (int)cluster_tick_ms());
+    cluster_start(c, "views", "viewd --tick %d", cluster_long_tick_ms(ticks));
 }
 
 void start_views(struct cluster *c)

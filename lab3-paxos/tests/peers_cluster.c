@@ -58,10 +58,8 @@ static unsigned number_of(const struct peers *p, const char *name)
 
 void peers_start_later(struct peers *p, const char *name)
 {
-    enum { TICK_MS_MAX = 60 * 1000 }; // of --tick, also on a slow machine
-    int tick_ms = p->ticks * (int)cluster_tick_ms();
     cluster_start(p->c, name, "paxos-peer --peers %s --tick %d", p->list,
-                  tick_ms < TICK_MS_MAX ? tick_ms : TICK_MS_MAX);
+                  cluster_long_tick_ms(p->ticks));
 }
 
 static struct peers *begin(struct cluster *c, unsigned count, const char *later,

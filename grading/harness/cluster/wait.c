@@ -16,6 +16,7 @@ enum {
     LONG_TICKS = 400,
     YOUNG_TICKS = 40, // a test's start says nothing about the machine
     SLOWDOWN_MAX = 5,
+    TICK_MS_MAX = 60 * 1000,
 };
 
 int64_t cluster_tick_ms(void)
@@ -28,6 +29,12 @@ int64_t cluster_tick_ms(void)
         scale = 1;
     int64_t tick_ms = (int64_t)(TICK_MS * scale);
     return tick_ms > 0 ? tick_ms : 1;
+}
+
+int cluster_long_tick_ms(int ticks)
+{
+    int64_t tick_ms = ticks * cluster_tick_ms();
+    return tick_ms < TICK_MS_MAX ? (int)tick_ms : TICK_MS_MAX;
 }
 
 double cluster_slowdown(const struct cluster *c)
