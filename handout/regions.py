@@ -122,6 +122,9 @@ def parse(path: str, text: str, parts: Collection[str]) -> list[Piece]:
     lines = text.splitlines(keepends=True)
     pieces, start, opened = [], 0, None
     for i, line in enumerate(lines):
+        if "SOLUTION" not in line and "STAFF" not in line and \
+                "LAB" not in line:
+            continue
         mark = read_mark(path, i + 1, line.rstrip("\n"), parts, lines[:i])
         if mark is None:
             continue
