@@ -12,6 +12,7 @@ mkdir tree
 tar -xzf handout.tar.gz -C tree --strip-components=1
 make -C tree deps-student
 # Compiles them. Nothing is written yet, so none can pass.
+# shellcheck disable=SC2016 # a variable of make
 make -C tree test "LAB=$(sed -n 's/^lab //p' tree/MANIFEST)" 'WITHOUT=$(UNGRADED)' ||
     true
 # A row for each test. Results of a submission never stand beside them.
