@@ -15,6 +15,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/journal_private.h"
 #include "common/runtime/log.h"
+#include "common/runtime/process.h"
 #include "common/runtime/self.h"
 
 enum {
@@ -99,6 +100,7 @@ static int end_restart(struct journal *j)
     disk_draft_of(draft, j->name);
     int err = disk_rename(j->disk, draft, j->name);
     j->restarts = false;
+    process_trim_memory(); // copies of the whole state leave large holes
     return err == ERR_OK ? disk_sync(j->disk) : err;
 }
 

@@ -77,6 +77,8 @@ void process_free(struct process *p);
 // new page costs a hundred times as much as copying one: there a call with 1 MB
 // takes 21 ms without this, and 0.8 ms with it.
 void process_keep_memory(void);
+// Returns the heap's free pages to the system, also those between its blocks.
+void process_trim_memory(void);
 
 // Opens those of standard input, output and error that are closed, so that
 // reads find nothing and writes fail. Otherwise the next socket would get the

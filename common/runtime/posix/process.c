@@ -297,6 +297,11 @@ void process_keep_memory(void)
     mallopt(M_ARENA_MAX, (int)sysconf(_SC_NPROCESSORS_ONLN));
 }
 
+void process_trim_memory(void)
+{
+    malloc_trim(0);
+}
+
 void process_fill_standard_files(void)
 {
     int fd;

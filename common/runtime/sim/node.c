@@ -127,6 +127,10 @@ void process_keep_memory(void)
 {
 }
 
+void process_trim_memory(void)
+{
+}
+
 void process_fill_standard_files(void)
 {
 }
