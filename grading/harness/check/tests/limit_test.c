@@ -1,8 +1,8 @@
 // limit_test.c - the limit of a search is on the processor time of its runs.
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "grading/harness/check/orphans.h"
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/trial.h"
 #include "grading/harness/check/unit.h"
 
@@ -52,7 +52,7 @@ END_TEST
 
 int main(int argc, char **argv)
 {
-    if (getenv("UNIT_LIST") == NULL) {
+    if (setting("UNIT_LIST") == NULL) {
         orphans_adopt();
         try_search(waits, &waited);
         try_search(spins, &spun);
