@@ -8,6 +8,7 @@
 
 static const double SEARCH_S = 0.25;
 
+// The sleep is what is tested: it outlasts the limit, without processor time.
 static void waits(void *arg)
 {
     (void)arg;
