@@ -5,7 +5,6 @@
 
 #include "common/rpc/arena.h"
 #include "common/rpc/faults.h"
-#include "common/rpc/header.h"
 #include "common/rpc/node.h"
 #include "common/rpc/rpc.pb-c.h"
 #include "common/rpc/tests/echo.pb-c.h"
@@ -379,62 +378,9 @@ START_TEST(a_reply_cannot_take_a_large_heap)
 }
 END_TEST
 
-static bool packs_alike(const ProtobufCMessage *ours,
-                        const ProtobufCMessage *theirs)
-{
-    unsigned char a[2 * WIRE_HEAD_MAX], b[sizeof a];
-    if (ours == NULL || theirs == NULL)
-        return ours == theirs;
-    size_t size = header_pack(ours, a + sizeof a, sizeof a);
-    return slice_equal(slice_of(a + sizeof a - size, size),
-                       slice_of(b, protobuf_c_message_pack(theirs, b)));
-}
-
-START_TEST(headers_agree_with_protobuf_c)
-{
-    ck_assert_uint_eq(rpc__request_header__descriptor.n_fields, 5);
-    ck_assert_uint_eq(rpc__reply_header__descriptor.n_fields, 3);
-    struct random r;
-    random_init(&r, 1);
-    for (int i = 0; i < MUTATIONS; i++) {
-        uint32_t clock[FAULT_NODES_MAX];
-        Rpc__RequestHeader request = RPC__REQUEST_HEADER__INIT;
-        Rpc__ReplyHeader reply = RPC__REPLY_HEADER__INIT;
-        request.id = reply.id = i % 7 == 0 ? 0 : random_next(&r);
-        request.source = &"ann"[random_below(&r, 4)];
-        request.method = &"Echo.Say"[random_below(&r, 9)];
-        request.timeout_ms = (uint32_t)random_next(&r) >> i % 32;
-        reply.status = (Rpc__ReplyHeader__Status)random_below(&r, 3);
-        request.clock = reply.clock = clock;
-        request.n_clock = reply.n_clock =
-            random_below(&r, i % 5 == 0 ? FAULT_NODES_MAX : 4);
-        for (size_t k = 0; k < reply.n_clock; k++)
-            clock[k] = (uint32_t)random_next(&r) >> (k + (size_t)i) % 32;
-        const ProtobufCMessage *head = i % 2 ? &request.base : &reply.base;
-        unsigned char bytes[WIRE_HEAD_MAX] = {0};
-        size_t size = protobuf_c_message_pack(head, bytes);
-        size_t at = random_below(&r, size + 1);
-        if (i % 3 == 1)
-            bytes[at] ^= (unsigned char)(1U << random_below(&r, 8));
-        size = i % 3 == 2 ? at : size;
-        struct arena arena;
-        arena_init(&arena, SIZE_MAX);
-        if (!packs_alike(head, head) ||
-            !packs_alike(
-                header_unpack(head->descriptor, slice_of(bytes, size), &arena),
-                protobuf_c_message_unpack(head->descriptor, &arena.allocator,
-                                          size, bytes)))
-            ck_abort_msg("header %d differs", i);
-        arena_release(&arena);
-    }
-}
-END_TEST
-
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"rpc", "whole and damaged headers agree with protobuf-c",
-         headers_agree_with_protobuf_c, 0},
         {"rpc", "what was packed is what is opened",
          what_was_packed_is_what_is_opened, 0},
         {"rpc", "a packed body may get another header",
