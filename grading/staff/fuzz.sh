@@ -12,7 +12,7 @@ seconds=$1
 shift
 limit=-max_total_time=$seconds
 [ "$seconds" != 0 ] || limit=-runs=0
-copy=$(mktemp -d /tmp/fuzz-XXXXXX)
+copy=$(mktemp -dt fuzz-XXXXXX)
 child=
 trap 'rm -rf "$copy"' EXIT
 trap '[ -z "$child" ] || kill "$child"; exit 130' INT TERM

@@ -1,0 +1,66 @@
+"""Fills the caches of later CI steps while earlier ones leave processors idle.
+
+Many tests mostly wait. Meanwhile, commands run at the lowest priority in a
+copy of the tree. They decide nothing: each step does all of its own work, and
+finds in ccache or in the memory of `tidy` whatever is ready by then.
+"""
+import contextlib
+import glob
+import os
+import shutil
+import signal
+import subprocess
+from collections.abc import Callable, Iterator
+
+from grading.support import record, suites, workbench
+
+TREE = "build/ahead"
+# Where the kernel groups processes by session, the session's priority counts.
+BEGIN = "trap 'kill -KILL 0' TERM; echo 19 >/proc/self/autogroup\n"
+
+
+def start(commands: list[str]) -> "subprocess.Popen[bytes]":
+    scratch = os.path.abspath(f"{TREE}/build")
+    if not os.path.isdir(scratch):
+        workbench.copy(".", TREE, record.sources() + glob.glob(".git"))
+        os.mkdir(scratch)
+    script = BEGIN + "".join(f"({each}) & wait\n" for each in commands)
+    return subprocess.Popen(
+        suites.dying_with_us(["chrt", "--idle", "0", "sh", "-c", script]),
+        cwd=TREE, env={**os.environ, "TMPDIR": scratch},
+        start_new_session=True, stdin=subprocess.DEVNULL,
+        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+
+@contextlib.contextmanager
+def worker() -> Iterator[Callable[[list[str]], None]]:
+    """Gives a function that sets the commands to run, one after the other.
+    Another list kills their process group and starts over."""
+    current: list[str] = []
+    running: "list[subprocess.Popen[bytes]]" = []
+
+    def work_on(commands: list[str]) -> None:
+        if commands == current:
+            return
+        current[:] = commands
+        if running:
+            os.killpg(running[0].pid, signal.SIGKILL)
+            running.pop().wait()
+        try:
+            if commands:
+                running.append(start(commands))
+        except OSError as error:
+            print(f"later steps are not prepared ahead: {error}")
+            shutil.rmtree(TREE, ignore_errors=True)
+
+    lock = record.lock(f"{TREE}.lock")
+    if lock is None:  # another call fills the caches
+        yield lambda commands: None
+        return
+    with lock:
+        shutil.rmtree(TREE, ignore_errors=True)  # of a killed call
+        try:
+            yield work_on
+        finally:
+            work_on([])
+            shutil.rmtree(TREE, ignore_errors=True)
