@@ -64,10 +64,27 @@ def inner_words(line: str) -> frozenset[str]:
     return frozenset(re.split(r"\W+", line)[1:-1])
 
 
-def lines_in(text: str, lines: set[str]) -> set[str]:
+@functools.cache
+def flat_and_words(text: str) -> tuple[str, set[str]]:
+    return " ".join(text.split()), set(re.findall(r"\w+", text))
+
+
+@functools.lru_cache(1)
+def by_word(lines: frozenset[str]) -> dict[str, list[str]]:
+    """Each line under its longest inner word, or under ""."""
+    index: dict[str, list[str]] = {}
+    for line in lines:
+        index.setdefault(max(inner_words(line), key=len, default=""),
+                         []).append(line)
+    return index
+
+
+def lines_in(text: str, lines: frozenset[str]) -> set[str]:
     """Their words rule out most lines, much faster than a search."""
-    flat, words = " ".join(text.split()), set(re.split(r"\W+", text))
-    return {line for line in lines
+    flat, words = flat_and_words(text)
+    index = by_word(lines)
+    return {line for word in index.keys() & {"", *words}
+            for line in index[word]
             if inner_words(line) <= words and line in flat}
 
 
@@ -76,19 +93,20 @@ class Secrets:
     regions: texts of solutions; given: texts of all other code."""
 
     def __init__(self, solutions, given):
-        self.lines, names, strings = set(), set(), set()
+        lines, names, strings = set(), set(), set()
         for text in solutions:
             for line in without_comments(text).splitlines():
                 line = packed(line).strip()
                 if len(line) > LINE_LONGER_THAN:
-                    self.lines.add(line)
+                    lines.add(line)
             names |= names_in(text)
             strings |= strings_in(without_comments(text))
         known = set().union(*(names_in(text) for text in given))
         said = set().union(*(strings_in(without_comments(text))
                              for text in given))
-        self.lines -= lines_in("\n".join(map(without_comments, given)),
-                               self.lines)
+        every = frozenset(lines)
+        self.lines = every.difference(
+            *(lines_in(without_comments(text), every) for text in given))
         self.names = {n for n in names - known if "_" in n.strip("_")}
         self.strings = {s for s in strings - said
                         if sum(map(str.isalpha, FORMAT.sub("", s)))

@@ -67,7 +67,8 @@ def walked(top: str) -> set[str]:
     found = set()
     for base, folders, files in os.walk(top):
         folders[:] = [f for f in folders if f not in NOT_SOURCES]
-        found |= {os.path.relpath(os.path.join(base, f), top) for f in files}
+        below = f"{os.path.relpath(base, top)}/".removeprefix("./")
+        found |= {below + name for name in files}
     return found
 
 
