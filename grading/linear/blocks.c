@@ -96,8 +96,10 @@ static enum decision walk_all(struct values *v, struct blocks *b)
     uint32_t marked = 0;
     uint32_t walked = 0;
     for (uint32_t c = 0; c < v->cluster_count; c++) {
-        if (c + AHEAD < v->cluster_count)
+        if (c + FAR_AHEAD < v->cluster_count) {
+            __builtin_prefetch(&v->clusters[c + FAR_AHEAD]);
             __builtin_prefetch(key_op(&v->ops, v->clusters[c + AHEAD].writer));
+        }
         marked += v->clusters[c].marked;
         if (!v->clusters[c].marked || v->clusters[c].before != NOBODY)
             continue;

@@ -16,6 +16,7 @@ enum {
     NOBODY = UINT32_MAX, // no operation, no cluster
     INITIAL = 0,         // the cluster of what was there at the beginning
     AHEAD = 16,          // records: fetched from memory before their turn comes
+    FAR_AHEAD = 48,      // those whose pointers are followed at AHEAD
 };
 
 // The earliest return and the latest call of some operations.

@@ -442,6 +442,14 @@ static void note_traits(struct traits *t, const struct linear_op *op)
         (op->kind == LINEAR_VPUT || !writes) && op->kind != LINEAR_CAS;
 }
 
+// Fetches both ends from memory. gcc would drop a call that does nothing else.
+__attribute__((always_inline)) static inline void
+expect_op(const struct linear_op *op)
+{
+    __builtin_prefetch(op);
+    __builtin_prefetch(&op->result);
+}
+
 // One pass over the operations, for all that is known of each by itself:
 // memory is what takes the time.
 void values_init(struct values *v, const struct key_ops *k,
@@ -456,8 +464,11 @@ void values_init(struct values *v, const struct key_ops *k,
     add_initial_cluster(v);
     for (uint32_t i = 0; i < k->count; i++) {
         const struct linear_op *op = key_op(k, i);
-        if (i + AHEAD < k->count)
+        if (i + FAR_AHEAD < k->count) {
+            expect_op(key_op(k, i + FAR_AHEAD));
             __builtin_prefetch(key_op(k, i + AHEAD)->argument.data);
+            __builtin_prefetch(&v->clusters[v->tokens.count + AHEAD], 1);
+        }
         note_traits(&v->traits, op);
         if (linear_op_writes(op) && !v->repeated)
             add_token(v, i, op);
@@ -473,8 +484,11 @@ enum decision values_read(struct values *v)
     uint32_t c = INITIAL;
     enum decision d = DECIDED_YES;
     for (uint32_t i = 0; i < v->ops.count && d == DECIDED_YES; i++) {
-        if (i + AHEAD < v->ops.count)
+        if (i + FAR_AHEAD < v->ops.count) {
+            expect_op(key_op(&v->ops, i + FAR_AHEAD));
             __builtin_prefetch(key_op(&v->ops, i + AHEAD)->result.data);
+            __builtin_prefetch(&v->clusters[c + FAR_AHEAD], 1);
+        }
         c += linear_op_writes(key_op(&v->ops, i));
         d = read_op(v, i, c);
     }

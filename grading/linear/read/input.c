@@ -11,6 +11,11 @@
 #include "grading/linear/model.h"
 #include "grading/linear/read/pair.h"
 
+enum {
+    AHEAD = 2048, // bytes: a processor does not fetch the next page by itself
+    CACHE_LINE = 64,
+};
+
 // Files of old Macs, and of some spreadsheets, end lines with a CR alone.
 static int line_end_of(struct slice bytes)
 {
@@ -90,6 +95,10 @@ bool input_each_line(struct input *in,
     int line_end = at < end ? line_end_of(in->bytes) : '\n';
     in->by_lines = true;
     while (at < end) {
+        if (end - at > AHEAD + CACHE_LINE) {
+            __builtin_prefetch(at + AHEAD);
+            __builtin_prefetch(at + AHEAD + CACHE_LINE);
+        }
         const unsigned char *stop = memchr(at, line_end, (size_t)(end - at));
         if (stop == NULL && (in->how->whole_lines || in->how->growing))
             return true;
