@@ -2,7 +2,7 @@
 
 Many tests mostly wait. Meanwhile, commands run at the lowest priority in a
 copy of the tree. They decide nothing: each step does all of its own work, and
-finds in ccache or in the memory of `tidy` whatever is ready by then.
+finds in the caches of compilers and clang-tidy whatever is ready by then.
 """
 import contextlib
 import glob
