@@ -47,16 +47,12 @@ static size_t read_proc(pid_t pid, const char *what, char *text, size_t room)
     return n > 0 ? (size_t)n : 0;
 }
 
-static pid_t parent_of(pid_t pid)
+// waitid fails for any other process, and is far cheaper than reading /proc.
+static bool is_child(pid_t pid)
 {
-    char text[512];
-    int parent = 0;
-    if (read_proc(pid, "stat", text, sizeof text) == 0)
-        return 0;
-    const char *end = strrchr(text, ')'); // a name may hold blanks and ')'
-    if (end == NULL || sscanf(end, ") %*c %d", &parent) != 1)
-        return 0;
-    return (pid_t)parent;
+    siginfo_t info;
+    return waitid(P_PID, (id_t)pid, &info,
+                  WEXITED | WNOHANG | WNOWAIT | __WALL) == 0;
 }
 
 size_t orphans_list(pid_t *pids, size_t room)
@@ -68,7 +64,7 @@ size_t orphans_list(pid_t *pids, size_t room)
     for (struct dirent *e = readdir(proc); e != NULL && count < room;
          e = readdir(proc)) {
         pid_t pid = (pid_t)strtol(e->d_name, NULL, 10);
-        if (pid > 0 && parent_of(pid) == getpid())
+        if (pid > 0 && is_child(pid))
             pids[count++] = pid;
     }
     closedir(proc);

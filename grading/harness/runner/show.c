@@ -98,10 +98,12 @@ struct columns {
 
 static struct columns measure(const struct run *run)
 {
-    struct columns c = {.line = LINE_COLUMNS};
-    int name = 0;
-    for (size_t i = 0; i < run->test_count; i++) {
-        const struct listing *about = &run->tests[i]->about;
+    // Each test is measured once, and not again for every line.
+    static struct columns c = {.line = LINE_COLUMNS};
+    static int name;
+    static size_t measured;
+    for (; measured < run->test_count; measured++) {
+        const struct listing *about = &run->tests[measured]->about;
         c.suite = larger(c.suite, at_most(strlen(about->suite), SUITE_MAX));
         c.part = larger(c.part, at_most(strlen(about->part), PART_MAX));
         name = larger(name, at_most(strlen(about->name), NAME_MAX_COLUMNS));
