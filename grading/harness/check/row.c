@@ -7,6 +7,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/json.h"
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
 
 const char *verdict_text(enum verdict verdict)
@@ -126,9 +127,11 @@ bool listing_read(FILE *in, struct listing *l)
     char *end = about != NULL ? strrchr(about, '}') : NULL;
     if (end != NULL) {
         char *kind = json_text(line, "kind");
+        char *program = json_text(line, "program");
         *l = (struct listing){
             .index = json_number(line, "index"),
-            .alone = strcmp(kind, kind_text(GRADED_LIMIT)) == 0,
+            .alone = strcmp(kind, kind_text(GRADED_LIMIT)) == 0 &&
+                     !setting_is_simulated(program),
             .repetitions = (int)json_number(line, "repetitions"),
             .points = (int)json_number(line, "points"),
             .suite = json_text(line, "suite"),
@@ -139,6 +142,7 @@ bool listing_read(FILE *in, struct listing *l)
         *end = '\0';
         l->about = xstrdup(about);
         free(kind);
+        free(program);
     }
     free(line);
     return end != NULL;

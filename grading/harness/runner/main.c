@@ -4,8 +4,9 @@
 //     run-tests --gdb NODE PROGRAM...
 //     run-tests --trace PROGRAM [-- OPTION...]
 //
-// -j: N tests at the same time; those that measure a limit run alone, after
-// the others. -o: FILE gets a row of JSON for each test and repetition
+// -j: N tests at the same time; with N-M, up to M while processors are idle.
+// Those that measure a limit in real time run alone, after the others.
+// -o: FILE gets a row of JSON for each test and repetition
 // (grading/harness/check/row.h). -e: FILE has the times of earlier runs, from
 // which this one is estimated (estimate.h). -u: runs each program under COMMAND
 // (valgrind).
@@ -69,6 +70,7 @@
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/debug.h"
 #include "grading/harness/runner/estimate.h"
+#include "grading/harness/runner/idle.h"
 #include "grading/harness/runner/judge.h"
 #include "grading/harness/runner/machine.h"
 #include "grading/harness/runner/pool.h"
@@ -210,10 +212,15 @@ static bool parse_parallel(struct run *run, const char *text)
 {
     char *end = NULL;
     long n = strtol(text, &end, 10);
-    run->parallel = (int)n;
-    if (end != text && *end == '\0' && n >= 1 && n <= 1024)
+    long most = *end == '-' ? strtol(end + 1, &end, 10) : n;
+    if (*end == '\0' && n >= 1 && n <= most && most <= 1024) {
+        run->parallel = (int)n;
+        run->extra = (int)(most - n);
         return true;
-    fprintf(stderr, "run-tests: -j is \"%s\": a number of tests is needed\n",
+    }
+    fprintf(stderr,
+            "run-tests: -j is \"%s\": a number of tests is needed, from 1 to "
+            "1024, or a range such as 5-10\n",
             text);
     return false;
 }
@@ -341,15 +348,23 @@ static void read_settings(struct run *run, bool foreground)
     run->time_scale = setting_number("LAB_TIME_SCALE", 1) * run->machine_factor;
 }
 
+static int extra_tests(const struct run *run)
+{
+    struct rlimit threads = {0};
+    getrlimit(RLIMIT_NPROC, &threads);
+    bool has_room = threads.rlim_cur / 2 >= THREADS_LEAST && idle_is_usable();
+    return has_room && !run->keep ? run->extra : 0;
+}
+
 static int test(struct run *run, const char *past)
 {
     show_scale(run);
     if (past != NULL)
         estimate_show(run, past);
     if (go_on(run))
-        pool_run(run, run->parallel, next_beside, judge_test);
+        pool_run(run, run->parallel, extra_tests(run), next_beside, judge_test);
     if (go_on(run))
-        pool_run(run, 1, next_alone, judge_test);
+        pool_run(run, 1, 0, next_alone, judge_test);
     if (past != NULL)
         estimate_keep(run, past);
     return sum_up(run);
@@ -373,7 +388,7 @@ static int run_all(struct run *run, const struct request *r)
     if (r->search != NULL)
         return debug_search(run, r->search, r->out);
     // Which seed a test gets depends on its place.
-    pool_run(run, seeds ? 1 : run->parallel, next_program, judge_listing);
+    pool_run(run, seeds ? 1 : run->parallel, 0, next_program, judge_listing);
     if (process_interrupted() != 0)
         return interrupted();
     if (seeds && run->test_count == 0) {

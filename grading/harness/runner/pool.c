@@ -11,6 +11,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "grading/harness/check/orphans.h"
+#include "grading/harness/runner/idle.h"
 #include "grading/harness/runner/judge.h"
 #include "grading/harness/runner/show.h"
 
@@ -137,14 +138,16 @@ static void look_at_jobs(struct run *run,
     }
 }
 
-void pool_run(struct run *run, int parallel,
+void pool_run(struct run *run, int parallel, int extra,
               struct job *(*next)(struct run *run),
               void (*done)(struct run *run, struct job *job))
 {
-    run->jobs = xcalloc((size_t)parallel, sizeof run->jobs[0]);
+    run->jobs = xcalloc((size_t)(parallel + extra), sizeof run->jobs[0]);
+    struct idle idle = {.most = extra};
     bool more = true;
     while ((more || run->job_count > 0) && process_interrupted() == 0) {
-        while (more && run->job_count < (size_t)parallel) {
+        int allowed = parallel + idle_extra(&idle);
+        while (more && run->job_count < (size_t)allowed) {
             struct job *job = next(run);
             more = job != NULL;
             if (more && start_job(run, job)) {

@@ -12,7 +12,8 @@ void pool_prepare(void);
 // have, or at once if we are interrupted: then nothing runs any more. With
 // run->keep, a test is judged as soon as it has reported a failure, and ends
 // when the user has looked at it (job->told).
-void pool_run(struct run *run, int parallel,
+// Up to `extra` more run while processors are idle (idle.h).
+void pool_run(struct run *run, int parallel, int extra,
               struct job *(*next)(struct run *run),
               void (*done)(struct run *run, struct job *job));
 

@@ -61,6 +61,7 @@ struct job {
 
 struct run {
     int parallel;
+    int extra; // more tests at a time, while processors are idle
     const char *under[UNDER_MAX]; // valgrind and its options
     size_t under_count;
     const char *const *programs;

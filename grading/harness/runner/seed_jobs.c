@@ -138,8 +138,8 @@ static void end_again(struct run *run, struct job *job)
 void deal_run(struct run *run)
 {
     make_round(run);
-    pool_run(run, run->parallel, next_unit, end_unit);
+    pool_run(run, run->parallel, 0, next_unit, end_unit);
     if (run->deal.hunt && run->tally.failed > 0)
-        pool_run(run, 1, next_again, end_again);
+        pool_run(run, 1, 0, next_again, end_again);
     free(run->deal.round);
 }

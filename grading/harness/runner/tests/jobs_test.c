@@ -232,7 +232,7 @@ END_TEST
 START_TEST(limits_are_measured_alone)
 {
     char text[OUTPUT_MAX];
-    const char *const words[] = {"-j", "3", NULL};
+    const char *const words[] = {"-j", "3-6", NULL};
     ck_assert_msg(run_victims("limits", words, NULL, text) == 0, "%s", text);
     assert_last_line(text, "\n3 passed, 0 failed\n");
 }
@@ -255,6 +255,11 @@ END_TEST
 START_TEST(senseless_calls_are_refused)
 {
     char text[OUTPUT_MAX];
+    const char *const ranges[] = {"3-2", "0-2", "2-", "2-3-4", "2-1025"};
+    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++) {
+        const char *const words[] = {"-j", ranges[i], NULL};
+        ck_assert_int_eq(run_victims("plain", words, NULL, text), 2);
+    }
     const char *const bad_j[] = {"-j", "many", NULL};
     ck_assert_int_eq(run_victims("plain", bad_j, NULL, text), 2);
     assert_said(text, "-j is \"many\"");

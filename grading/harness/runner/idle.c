@@ -1,0 +1,79 @@
+#include "grading/harness/runner/idle.h"
+
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/runtime/clock.h"
+
+enum {
+    SPAN_MS = 100,
+    IDLE_PERCENT = 20,
+    LINE_BYTES = 256,
+    // proc(5): user, nice, system, idle, iowait, irq, softirq, steal.
+    COLUMNS = 8,
+    IDLE_COLUMN = 3,
+};
+
+// Returns "" if the file cannot be read.
+static const char *first_line(const char *path, char line[LINE_BYTES])
+{
+    FILE *in = fopen(path, "re");
+    if (in == NULL)
+        return "";
+    const char *got = fgets(line, LINE_BYTES, in);
+    fclose(in);
+    return got != NULL ? got : "";
+}
+
+// Without a quota, the file begins with "max" (cgroup v2) or "-1" (v1).
+static bool has_quota(const char *path)
+{
+    char line[LINE_BYTES];
+    return strtol(first_line(path, line), NULL, 10) > 0;
+}
+
+bool idle_is_usable(void)
+{
+    cpu_set_t ours;
+    return sched_getaffinity(0, sizeof ours, &ours) == 0 &&
+           CPU_COUNT(&ours) >= sysconf(_SC_NPROCESSORS_ONLN) &&
+           !has_quota("/sys/fs/cgroup/cpu.max") &&
+           !has_quota("/sys/fs/cgroup/cpu/cpu.cfs_quota_us");
+}
+
+void idle_update(struct idle *idle, const char *line)
+{
+    uint64_t ticks = 0;
+    uint64_t idle_ticks = 0;
+    const char *at = line + strcspn(line, " ");
+    for (int column = 0; column < COLUMNS; column++) {
+        char *end = NULL;
+        uint64_t count = strtoull(at, &end, 10);
+        at = end;
+        ticks += count;
+        if (column == IDLE_COLUMN)
+            idle_ticks = count;
+    }
+    bool has_time = idle->ticks > 0 && ticks > idle->ticks &&
+                    100 * (idle_ticks - idle->idle_ticks) >=
+                        IDLE_PERCENT * (ticks - idle->ticks);
+    if (has_time && idle->extra < idle->most)
+        idle->extra++;
+    if (!has_time && idle->extra > 0)
+        idle->extra--;
+    idle->ticks = ticks;
+    idle->idle_ticks = idle_ticks;
+}
+
+int idle_extra(struct idle *idle)
+{
+    if (idle->most > 0 && clock_now_ms() - idle->read_ms >= SPAN_MS) {
+        char line[LINE_BYTES];
+        idle_update(idle, first_line("/proc/stat", line));
+        idle->read_ms = clock_now_ms();
+    }
+    return idle->extra;
+}

@@ -1,0 +1,28 @@
+// idle.h - how many extra tests the processors have time for. Most tests wait
+// for ticks, so a fixed number at a time leaves processors idle.
+#ifndef GRADING_RUNNER_IDLE_H
+#define GRADING_RUNNER_IDLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+// Starts zeroed, except for `most`.
+struct idle {
+    int most;
+    int extra; // 0 to most
+    int64_t read_ms;
+    uint64_t ticks; // of all processors, at that time
+    uint64_t idle_ticks;
+};
+
+// False if a CPU quota or an affinity mask keeps us from idle processors.
+bool idle_is_usable(void);
+
+// Reads /proc/stat, at most ten times a second, and returns idle->extra.
+int idle_extra(struct idle *idle);
+
+// Takes a first line of /proc/stat. `extra` grows by one if a fifth of the time
+// since the previous line was idle, and otherwise shrinks by one.
+void idle_update(struct idle *idle, const char *line);
+
+#endif

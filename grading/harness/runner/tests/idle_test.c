@@ -1,0 +1,73 @@
+// idle_test.c - which tests may run beside others, and how many.
+#include <check.h>
+#include <sched.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "grading/harness/check/row.h"
+#include "grading/harness/check/unit.h"
+#include "grading/harness/runner/idle.h"
+
+START_TEST(extra_tests_follow_idle_time)
+{
+    const struct {
+        const char *line;
+        int extra;
+    } steps[] = {
+        {"cpu  0 0 0 900 0 0 0 0 0 0", 0}, // since the boot: says nothing
+        {"cpu  16 0 0 904 0 0 0 0 0 0", 1},
+        {"cpu  16 0 0 924 0 0 0 0 0 0", 2},
+        {"cpu  16 0 0 944 0 0 0 0 0 0", 2},  // the most
+        {"cpu  16 0 0 947 0 0 0 17 0 0", 1}, // taken by the hypervisor
+        {"cpu  16 0 0 947 0 0 0 17 0 0", 0}, // the kernel does not count
+        {"", 0},
+    };
+    struct idle idle = {.most = 2};
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        idle_update(&idle, steps[i].line);
+        ck_assert_msg(idle.extra == steps[i].extra, "%d extra after line %zu",
+                      idle.extra, i);
+    }
+}
+END_TEST
+
+START_TEST(other_processors_do_not_count)
+{
+    long processors = sysconf(_SC_NPROCESSORS_ONLN);
+    cpu_set_t one = {0};
+    CPU_SET((size_t)sched_getcpu(), &one);
+    ck_assert_int_eq(sched_setaffinity(0, sizeof one, &one), 0);
+    ck_assert(processors == 1 || !idle_is_usable());
+}
+END_TEST
+
+START_TEST(simulated_limits_run_beside_others)
+{
+    char lines[] =
+        "{\"suite\": \"s\", \"program\": \"a_test\", \"kind\": \"limit\"}\n"
+        "{\"suite\": \"s\", \"program\": \"a_test-sim\", \"kind\": "
+        "\"limit\"}\n";
+    FILE *in = fmemopen(lines, strlen(lines), "r");
+    for (int i = 0; i < 2; i++) {
+        struct listing test;
+        ck_assert(listing_read(in, &test));
+        ck_assert(test.alone == (i == 0));
+        listing_release(&test);
+    }
+    fclose(in);
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    const struct unit_test tests[] = {
+        {"runner", "more tests start only while processors are idle",
+         extra_tests_follow_idle_time, 0},
+        {"runner", "processors outside of the affinity mask do not count",
+         other_processors_do_not_count, 0},
+        {"runner", "a simulated limit runs beside other tests",
+         simulated_limits_run_beside_others, 0},
+    };
+    return unit_main(argc, argv, "idle processors", tests,
+                     sizeof tests / sizeof tests[0]);
+}
