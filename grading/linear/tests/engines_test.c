@@ -49,12 +49,15 @@ static void expect_verdict(const struct linear_history *h,
     enum linear_verdict verdict = linear_check(h, &o, &r);
     if (engine == LINEAR_BLOCKS && verdict == LINEAR_UNKNOWN)
         return; // it may say so
-    if (verdict != wanted)
-        print_small(h);
-    ck_assert_msg(verdict == wanted, "engine %d says %d, the oracle %d",
-                  (int)engine, (int)verdict, (int)wanted);
-    ck_assert((verdict == LINEAR_YES) == (r.why == LINEAR_FINE));
-    ck_assert(verdict == LINEAR_YES || r.witness_count > 0);
+    // An assertion that holds costs a write to a file, and there are millions.
+    if (verdict == wanted &&
+        (verdict == LINEAR_YES) == (r.why == LINEAR_FINE) &&
+        (verdict == LINEAR_YES || r.witness_count > 0))
+        return;
+    print_small(h);
+    ck_abort_msg("engine %d says %d (reason %d, %zu witnesses), the oracle %d",
+                 (int)engine, (int)verdict, (int)r.why, r.witness_count,
+                 (int)wanted);
 }
 
 static void check_all(const struct linear_history *h, bool good)
@@ -66,8 +69,9 @@ static void check_all(const struct linear_history *h, bool good)
         struct linear_options o = {.engine = e};
         size_t count;
         size_t *order = linear_witness(h, 0, &o, &count);
-        if (e != LINEAR_BLOCKS)
-            ck_assert((order != NULL) == good);
+        if (e != LINEAR_BLOCKS && (order != NULL) != good)
+            ck_abort_msg("engine %d finds %s order", (int)e,
+                         good ? "no" : "an");
         free(order);
     }
 }
