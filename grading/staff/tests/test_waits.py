@@ -1,0 +1,43 @@
+"""Tests `make waits` on a repository whose search only prints a count."""
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from grading.staff.bench import waits
+from handout.labs import TOP
+
+
+@pytest.fixture
+def history(scratch):
+    for recipe in ("false", "echo holds in all 1",
+                   "echo holds in all 1,000,000"):
+        Path(scratch, "Makefile").write_text(f"search:\n\t@{recipe}\n")
+        subprocess.run("git init -q && git add . && git -c user.name=t -c "
+                       "user.email=t@example.org commit -qm t", shell=True,
+                       cwd=scratch, check=True)
+    return scratch
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("settings, status, text", (
+    ({}, 0, "0.00 (0.00-0.00)\n"),
+    ({"BASE": "HEAD~2"}, 2, "has failed in BASE"),
+    ({"BASE": "nowhere"}, 2, "BASE=nowhere"),
+    ({"ONLY": "moon"}, 2, "ONLY=moon"), ({"N": "0"}, 2, "N=0")))
+def test_two_commits_are_compared(history, settings, status, text):
+    run = subprocess.run(
+        [sys.executable, "-Bm", waits.__name__], cwd=history, text=True,
+        env={**os.environ, "PYTHONPATH": TOP, "BASE": "HEAD~", "N": "1",
+             "ONLY": "search, lab 2", **settings}, capture_output=True)
+    assert run.returncode == status and text in run.stdout + run.stderr
+    assert not os.path.exists(f"{history}/build/waits")
+
+
+@pytest.mark.parametrize("seconds, met", ((6, True), (7, False)))
+def test_a_goal_is_an_upper_limit(monkeypatch, seconds, met):
+    monkeypatch.setattr(waits, "call", lambda *_: None)
+    monkeypatch.setattr(waits, "cost", lambda _, tree: tree)
+    assert waits.compare(waits.ROWS[0], seconds, 10, True) == met
