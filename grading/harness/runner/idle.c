@@ -35,13 +35,30 @@ static bool has_quota(const char *path)
     return strtol(first_line(path, line), NULL, 10) > 0;
 }
 
+// With cgroup v2, the quota of any group above ours applies too.
+static bool group_has_quota(void)
+{
+    char line[LINE_BYTES] = "";
+    first_line("/proc/self/cgroup", line);
+    if (strncmp(line, "0::", 3) != 0)
+        return has_quota("/sys/fs/cgroup/cpu/cpu.cfs_quota_us");
+    for (char *end = strchrnul(line, '\n'); end != NULL;
+         end = strrchr(line, '/')) {
+        char path[2 * LINE_BYTES];
+        *end = '\0';
+        snprintf(path, sizeof path, "/sys/fs/cgroup%s/cpu.max", line + 3);
+        if (has_quota(path))
+            return true;
+    }
+    return false;
+}
+
 bool idle_is_usable(void)
 {
     cpu_set_t ours;
     return sched_getaffinity(0, sizeof ours, &ours) == 0 &&
            CPU_COUNT(&ours) >= sysconf(_SC_NPROCESSORS_ONLN) &&
-           !has_quota("/sys/fs/cgroup/cpu.max") &&
-           !has_quota("/sys/fs/cgroup/cpu/cpu.cfs_quota_us");
+           !group_has_quota();
 }
 
 void idle_update(struct idle *idle, const char *line)
