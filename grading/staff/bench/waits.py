@@ -58,9 +58,9 @@ class Failed(Exception):
 def call(tree: str, command: str) -> None:
     # When timeout(1) is terminated, it ends the whole process group.
     words = ["timeout", "-k", "10", "1h", "sh", "-c", command]
-    if ci.follow(suites.dying_with_us(words), LOG, False, tree) != 0:
-        raise Failed(f"`{command}` has failed in {os.path.basename(tree)}; "
-                     f"{LOG} ends with:\n{suites.tail(LOG)}")
+    if ci.follow(words, LOG, False, tree) != 0:
+        raise Failed(f"`{command}` has failed in {tree}/; {LOG} ends with:\n"
+                     + (suites.tail(LOG) or "nothing (is the disk full?)"))
 
 
 def cost(row: Row, tree: str) -> float:
@@ -72,7 +72,7 @@ def cost(row: Row, tree: str) -> float:
     seconds = clock() - begun
     if row.unit != PER_RUN:
         return seconds
-    with open(LOG, encoding="utf-8") as log:
+    with open(LOG, encoding="utf-8", errors="replace") as log:
         runs = re.findall(r"holds in all (\d+)", log.read().replace(",", ""))
     if not runs:
         raise Failed(f"`{row.command}` has reported no runs in {LOG}")
