@@ -378,7 +378,8 @@ char *json_text(const char *object, const char *name)
     char *plain = xmalloc(text.size + 1);
     size_t size = 0;
     const char *why;
-    if (!json_unescape((unsigned char *)plain, text, &size, &why))
+    if (text.size > 0 && // a missing field has no data
+        !json_unescape((unsigned char *)plain, text, &size, &why))
         size = 0;
     plain[size] = '\0';
     return plain;
