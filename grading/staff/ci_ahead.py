@@ -10,6 +10,7 @@ import os
 import shutil
 import signal
 import subprocess
+import zlib
 from collections.abc import Callable, Iterator
 
 from grading.support import record, suites, workbench
@@ -19,12 +20,18 @@ TREE = "build/ahead"
 BEGIN = "trap 'kill -KILL 0' TERM; echo 19 >/proc/self/autogroup\n"
 
 
+def mark_of(command: str) -> str:
+    """The file in TREE that says that the command has ended."""
+    return f"build/ended-{zlib.crc32(command.encode())}"
+
+
 def start(commands: list[str]) -> "subprocess.Popen[bytes]":
     scratch = os.path.abspath(f"{TREE}/build")
     if not os.path.isdir(scratch):
         workbench.copy(".", TREE, record.sources() + glob.glob(".git"))
         os.mkdir(scratch)
-    script = BEGIN + "".join(f"({each}) & wait\n" for each in commands)
+    script = BEGIN + "".join(f"({each}) & wait; : >{mark_of(each)}\n"
+                             for each in commands)
     return subprocess.Popen(
         suites.dying_with_us(["chrt", "--idle", "0", "sh", "-c", script]),
         cwd=TREE, env={**os.environ, "TMPDIR": scratch},
@@ -35,12 +42,16 @@ def start(commands: list[str]) -> "subprocess.Popen[bytes]":
 @contextlib.contextmanager
 def worker() -> Iterator[Callable[[list[str]], None]]:
     """Gives a function that sets the commands to run, one after the other.
-    Another list kills their process group and starts over."""
+    A change among those that have not ended kills their process group, and
+    starts them again."""
     current: list[str] = []
     running: "list[subprocess.Popen[bytes]]" = []
 
     def work_on(commands: list[str]) -> None:
-        if commands == current:
+        ended = [each for each in commands + current
+                 if os.path.exists(f"{TREE}/{mark_of(each)}")]
+        commands = [each for each in commands if each not in ended]
+        if commands and commands == [c for c in current if c not in ended]:
             return
         current[:] = commands
         if running:
