@@ -45,8 +45,13 @@ ROWS = [
       for lab, suite in ((1, "apps"), (3, "acceptor"))),
     *(Row(f"search, lab {lab}", f"make search LAB={lab}", PER_RUN, 0.5, 3,
           prepare=f"make search LAB={lab} K=0") for lab in (2, 3)),
-    *(Row(f"grading, lab {lab}", f"make grade-time LAB={lab} N=1", PROCESSOR,
-          0.5, 1, prepare=f"make grade-time LAB={lab} N=1")
+    # The key stays: with a new one the reference would take its checks again,
+    # which it does only once for a class.
+    *(Row(f"grading, lab {lab}",
+          f"grading/grade {lab} build/samples/perfect-{lab}"
+          f" --out build/grade/perfect-{lab}", PROCESSOR, 0.5, 1,
+          prepare=f"make grade-time LAB={lab} N=1",
+          reset=f"cd build/grade/perfect-{lab} && rm -r runs students")
       for lab in (2, 3, 4)),
 ]
 
