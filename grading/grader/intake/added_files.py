@@ -16,7 +16,7 @@ def left_out(lab: Lab, files: Mapping[str, bytes]) -> dict[str, str]:
     """Path -> why, for those that are not graded. files: a submission's, by
     their paths in the tree."""
     added = sorted(set(files) - set(lab.owned))
-    if not added or not lab.has_rule:
+    if not added or not lab.features.added_files:
         return {}
     given = {path: lab.read(path) for path in lab.given - lab.unshipped
              if path.startswith(lab.folder + "/")

@@ -37,8 +37,7 @@ Participant 103,Max Roe,max@u.example,No submission,7,200.00,Yes,-,-,
 LAB: typing.Any = types.SimpleNamespace(
     number="1", name="1", parts=["I", "II"], release="r1", given={"Makefile"},
     root=".", safety_cap=None)
-ABOUT = types.SimpleNamespace(sandbox="in a box", machine=2.26, seconds=7200,
-                              processor=9000)
+ABOUT = types.SimpleNamespace(machine=2.26, seconds=7200, processor=9000)
 NONE = overrides.Overrides()
 TESTS: list[dict[str, typing.Any]] = [
     {"suite": "s", "name": "n", "part": "I", "points": 3, "kind": "safety",
@@ -113,7 +112,7 @@ def a_graded(name: str, word: str = "fail", why: str = "",
     for test, verdict in zip(tests, ("fail", "pass")):
         run = {"block": "<script>alert(1)</script>", "message": "", "seed": 7,
                "submission": name, "test": test.title, "repetition": 1,
-               "attempt": "graded", "verdict": verdict}
+               "attempt": "graded", "verdict": verdict, "sandbox": True}
         graded.runs.append(run)
         graded.outcomes[test.title] = judge.Outcome(
             word if verdict == "fail" else "pass", run, why)

@@ -128,7 +128,7 @@ def test_check(place, check):
     same("another machine tries for itself",
          m.grade("parts/part-2-of-2", "2/2"), [], True)
     said = merge.merge(f"{place}/parts", "2", [])
-    assert said.endswith("no fault: bob"), "merge names who was left"
+    assert "no fault: bob\n" in said, "merge names who was left"
     same("a working machine's finding stays", m.grade("out"), ["bob"], False)
     for path in glob.glob(f"{place}/out/runs/{check}-*"):
         row = runs.read_json(path)

@@ -1,13 +1,18 @@
 """Tests that a submission for any assignment of any release is graded
 with the tests of that release, and so keeps its points."""
+import re
+from pathlib import Path
+
 import pytest
 
-from grading.grader.intake import lab_releases
+from grading.grader.base.errors import Bad
+from grading.grader.intake import features, lab_releases
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.tests.builders import file_of
+from grading.support import record, workbench
 
 # Not read from grading/staff/releases, so that a line lost there is noticed.
-HANDED_OUT = ("09d3807", "ac4519a", "92518070")
+HANDED_OUT = ("09d3807", "ac4519a", "92518070", "442a6d0c")
 
 
 def tests_of(lab: Lab) -> dict[str, bytes]:
@@ -40,8 +45,24 @@ def test_each_release_keeps_its_tests(place, number):
 
 
 @pytest.mark.slow
-def test_searches_count_from_the_third_release_on(place):
-    roots = [lab_releases.export(lab_releases.commit_of(commit), place)
-             for commit in HANDED_OUT]
-    assert [bool(Lab("2", root).worlds) for root in (*roots, ".")] == [
-        False, False, True, True]
+def test_features_of_releases_that_declare_none(place):
+    found = [features.of(lab_releases.export(lab_releases.commit_of(commit),
+                                             place)) for commit in HANDED_OUT]
+    assert [sum(each) for each in found] == [0, 4, 6, 8]
+    assert [each.searches for each in found] == [False, False, True, True]
+
+
+def test_comments_do_not_change_features(place):
+    workbench.copy(".", place, [path for path in record.sources()
+                                if not path.startswith(("docs", "lab5"))])
+    for path in Path(place, "grading").rglob("*.h"):
+        path.write_bytes(re.sub(rb"(?m)^//.*", b"", path.read_bytes()))
+    assert all(Lab("2", place).features) and not all(
+        features.probe(Path(place)))
+
+
+@pytest.mark.parametrize("text", ("", "[]", '{"searches": true}'))
+def test_a_damaged_list_of_features_is_refused(place, text):
+    workbench.lay({features.FILE: text.encode()}, place)
+    with pytest.raises(Bad, match=features.FILE):
+        features.of(place)
