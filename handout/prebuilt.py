@@ -9,7 +9,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from grading.support import suites
+from grading.support import processors, suites
 
 NATIVE = os.uname().machine
 MACHINES = sorted({"x86_64", "aarch64", NATIVE})
@@ -77,7 +77,7 @@ def archives(objects: dict[str, list[str]], base: str) -> dict[str, bytes]:
         if not suites.make(
                 [*(path for each in paths.values() for path in each),
                  "VARIANT=release", f"CC={compiler}", f"CPPFLAGS={CPPFLAGS}",
-                 f"CFLAGS={CFLAGS}"], f"{base}/log", os.cpu_count(), base):
+                 f"CFLAGS={CFLAGS}"], f"{base}/log", processors.count(), base):
             raise Failed(Path(base, "log").read_text(errors="replace"))
         for directory, each in paths.items():
             made[f"{directory}/{name(machine)}"] = pack(each, base, machine)

@@ -8,7 +8,7 @@ import sys
 import tempfile
 from typing import Any
 
-from grading.support import suites
+from grading.support import processors, suites
 from handout import assignments, labs, owned, texts, tree
 
 
@@ -26,7 +26,7 @@ def rows(number: int, paths: list[str]) -> list[dict[str, Any]]:
     goals = [*programs, f"LAB={tree.name_of(number)}"]
     with tempfile.TemporaryDirectory() as scratch:
         log = f"{scratch}/log"
-        if programs and not suites.make(goals, log, os.cpu_count()):
+        if programs and not suites.make(goals, log, processors.count()):
             raise tree.Unusable("the tests do not build:\n"
                                 + suites.tail(log, 20))
         return [test.about for test in suites.tests_of(programs, log)

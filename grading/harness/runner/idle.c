@@ -1,5 +1,6 @@
 #include "grading/harness/runner/idle.h"
 
+#include <limits.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,22 +36,38 @@ static bool has_quota(const char *path)
     return strtol(first_line(path, line), NULL, 10) > 0;
 }
 
-// With cgroup v2, the quota of any group above ours applies too.
-static bool group_has_quota(void)
+// The quota of any group above this one applies too. Shortens `group`.
+static bool group_has_quota(const char *mount, char *group, const char *file)
 {
-    char line[LINE_BYTES] = "";
-    first_line("/proc/self/cgroup", line);
-    if (strncmp(line, "0::", 3) != 0)
-        return has_quota("/sys/fs/cgroup/cpu/cpu.cfs_quota_us");
-    for (char *end = strchrnul(line, '\n'); end != NULL;
-         end = strrchr(line, '/')) {
-        char path[2 * LINE_BYTES];
+    for (char *end = strchrnul(group, '\n'); end != NULL;
+         end = strrchr(group, '/')) {
+        char path[PATH_MAX];
         *end = '\0';
-        snprintf(path, sizeof path, "/sys/fs/cgroup%s/cpu.max", line + 3);
+        snprintf(path, sizeof path, "%s%s/%s", mount, group, file);
         if (has_quota(path))
             return true;
     }
     return false;
+}
+
+bool idle_has_quota(const char *groups, const char *mount)
+{
+    FILE *in = fopen(groups, "re");
+    if (in == NULL)
+        return false;
+    char v1[PATH_MAX];
+    snprintf(v1, sizeof v1, "%s/cpu", mount);
+    bool found = false;
+    char line[PATH_MAX]; // ID:CONTROLLERS:GROUP
+    while (!found && fgets(line, sizeof line, in) != NULL) {
+        char *group = strstr(line, ":/");
+        if (strncmp(line, "0::/", 4) == 0)
+            found = group_has_quota(mount, group + 1, "cpu.max");
+        else if (group && (strstr(line, "cpu:/") || strstr(line, ":cpu,")))
+            found = group_has_quota(v1, group + 1, "cpu.cfs_quota_us");
+    }
+    fclose(in);
+    return found;
 }
 
 bool idle_is_usable(void)
@@ -58,7 +75,7 @@ bool idle_is_usable(void)
     cpu_set_t ours;
     return sched_getaffinity(0, sizeof ours, &ours) == 0 &&
            CPU_COUNT(&ours) >= sysconf(_SC_NPROCESSORS_ONLN) &&
-           !group_has_quota();
+           !idle_has_quota("/proc/self/cgroup", "/sys/fs/cgroup");
 }
 
 void idle_update(struct idle *idle, const char *line)

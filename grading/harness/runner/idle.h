@@ -18,6 +18,9 @@ struct idle {
 // False if a CPU quota or an affinity mask keeps us from idle processors.
 bool idle_is_usable(void);
 
+// Whether a cgroup that the file `groups` names has a quota below `mount`.
+bool idle_has_quota(const char *groups, const char *mount);
+
 // Reads /proc/stat, at most ten times a second, and returns idle->extra.
 int idle_extra(struct idle *idle);
 

@@ -1,6 +1,7 @@
 // idle_test.c - which tests may run beside others, and how many.
 #include <check.h>
 #include <sched.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -41,6 +42,23 @@ START_TEST(other_processors_do_not_count)
 }
 END_TEST
 
+START_TEST(quotas_of_enclosing_groups_count)
+{
+    char place[] = "/tmp/idle-XXXXXX";
+    ck_assert(mkdtemp(place) != NULL && chdir(place) == 0);
+    const char *make =
+        "mkdir -p a cpu/b && echo 1 2 >a/cpu.max && "
+        "echo 1 >cpu/b/cpu.cfs_quota_us && echo 0::/a/job >v2 && "
+        "printf '3:pids:/\\n2:cpu,cpuacct:/b/job\\n' >v1 && "
+        "printf '2:cpuset:/b\\n1:cpu:/a\\n0::/b\\n' >free";
+    ck_assert_int_eq(system(make), 0);
+    bool found[] = {idle_has_quota("v2", "."), idle_has_quota("v1", "."),
+                    idle_has_quota("free", ".")};
+    ck_assert_int_eq(system("rm -r a cpu v1 v2 free") | rmdir(place), 0);
+    ck_assert(found[0] && found[1] && !found[2]);
+}
+END_TEST
+
 START_TEST(simulated_limits_run_beside_others)
 {
     char lines[] =
@@ -65,6 +83,8 @@ int main(int argc, char **argv)
          extra_tests_follow_idle_time, 0},
         {"runner", "processors outside of the affinity mask do not count",
          other_processors_do_not_count, 0},
+        {"runner", "the quota of an enclosing cgroup counts",
+         quotas_of_enclosing_groups_count, 0},
         {"runner", "a simulated limit runs beside other tests",
          simulated_limits_run_beside_others, 0},
     };
