@@ -6,6 +6,7 @@ from argparse import Namespace
 from collections.abc import Callable
 from pathlib import Path
 
+from grading.grader.base import terminal
 from grading.grader.base.errors import Bad
 from grading.grader.base.text import clean
 from grading.grader.commands import dispatch, export, replay
@@ -95,8 +96,8 @@ def refresh(deadlines: list[Deadline]) -> dict[str, Book]:
                 each.out, each.number,
                 overrides.read(f"{each.out}/overrides.csv"))
         if book.changed:
-            print(f"lab {each.name}: points changed: "
-                  + clean("; ".join(book.changed)))
+            terminal.say(f"lab {each.name}: points changed: "
+                         + "; ".join(book.changed))
     return books
 
 
@@ -191,10 +192,10 @@ def drafted(term: Term, name: str, upgrade: bool = False) -> Edition:
 
 def describe(term: Term, edition: Edition) -> None:
     for each in term.deadlines_of(term.labs[edition.name]):
-        print(clean(
+        terminal.say(
             f"lab {each.name}: due {datetimes.said(each.due)}; parts "
             f"{', '.join(publish.parts_of(each, edition))}; weight "
-            f"{each.weight:g}; points {publish.worth(each, edition)}"))
+            f"{each.weight:g}; points {publish.worth(each, edition)}")
 
 
 def check(term: Term, args: Namespace) -> int:
@@ -209,7 +210,8 @@ def check(term: Term, args: Namespace) -> int:
         elif edition.course != editions.installed():
             print("  handed out with another release of the course, which "
                   "still grades it")
-    print(*publish.late_rules(term) or ["Late work loses no points."])
+    terminal.say(" ".join(publish.late_rules(term)) or
+                 "Late work loses no points.")
     return 0
 
 
@@ -225,14 +227,18 @@ def tests(term: Term, args: Namespace, name: str, file: str = "") -> int:
         write_whole(copy + file, lab.read(given[file]))
         print(f"{copy}{file} now replaces the course's file")
         return 0
+    rows = []
     for test in sorted(edition.tests,
                        key=lambda test: edition.parts.index(test["part"])):
         points = edition.points[test["title"]]
         if points or test["points"]:
             shown = "drop" if points == scheme.DROPPED else points
-            print(clean(f"{test['part']:4}{shown:>5}  "
-                        f"{os.path.basename(test['program']) + '.c':24}"
-                        f"{test['title']}{' (hidden)' * test['hidden']}"))
+            rows.append(terminal.Row(
+                os.path.basename(test["program"]) + ".c",
+                [test["part"], str(shown)],
+                test["title"] + " (hidden)" * test["hidden"]))
+    print(*terminal.table(terminal.Row("file", ["part", "points"], "test"),
+                          rows), sep="\n")
     return 0
 
 

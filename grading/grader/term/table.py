@@ -7,6 +7,7 @@ no points yet, the total is unknown.
 import dataclasses
 from collections.abc import Iterator
 
+from grading.grader.base import terminal
 from grading.grader.base.text import clean
 from grading.grader.exports.course_systems import TOTAL
 from grading.grader.formats import datetimes
@@ -134,14 +135,12 @@ class Table:
                 row.total, row.free_days]
 
     def text(self) -> str:
-        titles = self.titles()
-        lines = [("", titles, ""), (
-            "weight", [number(d.weight) for d in self.term.deadlines], ""), *(
-            (row.person.name, [number(v) for v in self.values(row)],
-             "; ".join(row.notes)) for row in self.rows.values())]
-        return "\n".join((gradebook.padded(clean(name), 24) + "  ".join(
-            cell.rjust(len(title)) for cell, title in zip(cells, titles))
-            + f"  {note}").rstrip() for name, cells, note in lines)
+        weights = [number(each.weight) for each in self.term.deadlines]
+        return "\n".join(terminal.table(terminal.Row("", self.titles()), [
+            terminal.Row("weight", [*weights, "", ""]),
+            *(terminal.Row(row.person.name, list(map(number, self.values(row))),
+                           "; ".join(row.notes))
+              for row in self.rows.values())]))
 
     def _html_row(self, row: Row) -> str:
         cells = list(map(class_page.number_cell, self.values(row)))
