@@ -47,7 +47,8 @@ def on_post_build(config: Any) -> None:
     site = Path(config["site_dir"])
     index = (site / "search/search_index.json").read_text("utf-8")
     worker = next(site.glob("assets/javascripts/workers/search*.js"))
+    # Material 9 loads this file by itself; version 8 looks for __search.
+    (site / "search/search_index.js").write_text(f"var __index = {index};",
+                                                 "utf-8")
     (site / "search/offline.js").write_text(
-        f"var __search = {{index: Promise.resolve({index}), worker: URL."
-        f"createObjectURL(new Blob([{json.dumps(worker.read_text('utf-8'))}]))"
-        "};", "utf-8")
+        f"var __worker = {json.dumps(worker.read_text('utf-8'))};", "utf-8")
