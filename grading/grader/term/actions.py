@@ -9,7 +9,7 @@ from pathlib import Path
 from grading.grader.base import terminal
 from grading.grader.base.errors import Bad
 from grading.grader.base.text import clean
-from grading.grader.commands import dispatch, export, replay
+from grading.grader.commands import dispatch, doctor, export, replay
 from grading.grader.exports import course_systems
 from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.term_settings import FILE, Deadline, Term, nearest
@@ -148,6 +148,16 @@ def in_term(term: Term, args: Namespace) -> int:
         start_manual(deadline)
         refresh(term.deadlines[at + 1:] if term.free_days else [])
     return status
+
+
+def examine(term: Term, args: Namespace) -> int:
+    """`grade doctor`, for a deadline's edition, even before it is handed out."""
+    args.name, args.out = args.name or term.deadlines[0].name, None
+    lab = deadline_of(term, args).lab
+    handed_out = editions.history(term, lab.name)
+    given = editions.lab_of(term, handed_out[-1] if handed_out else
+                            editions.draft(term, lab))
+    return doctor.examine(given.number, None, given)
 
 
 def lock(term: Term) -> contextlib.AbstractContextManager[object]:

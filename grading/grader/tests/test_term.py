@@ -90,6 +90,25 @@ def grade_class(lab):
     assert "a tilde ends a word" in page and "one~two" not in page
 
 
+def other_entry_points(monkeypatch):
+    """This sbatch runs each job at once, as the only one of its array."""
+    workbench.lay({"sbatch": b"""#!/bin/sh
+for word; do case $word in --output=*) log=${word#*=} ;; esac; done
+echo 7; SLURM_ARRAY_TASK_ID=1 sh -c "$word" >"$log" 2>&1"""}, "../bin")
+    os.chmod("../bin/sbatch", 0o755)
+    hand_in("../c", "cy", "05", {"junk.7z": b"7z\xbc\xaf\x27\x1c"})
+    shutil.copytree(".", "../Ann's term")
+    run = subprocess.run(
+        [f"{TOP}/grading/slurm", "1-a", "../c", "--parts", "1"],
+        cwd="../Ann's term", capture_output=True, text=True, env={
+            **os.environ, "PATH": f"{Path('../bin').resolve()}:{os.defpath}"})
+    assert run.returncode == 1 and "31.5" in run.stdout, run
+    assert "cy" in results.load_brief("../Ann's term/grades/lab1-a", "1")
+    script = runpy.run_path(f"{TOP}/grading/grade")
+    monkeypatch.setattr(script["doctor"], "examine", lambda *words: words[2])
+    assert script["run"](script["arguments"](["doctor", "1-b"])).hidden
+
+
 def correct():
     edit("hidden/1/tilde_test.c", "one~two", "one two")
     assert "term correct 1" in grade("1-a", "../a", status=2)
@@ -153,6 +172,7 @@ def test_term(scratch, lab, monkeypatch):
     monkeypatch.chdir(f"{scratch}/fall")
     hand_out()
     grade_class(lab)
+    other_entry_points(monkeypatch)
     correct()
     correct_on_a_full_disk(monkeypatch)
     update(lab)

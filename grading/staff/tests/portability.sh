@@ -176,6 +176,7 @@ test_another_clang_format_is_not_asked() {
 # Slurm ends `sbatch --wait` with the status of the job.
 test_a_cluster_shows_the_table() {
     cp "$top/grading/slurm" "$work/slurm" && touch "$work/class.zip"
+    export PYTHONPATH=$top
     cat >"$work/grade" <<'END'
 #!/bin/sh
 [ "$1" != merge ] || { echo "zoe  30  (1 blank)" && exit 1; }
