@@ -3,7 +3,7 @@
 #
 #   deps.sh install MARK        student, or staff for all of them
 #   deps.sh ensure MARK STAMP   installs only if a necessary package is missing;
-#                               MARK may also be cross, gdb or valgrind. Makes
+#                               MARK may also be another mark, or a package. Makes
 #                               the file STAMP if it is not there, after a try
 #                               of the programs that compile
 #   deps.sh library OPTION NAME what pkg-config says of a library
@@ -175,8 +175,9 @@ fi
 goal=${2:-staff}
 case $1,$goal in
 install,student) needed='student debugging' ;;
-install,staff) needed='student debugging staff cross' ;;
-ensure,staff) needed='student debugging staff' ;;
+install,staff) needed='student debugging coverage grading staff cross' ;;
+ensure,staff) needed='student debugging coverage grading staff' ;;
+ensure,grading) needed='student python3 grading' ;;
 *) needed="student $goal" ;;
 esac
 if [ -n "$(missing "$needed")" ]; then

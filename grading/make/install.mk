@@ -42,9 +42,8 @@ endif
 
 .PHONY: install uninstall install-proof deb
 
-COURSE_PLACE = prefix='$(prefix)' bindir='$(bindir)' libdir='$(libdir)' \
-    includedir='$(includedir)' datadir='$(datadir)' mandir='$(mandir)' \
-    docdir='$(docdir)' grading/staff/install/place
+COURSE_PLACE = $(foreach name,prefix bindir libdir includedir datadir mandir \
+    docdir,$(name)=$(call quote,$($(name)))) grading/staff/install/place
 
 ##@ instructors
 ## PREFIX  where the course is installed
@@ -56,9 +55,9 @@ uninstall:  ## remove what `make install` has written: PREFIX=/usr/local DESTDIR
 	@$(COURSE_PLACE) uninstall
 
 deb:  ## build Debian packages of the course and of `linear`
-	@rm -rf $(BUILD)/deb
+	@rm -rf $(BUILD)/deb && mkdir -p $(BUILD)
 	@$(MAKE) --no-print-directory VARIANT=release install prefix=/usr \
-	    DESTDIR=$(abspath $(BUILD))/deb >$(BUILD)/deb.log || { cat $(BUILD)/deb.log; exit 1; }
+	    DESTDIR=$(BUILD)/deb >$(BUILD)/deb.log || { cat $(BUILD)/deb.log; exit 1; }
 	@grading/staff/install/deb $(BUILD)/release $(BUILD)/deb
 
 ##@ maintainers

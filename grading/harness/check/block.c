@@ -97,6 +97,16 @@ static void put_quoted(FILE *out, const char *text, bool make)
     fputc('\'', out);
 }
 
+void block_print_replay(FILE *out, const char *folder)
+{
+    fputs("make replay FILE=", out);
+    if (strpbrk(folder, " \t\n'\"`\\$&;|<>()*?[]{}!#~") != NULL)
+        put_quoted(out, folder, true);
+    else
+        fputs(folder, out);
+    fputs("/run.trace", out);
+}
+
 static void put_reason(FILE *out, const struct trial *t)
 {
     put_message(out, t->message);
@@ -336,7 +346,8 @@ static void put_search(FILE *out, const struct block *b)
 {
     if (b->kept && has(b->folder, ".", "run.trace")) {
         put_label(out, "in gdb");
-        fprintf(out, "make replay FILE=%s/run.trace GDB=1", b->folder);
+        block_print_replay(out, b->folder);
+        fputs(" GDB=1", out);
         put_lab(out, b->program);
     } else {
         char *command = xasprintf("make search K=%d", b->test->faults);

@@ -31,4 +31,7 @@ void block_print(FILE *out, const struct block *b);
 // not needed.
 void block_print_again(FILE *out, const struct block *b);
 
+// The command that replays the trace in `folder`, without a newline.
+void block_print_replay(FILE *out, const char *folder);
+
 #endif

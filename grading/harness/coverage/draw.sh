@@ -1,8 +1,6 @@
 #!/bin/sh
 # coverage.sh - which lines the tests have run: clang counts, lcov draws.
 #
-#   coverage.sh tools
-#       is everything there that it takes?
 #   coverage.sh draw FOLDER [LAB [STATUS]]
 #       draws what a test run in VARIANT=coverage has counted in FOLDER/raw;
 #       STATUS is the exit status of that run
@@ -18,18 +16,6 @@
 # exit status is 1 if nothing was counted, or if all tests have run (no LAB, PART
 # or T) and a group is below its limit in `limits`; otherwise it is STATUS.
 set -eu
-
-tools() {
-    missing=
-    for tool in clang:clang llvm-cov:llvm genhtml:lcov; do
-        command -v "${tool%:*}" >/dev/null || missing="$missing ${tool#*:}"
-    done
-    [ -z "$missing" ] && return
-    echo "make coverage needs more than the labs do. Install it, then try" \
-        "again:" >&2
-    echo "    sudo apt-get install$missing" >&2
-    exit 2
-}
 
 # Shows what a command writes to standard error only if it fails.
 quiet() { # COMMAND...
@@ -139,10 +125,9 @@ draw() { # STATUS
 folder=${2:-}
 lab=${3:-}
 case ${1:-} in
-tools) tools ;;
 draw) draw "${4:-0}" ;;
 *)
-    echo "coverage.sh: tools, or draw FOLDER [LAB [STATUS]]" >&2
+    echo "coverage.sh: draw FOLDER [LAB [STATUS]]" >&2
     exit 2
     ;;
 esac

@@ -51,9 +51,10 @@ static bool write_trace(const struct seeds *s, uint64_t seed,
     struct run_trace trace;
     fill_trace(s, seed, failure_class(t), &trace);
     fprintf(file,
-            "# %zu of the %zu events that the run had. Run it again:\n"
-            "#   make replay FILE=%s/run.trace\n",
-            trace.count, all, folder);
+            "# %zu of the %zu events that the run had. Run it again:\n#   ",
+            trace.count, all);
+    block_print_replay(file, folder);
+    fputc('\n', file);
     run_trace_write(file, &trace);
     bool whole = !ferror(file);
     return fclose(file) == 0 && whole;

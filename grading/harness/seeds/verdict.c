@@ -12,6 +12,7 @@
 #include "common/runtime/json.h"
 #include "common/runtime/random.h"
 #include "common/runtime/sim/heap.h"
+#include "grading/harness/check/block.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
@@ -199,9 +200,11 @@ static void keep(struct seeds *s, const char *base,
     s->searched = false;
     char *folder = seeds_keep(s, base, true, SEARCH_SEED, &t);
     trial_release(&t);
-    if (folder != NULL)
-        printf("    make replay FILE=%s/run.trace\n    %s/page.html\n", folder,
-               folder);
+    if (folder != NULL) {
+        fputs("    ", stdout);
+        block_print_replay(stdout, folder);
+        printf("\n    %s/page.html\n", folder);
+    }
     free(folder);
 }
 

@@ -16,7 +16,7 @@ SHARED  := $(PROTO) $(filter-out %_test.c,$(wildcard $(DIR)/tests/*.c))
 SIMS    := $(TESTS:=-sim)
 build    = mkdir -p $(@D) && $(CC) $(FLAGS) -o $@ $(filter %.c,$^) \
     $(shell pkg-config --cflags --libs $(1))
-export T PART SEED KEEP
+export T PART SEED KEEP FILE
 export UNIT_FAILED := out/failed
 
 .PHONY: test sim search replay trace gdb
@@ -28,7 +28,7 @@ sim: $(SIMS)
 search: $(SIMS)
 	$(BIN)/sim -j 4 --search $(or $(K),1) -k out/failed $(SIMS)
 replay: $(SIMS)
-	$(BIN)/sim --replay '$(FILE)' $(if $(GDB),--gdb $(GDB)) $(SIMS)
+	$(BIN)/sim --replay "$$FILE" $(if $(GDB),--gdb $(GDB)) $(SIMS)
 trace:
 	$(BIN)/run-tests --trace $(BIN)/trace
 gdb: $(TESTS)

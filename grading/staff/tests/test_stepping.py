@@ -7,6 +7,7 @@ import os
 import pty
 import random
 import re
+import runpy
 import shutil
 import signal
 import subprocess
@@ -16,6 +17,7 @@ from pathlib import Path
 import pytest
 
 from grading.support import suites, workbench
+from handout.manual import website
 
 pytestmark = pytest.mark.slow
 WORLD = "three servers, one client after the other"
@@ -224,6 +226,18 @@ def test_the_server_serves_only_its_run(address, path, status):
         assert ("html" in reply.headers["Content-Type"]) == (status == 200)
 
 
+@pytest.mark.parametrize("marker, published, listens", (
+    (False, "", "127.0.0.1"), (True, "", "127.0.0.1"),
+    (True, "8642", "0.0.0.0"), (False, "8642", None), (True, "0", None)))
+def test_only_a_published_port_leaves_loopback(marker, published, listens,
+                                               monkeypatch):
+    steer = runpy.run_path("grading/harness/seeds/steer")
+    monkeypatch.setenv("STEER_PUBLISHED", published)
+    monkeypatch.setattr(os.path, "exists", lambda _: marker)
+    with contextlib.nullcontext() if listens else pytest.raises(SystemExit):
+        assert steer["address"]()[0] == listens
+
+
 @pytest.fixture(scope="module")
 def browser():
     from selenium import webdriver
@@ -305,3 +319,15 @@ def test_ten_thousand_events_stay_usable(browser):
         "Performance.getMetrics", {})["metrics"]}
     print("seconds of processor time for a key:", used["TaskDuration"] / 5)
     assert used["TaskDuration"] / 5 < 0.5
+
+
+@pytest.mark.browser
+def test_the_site_is_searched_without_a_server(browser, scratch):
+    site = website.render({"README.md": b"# A\n", "docs/learn/b.md":
+                           b"# B\n\nA quorum.\n"}, "t", Path(scratch))
+    browser.get((site / "index.html").as_uri())
+    browser.implicitly_wait(30)
+    browser.find_element("name", "query").send_keys("quorum")
+    assert "learn/b.html" in browser.find_element(
+        "css selector", ".md-search-result__link").get_attribute("href")
+    browser.implicitly_wait(0)

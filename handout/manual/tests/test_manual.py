@@ -1,4 +1,5 @@
 """Tests that faults of pages and of the site are found, and no others."""
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -107,3 +108,18 @@ def test_students_get_only_cut_and_released_labs():
     assert "docs/figures/attempts.svg" in files
     assert not [path for path in files if path.startswith(
         ("lab2", "docs/teach", "docs/figures/paxos"))]
+
+
+@pytest.mark.parametrize("name, absent", (
+    ("0", "adopt found submission"), ("1", "adopt found"), ("3", "adopt"),
+    ("3-raft", "adopt found"), ("4-open", "adopt")))
+def test_a_handouts_help_lists_only_what_works_there(name, absent, scratch):
+    def help_of(*target):
+        return subprocess.check_output(["grading/make/help", *target],
+                                       cwd=scratch, text=True)
+    for _, handout in pages.handouts(tree.Reference(), [name]):
+        tree.write_tree(handout.files, {}, scratch)
+    assert [target for target in ("adopt", "found", "submission", "test")
+            if f"\n  {target} " not in help_of()] == absent.split()
+    assert f" LAB={name} " in help_of("test")
+    assert f" LAB={0 if name == '1' else name} " in help_of("search")
