@@ -1,0 +1,65 @@
+#!/usr/bin/env bash
+# What commands.txt uses. The shell starts in a new clone; $PLAIN is a free path
+# without special characters.
+set -o pipefail
+course=$PWD
+export GRADE_MEMORY=none GRADE_SEARCH=none
+
+course-grade() { "$course/grading/grade" "$@"; }
+linear() { "$course/build/release/bin/linear" "$@"; }
+
+commit() {
+    git add -A && git -c user.name=test -c user.email=test@course.invalid \
+        commit -q --allow-empty -m test
+}
+
+in_handout() {
+    make handout LAB=1 >/dev/null && cp build/handout/lab1.tar.gz ~ &&
+        cd ~ && tar -xzf lab1.tar.gz && cd lab1 || return
+}
+
+# A class of one, who has solved nothing: that is soon graded.
+hand_in() { # LAB ZIP [DIRECTORY]
+    make -C "$course" handout "LAB=$1" >/dev/null && rm -rf ~/class &&
+        mkdir -p ~/class/"${3:-ann}" &&
+        cp "$course/build/handout/lab$1.tar.gz" ~/class/"${3:-ann}" &&
+        python3 -m zipfile -c "$2" ~/class/* &&
+        printf '%s\n' 'Student,ID,SIS Login ID,Section,Lab 2 (7)' \
+            'Points Possible,,,,100' 'Ann A,1,ann,s,' | tee canvas.csv >gradebook.csv
+}
+
+# The command prints a line with this text, whatever its status is.
+says() { # TEXT COMMAND...
+    "${@:2}" 2>&1 | tee ~/said
+    grep -qF -- "$1" ~/said
+}
+
+# The same for a command that runs until it is stopped.
+serves() { # TEXT COMMAND...
+    : >~/said
+    "${@:2}" >~/said 2>&1 &
+    until grep -qF -- "$1" ~/said || ! kill -0 $!; do sleep 0.1; done
+    pkill -TERM -P $!
+    kill $! 2>/dev/null
+    wait $!
+    cat ~/said
+    grep -qF -- "$1" ~/said
+}
+
+# Runs a command while lab 0's server gives wrong answers.
+broken() { # COMMAND...
+    local status=0
+    sed -i.good 's/\.text = request->text/.text = ""/' ~/lab1/lab0-echo/server.c
+    "$@" || status=$?
+    mv ~/lab1/lab0-echo/server.c{.good,} && touch ~/lab1/lab0-echo/server.c
+    return $status
+}
+
+# Types the replay command that a hunt prints in a lab's own directory.
+replay() {
+    cd lab0-echo && says 'make replay' make hunt T='a call is answered' &&
+        eval "says 'it should be' $(grep -m 1 -o 'make replay FILE=.*run.trace' ~/said)" &&
+        cd .. || return
+}
+
+commit
