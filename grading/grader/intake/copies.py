@@ -55,8 +55,8 @@ def groups(works: Iterable[W]) -> list[tuple[str, list[W]]]:
     for work in works:
         found.setdefault(next((what for what in NOTES if what in
                                work.identical), work.hash), []).append(work)
-    return [(f"identical to {key}" if key in NOTES else "the same files", group)
-            for key, group in found.items()
+    return [(f"identical to {key}" if key in NOTES else "the same files",
+             group) for key, group in found.items()
             if len(group) >= (1 if key in NOTES else 2)]
 
 

@@ -151,7 +151,7 @@ def in_term(term: Term, args: Namespace) -> int:
 
 
 def examine(term: Term, args: Namespace) -> int:
-    """`grade doctor`, for a deadline's edition, even before it is handed out."""
+    """`grade doctor` for a deadline's edition, handed out or not."""
     args.name, args.out = args.name or term.deadlines[0].name, None
     lab = deadline_of(term, args).lab
     handed_out = editions.history(term, lab.name)

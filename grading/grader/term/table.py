@@ -138,7 +138,7 @@ class Table:
         weights = [number(each.weight) for each in self.term.deadlines]
         return "\n".join(terminal.table(terminal.Row("", self.titles()), [
             terminal.Row("weight", [*weights, "", ""]),
-            *(terminal.Row(row.person.name, list(map(number, self.values(row))),
+            *(terminal.Row(row.person.name, [*map(number, self.values(row))],
                            "; ".join(row.notes))
               for row in self.rows.values())]))
 

@@ -20,7 +20,8 @@ WORDS = st.lists(st.text("a\u00e9\u4e2d", min_size=1, max_size=9),
                                       min_size=1, max_size=15),
        st.lists(st.tuples(WORDS, WORDS), max_size=5))
 def test_a_table_fits_and_loses_nothing(columns, titles, people):
-    rows = [terminal.Row(name, [f"<{i}.{k}>" for k in range(len(titles))], note)
+    rows = [terminal.Row(name, [f"<{i}.{k}>" for k in range(len(titles))],
+                         note)
             for i, (name, note) in enumerate(people)]
     with mock.patch.dict("os.environ", COLUMNS=str(columns)):
         lines = terminal.table(terminal.Row("", titles), rows)

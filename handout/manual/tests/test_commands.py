@@ -75,8 +75,8 @@ def test_each_rule_is_about_a_command_of_the_manual():
 
 def test_commands_are_found_in_order():
     assert list(commands_in(
-        "`make\na b`, `make c`\n\n    cd 'x #1' \\\n      y  # why\n    a,b\n\n"
-        "```\nint c\n```\n`A=1 linear d`")) == [
+        "`make\na b`, `make c`\n\n    cd 'x #1' \\\n      y  # why\n    a,b\n"
+        "\n```\nint c\n```\n`A=1 linear d`")) == [
             "make a b", "cd 'x #1' y", "A=1 linear d"]
 
 
