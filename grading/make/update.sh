@@ -4,7 +4,8 @@
 # A file that the student has not changed is replaced. If both have changed a
 # file, the student's own file stays and a given one is replaced; the other
 # version goes to .update/. MANIFEST comes last, so an interrupted call can be
-# repeated. Exit status: 0; 2, FROM is not a handout of this assignment.
+# repeated. Exit status: 0; 2, FROM is not a handout of this assignment, or an
+# older one.
 set -eu
 
 refuse() {
@@ -14,6 +15,10 @@ refuse() {
 
 sum_of() { # PATH; nothing if it is not there
     [ ! -f "$1" ] || sha256sum <"$1" | cut -d ' ' -f 1
+}
+
+edition_of() { # MANIFEST; a term counts its handouts of a lab from 1
+    awk '$1 == "edition" { n = $2 } END { print n + 0 }' "$1"
 }
 
 put() { # FILE PATH
@@ -35,6 +40,8 @@ tar -xzf - -C "$new" --strip-components=1 <"$from" ||
     refuse "$from is not a handout of this assignment"
 (cd "$new" && awk '$1 ~ /^(owned|locked)$/ { print $2 "  " $3 }' MANIFEST |
     sha256sum -c --status 2>/dev/null) || refuse "$from is not a whole handout"
+[ "$(edition_of "$new/MANIFEST")" -ge "$(edition_of MANIFEST)" ] ||
+    refuse "$from is older than this tree's handout: download the latest one"
 aside=.update/$(sum_of "$new/MANIFEST" | cut -c 1-8)
 
 # The files in which the handouts differ: path, kind, old and new checksum.

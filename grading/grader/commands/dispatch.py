@@ -1,4 +1,4 @@
-"""Runs a command on a grading directory, under that directory's lock."""
+"""Runs a command on a grading directory. Only grading takes its lock."""
 import argparse
 import os
 
@@ -6,10 +6,11 @@ from grading.grader.base.errors import Bad
 from grading.grader.commands import export, grade_class, merge, replay
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import scheduler
+from grading.grader.records import grading_dir
 from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.grader.scoring import grading_dir
+from grading.grader.scoring.class_scores import Given
 
 
 def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
@@ -31,15 +32,15 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
         return grade_class.preview(args, out, releases)
     if args.action == "grade" and args.part:
         out = merge.directory(out, *merge.parse(args.part))
+    listed = Given(args.roster, out, args.action)
+    if args.action == "report":
+        report.show(report.again(out, args.lab, listed, args.reveal))
+        return 0
+    if args.action == "export":
+        return export.export(out, args.lab, args.what, args.column, given,
+                             listed, args.reveal)
     with grading_dir.lock(out):
-        grading_dir.keep_roster(out, args.roster)
         if args.action == "merge":
-            print(merge.merge(out, args.lab, args.parts))
+            report.show(merge.merge(out, args.lab, args.parts, args.roster))
             return merge.status(out, args.lab)
-        grading_dir.keep_options(out, reveal=args.reveal)
-        if args.action == "report":
-            print(report.again(out, args.lab))
-            return 0
-        if args.action == "export":
-            return export.export(out, args.lab, args.what, args.column, given)
         return grade_class.grade(args, out, releases)

@@ -16,6 +16,7 @@ from grading.grader.base import libraries
 from grading.grader.base.errors import Bad
 from grading.grader.base.text import clean
 from grading.grader.formats import datetimes, spreadsheet
+from grading.grader.formats.late_rules import SETTINGS, Rules
 from handout import assignments, tree
 
 FILE = "course.toml"
@@ -64,9 +65,7 @@ class Term:
     top: Path
     name: str
     zone: datetime.tzinfo
-    percent_a_day: float
-    free_days: int
-    last_day: int | None
+    late: Rules  # without a due date
     labs: dict[str, Assignment] = dataclasses.field(default_factory=dict)
     # The earliest first.
     deadlines: list[Deadline] = dataclasses.field(default_factory=list)
@@ -87,6 +86,11 @@ class Term:
             raise Bad(f"{self.path}: no deadline is called {name}; there are "
                       + ", ".join(known))
         return known[name]
+
+    def deadline_at(self, out: str) -> Deadline | None:
+        """The one whose grading directory is `out`, or contains it."""
+        return next((each for each in self.deadlines
+                     if Path(out).resolve().is_relative_to(each.out)), None)
 
     def deadlines_of(self, lab: Assignment) -> list[Deadline]:
         return [each for each in self.deadlines if each.lab is lab]
@@ -237,11 +241,12 @@ def read(top: Path) -> Term:
         zone = datetimes.zone_of(zone_name)
     except Bad as bad:
         table.refuse("zone", str(bad))
-    late = table.table("late").allow("percent_a_day", "free_days", "last_day")
-    term = Term(top, table.text("name"), zone,
-                late.number("percent_a_day", most=100),
-                late.whole("free_days"),
-                late.whole("last_day") if "last_day" in late.values else None)
+    term = Term(top, table.text("name"), zone, Rules(zone))
+    late = table.table("late").allow(*SETTINGS)
+    for key in late.values:
+        most, whole, words = SETTINGS[key]
+        setattr(term.late, key, late.choice(key, words) if words else
+                late.whole(key) if whole else late.number(key, most=most))
     labs = table.table("lab").allow(
         *(name for name in assignments.NAMES if name != "0"),
         *(path.stem[3:] for path in top.glob("record/lab*.json")))
@@ -258,10 +263,3 @@ def around(directory: str) -> Term | None:
     start = Path(directory).resolve()
     return next((read(top) for top in (start, *start.parents)
                  if (top / FILE).is_file()), None)
-
-
-def deadline_at(out: str) -> Deadline | None:
-    """The deadline whose grading directory is `out`, or contains it."""
-    term = around(out)
-    return next((each for each in (term.deadlines if term else ())
-                 if Path(out).resolve().is_relative_to(each.out)), None)

@@ -1,4 +1,4 @@
-"""Stores results and turns them into points: overrides, lateness, roster.
+"""Turns stored attempts and the instructor's decisions into grades.
 
-Works on a grading directory alone. Start with class_scores.py.
+Start with grades.py; class_scores.py reads its input.
 """

@@ -1,33 +1,25 @@
-"""`grade term ...`, and the other commands when they are run in a term."""
+"""`grade term ...`: creates a term, and hands out and corrects its labs."""
 import contextlib
 import datetime
 import os
 from argparse import Namespace
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from grading.grader.base import terminal
 from grading.grader.base.errors import Bad
-from grading.grader.base.text import clean
-from grading.grader.commands import dispatch, doctor, export, replay
-from grading.grader.exports import course_systems
 from grading.grader.formats import datetimes, term_settings
-from grading.grader.formats.term_settings import FILE, Deadline, Term, nearest
+from grading.grader.formats.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
 from grading.grader.judging.trees import write_whole
-from grading.grader.reports import report
+from grading.grader.records import grading_dir, results
 from grading.grader.sandbox import solutions
-from grading.grader.scoring import (
-    class_scores, gradebook, grading_dir, lateness, manual_items, overrides,
-    results, roster)
-from grading.grader.scoring.class_scores import Book
-from grading.grader.term import correction, editions, publish, scheme
+from grading.grader.scoring import class_scores, lateness, manual_items
+from grading.grader.term import correction, editions, grades, publish, scheme
 from grading.grader.term.editions import Edition
-from grading.grader.term.table import Table
+from grading.grader.term.grades import COMMAND
 from grading.support import record
 from handout import assignments
-
-COMMAND = os.environ.get("GRADE_COMMAND", "grading/grade")
 
 
 def term_of(args: Namespace) -> Term | None:
@@ -61,7 +53,7 @@ def check_files(term: Term) -> None:
         if str(path.parent) not in outs:
             free = [f"lab{each.name}" for each in term.deadlines
                     if each.number in results.labs(str(path.parent))
-                    and not graded([each])]
+                    and not results.any_in(each.out)]
             raise Bad(f"{path.parent}: has results, but no deadline in "
                       f"{term.path}: rename it, or move it out of the term"
                       + nearest(path.parent.name, free))
@@ -74,111 +66,50 @@ def check_files(term: Term) -> None:
         manual_items.read(each.out, each)
 
 
-def graded(deadlines: list[Deadline]) -> list[Deadline]:
-    return [each for each in deadlines
-            if any(Path(each.out).glob("students/*/*.json"))]
-
-
-def check_corrected(deadline: Deadline) -> None:
-    if correction.outdated(deadline,
-                           editions.current(deadline.term, deadline.lab)):
-        raise Bad(f"lab {deadline.name} has results of earlier tests, points "
-                  "or parts: type grading/grade term correct "
-                  + deadline.lab.name)
-
-
-def refresh(deadlines: list[Deadline]) -> dict[str, Book]:
-    """Writes their reports again. Free days go to the earliest first."""
-    books = {}
-    for each in graded(deadlines):
-        with grading_dir.lock(each.out):
-            book = books[each.name] = report.rewrite(
-                each.out, each.number,
-                overrides.read(f"{each.out}/overrides.csv"))
-        if book.changed:
-            terminal.say(f"lab {each.name}: points changed: "
-                         + "; ".join(book.changed))
-    return books
-
-
-def start_manual(deadline: Deadline) -> None:
-    """Writes an empty manual.csv, with a row for each submission."""
-    path = f"{deadline.out}/{manual_items.FILE}"
-    if deadline.manual and graded([deadline]) and not os.path.exists(path):
-        write_whole(path, gradebook.as_csv(
-            [["student", *map(gradebook.cell, deadline.manual), "comment"]] +
-            [[gradebook.cell(name), *[""] * len(deadline.manual), ""]
-             for name in results.summary(deadline.out)["submissions"]]))
-        print(f"enter the points for {clean(', '.join(deadline.manual))} in "
-              f"{path}, and then type: {COMMAND} report {deadline.name}")
-
-
-def deadline_of(term: Term, args: Namespace) -> Deadline:
-    for option in "release", "parts", "reveal":
-        if args.action != "merge" and getattr(args, option, None):
-            raise Bad(f"--{option}: in a term, {term.path} and the recorded "
-                      "handout decide that")
-    if args.action == "replay":
-        out = args.out or replay.default_folder(args.student, args.test,
-                                                f"{term.top}/grades")
-        return term.deadline(Path(out).resolve().name.removeprefix("lab"))
-    deadline = term.deadline(args.name)
-    if args.out and os.path.realpath(args.out) != deadline.out:
-        raise Bad(f"--out: in this term, lab {args.name} is in {deadline.out}")
-    return deadline
-
-
-def in_term(term: Term, args: Namespace) -> int:
-    """Grades, reports, exports, merges or replays for one deadline."""
-    deadline = deadline_of(term, args)
-    check_corrected(deadline)
-    lab = editions.lab_of(term, editions.current(term, deadline.lab))
-    args.lab, args.out = deadline.number, deadline.out
-    if args.action == "grade":
-        args.parts = ",".join(deadline.parts) or "all"
-    if args.action == "replay" or \
-            args.action == "grade" and (args.dry_run or args.part):
-        return dispatch.run(args, editions.Pinned(lab))
-    at = [each.name for each in term.deadlines].index(deadline.name)
-    with lock(term):
-        refresh(term.deadlines[:at] if term.free_days else [])
-        status = dispatch.run(args, editions.Pinned(lab))
-        if not (term.top / "roster.csv").exists():
-            grading_dir.keep_roster(str(term.top), args.roster)
-        start_manual(deadline)
-        refresh(term.deadlines[at + 1:] if term.free_days else [])
-    return status
-
-
-def examine(term: Term, args: Namespace) -> int:
-    """`grade doctor` for a deadline's edition, handed out or not."""
-    args.name, args.out = args.name or term.deadlines[0].name, None
-    lab = deadline_of(term, args).lab
-    handed_out = editions.history(term, lab.name)
-    given = editions.lab_of(term, handed_out[-1] if handed_out else
-                            editions.draft(term, lab))
-    return doctor.examine(given.number, None, given)
-
-
-def lock(term: Term) -> contextlib.AbstractContextManager[object]:
-    held: contextlib.AbstractContextManager[object] | None = record.lock(
-        f"{term.top}/record/lock")
-    if held is None:
-        raise Bad(f"another call is working on {term.top}: wait for it")
-    return held
+@contextlib.contextmanager
+def locked(term: Term, name: str) -> Iterator[None]:
+    """A lab's edition changes only while none of its deadlines is graded."""
+    with contextlib.ExitStack() as locks:
+        for each in term.deadlines_of(term.lab(name)):
+            locks.enter_context(grading_dir.lock(each.out))
+        yield
 
 
 # --- grade term ... ----------------------------------------------------------
 
-def new(directory: str) -> int:
+def copy_settings(old: str, top: Path) -> None:
+    """The settings and tests of an earlier term: no student, and no grade."""
+    source = Path(old).resolve()
+    if not (source / FILE).is_file():
+        raise Bad(f"--from {old}: there is no {FILE} in it")
+    for kind in editions.KINDS:
+        check_readable(str(source / kind), 1)
+    files = {path.relative_to(source): path.read_bytes() for path in (
+        *(path for kind in editions.KINDS
+          for path in (source / kind).rglob("[!.]*.[ch]")), source / FILE)}
+    make_private(top)
+    for path, data in files.items():  # the settings last: they make it a term
+        write_whole(str(top / path), data)
+    print(f"change the name and the dates in {top / FILE}, and then type "
+          f"there: {COMMAND} term check")
+
+
+def make_private(top: Path) -> None:
+    top.mkdir(parents=True, exist_ok=True)
+    top.chmod(0o700)  # it will have solutions and grades
+
+
+def new(directory: str, old: str | None) -> int:
     top = Path(directory).resolve()
     if top.is_relative_to(os.path.realpath(TOP)):
         raise Bad(f"{directory}: a term belongs outside of the course")
     if any(not path.name.startswith((".git", FILE + "."))
            for path in top.glob("*")):
         raise Bad(f"{directory}: is not empty: name a new directory")
-    top.mkdir(parents=True, exist_ok=True)
-    top.chmod(0o700)  # it will have solutions and grades
+    if old:
+        copy_settings(old, top)
+        return 0
+    make_private(top)
     text = Path(__file__).with_name("template.toml").read_text("utf-8")
     for name, value in {
             "COMMAND": COMMAND,
@@ -208,6 +139,13 @@ def describe(term: Term, edition: Edition) -> None:
             f"{each.weight:g}; points {publish.worth(each, edition)}")
 
 
+def conclude(term: Term) -> None:
+    """Names the grades that have changed, and what students see outdated."""
+    grades.refresh(term)
+    terminal.say(*(f"{path} is out of date: type {COMMAND} term {words}"
+                   for path, words in publish.stale(term)))
+
+
 def check(term: Term, args: Namespace) -> int:
     for edition in [drafted(term, name) for name in term.labs]:
         describe(term, edition)
@@ -220,8 +158,9 @@ def check(term: Term, args: Namespace) -> int:
         elif edition.course != editions.installed():
             print("  handed out with another release of the course, which "
                   "still grades it")
-    terminal.say(" ".join(publish.late_rules(term)) or
+    terminal.say(" ".join(term.late.sentences()) or
                  "Late work loses no points.")
+    conclude(term)
     return 0
 
 
@@ -254,12 +193,12 @@ def tests(term: Term, args: Namespace, name: str, file: str = "") -> int:
 
 def hand_out(term: Term, edition: Edition) -> None:
     """The record comes first: no handout exists without it."""
-    packed = publish.handout(term, edition)
+    known = editions.history(term, edition.name)
+    packed = publish.handout(term, edition,
+                             len(known) + ([edition] != known[-1:]))
     editions.save(term, edition)
     path = f"{term.top}/handouts/lab{edition.name}.tar.gz"
     write_whole(path, packed)
-    for each in term.deadlines_of(term.labs[edition.name]):
-        os.makedirs(each.out, exist_ok=True)
     describe(term, edition)
     print(path)
     if editions.history(term, edition.name)[1:]:
@@ -275,63 +214,25 @@ def handout(term: Term, args: Namespace, name: str) -> int:
                   f"grading/grade term correct {name}"
                   + " --upgrade" * args.upgrade)
     hand_out(term, edition)
+    conclude(term)
     return 0
 
 
 def correct(term: Term, args: Namespace, name: str) -> int:
     edition = drafted(term, name, args.upgrade)
     chosen = correction.chosen(term, edition, args)
+    stale = correction.check_overrides(term, edition)
     if not args.dry_run:
         hand_out(term, edition)
     status = max(correction.regrade(each, edition, args, chosen)
                  for each in term.deadlines_of(term.lab(name)))
+    terminal.say(*stale)
     if args.dry_run:
         describe(term, edition)
         print("this was a dry run: no grade and no handout has changed")
     else:
-        refresh(term.deadlines)
+        conclude(term)
     return status
-
-
-def joined(term: Term, listed: str | None) -> Table:
-    for each in graded(term.deadlines):
-        check_corrected(each)
-    grading_dir.keep_roster(str(term.top), listed)
-    for each in term.deadlines if listed else ():
-        # A list with times or teams, such as Moodle's, is of one assignment.
-        lists = [roster.read(f"{top}/roster.csv")
-                 for top in (each.out, term.top)]
-        if all(one and not any(p.time or p.number or p.late or p.team
-                               for p in one.people) for one in lists):
-            grading_dir.keep_roster(each.out, listed)
-    whole = Table(term, refresh(term.deadlines))
-    whole.write()
-    return whole
-
-
-def table(term: Term, args: Namespace) -> int:
-    print(joined(term, args.roster).text())
-    print(f"\n{term.top}/index.html\n{term.top}/term.csv")
-    return 0
-
-
-def export_all(term: Term, args: Namespace, system: str) -> int:
-    if system not in course_systems.SYSTEMS:
-        raise Bad(f"term export {system}: there are "
-                  + ", ".join(course_systems.SYSTEMS))
-    whole = joined(term, args.roster)
-    for each in graded(term.deadlines):
-        export.export(each.out, each.number, system)
-    totals = whole.totals()
-    if whole.open or not totals.scored:
-        print("the total is exported when all deadlines are graded"
-              + "".join(f"; lab {name} is not" for name in whole.open))
-    elif system == "moodle" and not args.roster:
-        print("for the total, give its assignment's worksheet with --roster")
-    else:
-        print(*course_systems.fill(system, str(term.top), totals, args.column))
-        export.say_missing(totals)
-    return 0
 
 
 def gradescope(term: Term, args: Namespace, name: str) -> int:
@@ -339,7 +240,9 @@ def gradescope(term: Term, args: Namespace, name: str) -> int:
     path = f"{term.top}/handouts/gradescope-lab{name}.zip"
     write_whole(path, publish.autograder(
         deadline, editions.current(term, deadline.lab)))
+    publish.note(term, f"gradescope {name}")
     print(path)
+    conclude(term)
     return 0
 
 
@@ -350,19 +253,23 @@ def site(term: Term, args: Namespace) -> int:
         raise Bad("the site shows what was handed out, and nothing was yet")
     for edition in handed_out:
         edition.told = publish.announcement(term, edition)
-    print(publish.site(term, handed_out))
+    with record.waiting_lock(f"{term.top}/record/site.lock"):
+        print(publish.site(term, handed_out))
+        publish.note(term, "site")
+    conclude(term)
     return 0
 
 
 # The function, its words, and which of OPTIONS it takes.
 ACTIONS: dict[str, tuple[Callable[..., int], str, str]] = {
-    "new": (new, "DIR", ""), "check": (check, "", ""),
+    "new": (new, "DIR", "from"), "check": (check, "", ""),
     "tests": (tests, "LAB [FILE]", ""), "handout": (handout, "LAB", "upgrade"),
     "correct": (correct, "LAB", "upgrade dry-run memory search"),
-    "table": (table, "", "roster"),
-    "export": (export_all, "WHAT", "roster column"),
+    "table": (grades.table, "", "roster"),
+    "export": (grades.export_all, "WHAT", "roster column"),
     "gradescope": (gradescope, "LAB", ""), "site": (site, "", "")}
-OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search")
+OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search",
+           "from")
 
 
 def run(args: Namespace) -> int:
@@ -375,8 +282,9 @@ def run(args: Namespace) -> int:
         if getattr(args, option.replace("-", "_")) and option not in options:
             raise Bad(f"term {args.what} does not take --{option}")
     if action is new:
-        return new(*args.words)
+        return new(args.words[0], getattr(args, "from"))
     term = term_of(args)
     assert term is not None
-    with lock(term):
+    with locked(term, args.words[0]) if action in (handout, correct) else \
+            contextlib.nullcontext():
         return action(term, args, *args.words)

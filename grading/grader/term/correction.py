@@ -4,6 +4,7 @@ Each result names its edition, so an interrupted correction goes on with the
 results that still have an old one.
 """
 import argparse
+import dataclasses
 import os
 
 from grading.grader.commands import grade_class
@@ -11,8 +12,10 @@ from grading.grader.commands.replay import CHECKS
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.scoring import class_scores, grading_dir, results
-from grading.grader.scoring.results import Result
+from grading.grader.records import results
+from grading.grader.records.results import Result
+from grading.grader.reports import changes
+from grading.grader.scoring import class_scores, overrides, roster
 from grading.grader.term import editions, publish
 from grading.grader.term.editions import Edition
 from grading.support import workbench
@@ -24,11 +27,12 @@ class Stored(Submission):
     def __init__(self, result: Result, lab: Lab) -> None:
         for field in ("name", "path", "student", "id", "date", "uploaded",
                       "late", "missing", "renamed", "ignored", "people",
-                      "rejected", "release_why", "identical", "hash"):
+                      "rejected", "release_why", "identical", "hash", "names",
+                      "seen"):
             setattr(self, field, getattr(result, field))
         self.notes = result.notes[:result.intake_notes]
         self.files = results.complete(result).files
-        self.lab, self.others = lab, set()
+        self.lab, self.others, self._earlier = lab, set(), None
 
 
 def outdated(deadline: Deadline, edition: Edition) -> list[Result]:
@@ -39,13 +43,47 @@ def outdated(deadline: Deadline, edition: Edition) -> list[Result]:
             if result.release != release or set(result.parts) != parts]
 
 
+def maximum(result: Result, line: overrides.Line) -> float:
+    """Of the tests that an override sets."""
+    return sum(test.points for test in result.tests if overrides.plain(
+        line.test) in map(overrides.plain, ("", f"part {test.part}", test.name,
+                                            test.title)))
+
+
+def check_overrides(term: Term, edition: Edition) -> list[str]:
+    """Raises Bad if one does not fit the new edition. Returns a sentence for
+    each that sets points whose maximum changes."""
+    said = {}
+    for each in term.deadlines_of(term.lab(edition.name)):
+        parts = publish.parts_of(each, edition)
+        tests = [results.Test(t["suite"], t["name"], t["part"], t["points"])
+                 for t in edition.graded if t["part"] in parts]
+        old = results.load_brief(each.out, each.number).values()
+        by_label = {result.label: result for result in old}
+        book = class_scores.Ledger(each.out).book_of(each.out, each.number, [
+            dataclasses.replace(result, tests=tests, parts=parts, outcomes={})
+            for result in old])
+        for grade in book.checked().grades.values() if old else ():
+            new = grade.counted and grade.counted.attempt
+            for kind, _, where, line in grade.decisions:
+                if kind != "override" or line.sign or not line.amount or \
+                        not new:
+                    continue
+                was = maximum(by_label.get(new.label, next(iter(old))), line)
+                if was != (now := maximum(new.result, line)):
+                    said[where] = f"{where}: check its {line.points} points" \
+                        f": the tests now give {now:g}, not {was:g}"
+    return list(said.values())
+
+
 def rehearsal(out: str) -> str:
     """A copy of a grading directory that shares its runs."""
     copy = f"{out}/dry-run"
     workbench.remove(copy)
     workbench.copy(out, copy, [
         name for name in (*class_scores.FILES, "students", "results.json",
-                          "key", "machine", "options")
+                          "key", "machine", "options", roster.FILE,
+                          changes.FILE)
         if os.path.exists(f"{out}/{name}")])
     os.makedirs(f"{out}/runs", exist_ok=True)
     os.symlink("../runs", f"{copy}/runs")
@@ -85,12 +123,12 @@ def regrade(deadline: Deadline, edition: Edition, args: argparse.Namespace,
     call = argparse.Namespace(**{
         **vars(args), **checks, "lab": deadline.number, "names": "",
         "parts": ",".join(deadline.parts) or "all",
-        "release": None, "part": None, "skip": None, "key": None})
-    with grading_dir.lock(deadline.out):
-        try:
-            return grade_class.Grading(
-                call, rehearsal(deadline.out) if args.dry_run
-                else deadline.out, editions.Pinned(lab),
-                [Stored(result, lab) for result in old]).grade()
-        finally:
-            workbench.remove(f"{deadline.out}/dry-run")
+        "release": None, "part": None, "skip": None, "key": None,
+        "reveal": None})
+    try:
+        return grade_class.Grading(
+            call, rehearsal(deadline.out) if args.dry_run else deadline.out,
+            editions.Pinned(lab),
+            [Stored(result, lab) for result in old]).grade()
+    finally:
+        workbench.remove(f"{deadline.out}/dry-run")

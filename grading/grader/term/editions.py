@@ -234,6 +234,7 @@ def lab_of(term: Term, edition: Edition) -> TermLab:
     lab = TermLab(plain.number, root, edition.release, plain.log)
     lab.points, lab.safety_cap = edition.points, edition.safety_cap
     lab.hidden = frozenset(t["title"] for t in edition.tests if t["hidden"])
+    lab.hidden_files = tuple(placed(plain, edition, "hidden"))
     return lab
 
 
@@ -281,10 +282,14 @@ def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
 
 
 def try_on_reference(term: Term, edition: Edition) -> None:
-    """A wrong safety test would cost every student its points at once."""
-    own = programs(term, edition, *KINDS)
+    """Runs each test that the instructor's files can affect. A wrong one would
+    cost every student its points at once."""
+    plain, lab = unchanged(term, edition), lab_of(term, edition)
+    given = TermLab(plain.number, plain.root, log=plain.log)
+    same = {program for program in map(suites.program_of, given.tests)
+            if given.version_for(program) == lab.version_for(program)}
     tests = {t["title"]: t["program"] for t in edition.graded
-             if t["program"] in own}
+             if t["program"] not in same}
     if not tests:
         return
     reference = built(term, edition).reference

@@ -17,6 +17,7 @@ from grading.grader.base.errors import Bad
 from grading.grader.exports.github import cell
 from grading.grader.formats import datetimes
 from grading.grader.formats.term_settings import Deadline, Term
+from grading.grader.judging.trees import write_whole
 from grading.grader.term import editions, scheme
 from grading.grader.term.editions import Edition
 from grading.support import suites, workbench
@@ -43,25 +44,12 @@ def worth(deadline: Deadline, edition: Edition) -> str:
         f" ({each})" * (len(items) > 1)
 
 
-def late_rules(term: Term) -> list[str]:
-    rules = []
-    if term.percent_a_day:
-        rules.append(f"Late work loses {term.percent_a_day:g} % of its points "
-                     "for each day begun.")
-    if term.free_days:
-        rules.append(f"Free late days for the whole term: {term.free_days}.")
-    if term.last_day is not None:
-        rules.append(f"Work that is more than {term.last_day} days late gets "
-                     "no points.")
-    return rules
-
-
 def announcement(term: Term, edition: Edition) -> str:
     """The term's dates and rules, in Markdown."""
     rows = [f"| lab {each.name} | {', '.join(parts_of(each, edition))} | "
             f"{datetimes.said(each.due)} | {cell(worth(each, edition))} |"
             for each in term.deadlines_of(term.labs[edition.name])]
-    rules = late_rules(term)
+    rules = term.late.sentences()
     if edition.safety_cap is not None:
         rules.append("If a safety test finds a violation, its part gets at "
                      f"most {edition.safety_cap:g} % of its maximum.")
@@ -131,20 +119,21 @@ def made(root: str, files: dict[str, bytes], command: list[str],
 
 
 def cut(term: Term, edition: Edition, parts: Sequence[str], command: list[str],
-        product: str) -> bytes:
+        product: str, **settings: str) -> bytes:
     lab = editions.unchanged(term, edition)
     files = {**editions.placed(lab, edition, "tests"),
              **assignment(term, edition),
              CHANGES: lab.read(CHANGES) + changes(term, edition, parts),
              "grading/release": edition.release.encode()}
     with made(lab.root, files, command, LAB=lab.name,
-              EARLIER=term.labs[lab.name].earlier) as build:
+              EARLIER=term.labs[lab.name].earlier, **settings) as build:
         return (build / product).read_bytes()
 
 
-def handout(term: Term, edition: Edition) -> bytes:
+def handout(term: Term, edition: Edition, number: int) -> bytes:
+    """number: of the edition, by which `make update` refuses an older one."""
     return cut(term, edition, edition.parts, ["handout/cut"],
-               f"handout/lab{edition.name}.tar.gz")
+               f"handout/lab{edition.name}.tar.gz", TERM_EDITION=str(number))
 
 
 def autograder(deadline: Deadline, edition: Edition) -> bytes:
@@ -166,3 +155,31 @@ def site(term: Term, handed_out: list[Edition]) -> Path:
         workbench.remove(f"{term.top}/site")
         workbench.copy(f"{build}/site/students", f"{term.top}/site")
     return term.top / "site/index.html"
+
+
+# --- what is out of date -----------------------------------------------------
+
+def products(term: Term) -> dict[str, tuple[Path, str]]:
+    """By the words that make it after `term`: its path, and a checksum of what
+    it would show now."""
+    shown = {name: [last.release, announcement(term, last)]
+             for name in term.labs
+             for last in editions.history(term, name)[-1:]}
+    return {"site": (term.top / "site", editions.digest(shown)), **{
+        f"gradescope {each.name}": (
+            term.top / f"handouts/gradescope-lab{each.name}.zip",
+            editions.digest(shown.get(each.lab.name)))
+        for each in term.deadlines}}
+
+
+def note(term: Term, words: str) -> None:
+    write_whole(f"{term.top}/record/published/{words}",
+                products(term)[words][1].encode())
+
+
+def stale(term: Term) -> list[tuple[Path, str]]:
+    """Earlier releases noted nothing, so what they made counts as stale."""
+    notes = {path.name: path.read_text("ascii", "replace")
+             for path in term.top.glob("record/published/*")}
+    return [(path, words) for words, (path, now) in products(term).items()
+            if path.exists() and notes.get(words) != now]

@@ -1,8 +1,10 @@
 """Builds the results, classes and files that several tests share."""
+import contextlib
 import csv
 import functools
 import io
 import os
+import time
 import types
 import typing
 
@@ -10,8 +12,10 @@ from grading.grader.base.errors import Bad
 from grading.grader.formats.file_tree import File
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
-from grading.grader.scoring import class_scores, overrides
-from grading.grader.scoring.results import Outcome, Result, Test
+from grading.grader.records.results import Outcome, Result, Test
+from grading.grader.reports import report
+from grading.grader.scoring.book import Book
+from grading.grader.scoring.class_scores import Ledger
 from grading.grader.tests.archive_builders import Tree
 from handout import labs
 
@@ -38,7 +42,6 @@ LAB: typing.Any = types.SimpleNamespace(
     number="1", name="1", parts=["I", "II"], release="r1", given={"Makefile"},
     root=".", safety_cap=None)
 ABOUT = types.SimpleNamespace(machine=2.26, seconds=7200, processor=9000)
-NONE = overrides.Overrides()
 TESTS: list[dict[str, typing.Any]] = [
     {"suite": "s", "name": "n", "part": "I", "points": 3, "kind": "safety",
      "claim": "c", "section": "1.1"},
@@ -78,8 +81,19 @@ def write(place: str, name: str, text: str | bytes) -> None:
         file.write(text.encode() if isinstance(text, str) else text)
 
 
-def a_book(place: str, found: list[Result] | None = None) -> class_scores.Book:
-    return class_scores.make(place, "2", overrides.Overrides(), found or CLASS)
+def a_book(place: str, found: list[Result] | None = None) -> Book:
+    return Ledger(place).book_of(place, "2", found or CLASS)
+
+
+def override(place: str, *lines: str) -> None:
+    write(place, "overrides.csv", "student,test,points,reason,by,date\n"
+          + "".join(f"{line},,\n" for line in lines))
+
+
+def printed(whole: Book, graded: list[judge.Graded] | None = None) -> str:
+    with contextlib.redirect_stdout(io.StringIO()) as said:
+        report.show(whole, graded)
+    return said.getvalue()
 
 
 def error_of(call: typing.Callable[..., object], *words: object) -> str:
@@ -107,7 +121,8 @@ def a_graded(name: str, word: str = "fail", why: str = "",
         "date": "", "uploaded": "", "late": None, "rejected": None,
         "missing": [], "renamed": {}, "notes": [], "files": {"a.c": b""},
         "ignored": ["x/Makefile", "<b>.c"], "lab": LAB, "identical": [],
-        "release_why": "", "people": [[name]], **more})
+        "release_why": "", "people": [[name]], "names": "",
+        "seen": (time.time(),) * 2, **more})
     graded = judge.Graded(submission, tests)
     for test, verdict in zip(tests, ("fail", "pass")):
         run = {"block": "<script>alert(1)</script>", "message": "", "seed": 7,

@@ -17,8 +17,9 @@ from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import (
     judge, memory_check, reference_check, runs, search_check, sim_checks,
     trees)
-from grading.grader.scoring import results
+from grading.grader.records import results
 from grading.grader.tests.archive_builders import write
+from grading.grader.tests.builders import printed
 
 TEST = runs.Test({"suite": "s", "name": "t", "part": "2a", "points": 100,
                   "kind": "safety", "claim": "", "section": ""},
@@ -89,8 +90,7 @@ class Machine:
         write(out, {"key": b"k" * 16})
         with self.running() as said:
             grade_class.grade(SimpleNamespace(
-                parts=None, roster=None, dry_run=False,
-                log="",
+                parts=None, roster=None, reveal=None, dry_run=False, log="",
                 lab="2", release=None, names="", skip=None, part=part, jobs=1,
                 submissions=[f"{self.place}/class"], key=None, require="none",
                 no_sandbox=False, **{name: "all" if name == self.check else
@@ -127,7 +127,7 @@ def test_check(place, check):
     m.name, m.fault = "another", broken
     same("another machine tries for itself",
          m.grade("parts/part-2-of-2", "2/2"), [], True)
-    said = merge.merge(f"{place}/parts", "2", [])
+    said = printed(merge.merge(f"{place}/parts", "2", []))
     assert "no fault: bob\n" in said, "merge names who was left"
     same("a working machine's finding stays", m.grade("out"), ["bob"], False)
     for path in glob.glob(f"{place}/out/runs/{check}-*"):

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from grading.grader.base.errors import Bad
-from grading.grader.scoring import results
+from grading.grader.records import results
 from grading.grader.term import editions, publish
 from grading.support import suites, workbench
 from handout.labs import TOP
@@ -82,7 +82,7 @@ def grade_class(lab):
     assert "lab 1-b: not graded yet" in grade("term", "table")
     grade("1-b", "../b")
     assert "lab 1-b: points changed: Bob B 40 to 36" in grade("1-a", "../a")
-    assert "until manual.csv has" in grade("export", "1-a", "canvas")
+    assert "manual.csv lacks style" in grade("export", "1-a", "canvas")
     Path("grades/lab1-a/manual.csv").write_text("student;style\n1;7\nbob;5\n")
     grade("term", "table")
     assert rows("term.csv")[2][2:4] == ["31.5", "36"]
@@ -157,6 +157,27 @@ def correct_on_a_full_disk(monkeypatch):
     assert runs() == before and not list(Path().rglob("*.tmp"))
 
 
+def unusable_tests(lab):
+    """A helper that the reference fails with; then a hidden test that has a
+    function of the same name as one of Ann's."""
+    grade("term", "tests", "1", "count.c")
+    edit("tests/1/count.c", "c >= 0x80", "c == 0x7f")
+    assert "the reference solution fails" in grade("term", "correct", "1",
+                                                   status=2)
+    os.remove("tests/1/count.c")
+    edit("hidden/1/tilde_test.c", "static int words", "int words = 0")
+    grade("term", "correct", "1")
+    hand_in("../d", "ann", "06", {WC: lab.solution[WC] + b"int words = 1;\n"})
+    grade("1-a", "../d", status=1)
+    out = Path("grades/lab1-a")
+    assert "tilde_test" in (out / "index.html").read_text()
+    assert "tilde_test" not in (out / "pages/ann.html").read_text()
+    assert "a hidden test does not build" in grade("export", "1-a", "canvas")
+    (out / "overrides.csv").write_text(
+        "student,test,points,reason,by,date\nann,a tilde ends a word,3,r,,\n")
+    assert "Ann A unknown to 50" in grade("report", "1-a")
+
+
 def update(lab):
     workbench.lay({WC: lab.solution[WC]}, "../lab1")
     for goal in (["update", "FROM=../fall/handouts/lab1.tar.gz"],
@@ -176,3 +197,4 @@ def test_term(scratch, lab, monkeypatch):
     correct()
     correct_on_a_full_disk(monkeypatch)
     update(lab)
+    unusable_tests(lab)

@@ -11,11 +11,13 @@ from hypothesis import HealthCheck, given, settings, strategies as st
 
 from grading.grader.commands import export
 from grading.grader.formats import people, submission_names, term_settings
+from grading.grader.records import results
 from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.grader.scoring import grading_dir, manual_items, points, results
-from grading.grader.term import actions, scheme
+from grading.grader.scoring import manual_items, points
+from grading.grader.scoring.class_scores import Given, Ledger
+from grading.grader.term import actions, grades, scheme
 from grading.grader.term.table import Table
 from grading.grader.tests.builders import (
     CANVAS, MOODLE, a_book, a_result, book_of, error_of, read, refused, write)
@@ -172,9 +174,10 @@ def test_unread_work_is_not_zero(scratch):
     write(scratch, "roster.csv", CANVAS.replace("Roe,", "=<b>"))
     store(out, a_result("j", "Jane Doe"),
           a_result("e", "Eva Müller", rejected="damaged"))
-    table = Table(term, actions.refresh(term.deadlines))
+    ledger = Ledger(scratch)
+    table = Table(term, ledger, grades.books_of(term, ledger))
     assert [row.total for row in table.rows.values()] == [90, None, 0]
-    table.write()
+    table.publish()
     assert "\"'=<b>" in read(scratch, "term.csv")
     assert "<b>" not in read(scratch, "index.html")
     for kind in "canvas", "gradescope":
@@ -196,15 +199,16 @@ def test_who_is_who(place, monkeypatch):
     write(place, "roster.csv", CANVAS)
     write(place, "who.csv", "Lab 2, who\nstudent;submission\n102;x\n")
     assert not a_book(place, [a_result("t", "jdoe+mroe"),
-                              a_result("x", "x")]).roster.missing
+                              a_result("x", "x")]).missing
 
 
 def test_update_loses_no_work(scratch):
     def handout(text, *paths):
         digest = hashlib.sha256(text).hexdigest()
         return {**dict.fromkeys(paths, text), "MANIFEST": "".join(
-            ["lab 1\n", *(f"{'owned' if path == 'mine' else 'locked'} "
-                          f"{digest} {path}\n" for path in paths)]).encode()}
+            ["lab 1\n", "edition 2\n" * (text == b"new"),
+             *(f"{'owned' if path == 'mine' else 'locked'} {digest} {path}\n"
+               for path in paths)]).encode()}
     work = Path(scratch, "work")
     workbench.lay({**handout(b"old", "mine", "edited", "given", "gone"),
                    "mine": b"work", "edited": b"printf"}, work)
@@ -216,6 +220,11 @@ def test_update_loses_no_work(scratch):
         "mine": "work", "edited": "new", "given": "new", "added": "new"}
     assert {p.name: p.read_text() for p in work.glob(".update/*/*")} == {
         "mine.new": "new", "edited.yours": "printf"}
+    write(scratch, "old.tgz", tree.tar_of(handout(b"old", "given"), "lab1"))
+    assert b"is older" in subprocess.run(
+        [f"{TOP}/grading/make/update.sh", "../old.tgz"], cwd=work,
+        capture_output=True).stderr
+    assert (work / "given").read_text() == "new"
 
 
 @pytest.mark.slow
@@ -260,7 +269,7 @@ def test_a_decimal_comma_does_not_become_a_comment(scratch):
 def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):
     write(scratch, "roster.csv", "name,id\nAnn Lee,1\nCy Doe,2\n")
     write(scratch, "new.csv", "name,id\nAnn Lee,1\n")
-    grading_dir.keep_roster(scratch, f"{scratch}/new.csv")
+    report.keep(Ledger(scratch, Given(f"{scratch}/new.csv")))
     assert capsys.readouterr().out.endswith("no longer listed: Cy Doe\n")
     assert "Cy Doe" in read(scratch, "roster-before.csv")
 
@@ -274,25 +283,24 @@ def test_other_tables_do_not_replace_the_class_list(scratch, name, text, said):
     write(scratch, "roster.csv", CANVAS)
     store(term.deadlines[0].out, a_result("j", "Jane Doe"))
     write(scratch, name, text)
-    assert said in error_of(grading_dir.keep_roster, scratch,
-                            f"{scratch}/{name}")
+    assert said in error_of(Ledger, scratch, Given(f"{scratch}/{name}"))
     assert "Roe" in read(scratch, "roster.csv")
 
 
 def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
-    monkeypatch.setattr(actions, "check_corrected", lambda _: None)
+    monkeypatch.setattr(grades, "check_corrected", lambda _: None)
     term = a_term(scratch, SETTINGS + "manual = {style = 20}")
     out = term.deadlines[0].out
     write(scratch, "roster.csv", "Student,ID,Section,Lab 2 (7)\n"
           "Points Possible,,,12\nAnn A,1,s,\nBob B,2,s,\nCy C,3,s,\n")
     write(out, "manual.csv", "student,style,comment\na,10\n")
     store(out, a_result("a", "Ann A"), a_result("b", "Bob B"))
-    actions.export_all(term, Namespace(roster=None, column=""), "canvas")
+    grades.export_all(term, Namespace(roster=None, column=""), "canvas")
     said = capsys.readouterr().err
     assert "points out of 120 are scaled to 12," in said
-    assert "table has their total: Bob B\n" in said
-    for gap in "students without work (1)", "handed in nothing: Cy C\n":
-        assert said.count(gap) == 2, "for the lab, and for the total"
+    assert "left out (lab 2: manual.csv lacks style): Bob B\n" in said
+    assert said.count("students without work (1)") == 2 and \
+        "handed in nothing: Cy C\n" in said, "for the lab, and for the total"
     assert "lab 2: manual.csv lacks style" in read(scratch, "term.csv")
 
 

@@ -10,7 +10,7 @@ from grading.grader.base import terminal
 from grading.grader.intake import copies
 from grading.grader.judging import progress
 from grading.grader.reports import report
-from grading.grader.tests.builders import ABOUT, LAB, NONE, a_graded, read
+from grading.grader.tests.builders import ABOUT, LAB, a_graded, printed, read
 
 WORDS = st.lists(st.text("a\u00e9\u4e2d", min_size=1, max_size=9),
                  max_size=30).map(" ".join)
@@ -39,8 +39,8 @@ def test_identical_submissions_are_named_once(out, monkeypatch):
         other for other in names if other != name)]) for name in names]
     for one in found:
         one.submission.notes = copies.notes(one.submission)
-    report.write(out, LAB, found, NONE, ABOUT)
-    text = report.again(out, "1")
+    report.write(out, LAB, found, ABOUT)
+    text = printed(report.again(out, "1"))
     assert max(map(len, text.splitlines())) <= 80
     assert text.count("student-11") == 2, "its row, and its group"
     for page in text, read(out, "index.html"):

@@ -9,8 +9,8 @@ import sys
 
 from grading.grader.base import disk_space, terminal
 from grading.grader.base.errors import Bad
+from grading.grader.records import results
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.grader.scoring import results
 from grading.staff.samples import expected, sample_class, solutions
 from grading.support import record, suites, workbench
 

@@ -12,8 +12,8 @@ from grading.support import record
 
 LAYERS = ("grading/support/", "handout/", *(
     f"grading/grader/{name}/" for name in (
-        "base", "formats", "intake", "sandbox", "judging", "scoring",
-        "reports", "exports", "commands", "term", "gradescope")),
+        "base", "formats", "intake", "sandbox", "judging", "records",
+        "scoring", "reports", "exports", "commands", "term", "gradescope")),
     "grading/staff/")
 MODULES_MAX = 12
 

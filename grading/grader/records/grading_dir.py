@@ -5,21 +5,20 @@
     options   --release, --parts and --reveal, kept for later calls
     lock      held by the call that grades
 """
-import glob
+import contextlib
 import json
 import os
 import shutil
 import subprocess
 import tempfile
-from pathlib import Path
+from collections.abc import Iterator
 from typing import IO, Optional
 
-from grading.grader.base import terminal
 from grading.grader.base.errors import Bad
+from grading.grader.formats import term_settings
 from grading.grader.intake.lab_releases import TOP
 from grading.grader.judging.runs import Test, read_json
 from grading.grader.judging.trees import Course, write_whole
-from grading.grader.scoring import results, roster
 from grading.support import record, suites
 
 DEFAULT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
@@ -61,9 +60,29 @@ def lock(out: str) -> IO[bytes]:
         raise Bad(f"{error.filename}: you may not write there: name another "
                   "directory with --out") from None
     if held is None:
-        raise Bad(f"another call is grading into {out}: wait for it, or name "
-                  "another directory with --out")
+        raise Bad(f"another call is grading into {out}: wait for it" +
+                  ", or name another directory with --out" *
+                  (not term_settings.around(out)))
     return held
+
+
+writers: list[str] = []  # not empty while this process holds writing()
+
+
+@contextlib.contextmanager
+def writing(place: str) -> Iterator[None]:
+    """Waits while another call writes class lists or reports in this term or
+    directory. That takes seconds: no call holds this lock while tests run."""
+    if writers:
+        yield
+        return
+    term = term_settings.around(place)
+    with record.waiting_lock(f"{term.top if term else place}/.lock"):
+        writers.append(place)
+        try:
+            yield
+        finally:
+            writers.pop()
 
 
 def options(out: str) -> dict[str, str]:
@@ -110,35 +129,6 @@ def share_key(out: str, part: str) -> None:
     except FileExistsError:  # another part was first
         with open(key, "rb") as file:
             write_whole(mine, file.read(), mode=0o600)
-
-
-def fits(out: str, listed: roster.Roster) -> bool:
-    """Whether anybody of a class list was graded here, or in this term."""
-    places = [out, *glob.glob(f"{glob.escape(out)}/grades/lab*/")]
-    graded = [result for place in places for lab in results.labs(place)
-              for result in results.load_brief(place, lab).values()]
-    roster.assign(listed, graded)
-    return bool(graded) and listed.fits
-
-
-def keep_roster(out: str, path: Optional[str]) -> None:
-    """Keeps a copy of a class list for later calls, in the place of an earlier
-    one of this class."""
-    kept = os.path.join(out, "roster.csv")
-    if path is None or os.path.exists(kept) and os.path.samefile(path, kept):
-        return
-    new, old = roster.read(path, needed=True), roster.read(kept)
-    dropped = [person.name for person in old.people if not any(
-        map(new.named, (person.name, *person.keys)))] if new and old else []
-    if new and old and len(dropped) == len(old.people) and fits(out, old):
-        raise Bad(f"{path}: has no student of {kept}: if it is the right "
-                  "class list, delete that one")
-    content = Path(path).read_bytes()  # it may be the copy below
-    if dropped:
-        write_whole(f"{out}/roster-before.csv", Path(kept).read_bytes())
-        terminal.say(f"{kept}: the old list is now roster-before.csv; no "
-                     f"longer listed: {'; '.join(dropped)}")
-    write_whole(kept, content)
 
 
 def time_factor(out: str, course: Course, test: Test) -> float:

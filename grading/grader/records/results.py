@@ -1,27 +1,28 @@
-"""Stores the results of each student: DIR/students/labN/NAME.json.
+"""Stores each attempt and its results: DIR/students/labN/NAME.json for the
+first under a name, and NAME@ID.json for further ones.
 
-All reports are generated from these files. Grading one student again replaces
-one file, and the other students' rows and pages stay as they are. To remove a
-student from the reports, delete the file.
+All reports are generated from these files. Grading the same attempt again
+replaces its file. To remove an attempt from the reports, delete the file.
 
 A directory of format version 1 has no such files; results_v1.py reads
 its results.json instead.
 """
 import dataclasses
 import glob
+import hashlib
 import json
 import os
 import sys
 import typing
 
 from grading.grader.base.errors import Bad
-from grading.grader.formats import submission_names
+from grading.grader.formats import datetimes, submission_names
 from grading.grader.intake.lab_releases import HERE, TOP, Lab
 from grading.grader.judging import failure_pages, judge
 from grading.grader.judging.runs import level_of
 from grading.grader.judging.trees import write_whole
+from grading.grader.records import results_v1
 from grading.grader.sandbox.bubblewrap import LEVELS
-from grading.grader.scoring import results_v1
 from grading.support import record
 
 Run = dict[str, typing.Any]  # as judge.py records it
@@ -103,6 +104,27 @@ class Result:
     # The files that were taken; earlier releases did not keep them.
     code: dict[str, str] = dataclasses.field(default_factory=dict)
     abridged: str = ""  # the file that has what load_brief() has left out
+    # When it was first and last given to the grader, in seconds since 1970.
+    seen: tuple[float, float] = (0, 0)
+    # For the instructor: why hidden tests do not build with it.
+    hidden_log: str = ""
+
+    @property
+    def upload(self) -> int:
+        return submission_names.upload_in(self.path, self.names)
+
+    @property
+    def label(self) -> str:
+        """Tells the attempts under one name apart."""
+        facts = f"{self.hash} {self.uploaded} {self.upload}"
+        return f"{self.name}@" + hashlib.sha256(
+            facts.encode(errors="replace")).hexdigest()[:6]
+
+    @property
+    def by_hand(self) -> bool:
+        """Whether it did not come from a course system."""
+        return not (self.uploaded or self.id or self.keys or self.upload or
+                    self.late is not None)
 
     @property
     def files(self) -> dict[str, bytes]:
@@ -199,7 +221,8 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         checks=graded.checks,
         intake_notes=len(handed_in.notes),
         people=handed_in.people, keys=keys_of(handed_in.people),
-        names="".join(pattern.text for pattern in submission_names.names))
+        names=handed_in.names, seen=handed_in.seen,
+        hidden_log=graded.hidden_log)
 
 
 def isolation(runs: list[Run]) -> str:
@@ -235,12 +258,22 @@ def from_json(row: dict[str, typing.Any]) -> Result:
     found.outcomes = {t: Outcome(**o) for t, o in row["outcomes"].items()}
     # Earlier releases stored the machine's best level, whatever the runs had.
     found.sandbox = isolation(found.runs)
+    first, last = row.get("seen") or [datetimes.seconds(found.graded)] * 2
+    found.seen = first, last
     return found
 
 
 def file_of(out: str, result: Result) -> str:
-    return os.path.join(out, "students", f"lab{result.lab}",
-                        f"{result.name}.json")
+    first, own = (f"{out}/students/lab{result.lab}/{name}.json"
+                  for name in (result.name, result.label))
+    return own if os.path.exists(own) or os.path.exists(first) and \
+        load_one(first).label != result.label else first
+
+
+def renewed(old: Result | None, new: Result) -> Result:
+    """An attempt that is graded again keeps its place among the others."""
+    return dataclasses.replace(new, seen=(old.seen[0], new.seen[1])) if old \
+        else new
 
 
 def save(out: str, result: Result) -> None:
@@ -271,6 +304,14 @@ def are_in(out: str) -> bool:
     return os.path.isdir(os.path.join(out, "students"))
 
 
+def any_in(out: str) -> bool:
+    return any(glob.iglob(f"{glob.escape(out)}/students/*/*.json"))
+
+
+def key_in(result: Result) -> str:
+    return os.path.basename(result.abridged).removesuffix(".json")
+
+
 def each_of(out: str, lab: str) -> typing.Iterator[Result]:
     adopt_released(out)
     pattern = os.path.join(glob.escape(out), "students", f"lab{lab}", "*.json")
@@ -279,8 +320,8 @@ def each_of(out: str, lab: str) -> typing.Iterator[Result]:
 
 
 def load(out: str, lab: str) -> dict[str, Result]:
-    """All students of a lab, by name."""
-    return {result.name: dataclasses.replace(result, abridged="")
+    """All attempts at a lab, by the names of their files."""
+    return {key_in(result): dataclasses.replace(result, abridged="")
             for result in each_of(out, lab)}
 
 
@@ -301,7 +342,7 @@ def load_brief(out: str, lab: str) -> dict[str, Result]:
                  for run in result.runs)
         result.runs = [runs.setdefault(tuple(run.values()), run)
                        for run in brief]
-        found[result.name] = result
+        found[key_in(result)] = result
     return found
 
 
@@ -337,5 +378,6 @@ def adopt_released(out: str) -> None:
     for row in results_v1.read(out):
         result = from_json(row)
         result.title = lab_title(result.lab)
-        if not os.path.exists(file_of(out, result)):
+        if not os.path.exists(
+                f"{out}/students/lab{result.lab}/{result.name}.json"):
             save(out, result)

@@ -2,7 +2,7 @@
 import dataclasses
 
 from grading.grader.judging import failure_pages
-from grading.grader.scoring.results import Result, Test
+from grading.grader.records.results import Result, Test
 
 WITHHELD = "This test is hidden: its input and output are not shown."
 
@@ -38,5 +38,5 @@ def masked(result: Result, reveal: str) -> Result:
             runs[at] = {**failure_pages.without(run), "block": "",
                         "message": WITHHELD, "where": ""}
     return dataclasses.replace(
-        result, runs=runs, notes=notes,
+        result, runs=runs, notes=notes, hidden_log="",
         tests=[shown.get(test.title, test) for test in result.tests])

@@ -1,16 +1,19 @@
 """Writes DIR/gradebook.csv and the table for the terminal."""
 import csv
 import io
+import os
+import re
 
 from grading.grader.base import terminal
 from grading.grader.base.text import clean
+from grading.grader.formats.file_tree import first
 from grading.grader.intake import copies
+from grading.grader.records.results import Result
 from grading.grader.scoring import points
+from grading.grader.scoring.book import GROUPS, WAITING, Book, Scored
+from grading.grader.scoring.class_scores import FILES
+from grading.grader.scoring.grades import EXTENDED
 from grading.grader.scoring.points import Score, number
-from grading.grader.scoring.results import Result
-from grading.grader.scoring.roster import Roster
-
-Scored = tuple[Result, Score]
 
 # What a spreadsheet takes for the beginning of a formula or a number; Excel
 # for Asian languages reads the wide forms as well.
@@ -41,13 +44,13 @@ def column(title: str, most: float | None) -> str:
     return title if most is None else f"{title} ({number(most)})"
 
 
-def gradebook(scored: list[Scored], people: Roster | None = None) -> bytes:
+def gradebook(whole: Book) -> bytes:
     """Columns keep their names from release to release; the note is last.
     Each member of a team has a row. Students who have handed in nothing come
     after the others. A byte order mark makes Excel read accents right. Without
     accents there is none, since many programs would take it for a part of the
     first name."""
-    parts = parts_of(scored)
+    scored, parts = whole.scored, parts_of(whole.scored)
     rows = []
     rows.append(["submission"] + [cell(column(title, most_of(scored, p)))
                                   for p, title in parts.items()] +
@@ -55,21 +58,28 @@ def gradebook(scored: list[Scored], people: Roster | None = None) -> bytes:
                  "id", "late", "date", "note"])
     for result, score in scored:
         late = {True: "yes", False: "no", None: ""}[result.late]
+        owners, team = whole.rated(result).attempt.owners, [
+            grade for grade in whole.members[result.name] if not grade.excused]
         reached = [cell(result.name)] + \
             [number(score.parts.get(p)) for p in parts] + \
             [number(score.total), number(score.most), number(score.percent)]
-        rows.append(reached + [
-            cell(result.student), cell(result.id), late, cell(result.date),
-            cell("; ".join(points.notes(result, score)))])
-        for partner in people.partners(result) if people else []:
+        if any(grade.person.uid in owners for grade in team):
             rows.append(reached + [
-                cell(partner.name), cell(partner.id), late, cell(result.date),
-                cell(f"handed in by {result.student}")])
-    for what, whose in (("handed in nothing", people.missing),
-                        ("not graded yet", people.waiting)) if people else ():
-        for person in whose:
+                cell(result.student), cell(result.id), late, cell(result.date),
+                cell("; ".join(points.notes(result, score)))])
+        rows += [reached + [cell(one.name), cell(one.id), late,
+                            cell(result.date),
+                            cell(f"handed in by {result.student}")]
+                 for one in (grade.person for grade in team)
+                 if one.uid not in owners]
+    missing = {person.uid for person in whole.missing}
+    for uid, grade in whole.grades.items():
+        if grade.excused or not grade.counted and whole.people.sheet and (
+                whole.fits or grade.doubt == WAITING):
             rows.append([""] * (len(parts) + 4) + [
-                cell(person.name), cell(person.id), "", "", what])
+                cell(grade.person.name), cell(grade.person.id), "", "",
+                cell(f"excused: {grade.excused.reason}" if grade.excused else
+                     "handed in nothing" if uid in missing else grade.doubt)])
     return as_csv(rows)
 
 
@@ -117,16 +127,69 @@ def table(scored: list[Scored], said: list[str]) -> str:
                             rows), *terminal.wrap("\n".join(below + said))])
 
 
-def said_of(people: Roster) -> list[str]:
+def misnamed(out: str) -> list[str]:
+    """Windows hides the end of late.csv.txt, and a spreadsheet saves
+    late.xlsx: a sentence for each, unless late.csv is there."""
+    names = os.listdir(out) if os.path.isdir(out) else []
+    found = [(name, file) for name in sorted(names) for file in FILES
+             if file not in names and re.fullmatch(
+                 file[:-4] + r"(\.csv)?\.(csv|txt|xlsx?|ods)", name, re.I)]
+    return [f"{os.path.join(out, name)} is not read: save it as {file}"
+            for name, file in found]
+
+
+def listing(*rows: tuple[str, list[str]]) -> list[str]:
+    return [clean(f"{what}: {'; '.join(names)}") for what, names in rows
+            if names]
+
+
+def said(whole: Book) -> list[str]:
+    """What there is to tell of the class, for a terminal."""
+    passed_over = {rated.attempt.label: rated.barred
+                   for grade in whole.grades.values() if grade.counted
+                   for rated in grade.attempts[
+                       grade.attempts.index(grade.counted) + 1:]}
+    lines = misnamed(whole.out) + [whole.due] * bool(whole.due) + listing(
+        (WAITING, [r.student for r in whole.waiting]),
+        ("left out, since another attempt of the student counts", [
+            one.label + f" (newer, but {why})" * bool(why)
+            for one in whole.replaced
+            for why in [passed_over.get(one.label)]]),
+        *((remark.what, [r.shown + f" ({r.uploaded})" * remark.times
+                         for r in remark.whose]) for remark in whole.unknown))
+    for why, whose in whole.unchecked.items():
+        lines.append(f"{why}\n  grade again where `grading/grade doctor "
+                     f"{whole.name}` finds no fault: "
+                     + clean(first([r.shown for r in whose])))
+    isolation = whole.isolation
+    for words, whose in isolation.items():
+        lines.append(f"tests ran {words}" + (
+            f": {clean(first([r.shown for r in whose]))}"
+            if len(isolation) > 1 else ""))
+    return lines + list(map(clean, whole.remarks)) + said_of(whole)
+
+
+def said_of(whole: Book) -> list[str]:
     """What the class list tells of this lab."""
+    people, grades = whole.people, whole.grades.values()
     lines = [clean(remark) for remark in people.remarks]
-    if not people.fits:
+    if not whole.fits:
         lines.append("no submission is by anyone in the class list: it may be "
                      "that of another class, or the names are hidden; if the "
                      "files are named in another way, describe it by --names")
-    for what, names in (
-            ("handed in nothing", list(map(people.shown, people.missing))),
-            ("not in the class list", [r.shown for r in people.strangers])):
-        if names:
-            lines.append(f"{what}: {clean('; '.join(names))}")
-    return lines
+    if people.groups:
+        lines.append(clean(
+            f"{first(people.groups)} may be a group, and Canvas names only "
+            "the member who handed in: give its list of groups to "
+            f"`grading/grade report {whole.name} --roster`, or name all "
+            "members in who.csv"))
+    return lines + listing(
+        *((what, [people.shown(g.person) for g in grades if g.doubt == why])
+          for what, why in (("may be in a group", GROUPS),
+                            (EXTENDED, EXTENDED))),
+        ("excused", [people.shown(g.person) for g in grades if g.excused]),
+        ("handed in nothing", list(map(people.shown, whole.missing))),
+        ("not in the class list", [r.shown for r in whole.strangers]),
+        ("no longer in the class list", [
+            people.shown(g.person) for uid, g in whole.grades.items()
+            if uid in people.people and uid not in people.listed]))

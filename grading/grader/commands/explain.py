@@ -1,0 +1,57 @@
+"""`grade explain`: prints one student's attempts, decisions and arithmetic."""
+import glob
+
+from grading.grader.base import terminal
+from grading.grader.base.errors import Bad
+from grading.grader.records import grading_dir, results
+from grading.grader.reports import changes, derivation
+from grading.grader.scoring import decisions
+from grading.grader.scoring.book import Book
+from grading.grader.scoring.class_scores import Ledger
+
+
+def whom(books: list[Book], student: str) -> list[str]:
+    """The uids, by the first deadline that knows this name."""
+    errors = []
+    for book in books:
+        try:
+            return list(decisions.Reader(book, book.attempts, []).whom(
+                "explain", student, "any deadline"))
+        except Bad as bad:
+            errors.append(bad)
+    raise errors[0] if errors else Bad("nothing was graded yet")
+
+
+def say(book: Book, uid: str) -> None:
+    grade = book.grades.get(uid)
+    if grade is None:
+        return
+    now, was = changes.shown(book, grade), changes.last_shown(book).grades
+    changed = changes.sentence(
+        was.get(book.people.local.get(uid, uid), now), now)
+    terminal.say(
+        f"{now.name}, lab {book.name}: {now.points}" +
+        f" of {now.most}" * bool(now.most), *(f"  {line}" for line in (
+            *map(derivation.decision, grade.decisions),
+            *derivation.lines(book, grade, [grade]),
+            *[f"not exported: {grade.doubt}"] *
+            bool(grade.doubt and grade.score),
+            *[f"changed since the last report: {changed}"] * bool(changed),
+            *(f"ignored: {error}" for error in book.wrong))))
+
+
+def explain(out: str | None, student: str) -> int:
+    """Outside of a term, each directory has its own people."""
+    places = [out] if out else sorted(
+        glob.glob(f"{glob.escape(grading_dir.DEFAULT)}/lab*"))
+    books = [Ledger(place).book(place, lab) for place in places
+             for lab in results.labs(place)]
+    whom(books, student)
+    for book in books:
+        try:
+            uids = whom([book], student)
+        except Bad:
+            continue
+        for uid in uids:
+            say(book, uid)
+    return 0

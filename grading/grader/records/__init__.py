@@ -1,0 +1,1 @@
+"""Stores what was graded in a grading directory. Start with results.py."""

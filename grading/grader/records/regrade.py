@@ -1,0 +1,88 @@
+"""Stores attempts as they are graded, and notes those that still wait."""
+import contextlib
+import dataclasses
+import json
+import os
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from grading.grader.base.errors import Bad
+from grading.grader.judging.runs import read_json
+from grading.grader.judging.trees import write_whole
+from grading.grader.records import results
+from grading.grader.records.results import Result
+
+if TYPE_CHECKING:
+    from grading.grader.intake.intake import Submission
+    from grading.grader.intake.lab_releases import Lab
+
+BEGUN = "begun.json"  # what a call that has not ended yet is to grade
+
+
+def check_lab(lab: "Lab", submissions: list["Submission"]) -> None:
+    """Stops a call with another lab's number, before it sets all to 0."""
+    others = sorted({name for each in submissions for name in each.others})
+    if others and not any(each.files for each in submissions):
+        number = others[-1].removeprefix("lab").partition("-")[0]
+        raise Bad(f"no submission has a file of {lab.folder}/: these are of "
+                  f"lab {number} (grading/grade {number} ...)")
+
+
+def other_lab(out: str, lab: str) -> str:
+    """A sentence, if another lab has its reports in this directory."""
+    found = results.summary(out)
+    other = found.get("lab", lab) if found else lab
+    return "" if other == lab else (
+        f"{out} has the reports of lab {other}, and gets those of lab {lab} "
+        f"in their place: \"grading/grade report {other} --out {out}\" "
+        "brings them back; another --out keeps both")
+
+
+# --- a call that failed ------------------------------------------------------
+
+def unjudged(result: Result) -> bool:
+    return result.rejected is not None or any(
+        outcome.word == "infrastructure"
+        for outcome in result.outcomes.values())
+
+
+def keep(out: str, new: Result) -> None:
+    """Stores an attempt. If this machine could not judge it, the results of an
+    earlier call stay."""
+    path = results.file_of(out, new)
+    old = results.load_one(path) if os.path.exists(path) else None
+    if old and unjudged(new) and not unjudged(old) and \
+            not new.hidden_log:
+        note = "not graded again: " + (new.rejected or "the reference failed "
+                                       "on this machine, too")
+        old.notes += [note] * (note not in old.notes)
+        new = dataclasses.replace(old, seen=new.seen)
+    results.save(out, results.renewed(old, new))
+
+
+# --- a call that was interrupted ---------------------------------------------
+
+def begin(out: str, lab: str,
+          submissions: list["Submission | Result"]) -> None:
+    """Notes whose work is there and to be graded: until then, reports must not
+    say that they have handed in nothing."""
+    if not submissions:
+        with contextlib.suppress(FileNotFoundError):
+            os.remove(os.path.join(out, BEGUN))
+        return
+    write_whole(os.path.join(out, BEGUN), json.dumps({
+        "lab": lab, "submissions": {each.name: [
+            each.student, each.id, each.people] for each in submissions}
+    }).encode())
+
+
+def waiting(out: str, lab: str, graded: Iterable[str]) -> list[Result]:
+    """What was handed in and not graded yet."""
+    found = read_json(os.path.join(out, BEGUN))
+    if found is None or found["lab"] != lab:
+        return []
+    done = set(graded)
+    return [Result(name, student, id_, people=people,
+                   keys=results.keys_of(people))
+            for name, (student, id_, people) in found["submissions"].items()
+            if name not in done]

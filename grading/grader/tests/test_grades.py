@@ -1,0 +1,217 @@
+"""Rules of a term that test_random_terms.py does not play: doubts, identity,
+other course systems, assistants, and directories of earlier releases."""
+import itertools
+import os
+import shutil
+
+import pytest
+
+from grading.grader.formats import class_list
+from grading.grader.records import grading_dir
+from grading.grader.tests.stored_term import CANVAS, StoredTerm, edition
+from grading.support import workbench
+
+LATE = "rule,value,student\n"
+OVERRIDES = "student,test,points,reason,by,date\n"
+CLASS = CANVAS + "Ann Ames,1,901,s,,,,\nBob Birch,2,902,s,,,,\n"
+TEAM = "name,id,team\nAnn Ames,901,red\nBob Birch,902,red\n"
+ON_TIME = "2020-10-20 12:00:00 Z"
+ANN, BOB = (1, "Ann Ames", 901), (2, "Bob Birch", 902)
+RELEASED = "grading/grader/tests/data/term-442a6d0c"
+
+
+@pytest.fixture
+def term(scratch):
+    with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 1\n"
+                    "last_day = 3") as found:
+        yield found
+
+
+def hand_in(term, deadline, files, listed=None):
+    workbench.remove(f"{term.place}/in")
+    for path, text in files.items():
+        term.write(f"../in/{path}", text)
+    return term.run(f"1-{deadline}", f"{term.place}/in", *(
+        ["--roster", term.write("../list.csv", listed)] if listed else []))
+
+
+def exported(term, place="."):
+    return {row["Student"]: [*row.values()][-1]
+            for row in term.rows(f"{place}/export/canvas.csv")[1:]}
+
+
+def export(term, listed=CLASS):
+    return term.run("term", "export", "canvas", "--roster",
+                    term.write("../list.csv", listed))
+
+
+def grade_all(term):
+    """Ann is perfect; Bob only has the last deadline."""
+    for name in "abc":
+        term.run(f"1-{name}", term.download(
+            [(*who, ON_TIME, "one two") for who in (ANN, BOB)[:1 + (
+                name == "c")]]), "--roster", term.write("../l.csv", CLASS))
+
+
+def test_unknown_days_withhold_what_depends_on_them(term):
+    hand_in(term, "a", {"amesann_LATE_1_50_app_wc.c": "one",
+                        "birchbob_2_51_app_wc.c": "one"}, CLASS)
+    term.run("1-b", term.download([(*ANN, "2020-11-01 12:00:00 Z", "two")]))
+    said = export(term)
+    assert "(days late are unknown: add them to late.csv): Ann" in said and \
+        "free days depend" in said
+    assert exported(term, "grades/lab1-a") == {"Bob Birch": "10"}
+    assert exported(term, "grades/lab1-b") == {}
+    term.write("grades/lab1-a/late.csv", LATE + "days,1,901\n")
+    assert "lab 1-b: points changed: Ann Ames 30 to 27" in export(term)
+    assert exported(term, "grades/lab1-b") == {"Ann Ames": "27"}
+
+
+def test_the_total_waits_for_what_the_course_system_knows(term):
+    grade_all(term)
+    listed = CLASS.replace("902,s,,", "902,s,EX,")
+    assert 'lab 1-a: the class list has "EX"' in export(term, listed)
+    assert exported(term) == {"Ann Ames": "100"}
+    term.write("grades/lab1-a/overrides.csv", OVERRIDES + "902,,EX,ill,,\n")
+    term.write("grades/lab1-b/late.csv", LATE + "due,2999-01-01,902\n")
+    assert "the extension has not ended): Bob" in export(term, listed)
+    term.write("grades/lab1-b/late.csv", LATE)
+    export(term, listed)
+    assert exported(term)["Bob Birch"] == "60"
+    assert "(2 x 0/40 + 3 x 40/40) / 5 = 60 %" in term.run("explain", "902")
+
+
+def test_a_correction_names_what_it_leaves_stale(term):
+    grade_all(term)
+    export(term)
+    term.write("grades/lab1-a/overrides.csv", OVERRIDES + "901,,40,full,,\n")
+    term.write("site/index.html", "")
+    before, term.draft = term.files(), edition(5)
+    assert "40 points for a lab of 35" in term.run("term", "correct", "1",
+                                                   refused=True)
+    assert term.files() == before and term.edition != term.draft
+    term.draft = edition(30)
+    said = term.run("term", "correct", "1")
+    for text in ("overrides.csv:2: check its 40 points", "site is out of date",
+                 "Ann Ames 40 of 40 to 40 of 60", "lab1-b/export/canvas.csv",
+                 "total: points changed: Ann Ames 100 to 94.44 (lab 1-a: "):
+        assert text in said
+    assert "40 of 60" in (term.top / "grades/lab1-a/changes.log").read_text()
+
+
+def test_an_earlier_attempt_in_the_same_download_may_count(term):
+    hand_in(term, "a", {
+        f"L_{who}_attempt_2020-10-{day}-12-00-00_app_wc.c": f"{passes} {who}"
+        for who, day, passes in (
+            ("ann", 20, ""), ("ann", 21, "one"), ("ann", 30, "one two"),
+            ("bob", 20, "one"), ("bob", 21, "two"))})
+    assert term.points("a") == {"ann": "10", "bob": "30"}
+    assert len([*term.top.glob("grades/*/students/*/*")]) == 3
+    said = term.run("explain", "ann")
+    page = (term.top / "grades/lab1-a/pages/ann.html").read_text()
+    for text in ("6 days late, tests 40 of 40; does not count, since it is "
+                 "too late", "10 (part I) = 10"):
+        assert text in said and text in page
+
+
+def test_an_attempt_keeps_the_time_of_its_worksheet(term):
+    def upload(passes, day):
+        hand_in(term, "a", {"Ann Ames_7_assignsubmission_file/app_wc.c":
+                            passes}, sheet(day))
+
+    def sheet(day):
+        return ("Identifier,Full name,Grade,Last modified (submission),Last "
+                f"modified (grade)\nParticipant 7,Ann Ames,,{day} 12:00,-\n")
+    upload("one", "2020-10-20")
+    term.run("export", "1-a", "moodle", "--roster",
+             term.write("../fresh.csv", sheet("2020-10-30")))
+    upload("two", "2020-10-30")
+    assert term.points("a") == {"Ann Ames": "10"}
+    term.run("report", "1-a", "--roster",
+             term.write("../right.csv", sheet("2020-10-27")))
+    assert term.points("a") == {"Ann Ames": "24"}
+
+
+def test_teammates_in_an_unknown_order(term):
+    hand_in(term, "a", {"Ann Ames/app_wc.c": "one",
+                        "Bob Birch/app_wc.c": "two"}, TEAM)
+    assert "which attempt came last" in export(term)
+    term.write("grades/lab1-a/late.csv", LATE + "attempt,Ann_Ames,red\n")
+    export(term)
+    assert exported(term, "grades/lab1-a") == {"Ann Ames": "10",
+                                               "Bob Birch": "10"}
+
+
+@pytest.mark.parametrize("lists, people", [
+    (["name,email\nAl Bo,a@u", "name,id\n\"Bo, Al\",1"], 1),
+    (["name,id\nAl Bo,1", "name,id\nAl Cy,1"], 1),
+    (["name,id\nAl Bo,1\nCy,3", "name,id\nAl Bo,2\nCy,3"], 3),
+    (["name,id\nAl,1\nCy,2", "name,id,sid\nAl,2,1\nCy,7,2"], 2),
+    (["identifier,name\n1,Al Bo\n2,Al Bo"] * 2, 2)])
+def test_the_same_people_in_other_lists(term, lists, people):
+    path = term.write("people.json", class_list.Register().stored().decode())
+    for text in lists:
+        register = class_list.Register(path)
+        register.merge(class_list.read(term.write("list.csv", text)))
+        term.write("people.json", register.stored().decode())
+    assert len(register.people) == people
+
+
+def test_a_namesake_who_joins_takes_no_grade(term):
+    hand_in(term, "a", {"Ann Ames/app_wc.c": "one", "x/a.c": ""}, CLASS)
+    term.run("term", "table", "--roster", term.write(
+        "../new.csv", CLASS + "Ann Ames,3,903,s,,,,\n"))
+    assert [row["lab 1-a (40)"] for row in term.rows("term.csv")
+            if row["student"] == "Ann Ames"] == ["10", ""]
+
+
+def test_assistants_work_side_by_side(term):
+    grade_all(term)
+    download = term.download([(*BOB, ON_TIME, "one")])
+    with grading_dir.lock(f"{term.top}/grades/lab1-a"):
+        term.run("1-b", download)
+        for words in ("report 1-a", "export 1-a canvas", "term table",
+                      "explain 901"):
+            term.run(*words.split())
+        for words in ("1-a", download), ("term", "correct", "1"):
+            assert "another call" in term.run(*words, refused=True)
+
+
+def test_next_year(term):
+    grade_all(term)
+    term.write("hidden/1/a_test.c", "")
+    term.run("term", "new", f"{term.place}/next", "--from", str(term.top))
+    assert {path.name for path in term.place.glob("next/**/*.*")} == {
+        "course.toml", "a_test.c"}
+
+
+@pytest.mark.parametrize("killed", [False, True])
+def test_a_term_of_442a6d0c(scratch, killed, monkeypatch):
+    """Each attempt renames one more file than the last before it is killed.
+    The next class list has no teams, so only the migration can keep them."""
+    rename = os.rename
+    for room in itertools.count() if killed else [-1]:
+        workbench.remove(f"{scratch}/term")
+        with StoredTerm(scratch) as term:
+            shutil.copytree(RELEASED, term.top, dirs_exist_ok=True)
+            old = term.points("a")
+            words = "term", "table", "--roster", term.write("../l.csv", CLASS)
+            renamed = itertools.count()
+
+            def dying(*paths):
+                if next(renamed) == room:
+                    raise KeyboardInterrupt
+                rename(*paths)
+            monkeypatch.setattr(os, "rename", dying)
+            try:
+                term.run(*words)
+                killed = False
+            except KeyboardInterrupt:
+                term.run(*words)
+            assert term.points("a") == old | {"Cy Cole": "30"}
+            log = (term.top / "grades/lab1-a/changes.log").read_text()
+            assert {line.split(" (")[0].partition("changed: ")[2]
+                    for line in log.splitlines() if "changed: " in line} == {
+                "Cy Cole 27 to 30"}
+        if not killed:
+            break
