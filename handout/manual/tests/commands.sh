@@ -18,11 +18,23 @@ in_handout() {
         cd ~ && tar -xzf lab1.tar.gz && cd lab1 || return
 }
 
-# A class of one, who has solved nothing: that is soon graded.
+# The manual's own settings, for lab 1.
+settle() {
+    sed -n '/^```toml/,/^\[lab.2\]/{/^```/d;/^\[lab.2/d;p}' \
+        "$course/docs/teach/term.md" >course.toml
+}
+
+in_term() {
+    course-grade term new ~/fall && cd ~/fall && settle &&
+        course-grade term handout 1
+}
+
+# A class of two, who have solved nothing: that is soon graded.
 hand_in() { # LAB ZIP [DIRECTORY]
     make -C "$course" handout "LAB=$1" >/dev/null && rm -rf ~/class &&
         mkdir -p ~/class/"${3:-ann}" &&
         cp "$course/build/handout/lab$1.tar.gz" ~/class/"${3:-ann}" &&
+        cp "$course/build/handout/lab$1.tar.gz" ~/class/bob.tar.gz &&
         python3 -m zipfile -c "$2" ~/class/* &&
         printf '%s\n' 'Student,ID,SIS Login ID,Section,Lab 2 (7)' \
             'Points Possible,,,,100' 'Ann A,1,ann,s,' | tee canvas.csv >gradebook.csv
