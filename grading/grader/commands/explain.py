@@ -30,8 +30,7 @@ def say(book: Book, uid: str) -> None:
     changed = changes.sentence(
         was.get(book.people.local.get(uid, uid), now), now)
     terminal.say(
-        f"{now.name}, lab {book.name}: {now.points}" +
-        f" of {now.most}" * bool(now.most), *(f"  {line}" for line in (
+        f"{now.name}, lab {book.name}: {now}", *(f"  {line}" for line in (
             *map(derivation.decision, grade.decisions),
             *derivation.lines(book, grade, [grade]),
             *[f"not exported: {grade.doubt}"] *

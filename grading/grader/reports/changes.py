@@ -37,6 +37,10 @@ class Shown:
     most: str = ""
     facts: dict[str, str] = dataclasses.field(default_factory=dict)
 
+    def __str__(self) -> str:
+        return self.points + f" of {self.most}" * (
+            bool(self.most) and self.points[-1].isdigit())
+
 
 @dataclasses.dataclass
 class State:
@@ -152,8 +156,7 @@ def sentence(old: Shown, new: Shown) -> str:
     elif not old.facts:
         causes = [UPGRADED, *(f"{what}: {now}"
                               for what, now in new.facts.items() if now)]
-    before, after = (one.points + f" of {one.most}" * other_most
-                     for one in (old, new))
+    before, after = (one if other_most else one.points for one in (old, new))
     return f"{new.name} {before} to {after} " \
         f"({'; '.join(causes) or 'other points or weights'})"
 
@@ -174,8 +177,7 @@ def compare(old: dict[str, Shown],
         if was := old.get(uid, was):
             changed.append(sentence(was, one))
         else:
-            first.append(f"{one.name} {one.points}" +
-                         f" of {one.most}" * bool(one.most))
+            first.append(f"{one.name} {one}")
     changed += [sentence(one, Shown(one.name, NONE)) for one in gone.values()]
     return list(filter(None, changed)), first
 

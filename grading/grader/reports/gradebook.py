@@ -63,7 +63,9 @@ def gradebook(whole: Book) -> bytes:
         reached = [cell(result.name)] + \
             [number(score.parts.get(p)) for p in parts] + \
             [number(score.total), number(score.most), number(score.percent)]
-        if any(grade.person.uid in owners for grade in team):
+        if not {*owners} <= {grade.person.uid for grade in team}:
+            owners = []  # some have another grade, so each gets a row
+        else:
             rows.append(reached + [
                 cell(result.student), cell(result.id), late, cell(result.date),
                 cell("; ".join(points.notes(result, score)))])

@@ -111,20 +111,23 @@ class Reader:
         return manual
 
     def absent(self, unknown: dict[str, str]) -> list[Attempt]:
-        """An empty attempt for each student who has handed in nothing, but has
-        manual points or a total that is set."""
+        """An empty attempt for each student or team that has handed in
+        nothing, but has manual points or a total that is set."""
         working = {uid for one in self.known
                    for uid in (*one.members, *one.owners)}
-        found = {}
+        found: dict[str, Attempt] = {}
         for kind, people, where, value in self.decisions:
             gives = kind == "manual" or kind == "override" and \
                 not value.sign and not value.test
-            for uid in set(people or ()) - working:
+            for uid in sorted(set(people or ()) - working):
                 person = self.people.people[uid]
                 if gives and self.attempts and not self.book.is_pending(
                         unknown.get(uid, "")):
-                    unknown.pop(uid, None)
-                    found[uid] = empty(person, self.attempts[0].result)
+                    team = [one.uid for one in self.people.members([person])]
+                    for member in team:
+                        unknown.pop(member, None)
+                    found.setdefault(min(team), empty(
+                        person, team, self.attempts[0].result))
                 elif kind == "override":
                     self.book.remarks.append(
                         f"{where}: {person.name} has handed in nothing, so "
@@ -132,11 +135,12 @@ class Reader:
         return list(found.values())
 
 
-def empty(person: Person, like: Result) -> Attempt:
+def empty(person: Person, team: list[str], like: Result) -> Attempt:
     name = name_of(f"nothing-{person.name}-{person.id}".replace("/", "-"))
     return Attempt(Result(
         name, person.name, person.id, late=False, lab=like.lab,
         title=like.title, release=like.release, graded=like.graded,
         parts=like.parts, tests=like.tests, keys=sorted(person.keys),
         outcomes={test.title: Outcome("not run", "nothing was handed in")
-                  for test in like.tests}), name, [person.uid], [person.uid])
+                  for test in like.tests}), name, [person.uid], team,
+        is_empty=True)

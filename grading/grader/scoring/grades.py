@@ -35,6 +35,7 @@ class Attempt:
     members: list[str]
     time: datetime.datetime | None = None
     by_hand: bool = False  # no course system has said anything about it
+    is_empty: bool = False  # it only carries points that were given by hand
 
 
 class Decision(typing.NamedTuple):
@@ -225,6 +226,11 @@ class Grader:
             if len({r.attempt.result.hash for r in able
                     if order[r.attempt] == order[able[-1].attempt]}) > 1:
                 grade.doubt = ORDER_UNKNOWN
+        if grade.counted.days is None and self.rules.charge and \
+                any(one.time for one in attempts):
+            grade.doubt = DAYS_UNKNOWN  # the list has only an earlier time
+        if grade.counted.attempt.is_empty:
+            self.without_work(grade)
 
     def is_unknown(self, rated: Rated) -> bool:
         """Whether the course system hints at a penalty that is not known."""
@@ -297,14 +303,14 @@ class Grader:
             grade.counted, grade.score, grade.applied = rated, score, applied
             grade.due, grade.spent = rated.due, rated.free
             grade.doubt = points.why_blank(result, score)
-            grade.decisions += self.decisions(
+            grade.decisions = self.decisions(
                 rated.attempt.members, "due", "days", "attempt") + \
                 self.decisions(people, "override", "manual")
 
     def without_work(self, grade: Grade) -> None:
         team = self.deadline.teams.get(grade.person.uid, [grade.person.uid])
         grade.due = self.due(team)
-        grade.decisions += self.decisions(team, "due")
+        grade.decisions = self.decisions(team, "due")
         if grade.due and grade.due != self.rules.due and \
                 not self.rules.days_late(grade.due, self.deadline.now):
             grade.doubt = EXTENDED

@@ -122,7 +122,9 @@ def explain_all(term: Term, student: str) -> int:
     for uid in explain.whom(list(whole.books.values()), student):
         for book in whole.books.values():
             explain.say(book, uid)
-        terminal.say(whole.arithmetic(whole.rows[uid]))
+        terminal.say(whole.arithmetic(whole.rows[uid]) if uid in whole.rows
+                     else f"{ledger.register.people[uid].name} is no longer "
+                     "in the class list, and has no work")
     return 0
 
 

@@ -1,5 +1,5 @@
-"""Rules of a term that test_random_terms.py does not play: doubts, identity,
-other course systems, assistants, and directories of earlier releases."""
+"""Rules of a term that test_random_terms.py plays seldom or never: doubts,
+identity, other course systems, assistants, and terms of earlier releases."""
 import itertools
 import os
 import shutil
@@ -51,6 +51,22 @@ def grade_all(term):
         term.run(f"1-{name}", term.download(
             [(*who, ON_TIME, "one two") for who in (ANN, BOB)[:1 + (
                 name == "c")]]), "--roster", term.write("../l.csv", CLASS))
+
+
+def test_a_team_has_its_longest_extension(term):
+    term.write("grades/lab1-a/late.csv", LATE + "due,2020-10-28,901\n"
+               "due,2020-10-20,902\n")
+    term.run("1-a", term.download([(*BOB, "2020-10-29 03:59:59 Z", "two")]),
+             "--roster", term.write("../list.csv", TEAM))
+    assert "1 before, 0 spent\n  grade: 30" in term.run("explain", "902")
+
+
+@pytest.mark.parametrize("day, passes", [("10-25", "none"), ("10-30", "one")])
+def test_work_that_earns_nothing_spends_no_free_day(term, day, passes):
+    for name, day, passes in ("a", day, passes), ("b", "11-01", "one"):
+        term.run(f"1-{name}",
+                 term.download([(*ANN, f"2020-{day} 12:00:00 Z", passes)]))
+    assert [term.points(name)["Ann Ames"] for name in "ab"] == ["0", "10"]
 
 
 def test_unknown_days_withhold_what_depends_on_them(term):
@@ -130,6 +146,13 @@ def test_an_attempt_keeps_the_time_of_its_worksheet(term):
     term.run("report", "1-a", "--roster",
              term.write("../right.csv", sheet("2020-10-27")))
     assert term.points("a") == {"Ann Ames": "24"}
+    term.run("report", "1-a", "--roster",
+             term.write("../early.csv", sheet("2020-11-09")))
+    upload("one two", "2020-11-09")
+    assert "since it is too late" in term.run("explain", "7") and \
+        term.points("a") == {"Ann Ames": "10"}
+    upload("two one", "2020-11-09")
+    assert "days late are unknown" in term.run("export", "1-a", "moodle")
 
 
 def test_teammates_in_an_unknown_order(term):
@@ -163,6 +186,37 @@ def test_a_namesake_who_joins_takes_no_grade(term):
         "../new.csv", CLASS + "Ann Ames,3,903,s,,,,\n"))
     assert [row["lab 1-a (40)"] for row in term.rows("term.csv")
             if row["student"] == "Ann Ames"] == ["10", ""]
+
+
+def test_an_id_corrects_a_match_by_name(term):
+    term.run("1-a", term.download([(3, "Ann Ames", 903, ON_TIME, "one")]),
+             "--roster", term.write("../l.csv", CLASS))
+    assert "Ann Ames (1) 10 to 0" in term.run(
+        "term", "table", "--roster",
+        term.write("../l.csv", CANVAS + "Ann Ames,1,901,s,,,,\n"
+                   "Ann Ames,3,903,s,,,,\n"))
+    assert "no longer in the class list" in term.run("explain", "902")
+
+
+def test_manual_points_do_not_end_an_extension(scratch):
+    with StoredTerm(scratch, more="manual = {style = 5}\n") as term:
+        term.write("grades/lab1-a/manual.csv", "student,style\n902,5\n")
+        term.write("grades/lab1-a/late.csv", LATE + "due,2999-01-01,902\n")
+        hand_in(term, "a", {"amesann_1_50_app_wc.c": "one"}, CLASS)
+        assert "(the extension has not ended): Bob" in export(term)
+
+
+def test_a_member_of_a_group_hands_in_again_alone(term):
+    term.run("1-a", term.download([
+        (1, "Ann Ames\n    :sid: '901'\n  - :name: Bob Birch", 902, ON_TIME,
+         "one"), (*BOB, "2020-10-21 12:00:00 Z", "two")]))
+    assert term.points("a") == {"Ann Ames": "10", "Bob Birch": "30"}
+
+
+def test_merged_parts_still_lack_what_was_skipped(term):
+    term.run("1-a", term.download([(*ANN, ON_TIME, "one"), (
+        *BOB, ON_TIME, "two")]), "--part", "1/1", "--skip", "submission_2")
+    assert "not graded yet: Bob Birch" in term.run("merge", "1-a")
 
 
 def test_assistants_work_side_by_side(term):

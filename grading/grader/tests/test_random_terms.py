@@ -39,6 +39,15 @@ class Deadline:
     teams: dict[str, str] | None = None  # None: not graded yet
     lines: list[tuple] = dataclasses.field(default_factory=list)
 
+    def regroup(self, new, step):
+        old = self.teams or {}
+        self.teams = {**old, **new}
+        for who in old.keys() - new.keys():
+            mates = {p for p in new if old.get(p) == old[who]}
+            same = [team for team in {*new.values()} - {""}
+                    if mates == {p for p in new if new[p] == team}]
+            self.teams[who] = old[who] and [*same, f"{old[who]} {step}"][0]
+
     def said(self, kind, *people):
         return [value for what, who, value, _ in self.lines
                 if what == kind and who in people]
@@ -92,7 +101,7 @@ class Model:
         timely = [u for u in mine if self.keeps(days[u.number], left)]
         able = [u for u in timely if u.passes is not None] or timely or mine
         if self.late["attempt"] == '"best"':
-            able.sort(key=lambda u: (
+            able = sorted(able, key=lambda u: (
                 sum(self.points[test] for test in u.passes or ()) *
                 self.keeps(days[u.number], left),
                 -min(days[u.number], left) if u in timely else 0))
@@ -106,10 +115,9 @@ class Model:
                 deadline.teams.get(p) == deadline.teams[who]]
         left = max(0, self.late["free_days"] - max(spent[p] for p in team))
         one, days = self.counts(deadline, team, left)
-        team = team if one else [who]
         totals = deadline.said("total", *team)
         is_set = any(not text.startswith(("+", "-")) for text in totals)
-        if not (one or is_set or deadline.said("style", who)):
+        if not (one or is_set or deadline.said("style", *team)):
             return "", 0
         tests = {test: self.points[test] for test in one and one.passes or ()}
         tests.update(("one", got) for got in deadline.said("one", *team))
@@ -169,6 +177,10 @@ uploads = st.lists(st.tuples(
     people, st.sampled_from([0, 1, 2, -1, 4]), st.sampled_from(
         ["23:59:00", "00:00:00", "00:19:00", "12:00:00", "23:30:00"]), passes),
     min_size=1, max_size=3)
+decisions = st.lists(st.tuples(
+    st.sampled_from("due days attempt total one excuse style".split()), people,
+    st.sampled_from([4, 3, 2, 1, 0]), st.integers(0, 2)), min_size=2,
+    max_size=5)
 
 
 class Terms(stateful.RuleBasedStateMachine):
@@ -181,6 +193,11 @@ class Terms(stateful.RuleBasedStateMachine):
 
     def teardown(self):
         self.term.close()
+
+    def check_totals(self):
+        for row in self.term.rows("term.csv"):
+            assert close(row.get("percent", row.get("percent so far")),
+                         self.model.total(self.shown, row["student"]))
 
     def settle(self):
         self.term.settle(
@@ -202,7 +219,7 @@ class Terms(stateful.RuleBasedStateMachine):
             else None
         deadline = self.model.deadlines[name]
         if sets_teams:
-            deadline.teams = {**(deadline.teams or {}), **(mine or {})}
+            deadline.regroup(mine or {}, next(self.step))
         if mine and self.main:
             self.main = mine
         return self.roster(teams_)
@@ -228,12 +245,14 @@ class Terms(stateful.RuleBasedStateMachine):
         self.shown = grades
         return said
 
-    @stateful.initialize(late=lates, teams_=lists, name=deadlines, new=uploads)
-    def begin(self, late, teams_, name, new):
+    @stateful.initialize(late=lates, teams_=lists, name=deadlines, new=uploads,
+                         lines=decisions)
+    def begin(self, late, teams_, name, new, lines):
         self.model.late = late
         self.settle()
         self.new_list({"Zoë O'Dea"}, teams_)
         self.grade(name, new, 0, False, None)
+        self.decide(name, name, lines)
 
     @stateful.rule(without=st.sets(st.sampled_from([*PEOPLE][1:])),
                    teams_=lists)
@@ -241,9 +260,7 @@ class Terms(stateful.RuleBasedStateMachine):
         self.model.listed = {*PEOPLE} - without
         self.main = teams_ and {who: teams_[who] for who in self.model.listed}
         self.run("term", "table", *self.roster(teams_))
-        for row in self.term.rows("term.csv"):
-            assert close(row.get("percent", row.get("percent so far")),
-                         self.model.total(self.shown, row["student"]))
+        self.check_totals()
 
     @stateful.rule(name=deadlines, new=uploads, old=st.integers(0, 7),
                    listed=st.booleans(), teams_=lists)
@@ -292,9 +309,7 @@ class Terms(stateful.RuleBasedStateMachine):
                    ("report", f"1-{name}")),
                  *self.for_deadline(name, teams_, not export))
 
-    @stateful.rule(name=deadlines, other=deadlines, lines=st.lists(st.tuples(
-        st.sampled_from("due days attempt total one excuse style".split()),
-        people, st.integers(0, 4), st.integers(0, 2)), min_size=1, max_size=3))
+    @stateful.rule(name=deadlines, other=deadlines, lines=decisions)
     def decide(self, name, other, lines):
         name = self.graded(name)
         deadline = self.model.deadlines[name]
@@ -351,6 +366,7 @@ class Terms(stateful.RuleBasedStateMachine):
     def export(self):
         self.main = None
         self.run("term", "export", "canvas", *self.roster(None))
+        self.check_totals()
         for name in {name for name, _ in self.shown}:
             rows = {row["Student"]: [*row.values()][-1] for row in self.term
                     .rows(f"grades/lab1-{name}/export/canvas.csv")[1:]}
