@@ -44,10 +44,6 @@ class ClassList:
         """Whether it can take the points of one assignment only."""
         return self.table.column(*people.NUMBER) >= 0
 
-    def is_like(self, other: "ClassList") -> bool:
-        """Whether both are the same kind of export."""
-        return self.table.titles[:3] == other.table.titles[:3]
-
 
 def read(path: str, given: bool = False) -> ClassList | None:
     """None if there is no such file, unless --roster has `given` it."""

@@ -82,10 +82,10 @@ class Book:
             why == STRANGERS and not self.fits
 
     def fill(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
-        """Leaves out students who have dropped and have no work here."""
+        """Leaves out students who have dropped, and have no grade here."""
         self.grades = {uid: grade for uid, grade in grades.items()
                        if grade.counted or uid in self.people.listed or
-                       grade.doubt == WAITING}
+                       grade.excused or grade.doubt == WAITING}
         counting: dict[Attempt, list[Grade]] = collections.defaultdict(list)
         for grade in self.grades.values():
             if grade.counted:

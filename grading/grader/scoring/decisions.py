@@ -64,8 +64,7 @@ class Reader:
             + (close(text, [*(p.name for p in self.people.people.values()), *(
                 name for one in self.known
                 for name in names_of_student(one.result)[:-1])]) or
-               "; with --roster, it may be one who has handed in nothing"
-               * (not self.people.sheet))))
+               "; give a class list that has this student with --roster")))
 
     def label(self, line: lateness.Line, people: tuple[str, ...]) -> str:
         found = [one.label for one in self.labels.get(str(line.value), ())
@@ -102,8 +101,16 @@ class Reader:
                      "override", line.where, line.student, line,
                      f"\"{line.test}\"" if line.test else
                      "the whole submission")
+            if line.reason.isdigit():
+                self.book.remarks.append(
+                    f"{line.where}: the reason is only a number: write "
+                    "decimals as 1.5")
         for each in late:
             self.add(each.rule, each.where, each.student, each, each.rule)
+        self.book.remarks += [
+            f"{one.where}: this extension ends before the class's deadline, "
+            "so it has no effect" for one in self.decisions
+            if one.kind == "due" and one.value < self.book.rules.due]
         manual, entries = manual_items.read(out, self.book.deadline)
         for entry in entries:
             self.add("manual", entry.where, entry.student, entry,

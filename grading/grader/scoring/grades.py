@@ -168,7 +168,8 @@ class Grader:
         days = like.days if like else \
             self.rules.days_late(due, attempt.time) if due and attempt.time \
             else 0 if result.late is False or not due else None
-        given = self.decisions(attempt.owners, "days") or \
+        given = self.decisions(attempt.owners * (not attempt.is_empty),
+                               "days") or \
             self.decisions(attempt.members, "days")
         if given and (is_last or days is None):
             days = given[-1].value

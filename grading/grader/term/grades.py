@@ -53,7 +53,7 @@ def refresh(term: Term, done: Deadline | None = None) -> None:
                 errors[str(bad)] = each.name
         terminal.say(*(f"lab {name}: its grades were not checked: {error}"
                        for error, name in errors.items()))
-        if not errors and (term.top / "export").exists():
+        if not errors and (term.top / changes.FILE).exists():
             Table(term, ledger, books_of(term, ledger)).publish()
 
 
@@ -142,8 +142,8 @@ def publish(whole: Table) -> None:
     report.keep(whole.ledger, *whole.books.values())
     for name, book in whole.books.items():
         report.publish(whole.ledger, book)
-        if new and new.has_teams and any(
-                row.team != book.people.kept.teams.get(uid, "")
+        if new and any(
+                row.team not in ("", book.people.kept.teams.get(uid))
                 for uid, row in new.rows.items()):
             terminal.say(f"lab {name} keeps the teams that it was graded "
                          f"with; `{COMMAND} report {name} --roster FILE` "

@@ -56,8 +56,9 @@ def grade_all(term):
 def test_a_team_has_its_longest_extension(term):
     term.write("grades/lab1-a/late.csv", LATE + "due,2020-10-28,901\n"
                "due,2020-10-20,902\n")
-    term.run("1-a", term.download([(*BOB, "2020-10-29 03:59:59 Z", "two")]),
-             "--roster", term.write("../list.csv", TEAM))
+    assert "late.csv:3: this extension ends before" in term.run(
+        "1-a", term.download([(*BOB, "2020-10-29 03:59:59 Z", "two")]),
+        "--roster", term.write("../list.csv", TEAM))
     assert "1 before, 0 spent\n  grade: 30" in term.run("explain", "902")
 
 
@@ -139,6 +140,13 @@ def test_an_attempt_keeps_the_time_of_its_worksheet(term):
         return ("Identifier,Full name,Grade,Last modified (submission),Last "
                 f"modified (grade)\nParticipant 7,Ann Ames,,{day} 12:00,-\n")
     upload("one", "2020-10-20")
+    term.run("1-a", os.path.dirname(term.write("../Ann Ames/app_wc.c", "two")))
+    upload("one", "2020-10-20")
+    assert term.points("a") == {"Ann Ames": "30"}, "it was graded by hand"
+    os.remove(term.top / "grades/lab1-a/students/lab1/Ann_Ames.json")
+    assert "another Moodle assignment" in term.run(
+        "export", "1-a", "moodle", "--roster", term.write(
+            "../other.csv", sheet("").replace("7", "8")), refused=True)
     term.run("export", "1-a", "moodle", "--roster",
              term.write("../fresh.csv", sheet("2020-10-30")))
     upload("two", "2020-10-30")
@@ -186,6 +194,14 @@ def test_a_namesake_who_joins_takes_no_grade(term):
         "../new.csv", CLASS + "Ann Ames,3,903,s,,,,\n"))
     assert [row["lab 1-a (40)"] for row in term.rows("term.csv")
             if row["student"] == "Ann Ames"] == ["10", ""]
+
+
+def test_a_list_for_one_deadline_drops_no_student(term):
+    hand_in(term, "a", {"amesann_1_50_app_wc.c": "one"}, CLASS)
+    said = hand_in(term, "b", {"cycole_3_51_app_wc.c": "one"},
+                   CLASS.replace("Bob Birch,2,902", "Cy Cole,3,903"))
+    assert "new in the class: Cy Cole" in said and "no longer" not in said
+    assert "no longer listed: Cy Cole" in export(term)
 
 
 def test_an_id_corrects_a_match_by_name(term):

@@ -106,7 +106,8 @@ class Model:
                 self.keeps(days[u.number], left),
                 -min(days[u.number], left) if u in timely else 0))
         one = (deadline.said("attempt", *team) or able or [None])[-1]
-        return one, days[one.number] if one else 0
+        return one, days[one.number] if one else \
+            [0, *deadline.said("days", *team)][-1]
 
     def grade(self, name, who, spent):
         """The points (None: unknown; "": no work), and the free days spent."""
@@ -143,8 +144,8 @@ class Model:
             before = dict(spent)
             for who in PEOPLE if deadline.teams is not None else ():
                 got, free = self.grade(name, who, before)
-                if got != "" or who in self.listed:
-                    excused = deadline.said("excuse", who)
+                excused = deadline.said("excuse", who)
+                if got != "" or who in self.listed or excused:
                     found[name, who] = "excused" if excused else got
                     spent[who] += 0 if excused else free
         return found
@@ -194,11 +195,6 @@ class Terms(stateful.RuleBasedStateMachine):
     def teardown(self):
         self.term.close()
 
-    def check_totals(self):
-        for row in self.term.rows("term.csv"):
-            assert close(row.get("percent", row.get("percent so far")),
-                         self.model.total(self.shown, row["student"]))
-
     def settle(self):
         self.term.settle(
             "\n".join(f"{key} = {value}"
@@ -214,18 +210,15 @@ class Terms(stateful.RuleBasedStateMachine):
             for who, id_ in PEOPLE.items() if who in self.model.listed))
 
     def for_deadline(self, name, teams_, sets_teams):
-        """A list of the same kind also replaces the term's."""
         mine = {who: teams_[who] for who in self.model.listed} if teams_ \
             else None
         deadline = self.model.deadlines[name]
         if sets_teams:
             deadline.regroup(mine or {}, next(self.step))
-        if mine and self.main:
-            self.main = mine
         return self.roster(teams_)
 
     def run(self, *words):
-        """Each command leaves all gradebooks right, and names each change."""
+        """Each command leaves all grades right, and names each change."""
         said, grades = self.term.run(*words), self.model.grades()
         for name in {name for name, _ in grades}:
             book = self.term.points(name)
@@ -243,6 +236,9 @@ class Terms(stateful.RuleBasedStateMachine):
                     0 if got == "" else got for got in (was, now)}) > 1:
                 assert f"lab 1-{name}: points changed: {who} " in said
         self.shown = grades
+        for row in self.term.rows("term.csv"):
+            assert close(row.get("percent", row.get("percent so far")),
+                         self.model.total(grades, row["student"]))
         return said
 
     @stateful.initialize(late=lates, teams_=lists, name=deadlines, new=uploads,
@@ -260,7 +256,6 @@ class Terms(stateful.RuleBasedStateMachine):
         self.model.listed = {*PEOPLE} - without
         self.main = teams_ and {who: teams_[who] for who in self.model.listed}
         self.run("term", "table", *self.roster(teams_))
-        self.check_totals()
 
     @stateful.rule(name=deadlines, new=uploads, old=st.integers(0, 7),
                    listed=st.booleans(), teams_=lists)
@@ -366,7 +361,6 @@ class Terms(stateful.RuleBasedStateMachine):
     def export(self):
         self.main = None
         self.run("term", "export", "canvas", *self.roster(None))
-        self.check_totals()
         for name in {name for name, _ in self.shown}:
             rows = {row["Student"]: [*row.values()][-1] for row in self.term
                     .rows(f"grades/lab1-{name}/export/canvas.csv")[1:]}
