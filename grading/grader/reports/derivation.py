@@ -33,7 +33,8 @@ def arithmetic(book: Book, grade: Grade) -> list[str]:
                         for part, got in score.parts.items()) + " = " +
              number(points.total_of(list(score.parts.values())), "?"),
              *score.remarks,
-             *(points.sentence(*change) for change in score.changes)]
+             *(points.sentence(*change) for change in score.changes
+               if change[0].amount or not change[0].sign)]
     if book.rules.free_days and grade.counted:
         lines.append(f"free days: {grade.counted.left} before, "
                      f"{grade.counted.free} spent")
