@@ -91,7 +91,8 @@ def shown(book: Book, grade: Grade) -> Shown:
         "due": datetimes.said(grade.due) if grade.due else "",
         "lateness": rated.words + f" (-{rated.percent:g}%)" *
         bool(rated.percent) if rated else "",
-        "free days before": str(rated.left) if rated else "",
+        "free days before": str(rated.left)
+        if rated and book.rules.free_days else "",
         "manual points": ", ".join(f"{item} {number(got)}" for item, got
                                    in grade.applied.manual.items()),
         "overrides": ", ".join(

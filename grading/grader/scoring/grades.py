@@ -228,6 +228,7 @@ class Grader:
                     if order[r.attempt] == order[able[-1].attempt]}) > 1:
                 grade.doubt = ORDER_UNKNOWN
         if grade.counted.days is None and self.rules.charge and \
+                not (grade.counted.like or grade.counted.attempt).by_hand and \
                 any(one.time for one in attempts):
             grade.doubt = DAYS_UNKNOWN  # the list has only an earlier time
         if grade.counted.attempt.is_empty:
