@@ -20,7 +20,7 @@ in_handout() {
 
 # The manual's own settings, for lab 1.
 settle() {
-    sed -n '/^```toml/,/^\[lab.2\]/{/^```/d;/^\[lab.2/d;p}' \
+    sed -n '/^format = 1/,/^\[lab.2\]/{/^\[lab.2/d;p}' \
         "$course/docs/teach/term.md" >course.toml
 }
 
