@@ -49,11 +49,15 @@ says() { # TEXT COMMAND...
 # The same for a command that runs until it is stopped.
 serves() { # TEXT COMMAND...
     : >~/said
+    set -m # its own process group, which Ctrl-C would reach
     "${@:2}" >~/said 2>&1 &
+    set +m
+    trap 'kill -TERM -- "-$!"' EXIT
     until grep -qF -- "$1" ~/said || ! kill -0 $!; do sleep 0.1; done
-    pkill -TERM -P $!
-    kill $! 2>/dev/null
+    kill -TERM -- "-$!"
+    trap - EXIT
     wait $!
+    while kill -0 -- "-$!" 2>/dev/null; do sleep 0.1; done
     cat ~/said
     grep -qF -- "$1" ~/said
 }

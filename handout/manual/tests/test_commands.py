@@ -103,3 +103,4 @@ def test_page(page, scratch):
                                XDG_CACHE_HOME="", CI_CACHE="")) == 0
     assert set(os.listdir(scratch)) <= {"Ann's labs", "plain"}, \
         "a path was split at its blank"
+    assert subprocess.call(["pgrep", "-af", scratch]) == 1, "a process is left"
