@@ -4,6 +4,7 @@
     machine   the factor of all time limits: measured once, the same for all
     options   --release, --parts and --reveal, kept for later calls
     lock      held by the call that grades
+    .lock     held while reports are written; in a term, at its top
 """
 import contextlib
 import json

@@ -281,6 +281,23 @@ def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
     return new
 
 
+def check_visible(course: trees.Course, visible: set[str]) -> None:
+    """Students and the grader build these without the hidden helpers."""
+    hidden = course.lab.hidden_files
+    if all(path.endswith(("_test.c", ".h")) for path in hidden):
+        return
+    with tempfile.TemporaryDirectory() as scratch:
+        workbench.copy(course.reference, f"{scratch}/tree")
+        for program in visible:  # or make would not link it again
+            os.remove(f"{scratch}/tree/{program}")
+        if not suites.make([course.program, *visible, "WERROR=",
+                            f"ABSENT={' '.join(hidden)}"], f"{scratch}/log",
+                           course.jobs, f"{scratch}/tree"):
+            disk_space.expect(scratch)
+            raise Bad("a test that students get needs a file in hidden/: move "
+                      "it to tests/\n" + suites.tail(f"{scratch}/log", 10))
+
+
 def try_on_reference(term: Term, edition: Edition) -> None:
     """Runs each test that the instructor's files can affect. A wrong one would
     cost every student its points at once."""
@@ -292,7 +309,10 @@ def try_on_reference(term: Term, edition: Edition) -> None:
              if t["program"] not in same}
     if not tests:
         return
-    reference = built(term, edition).reference
+    course = built(term, edition)
+    reference = course.reference
+    check_visible(course,
+                  {*tests.values()} - programs(term, edition, "hidden"))
     print("running your tests on the reference solution", flush=True)
     with tempfile.TemporaryDirectory() as scratch:
         subprocess.run(

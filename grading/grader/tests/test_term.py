@@ -158,20 +158,27 @@ def correct_on_a_full_disk(monkeypatch):
 
 
 def unusable_tests(lab):
-    """A helper that the reference fails with; then a hidden test that has a
-    function of the same name as one of Ann's."""
+    """A helper that the reference fails with, and one that needs a hidden
+    file; then a hidden helper that has a name of Ann's."""
     grade("term", "tests", "1", "count.c")
     edit("tests/1/count.c", "c >= 0x80", "c == 0x7f")
     assert "the reference solution fails" in grade("term", "correct", "1",
                                                    status=2)
+    Path("hidden/1/words.c").write_text("int words = 0, more_words;\n")
+    edit("tests/1/count.c", "c == 0x7f", "c >= 0x80 + more_words")
+    edit("tests/1/count.c", "#include <stdio.h>",
+         "#include <stdio.h>\nextern int more_words;")
+    assert "needs a file in hidden/" in grade("term", "correct", "1", status=2)
     os.remove("tests/1/count.c")
-    edit("hidden/1/tilde_test.c", "static int words", "int words = 0")
+    edit("hidden/1/tilde_test.c", "static int words;",
+         "extern int words, more_words;")
+    edit("hidden/1/tilde_test.c", "words++", "words += 1 + more_words")
     grade("term", "correct", "1")
     hand_in("../d", "ann", "06", {WC: lab.solution[WC] + b"int words = 1;\n"})
     grade("1-a", "../d", status=1)
     out = Path("grades/lab1-a")
-    assert "tilde_test" in (out / "index.html").read_text()
-    assert "tilde_test" not in (out / "pages/ann.html").read_text()
+    assert "words.c" in (out / "index.html").read_text()
+    assert "words.c" not in (out / "pages/ann.html").read_text()
     assert "a hidden test does not build" in grade("export", "1-a", "canvas")
     (out / "overrides.csv").write_text(
         "student,test,points,reason,by,date\nann,a tilde ends a word,3,r,,\n")
