@@ -44,7 +44,8 @@ class Reader:
         return overrides.find(text, near,
                               lambda one: names_of_student(one.result)) or near
 
-    def whom(self, where: str, text: str, what: str) -> tuple[str, ...]:
+    def whom(self, where: str, text: str, what: str,
+             remedy: str = "") -> tuple[str, ...]:
         """The uids of the person or people who are called so."""
         called, person = self.called(text), self.people.named(text)
         found = {tuple(sorted(one.owners)): one for one in called}
@@ -63,8 +64,7 @@ class Reader:
             if namesakes else f"there is no student \"{text}\" (for {what})"
             + (close(text, [*(p.name for p in self.people.people.values()), *(
                 name for one in self.known
-                for name in names_of_student(one.result)[:-1])]) or
-               "; give a class list that has this student with --roster")))
+                for name in names_of_student(one.result)[:-1])]) or remedy)))
 
     def label(self, line: lateness.Line, people: tuple[str, ...]) -> str:
         found = [one.label for one in self.labels.get(str(line.value), ())
@@ -78,7 +78,8 @@ class Reader:
             what: str) -> None:
         try:
             people = None if (kind, student) == ("override", "*") else \
-                self.whom(where, student, what)
+                self.whom(where, student, what, "; give a class list that has "
+                          "this student with --roster")
             if isinstance(value, lateness.Line):
                 value = self.label(value, people or ()) \
                     if kind == "attempt" else value.value

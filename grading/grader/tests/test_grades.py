@@ -212,6 +212,7 @@ def test_an_id_corrects_a_match_by_name(term):
         term.write("../l.csv", CANVAS + "Ann Ames,1,901,s,,,,\n"
                    "Ann Ames,3,903,s,,,,\n"))
     assert "no longer in the class list" in term.run("explain", "902")
+    assert term.run("explain", "xyz", refused=True).endswith("deadline)")
 
 
 def test_manual_points_do_not_end_an_extension(scratch):
