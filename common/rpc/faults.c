@@ -72,6 +72,11 @@ int fault_page_create(const char *path, uint64_t seed, const char *const *names,
     return ERR_OK;
 }
 
+void fault_set_seed(struct fault_page *p, uint64_t seed)
+{
+    p->seed = seed;
+}
+
 int fault_page_open(const char *path, struct fault_page **out)
 {
     void *mapping;

@@ -69,6 +69,7 @@ int fault_page_create(const char *path, uint64_t seed, const char *const *names,
 int fault_page_open(const char *path, struct fault_page **out);
 void fault_page_close(struct fault_page *p); // NULL is fine
 
+void fault_set_seed(struct fault_page *p, uint64_t seed); // before nodes start
 void fault_set_flags(struct fault_page *p, uint32_t flags);
 void fault_clear_rules(struct fault_page *p); // and leaves crashes as they are
 int fault_add_rule(struct fault_page *p, const struct fault_rule *rule);

@@ -22,6 +22,8 @@ struct sim_code sim_code_load(const char *program);
 
 // So many copies more of the program that was loaded last are at hand.
 void sim_code_prepare(int number);
+// The same for a program that no node has loaded yet.
+void sim_code_prepare_for(const char *program, int number);
 
 // What a program says that must not be simulated; NULL: it may be, or it is not
 // there. Owned.

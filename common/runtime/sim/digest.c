@@ -69,6 +69,7 @@ void sim_note_bytes(const void *data, size_t size)
     uint64_t hash = hash_without_folder(data, size);
     r->hash = random_mix(r->hash, hash);
     r->messages++;
+    r->bytes += size;
     if (notes != NULL)
         fprintf(notes, "message of %zu bytes, %016" PRIx64 "\n", size, hash);
 }

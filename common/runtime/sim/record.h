@@ -27,6 +27,7 @@ struct sim_record {
     uint64_t tested;  // the hash when the test's body had ended; 0: it has not
     uint64_t answers; // what clients were told up to then, without times
     uint64_t messages;
+    uint64_t bytes; // of these
     int64_t now_ns;
     size_t event_count; // of the plan
     size_t offer_count; // of a search; those beyond the limit are not kept

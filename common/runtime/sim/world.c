@@ -55,7 +55,7 @@ void sim_at_offer(void (*begin)(void *arg), void *arg)
 
 bool world_repeats(void)
 {
-    return at_offer != NULL;
+    return sim_heap_is_reused();
 }
 
 int64_t world_look_ms(int64_t ms)

@@ -153,6 +153,9 @@ void member_needs_method(struct cluster *c, struct member *m,
 
 // --- nodes.c: processes ---
 
+// For the test program build/debug/tests/lab1-mapreduce/cluster_test, "mr" is
+// build/debug/bin/mr. Owned.
+char *cluster_program_path(const char *program);
 // Fails the test if a node has ended that was not told to.
 void cluster_watch(struct cluster *c);
 // Fails the test if any node has come to code that nobody has written yet: a
@@ -235,6 +238,8 @@ int seeds_main(const char *program, const char *suite,
 void search_test(const char *program, const char *suite,
                  const struct graded_test *test) __attribute__((weak));
 void search_run_ended(void) __attribute__((weak));
+void batch_allow(char *path) __attribute__((weak));
+bool batch_next_seed(int nodes, uint64_t *seed) __attribute__((weak));
 
 // --- setup.c ---
 

@@ -4,10 +4,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/rpc/transport.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/folder.h"
+#include "common/runtime/world.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 static const char *const folders[] = {"sock", "net", "ctl",   "cnt", "log",
@@ -101,6 +103,24 @@ static void write_beginning(const struct cluster *c)
     fclose(file);
 }
 
+static void set_seed(struct cluster *c, uint64_t seed)
+{
+    c->seed = seed;
+    random_init(&c->random, random_mix(seed, random_hash("test", 4)));
+}
+
+// In a batch of seeds each run begins here, from a snapshot.
+static void take_next_seed(struct cluster *c)
+{
+    uint64_t seed = 0;
+    if (batch_next_seed == NULL || !batch_next_seed(c->count, &seed))
+        return;
+    set_seed(c, seed);
+    for (int i = 0; i < c->count; i++)
+        fault_set_seed(c->members[i].faults, seed);
+    c->story = NULL; // a seed that fails runs again, with its story
+}
+
 void cluster_set_up(struct cluster *c, const struct cluster_lab *lab,
                     const char *nodes)
 {
@@ -111,8 +131,7 @@ void cluster_set_up(struct cluster *c, const struct cluster_lab *lab,
         cluster_fail(c, "a cluster needs a folder: TMPDIR");
     c->folder = xstrdup(folder);
     const char *seed = getenv("LAB_SEED");
-    c->seed = seed != NULL ? strtoull(seed, NULL, 0) : 1;
-    random_init(&c->random, random_mix(c->seed, random_hash("test", 4)));
+    set_seed(c, seed != NULL ? strtoull(seed, NULL, 0) : 1);
 
     read_names(c, nodes);
     make_folders(c);
@@ -122,6 +141,7 @@ void cluster_set_up(struct cluster *c, const struct cluster_lab *lab,
     if (getenv("LAB_NO_REFUSED") != NULL)
         c->flags = FAULT_NO_REFUSED;
     make_pages(c);
+    take_next_seed(c);
     cluster_flags(c, 0);
     atomic_init(&c->stamps, 1);
     mutex_init(&c->lock);
@@ -192,6 +212,13 @@ static void audit_sockets(struct cluster *c, const struct member *m)
     char *stray = find_stray(path, orderly ? hidden : sockets);
     if (stray != NULL)
         cluster_fail(c, "%s has left %s/%s behind", m->name, path, stray);
+    // After a snapshot, sockets exist only in memory.
+    for (const char *s = "sc"; orderly && world_repeats() && *s != '\0'; s++) {
+        char *socket = xasprintf("%s/%c", path, *s);
+        if (transport_present(socket))
+            cluster_fail(c, "%s has left %s behind", m->name, socket);
+        free(socket);
+    }
     free(path);
 }
 
@@ -234,6 +261,7 @@ void cluster_tear_down(struct cluster *c)
     audit(c);
     cluster_free_nodes(c);
     node_close(c->asking);
-    fclose(c->story);
+    if (c->story != NULL)
+        fclose(c->story);
     free(c->folder);
 }

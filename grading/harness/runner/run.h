@@ -30,14 +30,15 @@ struct test {
     int started; // repetitions
     int ended;   // the same, or seeds
     int failed;
-    uint64_t seed;   // of the first that failed
-    int64_t took_ms; // of all its repetitions
-    char *output;    // owned; of the first that failed, else of the last
-    char *complaint; // owned; of run-tests about that one; NULL: none
-    char *to_do;     // owned; what is not implemented; NULL: nothing
-    char *more;      // owned; lines about others that failed; NULL: none
-    char *reached;   // owned; the marks of its seeds; NULL: none
-    int stuck;       // seeds
+    uint64_t seed;      // of the first that failed
+    int64_t took_ms;    // of all its repetitions
+    char *output;       // owned; of the first that failed, else of the last
+    char *complaint;    // owned; of run-tests about that one; NULL: none
+    char *to_do;        // owned; what is not implemented; NULL: nothing
+    char *more;         // owned; lines about others that failed; NULL: none
+    char *reached;      // owned; the marks of its seeds; NULL: none
+    int stuck;          // seeds
+    uint64_t seed_cost; // in calls of the runtime, from its first seed
 };
 
 struct job {

@@ -10,9 +10,11 @@
 #include "grading/harness/runner/pool.h"
 
 enum {
-    UNIT_SEEDS = 20, // that a process runs; of a hunt fewer, so that it can end
-    HUNT_SEEDS = 4,
-    OFTEN = 10, // a test with a nemesis, in a round
+    UNIT_SEEDS = 64, // that a process runs
+    HUNT_SEEDS = 4,  // in a hunt's first round; each round doubles that
+    OFTEN = 10,      // a test with a nemesis, in a round
+    CALL_BYTES = 400,
+    HEAVY = 2, // times the mean cost of a seed
 };
 
 // --- Whose turn it is -------------------------------------------------------
@@ -73,24 +75,55 @@ static bool is_wanted(const struct run *run, uint64_t number)
            number < run->tally.first - run->seed;
 }
 
-// First a unit for each place of the round, then the next.
+// The seeds that a test gets in a round of a hunt, of `most`. A heavy test gets
+// fewer, so that it takes no more time than HEAVY average tests. Costs are
+// counted, not timed, so each hunt with the same SEED runs the same seeds.
+static uint64_t share_of(const struct run *run, const struct test *t,
+                         uint64_t most)
+{
+    uint64_t all = 0;
+    for (size_t i = 0; i < run->test_count; i++)
+        all += run->tests[i]->seed_cost;
+    uint64_t limit = HEAVY * all / run->test_count;
+    if (is_lucky(t) || t->seed_cost <= limit)
+        return most;
+    return 1 + (most - 1) * limit / t->seed_cost;
+}
+
+// A round has a unit for each of its places. The seeds of a place are
+// round_size apart.
 static struct job *next_unit(struct run *run)
 {
     struct deal *d = &run->deal;
     uint64_t size = d->round_size;
-    uint64_t most = d->hunt ? HUNT_SEEDS : UNIT_SEEDS;
-    for (;;) { // ends: behind the last seed
-        size_t n = d->next++;
-        uint64_t begin = n / size * size * most;
-        uint64_t first = begin + n % size; // number of the seed, from 0
-        if (begin >= d->seeds)
+    for (;;) { // ends: with the round, or when all seeds are dealt
+        if (d->next == size && d->hunt && !d->is_weighed)
             return NULL;
-        if (first >= d->seeds || !is_wanted(run, first))
-            continue;
-        uint64_t left = (d->seeds - first + size - 1) / size;
-        return new_unit(run, d->round[n % size], run->seed + first,
-                        left < most ? left : most, !d->hunt);
+        if (d->next == size) {
+            d->next = 0;
+            d->begin += size * d->most;
+            d->most = 2 * d->most < UNIT_SEEDS ? 2 * d->most : UNIT_SEEDS;
+        }
+        uint64_t first = d->begin + d->next; // number of the seed, from 0
+        if (d->dealt == d->seeds || !is_wanted(run, d->begin))
+            return NULL;
+        uint64_t places = size - d->next;
+        struct test *test = d->round[d->next++];
+        uint64_t count = d->is_weighed ? share_of(run, test, d->most) : d->most;
+        uint64_t even = (d->seeds - d->dealt + places - 1) / places;
+        count = count < even ? count : even;
+        d->dealt += count;
+        if (is_wanted(run, first))
+            return new_unit(run, test, run->seed + first, count, !d->hunt);
     }
+}
+
+// A call of the runtime takes about as long as CALL_BYTES of messages.
+static void note_cost(struct test *test, const char *row)
+{
+    uint64_t cost =
+        json_number(row, "calls") + json_number(row, "bytes") / CALL_BYTES;
+    test->seed_cost = cost > test->seed_cost ? cost : test->seed_cost;
 }
 
 // Reads the rows that a job has written. A job with too few rows has failed.
@@ -101,8 +134,11 @@ static void end_unit(struct run *run, struct job *job)
     size_t room = 0;
     uint64_t failed = run->tally.failed;
     uint64_t rows = 0;
-    for (; in != NULL && getline(&row, &room, in) > 0; rows++)
+    for (; in != NULL && getline(&row, &room, in) > 0; rows++) {
         tally_add(run, job->test, job->seed + rows * run->deal.round_size, row);
+        if (job->seed - run->seed < run->deal.round_size && rows == 0)
+            note_cost(job->test, row);
+    }
     if (rows < job->count && !(run->deal.hunt && run->tally.failed > failed))
         tally_add(run, job->test, job->seed + rows * run->deal.round_size,
                   "{\"message\": \"its process ended without a word\"}");
@@ -138,7 +174,11 @@ static void end_again(struct run *run, struct job *job)
 void deal_run(struct run *run)
 {
     make_round(run);
+    run->deal.most = run->deal.hunt ? HUNT_SEEDS : UNIT_SEEDS;
     pool_run(run, run->parallel, 0, next_unit, end_unit);
+    run->deal.is_weighed = run->deal.hunt; // by its first round
+    if (run->deal.hunt)
+        pool_run(run, run->parallel, 0, next_unit, end_unit);
     if (run->deal.hunt && run->tally.failed > 0)
         pool_run(run, 1, 0, next_again, end_again);
     free(run->deal.round);

@@ -25,7 +25,11 @@ struct deal {
 
     struct test **round; // owned: in the order in which they get seeds
     size_t round_size;
-    size_t next; // unit
+    size_t next;     // place in the current round
+    uint64_t begin;  // the number of the round's first seed, from 0
+    uint64_t most;   // seeds of a unit in this round
+    uint64_t dealt;  // seeds so far
+    bool is_weighed; // each test's seed_cost is known
 };
 
 struct tally {

@@ -16,6 +16,7 @@
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/scratch.h"
 #include "grading/harness/check/unit.h"
+#include "grading/harness/seeds/batch.h"
 #include "grading/harness/seeds/search.h"
 #include "grading/harness/seeds/seeds.h"
 #include "grading/harness/seeds/states.h"
@@ -65,6 +66,7 @@ static void run_test(void *arg)
         send_output_to(s->nodes);
     s->test->run(s->test->arg);
     search_run_ended(); // unless a cluster has said so before it was taken down
+    batch_seed_passed();
 }
 
 void seeds_run(struct seeds *s, uint64_t seed, struct trial *t,

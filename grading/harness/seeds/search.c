@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +20,7 @@
 
 #include "common/runtime/random.h"
 #include "common/runtime/sim/snapshot.h"
+#include "grading/harness/seeds/repeat.h"
 #include "grading/harness/seeds/search.h"
 
 enum {
@@ -60,9 +60,7 @@ struct search {
 
     // If the world is built once:
     bool repeats;
-    bool passed;       // the last run
     unsigned repeated; // runs of this process
-    unsigned char head[offsetof(struct sim_record, events)]; // of the record
 
     // Where a run with so many faults could have had another.
     struct plan_event places[SEARCH_FAULTS_MAX][RECORD_OFFERS_MAX];
@@ -86,8 +84,7 @@ static bool run(struct search *x)
 {
     if (x->repeats) {
         x->repeated++;
-        sim_snapshot_run();
-        return x->passed;
+        return repeat_run();
     }
     struct trial t;
     run_alone(&x->seeds, x->faults, x->count, &t);
@@ -181,7 +178,7 @@ static bool search_behind(struct search *x, size_t count)
 
 // --- A world that is built once ---------------------------------------------
 
-static struct search *repeated; // in the world's process
+static bool is_searched; // in the world's process, after the snapshot
 
 static void search_all(void *search)
 {
@@ -191,40 +188,23 @@ static void search_all(void *search)
     _exit(0);
 }
 
-static void leave(bool passed)
-{
-    repeated->passed = passed;
-    sim_snapshot_leave();
-}
-
-// Check ends the process when an assertion has failed.
-static void leave_failed(void)
-{
-    leave(false);
-}
-
 void search_run_ended(void)
 {
     struct sim_record *r = sim_record();
     r->tested = r->tested == 0 ? r->hash : r->tested;
-    if (repeated != NULL)
-        leave(true);
+    if (is_searched)
+        repeat_end_run();
 }
 
 // The test comes to where faults may occur. From here on all runs begin.
 static void repeat(void *search)
 {
     struct search *x = search;
-    if (repeated != NULL)
+    if (is_searched)
         return;
-    repeated = x;
+    is_searched = true;
     x->repeats = true;
-    atexit(leave_failed);
-    memcpy(x->head, sim_record(), sizeof x->head);
-    sim_snapshot_take(search_all, x);
-    bool renamed = sim_record()->renamed; // by the run before this one
-    memcpy(sim_record(), x->head, sizeof x->head);
-    sim_record()->renamed = renamed;
+    repeat_from_here(search_all, x);
     plan_deviate(x->faults, x->count);
 }
 

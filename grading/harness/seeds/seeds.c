@@ -14,6 +14,7 @@
 #include "grading/harness/check/orphans.h"
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/seeds/batch.h"
 #include "grading/harness/seeds/marks.h"
 #include "grading/harness/seeds/search.h"
 #include "grading/harness/seeds/trace.h"
@@ -109,8 +110,7 @@ static void seeds_release(struct seeds *s)
 
 // --- Rows -------------------------------------------------------------------
 
-// What happened in a run: the first fields of its row. Owned.
-static char *row_of(const struct sim_record *r)
+char *seeds_row_begin(const struct sim_record *r)
 {
     char marks[MARKS_BYTES] = "";
     unsigned counts[PLAN_KINDS] = {0};
@@ -122,6 +122,7 @@ static char *row_of(const struct sim_record *r)
     FILE *out = open_memstream(&row, &size);
     fprintf(out, "{\"calls\": %" PRIu64 ", \"messages\": %" PRIu64, r->calls,
             r->messages);
+    fprintf(out, ", \"bytes\": %" PRIu64, r->bytes);
     fprintf(out, ", \"hash\": \"%016" PRIx64 "\"", r->hash);
     fprintf(out, ", \"virtual_ms\": %" PRId64 ", \"stuck\": %d",
             r->now_ns > 0 ? (r->now_ns - SIM_START_NS) / 1000000 : 0,
@@ -136,6 +137,19 @@ static char *row_of(const struct sim_record *r)
     return row;
 }
 
+void seeds_row_write(FILE *out, const char *begin, const struct seed_outcome *o)
+{
+    fprintf(out, "%s, \"verdict\": \"%s\", \"replays\": %u, \"same\": %u",
+            begin, o->verdict, o->replays, o->same);
+    fputs(", \"folder\": ", out);
+    json_put(out, slice_text(o->folder != NULL ? o->folder : ""));
+    const char *message = o->message != NULL ? o->message : "";
+    fputs(", \"message\": ", out);
+    json_put(out, slice_of(message, strcspn(message, "\n")));
+    fputs("}\n", out);
+    fflush(out);
+}
+
 // --- Seeds ------------------------------------------------------------------
 
 // False: no more seeds.
@@ -145,7 +159,7 @@ static bool run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
     struct trial t;
     s->events = NULL;
     seeds_run(s, seed, &t, NULL, NULL);
-    char *row = row_of(s->record);
+    char *row = seeds_row_begin(s->record);
     const char *verdict = verdict_text(t.verdict);
     char *folder = NULL;
     char *difference = NULL;
@@ -159,17 +173,14 @@ static bool run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
         verdict = "different";
     }
     *failed = *failed || bad;
-    fprintf(out, "%s, \"verdict\": \"%s\", \"replays\": %u, \"same\": %u", row,
-            verdict, replays, same);
-    fputs(", \"folder\": ", out);
-    json_put(out, slice_text(folder != NULL ? folder : ""));
-    fputs(", \"message\": ", out);
-    if (t.message != NULL)
-        json_put(out, slice_of(t.message, strcspn(t.message, "\n")));
-    else
-        json_put(out, slice_text(difference != NULL ? difference : ""));
-    fputs("}\n", out);
-    fflush(out);
+    seeds_row_write(out, row,
+                    &(struct seed_outcome){
+                        .verdict = verdict,
+                        .replays = replays,
+                        .same = same,
+                        .folder = folder,
+                        .message = t.message != NULL ? t.message : difference,
+                    });
     free(row);
     free(folder);
     free(difference);
@@ -193,7 +204,9 @@ static int run_seeds(struct seeds *s, const struct settings *o,
     if (out == NULL)
         return 2;
     bool failed = false;
-    for (uint64_t i = 0; i < seeds; i++)
+    uint64_t batched =
+        o->twice || o->apart ? 0 : batch_run(s, first, step, seeds, out);
+    for (uint64_t i = batched; i < seeds; i++)
         if (!run_seed(s, o, first + i * step, &failed, out))
             break;
     if (out != stdout)

@@ -11,14 +11,15 @@
 //              fails
 //   SIM_SEARCH "K N": instead of seeds, all runs of each world with at most K
 //              faults, in N processes (search.h)
-//   SIM_APART=1   a search starts all nodes again for each run: slow, and the
-//              same result
+//   SIM_APART=1   each seed, and each run of a search, gets a process of its
+//              own instead of a snapshot (repeat.h): slow, and the same result
 //   SIM_OUT    a row is appended to this file for each seed, an object of JSON:
 //              hash, of all calls of the runtime and all messages;
-//              calls, messages, virtual_ms; stuck (0 or 1); how many events of
-//              each kind; marks, between semicolons; verdict (row.h, or
-//              "different": the same seed twice was not the same run); replays,
-//              and how many of these were the same run; folder; message
+//              calls, messages, bytes, virtual_ms; stuck (0 or 1); how many
+//              events of each kind; marks, between semicolons; verdict (row.h,
+//              or "different": the same seed twice was not the same run);
+//              replays, and how many of these were the same run; folder;
+//              message
 //   SIM_KEPT   what is kept of failures goes below this folder
 //   SIM_SHOW   "INDEX": one run of that test is kept with its page, whether it
 //              passes or not; under SEED, or in a world with FAULTS
@@ -35,6 +36,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "common/runtime/sim/record.h"
 #include "grading/harness/check/graded.h"
@@ -71,6 +73,19 @@ bool seeds_wanted(void);
 // The exit status of the program: 0, also if seeds have failed, as rows tell.
 int seeds_main(const char *program, const char *suite,
                const struct graded_test *tests, size_t count);
+
+// A row for SIM_OUT has two parts: the figures of the run, which this returns
+// as an owned text, and its outcome.
+char *seeds_row_begin(const struct sim_record *r);
+struct seed_outcome {
+    const char *verdict;
+    unsigned replays;
+    unsigned same;
+    const char *folder;  // NULL: nothing was kept
+    const char *message; // NULL: none; only its first line is written
+};
+void seeds_row_write(FILE *out, const char *begin,
+                     const struct seed_outcome *o);
 
 // run.c: one run. `kept`: what remains of it is copied below this folder, and
 // *folder is where, owned; NULL: nothing is.

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/world.h"
 #include "grading/cluster.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/cluster/subjects.h"
@@ -31,7 +32,8 @@ struct recording *recording_new(struct cluster *c,
     struct recording *r = xcalloc(1, sizeof *r);
     r->c = c;
     r->checker = checker;
-    r->file = fopen("log/operations", "we"); // in the test's directory
+    if (!world_repeats())                        // such a run is not kept
+        r->file = fopen("log/operations", "we"); // in the test's directory
     return r;
 }
 

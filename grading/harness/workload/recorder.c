@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/world.h"
 #include "grading/harness/cluster/subjects.h"
 #include "grading/linear/explain.h"
 #include "grading/linear/picture.h"
@@ -35,7 +36,8 @@ struct recorder *recorder_begin(struct cluster *c, const char *wrong)
     r->c = c;
     r->wrong = wrong != NULL ? wrong : "what clients saw is not linearizable";
     linear_history_init(&r->h);
-    r->file = fopen("log/history", "we"); // in the test's folder
+    if (!world_repeats())                     // such a run is not kept
+        r->file = fopen("log/history", "we"); // in the test's folder
     return r;
 }
 

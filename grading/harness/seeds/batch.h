@@ -1,0 +1,33 @@
+// batch.h - seeds of a cluster test in one process, each from a snapshot.
+//
+// A seed then needs no new process, directories, stacks or copies of the lab's
+// program. A batch only reports seeds that pass: it ends at the first that does
+// not, and the caller runs that seed in a process of its own.
+#ifndef GRADING_SEEDS_BATCH_H
+#define GRADING_SEEDS_BATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "grading/harness/seeds/seeds.h"
+
+// Called by a program of cluster tests whose nodes write no real files, which a
+// snapshot would not restore. Takes over `path`, of the nodes' program.
+void batch_allow(char *path);
+
+// Runs the seeds first, first + step, ..., at most `count`, and writes their
+// rows to `out`. Returns how many have passed; 0 also where snapshots are
+// not allowed or not possible.
+uint64_t batch_run(struct seeds *s, uint64_t first, uint64_t step,
+                   uint64_t count, FILE *out);
+
+// Called by the harness when the cluster's directories and pages are made, for
+// at most `nodes` nodes. In a batch it returns true once for
+// each seed, and sets *seed. Otherwise it returns false.
+bool batch_next_seed(int nodes, uint64_t *seed);
+
+// Called when the test has passed. In a batch it does not return.
+void batch_seed_passed(void);
+
+#endif
