@@ -82,7 +82,7 @@ static char *save_token(struct disk *d, const char *name, ProtobufCBinaryData t)
                      name, err_text(err));
 }
 
-static char *why_not_done(const Causal__Order *order,
+static char *why_not_done(const Causal__Order *order, const char *path,
                           const struct rpc_answer *answer)
 {
     const Causal__Reply *reply = (const Causal__Reply *)answer->reply;
@@ -92,15 +92,17 @@ static char *why_not_done(const Causal__Order *order,
                          rpc_reason_text(answer->reason),
                          unknown ? "; the put may have run" : "");
     if (reply->refusal[0] != '\0')
-        return xasprintf("%s refuses: %s", order->server, reply->refusal);
+        return xasprintf("%s refuses: %s (this client's tokens are in %s)",
+                         order->server, reply->refusal, path);
     if (reply->behind)
         return xasprintf("%s is behind this client's session: try again, or "
-                         "use another server",
-                         order->server);
+                         "use another server (if the store is new, delete %s)",
+                         order->server, path);
     return NULL;
 }
 
-char *clerk_by_hand(struct node *node, struct disk *tokens, Causal__Order order)
+char *clerk_by_hand(struct node *node, struct disk *tokens, const char *path,
+                    Causal__Order order)
 {
     Causal__Request request = *order.request;
     order.request = &request;
@@ -113,7 +115,7 @@ char *clerk_by_hand(struct node *node, struct disk *tokens, Causal__Order order)
     if (wrong == NULL) {
         struct rpc_answer answer;
         const Causal__Reply *reply = send_order(node, &order, &answer);
-        wrong = why_not_done(&order, &answer);
+        wrong = why_not_done(&order, path, &answer);
         if (wrong == NULL)
             wrong = save_token(tokens, "session", reply->session);
         for (size_t i = 0; wrong == NULL && i < reply->n_values; i++)

@@ -12,9 +12,9 @@ struct disk;
 extern const struct clerks_kind causal_clerks;
 
 // Runs an operation for a person, and prints a Get's values, one on a line.
-// The session and each key's context are kept in `tokens`. Returns NULL, or an
-// error message, owned.
-char *clerk_by_hand(struct node *node, struct disk *tokens,
+// The session and each key's context are kept in `tokens`, at `path`. Returns
+// NULL, or an error message, owned.
+char *clerk_by_hand(struct node *node, struct disk *tokens, const char *path,
                     Causal__Order order);
 
 #endif

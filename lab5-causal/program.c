@@ -135,8 +135,11 @@ static int command_kv(const struct arguments *arguments)
     int status = program_join(&lab5, o->cluster, name, &node);
     if (status == 0)
         status = open_own_disk(o, name, NULL, &tokens);
-    if (status == 0 && (wrong = clerk_by_hand(node, tokens, order)) != NULL)
+    char *path = own_disk_path(o, name, false);
+    if (status == 0 &&
+        (wrong = clerk_by_hand(node, tokens, path, order)) != NULL)
         status = program_complain(&lab5, EXIT_FAILED, wrong);
+    free(path);
     disk_close(tokens);
     node_close(node);
     return status;

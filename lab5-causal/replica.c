@@ -74,6 +74,16 @@ const char *replica_exceeds(const struct replica *r, const Gossip__Write *w)
     return NULL;
 }
 
+uint64_t replica_lineage(const struct replica *r, unsigned origin,
+                         uint64_t number)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < r->run_count; i++)
+        if (r->runs[i]->origin == origin && r->runs[i]->first <= number)
+            hash = random_mix(hash + r->runs[i]->first, r->runs[i]->id);
+    return hash;
+}
+
 // --- Merging ---------------------------------------------------------------
 
 static void drop_replaced(struct replica *r, struct key_entry *e,
@@ -123,11 +133,30 @@ bool delta_is_valid(const Gossip__Delta *d)
     for (size_t i = 0; i < d->n_writes; i++)
         if (d->writes[i]->origin >= SERVERS_MAX)
             return false;
+    for (size_t i = 0; i < d->n_runs; i++)
+        if (d->runs[i]->origin >= SERVERS_MAX)
+            return false;
     return d->n_have > 0 || d->n_writes > 0;
+}
+
+static void add_run(struct replica *r, const Gossip__Run *run)
+{
+    for (size_t i = r->run_count; i-- > 0;)
+        if (r->runs[i]->origin == run->origin &&
+            r->runs[i]->first >= run->first)
+            return; // an earlier page had it, too
+    r->runs = xrealloc(r->runs, (r->run_count + 1) * sizeof(Gossip__Run *));
+    Gossip__Run *copy = r->runs[r->run_count++] = xmalloc(sizeof *copy);
+    gossip__run__init(copy);
+    copy->origin = run->origin;
+    copy->first = run->first;
+    copy->id = run->id;
 }
 
 void replica_absorb(struct replica *r, const Gossip__Delta *d)
 {
+    for (size_t i = 0; i < d->n_runs; i++)
+        add_run(r, d->runs[i]);
     for (size_t i = 0; i < d->n_writes; i++) {
         const Gossip__Write *w = d->writes[i];
         if (has_dot(&r->have, w))
@@ -161,6 +190,10 @@ Gossip__Delta replica_delta(struct replica *r, const struct vector *theirs,
     Gossip__Delta d = GOSSIP__DELTA__INIT;
     d.time_ms = r->time.ms;
     d.time_count = r->time.count;
+    d.runs = xcalloc(r->run_count + 1, sizeof(Gossip__Run *));
+    for (size_t i = 0; i < r->run_count; i++)
+        if (r->runs[i]->first > theirs->at[r->runs[i]->origin])
+            d.runs[d.n_runs++] = r->runs[i];
     size_t weight = 0, room = 0;
     for (unsigned origin = 0; origin < SERVERS_MAX; origin++) {
         struct sibling *s = oldest_news(r->logs[origin], theirs);
@@ -180,8 +213,17 @@ Gossip__Delta replica_delta(struct replica *r, const struct vector *theirs,
     return d;
 }
 
+void delta_release(Gossip__Delta *d)
+{
+    free(d->writes);
+    free(d->runs);
+}
+
 void replica_forget_all(struct replica *r)
 {
+    for (size_t i = 0; i < r->run_count; i++)
+        free(r->runs[i]);
+    free(r->runs);
     struct key_entry *e = r->entries;
     HASH_CLEAR(hh, r->entries);
     while (e != NULL) {
@@ -195,19 +237,77 @@ void replica_forget_all(struct replica *r)
 
 // --- Tokens ----------------------------------------------------------------
 
-ProtobufCBinaryData seal_token(struct sealed *t, const char *key)
+enum {
+    NO_RUN = 1, // the birth of an origin whose first writes belong to no run
+};
+
+// 0: the replica has no write of this origin.
+static uint64_t birth_of(const struct replica *r, unsigned origin)
 {
-    t->checksum = random_mix(random_hash(key, strlen(key)),
-                             random_hash(&t->vector, sizeof t->vector));
-    return (ProtobufCBinaryData){sizeof *t, (uint8_t *)t};
+    return r->have.at[origin] > 0 ? replica_lineage(r, origin, 1) | NO_RUN : 0;
 }
 
-bool unseal_token(ProtobufCBinaryData token, const char *key, struct sealed *t)
+static uint64_t checksum_of(const char *key, const struct vector *vector)
 {
-    *t = (struct sealed){.checksum = 0};
-    if (token.len != sizeof *t)
-        return token.len == 0;
-    memcpy(t, token.data, sizeof *t);
-    return memcmp(seal_token(t, key).data, token.data, sizeof *t) == 0;
+    return random_mix(random_hash(key, strlen(key)),
+                      random_hash(vector, sizeof *vector));
+}
+
+ProtobufCBinaryData seal_token(const struct replica *r, struct vector vector,
+                               const char *key, uint8_t bytes[TOKEN_BYTES_MAX])
+{
+    struct vector births;
+    for (unsigned i = 0; i < SERVERS_MAX; i++)
+        births.at[i] = birth_of(r, i);
+    Gossip__Token t = GOSSIP__TOKEN__INIT;
+    t.vector = vector.at;
+    t.births = births.at;
+    t.n_vector = t.n_births = SERVERS_MAX;
+    t.checksum = checksum_of(key, &vector) + checksum_of("", &births);
+    return (ProtobufCBinaryData){gossip__token__pack(&t, bytes), bytes};
+}
+
+// Clients may hold tokens of the first format, from servers without runs.
+static bool read_plain_token(ProtobufCBinaryData token, const char *key,
+                             struct vector *vector, struct vector *births)
+{
+    uint64_t checksum = 0;
+    if (token.len != sizeof *vector + sizeof checksum)
+        return false;
+    memcpy(vector, token.data, sizeof *vector);
+    memcpy(&checksum, token.data + sizeof *vector, sizeof checksum);
+    for (unsigned i = 0; i < SERVERS_MAX; i++)
+        births->at[i] = vector->at[i] > 0 ? NO_RUN : 0;
+    return checksum == checksum_of(key, vector);
+}
+
+static bool read_token(ProtobufCBinaryData token, const char *key,
+                       struct vector *vector, struct vector *births)
+{
+    Gossip__Token *t = gossip__token__unpack(NULL, token.len, token.data);
+    if (t == NULL)
+        return false;
+    *vector = vector_from(t->vector, t->n_vector);
+    *births = vector_from(t->births, t->n_births);
+    bool valid = token.len == 0 || t->checksum == checksum_of(key, vector) +
+                                                      checksum_of("", births);
+    gossip__token__free_unpacked(t, NULL);
+    return valid;
+}
+
+bool unseal_token(const struct replica *r, unsigned me,
+                  ProtobufCBinaryData token, const char *key,
+                  struct vector *out)
+{
+    struct vector births;
+    if (!read_plain_token(token, key, out, &births) &&
+        !read_token(token, key, out, &births))
+        return false;
+    for (unsigned i = 0; i < SERVERS_MAX; i++) {
+        uint64_t birth = birth_of(r, i);
+        if (birth != 0 && births.at[i] != 0 && births.at[i] != birth)
+            return false;
+    }
+    return out->at[me] <= r->have.at[me];
 }
 // SOLUTION END

@@ -5,6 +5,7 @@
 
 #include "lab5-causal/clocks.h"
 #include "lab5-causal/peer.pb-c.h"
+#include "lab5-causal/server.h"
 
 // SOLUTION BEGIN 5b
 // A write is named by its dot: its origin, and its number there. Invariants:
@@ -15,6 +16,12 @@
 //   siblings alone say what has been replaced, even before it has arrived.
 // - With a write, `have` covers all that its origin had: a replica merges only
 //   whole deltas. So it never shows an effect without its cause.
+//
+// A dot must never name two writes. That fails if a server's disk is deleted or
+// replaced by an older copy. So each start of a server that writes begins a run
+// with a random id. A dot's lineage is a hash of its origin's runs up to that
+// dot: two writes with the same dot have different lineages. An origin's birth
+// is the lineage of its first write, and tells one store from another.
 //
 // The limits count a server's own writes, since it cannot refuse its peers'.
 enum {
@@ -38,10 +45,15 @@ struct replica {
     struct key_entry *entries;
     struct sibling *logs[SERVERS_MAX]; // by origin, oldest first
     size_t weights[SERVERS_MAX];       // of these, in bytes
+    Gossip__Run **runs;                // those of each origin in their order
+    size_t run_count;
 };
 void replica_forget_all(struct replica *r);
 
 struct vector vector_from(const uint64_t *numbers, size_t count);
+
+uint64_t replica_lineage(const struct replica *r, unsigned origin,
+                         uint64_t number);
 
 // The first sibling of a key, or NULL; and the context that replaces them all.
 struct sibling *replica_siblings(const struct replica *r, const char *key);
@@ -51,23 +63,23 @@ struct vector replica_context(const struct replica *r, const char *key);
 const char *replica_exceeds(const struct replica *r, const Gossip__Write *w);
 
 // The writes that `theirs` lacks, or a page of about `page_bytes`. The result
-// borrows from `r`; the caller frees its array `writes`.
+// borrows from `r`; the caller frees it with delta_release.
 Gossip__Delta replica_delta(struct replica *r, const struct vector *theirs,
                             size_t page_bytes);
+void delta_release(Gossip__Delta *d);
 bool delta_is_valid(const Gossip__Delta *d);
 void replica_absorb(struct replica *r, const Gossip__Delta *d); // copies
 
-// A context or a session. The checksum includes a context's key: the context of
-// another key would replace values that its client has never read.
-struct sealed {
-    struct vector vector;
-    uint64_t checksum;
-};
-
-// The result borrows *t. A session has the empty key.
-ProtobufCBinaryData seal_token(struct sealed *t, const char *key);
-// False: the token is invalid. An empty one stands for the zero vector.
-bool unseal_token(ProtobufCBinaryData token, const char *key, struct sealed *t);
+// A context or a session, as a packed Token. Its checksum includes a context's
+// key: the context of another key would replace values that its client has
+// never read. A session has the empty key. The result borrows `bytes`.
+ProtobufCBinaryData seal_token(const struct replica *r, struct vector vector,
+                               const char *key, uint8_t bytes[TOKEN_BYTES_MAX]);
+// False: the token is damaged, or has writes that server `me` of this store has
+// never made. An empty token stands for the zero vector.
+bool unseal_token(const struct replica *r, unsigned me,
+                  ProtobufCBinaryData token, const char *key,
+                  struct vector *out);
 // SOLUTION END
 
 #endif

@@ -13,6 +13,7 @@
 #include "common/runtime/journal.h"
 #include "common/runtime/log.h"
 #include "common/runtime/mutex.h"
+#include "common/runtime/random.h"
 #include "common/runtime/ticker.h"
 #include "lab5-causal/api.pb-c.h"
 #include "lab5-causal/replica.h"
@@ -30,11 +31,13 @@ struct server {
         const char *peer;
         struct ticker *ticker;
         struct replica pages; // of a delta that is not complete yet
+        uint32_t doublings;   // of the next page's size
     } pullers[SERVERS_MAX];
 
     struct mutex lock; // guards the rest
     struct journal *journal;
     struct replica replica; // has only what is durable
+    bool has_run;           // it has made a Put since it started
     // SOLUTION END
 };
 
@@ -46,6 +49,7 @@ struct server {
 enum {
     GOSSIP_TICKS = 2,
     GOSSIP_TIMEOUT_TICKS = 20,
+    DOUBLINGS_MAX = 9, // a page then has 32 MiB
     JOURNAL_SLACK_BYTES = 256 << 10,
 };
 
@@ -77,7 +81,7 @@ static void trim_journal(struct journal *j, struct replica *r)
     Gossip__Delta all = replica_delta(r, &(struct vector){{0}}, SIZE_MAX);
     journal_restart(j);
     journal_delta(j, &all);
-    free(all.writes);
+    delta_release(&all);
 }
 
 // A delta is one record, so a crash leaves all of it or none. False: the server
@@ -101,38 +105,74 @@ static bool commit_delta_locked(struct server *s, const Gossip__Delta *d)
 
 // --- Anti-entropy ----------------------------------------------------------
 
+static size_t page_bytes(uint32_t doublings)
+{
+    return (size_t)RPC_TICK_BYTES
+           << (doublings < DOUBLINGS_MAX ? doublings : DOUBLINGS_MAX);
+}
+
+// A peer that has more of our writes than we have is no problem: we pull them.
+static bool has_reused_dots_locked(struct server *s,
+                                   const Gossip__PullRequest *request)
+{
+    mutex_assert_held(&s->lock);
+    unsigned me = s->spec->me;
+    return request->yours <= s->replica.have.at[me] &&
+           request->lineage != replica_lineage(&s->replica, me, request->yours);
+}
+
 static void gossip_pull(Gossip__Peer_Service *service,
-                        const Gossip__Summary *request,
+                        const Gossip__PullRequest *request,
                         Gossip__Delta_Closure reply, void *call)
 {
     struct server *s = SERVER_OF(service, peer);
     struct vector theirs = vector_from(request->have, request->n_have);
     mutex_lock(&s->lock);
-    Gossip__Delta news = replica_delta(&s->replica, &theirs, RPC_TICK_BYTES);
-    reply(&news, call);
+    if (has_reused_dots_locked(s, request)) {
+        log_error("store",
+                  "stopping: this disk was deleted or restored from a copy, "
+                  "and has new Puts under the numbers of earlier ones that a "
+                  "peer has; see lab5-causal/README.md");
+        node_cancel(s->spec->node);
+    } else {
+        Gossip__Delta news =
+            replica_delta(&s->replica, &theirs, page_bytes(request->doublings));
+        reply(&news, call);
+        delta_release(&news);
+    }
     mutex_unlock(&s->lock);
-    free(news.writes);
-}
-
-// Adds the server's vector to *have, which the result borrows.
-static Gossip__Summary summarize(struct server *s, struct vector *have)
-{
-    mutex_lock(&s->lock);
-    vector_merge(have, &s->replica.have);
-    mutex_unlock(&s->lock);
-    Gossip__Summary summary = GOSSIP__SUMMARY__INIT;
-    summary.have = have->at;
-    summary.n_have = s->spec->count;
-    return summary;
 }
 
 static void gossip_status(Gossip__PeerInspect_Service *service,
                           const Gossip__Summary *request,
                           Gossip__Summary_Closure reply, void *call)
 {
-    struct vector have = {{0}};
-    Gossip__Summary summary = summarize(SERVER_OF(service, inspect), &have);
+    struct server *s = SERVER_OF(service, inspect);
+    mutex_lock(&s->lock);
+    struct vector have = s->replica.have;
+    mutex_unlock(&s->lock);
+    Gossip__Summary summary = GOSSIP__SUMMARY__INIT;
+    summary.have = have.at;
+    summary.n_have = s->spec->count;
     reply(&summary, call);
+}
+
+// The request for the next page; it borrows *have.
+static Gossip__PullRequest next_pull(struct puller *p, struct vector *have)
+{
+    struct server *s = p->server;
+    unsigned peer = (unsigned)(p - s->pullers);
+    Gossip__PullRequest request = GOSSIP__PULL_REQUEST__INIT;
+    *have = p->pages.have;
+    mutex_lock(&s->lock);
+    vector_merge(have, &s->replica.have);
+    request.yours = s->replica.have.at[peer];
+    request.lineage = replica_lineage(&s->replica, peer, request.yours);
+    mutex_unlock(&s->lock);
+    request.have = have->at;
+    request.n_have = s->spec->count;
+    request.doublings = p->doublings;
+    return request;
 }
 
 static void commit_pages(struct server *s, struct replica *pages)
@@ -142,26 +182,33 @@ static void commit_pages(struct server *s, struct replica *pages)
     if (!vector_covers(&s->replica.have, &pages->have))
         commit_delta_locked(s, &whole);
     mutex_unlock(&s->lock);
-    free(whole.writes);
+    delta_release(&whole);
     replica_forget_all(pages);
 }
 
 // After a failed call the pages stay, and the next round continues behind them.
+// Each page is twice as large as the last, so the puller overtakes any writer.
 static void gossip_round(void *puller)
 {
     static const struct rpc_method pull = {&gossip__peer__descriptor, "Pull"};
     struct puller *p = puller;
     const struct server_spec *spec = p->server->spec;
     for (bool more = true; more;) { // ends: at the last page, or a failed call
-        struct vector have = p->pages.have;
-        Gossip__Summary request = summarize(p->server, &have);
-        int64_t timeout_ms = GOSSIP_TIMEOUT_TICKS * spec->tick_ms;
+        struct vector have;
+        Gossip__PullRequest request = next_pull(p, &have);
+        size_t ticks =
+            GOSSIP_TIMEOUT_TICKS + page_bytes(p->doublings) / RPC_TICK_BYTES;
+        int64_t timeout_ms = (int64_t)ticks * spec->tick_ms;
         struct rpc_answer answer;
         rpc_call(spec->node, p->peer, &pull, &request.base,
                  clock_now_ms() + timeout_ms, &answer);
         const Gossip__Delta *page = (const Gossip__Delta *)answer.reply;
         bool arrived = page != NULL && delta_is_valid(page);
         more = arrived && page->n_have == 0;
+        if (more)
+            p->doublings++;
+        else
+            p->doublings = arrived ? 0 : p->doublings / 2;
         if (arrived)
             replica_absorb(&p->pages, page);
         if (arrived && !more)
@@ -173,12 +220,14 @@ static void gossip_round(void *puller)
 // --- Clients ---------------------------------------------------------------
 
 // False: `answer` says why the request does not run.
-static bool admit_request(const struct replica *r, const Causal__Request *q,
+static bool admit_request(const struct server *s, const Causal__Request *q,
                           Causal__Reply *answer)
 {
-    struct sealed past;
-    if (!unseal_token(q->session, "", &past))
-        answer->refusal = (char *)"the session token is damaged";
+    const struct replica *r = &s->replica;
+    struct vector past;
+    if (!unseal_token(r, s->spec->me, q->session, "", &past))
+        answer->refusal = (char *)"the session token is damaged, from another "
+                                  "store, or newer than this server's disk";
     else if (strlen(q->key) > KEY_BYTES_MAX)
         answer->refusal = (char *)"the key is longer than 256 bytes";
     else if (strlen(q->value) > VALUE_BYTES_MAX)
@@ -186,7 +235,7 @@ static bool admit_request(const struct replica *r, const Causal__Request *q,
     // SOLUTION END
     // SOLUTION BEGIN 5c
     else
-        answer->behind = !vector_covers(&r->have, &past.vector);
+        answer->behind = !vector_covers(&r->have, &past);
     // SOLUTION END
     // SOLUTION BEGIN 5b
     return !answer->behind && answer->refusal[0] == '\0';
@@ -198,17 +247,16 @@ static bool originate_locked(struct server *s, const Causal__Request *request,
 {
     mutex_assert_held(&s->lock);
     struct replica *r = &s->replica;
-    struct sealed context;
+    struct vector context;
     Gossip__Write w = GOSSIP__WRITE__INIT;
     w.origin = s->spec->me;
     w.number = r->have.at[w.origin] + 1;
     w.key = request->key;
     w.value = request->value;
-    w.context = context.vector.at;
+    w.context = context.at;
     w.n_context = SERVERS_MAX;
     const char *refusal = "the context is not from a Get of this key and store";
-    if (unseal_token(request->context, w.key, &context) &&
-        w.context[w.origin] < w.number)
+    if (unseal_token(r, w.origin, request->context, w.key, &context))
         refusal = replica_exceeds(r, &w);
     if (refusal != NULL) {
         answer->refusal = (char *)refusal;
@@ -217,6 +265,13 @@ static bool originate_locked(struct server *s, const Causal__Request *request,
     Gossip__Delta d = GOSSIP__DELTA__INIT;
     d.writes = (Gossip__Write *[]){&w};
     d.n_writes = 1;
+    Gossip__Run run = GOSSIP__RUN__INIT;
+    run.origin = w.origin;
+    run.first = w.number;
+    run.id = s->has_run ? 0 : random_seed();
+    d.runs = (Gossip__Run *[]){&run};
+    d.n_runs = !s->has_run;
+    s->has_run = true;
     // SOLUTION END
     // SOLUTION BEGIN 5c
     int64_t wall_ms = node_wall_ms(s->spec->node);
@@ -237,11 +292,11 @@ static void handle_put(Causal__Store_Service *service,
     struct server *s = (struct server *)service;
     Causal__Reply answer = CAUSAL__REPLY__INIT;
     mutex_lock(&s->lock);
-    bool known = !admit_request(&s->replica, request, &answer) ||
+    bool known = !admit_request(s, request, &answer) ||
                  originate_locked(s, request, &answer);
-    struct sealed after = {.vector = s->replica.have};
+    uint8_t session[TOKEN_BYTES_MAX];
+    answer.session = seal_token(&s->replica, s->replica.have, "", session);
     mutex_unlock(&s->lock);
-    answer.session = seal_token(&after, "");
     if (known)
         reply(&answer, call);
     // SOLUTION END
@@ -257,17 +312,17 @@ static void handle_get(Causal__Store_Service *service,
     Causal__Reply answer = CAUSAL__REPLY__INIT;
     mutex_lock(&s->lock);
     struct sibling *v = NULL;
-    if (admit_request(r, request, &answer))
+    if (admit_request(s, request, &answer))
         v = replica_siblings(r, request->key);
     for (; v != NULL; v = v->rival) {
         size_t size = (answer.n_values + 1) * sizeof(char *);
         answer.values = xrealloc(answer.values, size);
         answer.values[answer.n_values++] = v->value;
     }
-    struct sealed context = {.vector = replica_context(r, request->key)};
-    struct sealed session = {.vector = r->have};
-    answer.context = seal_token(&context, request->key);
-    answer.session = seal_token(&session, "");
+    uint8_t context[TOKEN_BYTES_MAX], session[TOKEN_BYTES_MAX];
+    answer.context =
+        seal_token(r, replica_context(r, request->key), request->key, context);
+    answer.session = seal_token(r, r->have, "", session);
     reply(&answer, call);
     mutex_unlock(&s->lock);
     free(answer.values);

@@ -65,12 +65,21 @@ void run_reboot(struct run *r, int server)
     cluster_restart(r->c, server_names[server], DISK_KEPT);
 }
 
-// The padding is drawn from the index, so that it does not compress. Owned.
+// The padding is drawn from the index, so that it does not compress. It begins
+// with characters that careless formats damage. Owned.
 static char *value_of(const struct run *r, int index)
 {
-    char *value = xasprintf("v%d%*s", index, r->padding, "");
-    uint32_t dice = (uint32_t)index;
-    for (char *at = strchrnul(value, ' '); *at != '\0'; at++)
+    static const char awkward[] = "\n%s \"\xc3\xa9";
+    int padding = r->paddings[index];
+    if (padding == EMPTY)
+        return xstrdup("");
+    char *value = xasprintf("v%d%*s", index, padding, "");
+    size_t size = strnlen(value, VALUE_BYTES_MAX);
+    value[size] = '\0';
+    char *at = strchrnul(value, ' ');
+    if (padding >= (int)sizeof awkward)
+        at = mempcpy(at, awkward, sizeof awkward - 1);
+    for (uint32_t dice = (uint32_t)index; at < value + size; at++)
         *at = (char)('a' + ((dice = dice * 69069 + 1) >> 16) % 26);
     return value;
 }
@@ -78,6 +87,9 @@ static char *value_of(const struct run *r, int index)
 static int index_of(const struct run *r, const char *value)
 {
     long index = value[0] == 'v' ? strtol(value + 1, NULL, 10) : NONE;
+    for (int i = 0; value[0] == '\0' && i < r->count; i++)
+        if (r->ops[i].put && r->paddings[i] == EMPTY)
+            return i;
     if (index < 0 || index >= r->count)
         return NONE;
     char *written = value_of(r, (int)index);
@@ -92,7 +104,10 @@ void run_start(struct run *r, bool put, int client, int server, int key)
     struct user *u = &r->users[client];
     u->running = r->count++;
     Causal__Request request = CAUSAL__REQUEST__INIT;
-    request.key = xasprintf("k%d", key);
+    r->paddings = xrealloc(r->paddings, (size_t)r->count * sizeof *r->paddings);
+    r->paddings[u->running] = r->padding;
+    request.key =
+        xasprintf("k%0*d", key >= LONG_KEY ? KEY_BYTES_MAX - 1 : 0, key);
     request.value = put ? value_of(r, u->running) : xstrdup("");
     request.session = (ProtobufCBinaryData){u->session.size, u->session.bytes};
     request.context.len = put ? u->contexts[key].size : 0;
@@ -263,5 +278,6 @@ void run_end(struct run *r)
     for (int i = 0; i < r->count; i++)
         free(r->ops[i].values);
     recording_free(r->recording);
+    free(r->paddings);
     free(r);
 }

@@ -11,6 +11,8 @@
 enum {
     CLIENTS = 6,
     KEYS = 64,
+    LONG_KEY = KEYS - 2,   // this key and the next differ in their 256th byte
+    EMPTY = -1,            // a padding: the value is "", once in a test
     SOON = 200,            // ticks, for what must happen in the end
     HOUR_MS = 3600 * 1000, // s1's wall clock is so far ahead of s2's, and so on
 };
@@ -35,6 +37,7 @@ struct run {
     bool sessions;               // clients send their session tokens
     int timeout_ticks;           // ticks until a client gives up
     int padding;                 // bytes that are added to each value
+    int *paddings;               // of each operation
     struct recording *recording;
     struct op *ops; // of the recording
     int count;

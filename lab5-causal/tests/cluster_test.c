@@ -85,9 +85,26 @@ static void losses_are_made_up(struct cluster *c)
     END(r);
 }
 
+// The power fails at s1 before a Put is on its disk, while its peers can reach
+// it. If they have the Put, s1 must not give its name to the next one.
+static void lose_a_put_that_peers_may_fetch(struct run *r)
+{
+    struct cluster *c = r->c;
+    cluster_hold_at(c, "s1", CRASH_BEFORE_PUT, NULL, 1);
+    run_start(r, true, 3, 1, 3);
+    eventually(c, cluster_is_held(c, "s1") || run_is_idle(r, 3), SOON,
+               "s1 writes to its disk, or answers");
+    never(c, false, 10);
+    run_isolate(r);
+    run_reboot(r, 1);
+    PUT(r, 4, 1, 4);
+    SETTLE(r);
+}
+
 static void restarts_lose_nothing(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, NO_SESSIONS);
+    lose_a_put_that_peers_may_fetch(r);
     PUT(r, 1, 1, 1);
     AWAIT(r, 1, 1, PUT(r, 2, 2, 2));
     run_isolate(r);
@@ -128,6 +145,61 @@ static void power_fails_during_puts(struct cluster *c)
     run_reboot(r, 1);
     GET(r, 1, 1, 0);
     GET(r, 1, 1, 1);
+    END(r);
+}
+
+// A slow link leads from s1 to s3, and c1 rewrites one large value at s1 faster
+// than calls return. An earlier write of s2 must still get through.
+static void a_writer_starves_no_write(struct cluster *c)
+{
+    enum { DELAY = 5, PAUSE = 4 };
+    struct run *r = run_begin(c, 3, NO_SESSIONS);
+    cluster_partition(c, "s1 s2", "s3", CUT_REFUSE);
+    int put = PUT(r, 2, 2, 2);
+    AWAIT(r, 2, 1, put);
+    cluster_kill(c, "s2");
+    r->padding = VALUE_BYTES_MAX;
+    PUT(r, 1, 1, 1);
+    between_servers(c, (struct cluster_rule){.delay_percent = 100,
+                                             .delay_min_ticks = DELAY,
+                                             .delay_max_ticks = DELAY});
+    cluster_heal(c);
+    for (int ticks = 0, get = GET(r, 3, 3, 2); r->ops[get].count == 0;
+         ticks += PAUSE, get = GET(r, 3, 3, 2)) {
+        if (ticks > SOON)
+            cluster_fail(c,
+                         "v%d, which s1 has, has not reached s3 in %d ticks, "
+                         "while c1 keeps writing at s1",
+                         put, SOON);
+        GET(r, 1, 1, 1);
+        PUT(r, 1, 1, 1);
+        never(c, false, PAUSE);
+    }
+    cluster_restart(c, "s2", DISK_KEPT);
+    END(r);
+}
+
+// The longest keys, the most siblings, and the shortest and longest values
+// reach s3 from its peers, and are read there after a restart.
+static void the_limits_are_reached(struct cluster *c)
+{
+    enum { SIBLINGS = 128, LARGE_VALUES = 8 };
+    struct run *r = run_begin(c, 3, NO_SESSIONS);
+    cluster_partition(c, "s1 s2", "s3", CUT_REFUSE);
+    for (int i = 0; i < SIBLINGS; i++)
+        PUT(r, 1, 1, LONG_KEY);
+    r->padding = EMPTY;
+    PUT(r, 2, 2, LONG_KEY + 1);
+    r->padding = VALUE_BYTES_MAX;
+    for (int i = 0; i < LARGE_VALUES; i++)
+        PUT(r, 2, 1 + i % 2, 1);
+    SETTLE(r);
+    run_isolate(r);
+    run_reboot(r, 3);
+    GET(r, 3, 3, 1);
+    GET(r, 3, 3, LONG_KEY + 1);
+    GET(r, 3, 3, LONG_KEY);
+    PUT(r, 3, 3, LONG_KEY);
     END(r);
 }
 
@@ -284,6 +356,9 @@ static void stamps_follow_causes(struct cluster *c)
     // From the start: any message may carry a clock.
     cluster_partition(c, "s1 s2", "s3", CUT_SILENT);
     struct run *r = run_begin(c, 3, WITH_SESSIONS);
+    cluster_drift_clock(c, "s3", -100); // only `count` can advance
+    put_on_time(r, 3);
+    put_on_time(r, 3);
     cluster_drift_clock(c, "s3", 50);
     put_on_time(r, 3);
     cluster_step_clock(c, "s3", HOUR_MS / 2);
@@ -306,10 +381,10 @@ static void stamps_follow_causes(struct cluster *c)
 #define C(...) CLUSTER_TEST("5c", 60, NODES, __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
-    B("2.1", 7, GRADED_SAFETY, "a Put replaces what was read",
+    B("2.1", 6, GRADED_SAFETY, "a Put replaces what was read",
       replaces_what_was_read,
       "A Put replaces the values of its context, and no others."),
-    B("2.1", 6, GRADED_SAFETY, "replaced values stay away",
+    B("2.1", 5, GRADED_SAFETY, "replaced values stay away",
       replaced_values_stay_away,
       "A value that arrives after its successor is not shown."),
     B("2.2", 5, GRADED_LIMIT, "no waiting for peers", no_waiting_for_peers,
@@ -319,14 +394,21 @@ static const struct cluster_test tests[] = {
     B("2.3", 5, GRADED_SAFETY, "power fails during Puts",
       power_fails_during_puts,
       "No acknowledged write is lost, and an absent server catches up."),
-    B("2.4", 7, GRADED_PROGRESS, "both sides are kept", both_sides_are_kept,
+    B("2.4", 5, GRADED_PROGRESS, "both sides are kept", both_sides_are_kept,
       "After a partition all servers have the writes of all sides."),
     B("2.4", 5, GRADED_PROGRESS, "lost writes are sent again",
       losses_are_made_up,
       "A write arrives although requests and replies were lost."),
     B("2.4", 5, GRADED_PROGRESS, "writes are passed on", writes_are_passed_on,
       "A write reaches a server by way of others."),
-    B("2.5", 5, GRADED_LIMIT, "only new data is sent", only_news_travel,
+    B("2.4", 2, GRADED_PROGRESS, "a steady writer starves no write",
+      a_writer_starves_no_write,
+      "A write arrives, though clients keep writing and the link is slow."),
+    B("2.5", 3, GRADED_SAFETY, "the largest keys and values are kept",
+      the_limits_are_reached,
+      "Keys of 256 bytes, 128 siblings, and values from 0 bytes to 64 KiB are "
+      "replicated, and survive a restart."),
+    B("2.5", 4, GRADED_LIMIT, "only new data is sent", only_news_travel,
       "Servers do not send each other what they have."),
     C("3.1", 4, GRADED_SAFETY, "sessions move", sessions_move,
       "At another server a client still sees what it wrote and read."),
