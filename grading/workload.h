@@ -19,6 +19,9 @@ enum {
 // Begins an operation of `client`, which retries for `ticks`.
 void kv_begin(struct cluster *c, const char *client, Kv__Kind kind,
               const char *key, struct slice value, int ticks);
+// The same for a key that is not a C string.
+void kv_begin_bytes(struct cluster *c, const char *client, Kv__Kind kind,
+                    struct slice key, struct slice value, int ticks);
 void kv_begin_get(struct cluster *c, const char *client, const char *key);
 void kv_begin_put(struct cluster *c, const char *client, const char *key,
                   const char *value);
@@ -35,8 +38,10 @@ bool kv_did_not_run(struct cluster *c, const char *client);
 // Waits for the operation's end. Its answer is borrowed until the client's next
 // operation; NULL: the outcome is not known.
 const Kv__Answer *kv_end(struct cluster *c, const char *client);
-// The same, and the status must be OK.
+// The same, and the status must be OK, or the given one.
 const Kv__Answer *kv_done(struct cluster *c, const char *client);
+const Kv__Answer *kv_expect_status(struct cluster *c, const char *client,
+                                   Kv__Status status);
 // Has the operation not ended yet?
 bool kv_runs(struct cluster *c, const char *client);
 // None of these clients' operations may end for so many ticks.
@@ -59,13 +64,37 @@ void kv_expect(struct cluster *c, const char *client, const char *key,
 void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
                       const char *value);
 
+// --- Awkward data ----------------------------------------------------------
+
+// A test writes this data, lets the service copy it (by a forward, a state
+// transfer, a snapshot, a move or a restart), removes the original, and reads.
+//
+// The small set has empty and binary values, keys with a zero byte, the longest
+// key, missing keys that resemble these, and operations that must be refused.
+void kv_put_awkward(struct cluster *c, const char *client);
+void kv_expect_awkward(struct cluster *c, const char *client);
+
+// The largest value. kv_begin_largest leaves `writer` retrying an Append that
+// has run and has filled the value to its limit: its replies are lost.
+// kv_end_largest expects the original answer, not TOO_LARGE. Then it checks
+// that a duplicate of a refused Append never runs.
+struct kv_largest {
+    const char *writer, *reader; // two clients
+    const char *servers;         // all that they may call, between blanks
+    unsigned fault;              // private
+};
+void kv_begin_largest(struct cluster *c, struct kv_largest *l);
+void kv_end_largest(struct cluster *c, const struct kv_largest *l);
+
 // --- Many at once ----------------------------------------------------------
 
 // Then, a workload: several clients at the same time, on a few keys that they
 // share, each with one operation after the other. Each value, "CLIENT.NUMBER;",
 // is written once. After some Appends to a key comes a Put, so values stay
-// small. What the clients see is recorded, and must be linearizable
-// (recorder.h, which tests of other services can use as well).
+// small. With more than one key, some operations use a key that is new every
+// few ticks, so that Gets also ask for missing keys. What the clients see is
+// recorded, and must be linearizable (recorder.h, which tests of other services
+// can use as well).
 //
 //     struct load *l = load_begin(c, &(struct load_spec){.clients = "c1 c2",
 //                                                         .reader = "c3"});
@@ -123,6 +152,11 @@ void load_leave(struct load *l);
 #define kv_begin_append(...) CLUSTER_AT(kv_begin_append(__VA_ARGS__))
 #define kv_end(...) CLUSTER_AT(kv_end(__VA_ARGS__))
 #define kv_done(...) CLUSTER_AT(kv_done(__VA_ARGS__))
+#define kv_expect_status(...) CLUSTER_AT(kv_expect_status(__VA_ARGS__))
+#define kv_put_awkward(...) CLUSTER_AT(kv_put_awkward(__VA_ARGS__))
+#define kv_expect_awkward(...) CLUSTER_AT(kv_expect_awkward(__VA_ARGS__))
+#define kv_begin_largest(...) CLUSTER_AT(kv_begin_largest(__VA_ARGS__))
+#define kv_end_largest(...) CLUSTER_AT(kv_end_largest(__VA_ARGS__))
 #define kv_expect_waiting(...) CLUSTER_AT(kv_expect_waiting(__VA_ARGS__))
 #define kv_put(...) CLUSTER_AT(kv_put(__VA_ARGS__))
 #define kv_append(...) CLUSTER_AT(kv_append(__VA_ARGS__))

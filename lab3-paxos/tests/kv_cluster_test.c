@@ -91,61 +91,32 @@ static void append_returns_the_old_value(struct cluster *c)
     expect_without_s1(c, "a", "12");
 }
 
-static const char *status_name(Kv__Status status)
+// A value that no slot can hold is refused, and the session continues.
+static void expect_huge_put_to_be_refused(struct cluster *c)
 {
-    const ProtobufCEnumValue *value = protobuf_c_enum_descriptor_get_value(
-        &kv__status__descriptor, (int)status);
-    return value != NULL ? value->name : "invalid";
+    enum { SIZE = 5 << 20 };
+    char *bytes = calloc(1, SIZE);
+    kv_begin(c, "c1", KV__KIND__PUT, "big", slice_of(bytes, SIZE), KV_SOON);
+    kv_expect_status(c, "c1", KV__STATUS__TOO_LARGE);
+    free(bytes);
 }
 
-// An operation of c1 that the service refuses, and why.
-static void expect_refused(struct cluster *c, Kv__Kind kind, const char *key,
-                           struct slice value, Kv__Status why)
-{
-    kv_begin(c, "c1", kind, key, value, KV_SOON);
-    const Kv__Answer *answer = kv_end(c, "c1");
-    if (answer == NULL || answer->status != why)
-        cluster_fail(c, "%s: %s; it should be %s", client_operation(c, "c1"),
-                     answer == NULL ? "unknown" : status_name(answer->status),
-                     status_name(why));
-}
-
-// A value that is too large, by one byte or by more than a slot can hold, is
-// refused, and the session continues.
-static void expect_too_large(struct cluster *c, unsigned char *bytes,
-                             size_t size)
-{
-    static char key[4096 + 2];
-    expect_refused(c, KV__KIND__APPEND, "big", slice_text("x"),
-                   KV__STATUS__TOO_LARGE);
-    expect_refused(c, KV__KIND__PUT, "big", slice_of(bytes, size + 1),
-                   KV__STATUS__TOO_LARGE);
-    expect_refused(c, KV__KIND__PUT, "big", slice_of(bytes, 5 * size),
-                   KV__STATUS__TOO_LARGE);
-    expect_refused(c, KV__KIND__PUT, "", slice_text("x"), KV__STATUS__BAD_KEY);
-    memset(key, 'k', sizeof key - 1);
-    expect_refused(c, KV__KIND__PUT, key, slice_text("x"),
-                   KV__STATUS__TOO_LARGE);
-}
-
-// All bytes, and the largest value.
+// s3 gets the data by catching up.
 static void any_bytes_are_a_value(struct cluster *c)
 {
-    enum { SIZE = 1 << 20 };
+    struct kv_largest largest = {
+        .writer = "c1", .reader = "c2", .servers = "s1 s2 s3"};
     begin(c);
-    unsigned char *bytes = calloc(5, SIZE);
-    for (size_t i = 0; i < SIZE; i++)
-        bytes[i] = (unsigned char)(i * 7 + i / 256);
-    kv_begin(c, "c1", KV__KIND__PUT, "big", slice_of(bytes, SIZE), KV_SOON);
-    kv_done(c, "c1");
-    expect_too_large(c, bytes, SIZE);
-    kv_put(c, "c1", "a", "1");
+    start_clerks(c, "d3", "s3");
+    cluster_partition(c, "s3", "s1 s2", CUT_REFUSE);
+    expect_huge_put_to_be_refused(c);
+    kv_put_awkward(c, "c1");
+    kv_begin_largest(c, &largest);
     cluster_kill(c, "s1");
-    kv_begin_get(c, "c2", "big");
-    const Kv__Answer *answer = kv_done(c, "c2");
-    ck_assert_uint_eq(answer->value.len, SIZE);
-    ck_assert_int_eq(memcmp(answer->value.data, bytes, SIZE), 0);
-    free(bytes);
+    cluster_heal(c);
+    kv_expect_awkward(c, "d3");
+    cluster_cut(c, "c1 c2", "s2", CUT_REFUSE);
+    kv_end_largest(c, &largest);
 }
 
 static const char *const sixteen[CLIENTS] = {
@@ -209,19 +180,24 @@ static void each_server_returns_the_latest_value(struct cluster *c)
     expect_without_s1(c, "a", "19");
 }
 
-// s3 has missed two operations. It gives no answer rather than a stale one.
+// s3 has missed three writes, one of a new key. It gives no answer rather than
+// a stale one.
 static void a_server_that_is_behind_returns_no_stale_value(struct cluster *c)
 {
     begin(c);
+    start_direct(c, "d2", "s3");
     start_direct(c, "d3", "s3");
     kv_put(c, "c1", "a", "old");
     kv_expect(c, "d3", "a", "old");
     cluster_partition(c, "s3", "s1 s2", CUT_SILENT);
     kv_put(c, "c1", "a", "new");
     kv_append(c, "c1", "a", "er");
+    kv_put(c, "c1", "b", "new");
     kv_begin_get(c, "d3", "a");
-    kv_expect_waiting(c, "d3", WHILE);
+    kv_begin_get(c, "d2", "b");
+    kv_expect_waiting(c, "d2 d3", WHILE);
     cluster_heal(c);
+    kv_expect_answer(c, kv_end(c, "d2"), "new");
     kv_expect_answer(c, kv_end(c, "d3"), "newer");
 }
 
@@ -245,12 +221,13 @@ static void a_server_that_resumes_returns_no_stale_value(struct cluster *c)
     expect_without_s1(c, "a", "4");
 }
 
-// s3 has missed a Get of c1, and then receives one with the same bytes.
+// s3 has missed a Get of c1, and then receives one with the same bytes. Each is
+// the first request at its server, so a counter does not tell them apart.
 static void a_repeated_get_returns_the_new_value(struct cluster *c)
 {
     begin(c);
     cluster_partition(c, "s3", "s1 s2", CUT_SILENT);
-    kv_put(c, "c1", "a", "old");
+    kv_put(c, "c2", "a", "old");
     kv_expect(c, "c1", "a", "old");
     kv_put(c, "c2", "a", "new");
     cluster_heal(c);
@@ -913,8 +890,9 @@ static const struct cluster_test tests[] = {
          "Append returns the value that it found, or that there was none."),
     TEST("2.1", 1, GRADED_SAFETY, "any bytes are a value",
          any_bytes_are_a_value,
-         "A value may hold any bytes, up to its size limit. A request that "
-         "exceeds the limit changes nothing."),
+         "Keys and values may hold any bytes, up to their size limits, also at "
+         "a server that catches up. A request that exceeds a limit changes "
+         "nothing."),
     TEST("2.1", 1, GRADED_PROGRESS, "sixteen clients with large values",
          sixteen_clients_with_large_values,
          "Sixteen clients with values of 1 MiB are served."),

@@ -26,12 +26,14 @@ static void all_servers_crash_and_restart(struct cluster *c)
 {
     static const char *const wanted[] = {"x", "xx", "xxx", "xxxx"};
     begin_raft(c);
+    kv_put_awkward(c, "c1");
     for (int i = 0; i < 4; i++) {
         kv_append(c, i % 2 == 0 ? "c1" : "c2", "a", "x");
         kill_all(c, 3);
         restart_all(c, 3);
         kv_expect(c, i % 2 == 0 ? "c2" : "c1", "a", wanted[i]);
     }
+    kv_expect_awkward(c, "c2");
 }
 
 // A retried operation runs once, although all servers have crashed since.
@@ -179,6 +181,7 @@ static void write_big_values(struct cluster *c, const char *client)
 static void the_log_stays_short(struct cluster *c)
 {
     begin_raft(c);
+    kv_put_awkward(c, "c1");
     for (int i = 0; i < 3; i++) {
         write_big_values(c, "c1");
         struct raft_view v = raft_view(c, "s1");
@@ -188,26 +191,44 @@ static void the_log_stays_short(struct cluster *c)
     kv_put(c, "c1", "a", "1");
     kill_all(c, 3);
     restart_all(c, 3); // from their snapshots
+    kv_expect_awkward(c, "c2");
     kv_expect(c, "c2", "a", "1");
     ck_assert_uint_gt(raft_view(c, "s3").snapshot_index, 2);
+}
+
+// s2 misses a write, and s1 crashes. So s3 is the only possible leader, and
+// clients read its state.
+static void leave_s3_to_lead(struct cluster *c)
+{
+    cluster_partition(c, "s2", "s1 s3", CUT_REFUSE);
+    cluster_cut(c, "c2", "s2", CUT_REFUSE);
+    kv_put(c, "c2", "b", "1");
+    cluster_kill(c, "s1");
+    cluster_heal(c);
 }
 
 // While s3 is down, the others replace what it lacks by a snapshot.
 static void a_server_that_was_down_catches_up(struct cluster *c)
 {
+    struct kv_largest largest = {
+        .writer = "c1", .reader = "c2", .servers = "s1 s2 s3"};
     begin_raft(c);
     kv_put(c, "c1", "a", "1");
     cluster_kill(c, "s3");
+    kv_put_awkward(c, "c1");
     write_big_values(c, "c1");
     ck_assert_uint_gt(raft_view(c, "s1").snapshot_index, 2);
     kv_put(c, "c1", "a", "2");
+    kv_begin_largest(c, &largest);
     cluster_restart(c, "s3", DISK_KEPT);
     eventually(c, has_caught_up(c, "s3", "s2"), KV_SOON,
                "s3 has committed what s2 has");
     start_direct(c, "d1", "s3");
     kv_expect(c, "d1", "a", "2");
-    cluster_kill(c, "s1");
+    leave_s3_to_lead(c);
     kv_append(c, "c2", "a", "3");
+    kv_expect_awkward(c, "c2");
+    kv_end_largest(c, &largest);
 }
 
 // s3 crashes when it has the first piece, and as it writes the whole.
@@ -233,7 +254,7 @@ static void a_server_crashes_while_it_gets_a_snapshot(struct cluster *c)
     eventually(c, has_caught_up(c, "s3", "s2"), 2 * KV_SOON,
                "s3 has committed what s2 has");
     cluster_clear(c);
-    cluster_kill(c, "s1");
+    leave_s3_to_lead(c);
     kv_expect(c, "c2", "a", "1");
 }
 

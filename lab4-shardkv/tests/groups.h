@@ -9,6 +9,7 @@
 
 #include "common/kv/api.pb-c.h"
 #include "lab4-shardkv/api.pb-c.h"
+#include "lab4-shardkv/config.h"
 #include "lab4-shardkv/tests/lab4.h"
 
 enum {
@@ -32,6 +33,9 @@ void start_groups(struct cluster *c, const char *groups);
 
 // The same; and these have joined and serve: all of them, or the first ones.
 void begin_groups(struct cluster *c, const char *groups, const char *joined);
+
+// Before these two: the masters get this number of shards instead of SHARDS.
+void use_shards(unsigned count);
 
 // Groups a and b serve, and k1 and k2 run. Returns the first shard of a, whose
 // key_in has the value "1".
@@ -87,7 +91,7 @@ void begin_any_change(struct cluster *c, struct fleet *f);
 // The newest configuration, from the masters.
 struct owners {
     uint64_t number;
-    uint64_t gids[SHARDS]; // 0: unassigned
+    uint64_t gids[CONFIG_SHARDS_MAX]; // 0: unassigned
 };
 struct owners newest(struct cluster *c);
 
@@ -136,6 +140,11 @@ uint64_t waiting_at(struct cluster *c, const char *server);
 // Kills the first server of each of these groups, if all of the group are
 // alive. Tests end with this, so that none passes for groups of one server.
 void kill_firsts(struct cluster *c, const char *groups);
+
+// Waits until these groups have settled, and partitions each from the others;
+// then kill_firsts. Tests read after this, so that a group passes only if it
+// has the data of its shards itself.
+void isolate_groups(struct cluster *c, const char *groups);
 
 // --- Values ----------------------------------------------------------------
 
@@ -189,6 +198,7 @@ void expect_filled(struct cluster *c, const char *client, unsigned shard);
 #define await_transit(...) CLUSTER_AT(await_transit(__VA_ARGS__))
 #define never_serving(...) CLUSTER_AT(never_serving(__VA_ARGS__))
 #define kill_firsts(...) CLUSTER_AT(kill_firsts(__VA_ARGS__))
+#define isolate_groups(...) CLUSTER_AT(isolate_groups(__VA_ARGS__))
 #define put_all(...) CLUSTER_AT(put_all(__VA_ARGS__))
 #define expect_all(...) CLUSTER_AT(expect_all(__VA_ARGS__))
 #define expect_round(...) CLUSTER_AT(expect_round(__VA_ARGS__))

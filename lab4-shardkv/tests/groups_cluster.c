@@ -12,7 +12,8 @@
 #define MASTER_LIST "m1,m2,m3"
 
 enum {
-    NOTICE = 30, // ticks in which most servers learn of a configuration
+    QUICK_LOOKS = 10, // at all servers; later ones are a tick apart
+    NOTICE = 30,      // ticks in which most servers learn of a configuration
 };
 
 // --- Names -----------------------------------------------------------------
@@ -45,6 +46,13 @@ const char *key_in(unsigned shard)
 
 // --- Starting --------------------------------------------------------------
 
+static unsigned shard_count = SHARDS;
+
+void use_shards(unsigned count)
+{
+    shard_count = count;
+}
+
 static void launch_group(struct cluster *c, char group)
 {
     for (int i = 1; i <= REPLICAS; i++) {
@@ -73,8 +81,8 @@ void start_groups(struct cluster *c, const char *groups)
     for (int i = 1; i <= REPLICAS; i++) {
         char name[8];
         server_name('m', i, name, sizeof name);
-        cluster_launch(c, name, "masterd --masters %s --tick %d", MASTER_LIST,
-                       (int)cluster_tick_ms());
+        cluster_launch(c, name, "masterd --masters %s --shards %u --tick %d",
+                       MASTER_LIST, shard_count, (int)cluster_tick_ms());
     }
     for (const char *g = groups; *g != '\0'; g++)
         launch_group(c, *g);
@@ -301,10 +309,13 @@ struct owners newest(struct cluster *c)
     op.number = CONFIG_NEWEST;
     begin_change(c, "Query", &op);
     const Shard__Config *config = await_change(c)->config;
-    ck_assert_ptr_nonnull(config);
-    ck_assert_uint_eq(config->n_owners, SHARDS);
+    if (config == NULL || config->n_owners != shard_count)
+        cluster_fail(c,
+                     "Query of adm: expected a configuration of %u shards; "
+                     "got %zu",
+                     shard_count, config == NULL ? 0 : config->n_owners);
     struct owners o = {.number = config->number};
-    memcpy(o.gids, config->owners, sizeof o.gids);
+    memcpy(o.gids, config->owners, shard_count * sizeof *o.gids);
     return o;
 }
 
@@ -339,7 +350,14 @@ ask_status(struct cluster *c, const char *server, struct rpc_answer *answer)
                                              "Status"};
     Shard__ShardsStatusRequest request = SHARD__SHARDS_STATUS_REQUEST__INIT;
     cluster_ask(c, server, &method, &request.base, answer);
-    ck_assert_int_eq(answer->outcome, RPC_OK);
+    if (answer->outcome != RPC_OK)
+        cluster_fail_waiting(
+            c,
+            "%s does not answer ShardsInspect.Status (%s). Status must answer "
+            "at once, so it must not wait for a lock that is held during a "
+            "call%s",
+            server, rpc_reason_text(answer->reason),
+            form_is_open() ? " (2.8)" : "");
     return (const Shard__ShardsStatusReply *)answer->reply;
 }
 
@@ -421,8 +439,8 @@ static bool is_settled(struct cluster *c, const char *server,
     struct rpc_answer answer;
     const Shard__ShardsStatusReply *r = ask_status(c, server, &answer);
     bool settled = r->config != NULL && r->config->number == o->number &&
-                   r->n_shards == SHARDS;
-    for (unsigned s = 0; s < SHARDS && settled; s++)
+                   r->n_shards == shard_count;
+    for (unsigned s = 0; s < shard_count && settled; s++)
         settled =
             r->shards[s]->state == (owner_of(o, s) == server[0]
                                         ? SHARD__SHARD_STATUS__STATE__SERVING
@@ -466,7 +484,10 @@ static void await(struct cluster *c, const char *groups, bool all)
     char text[80] = "";
     struct cluster_wait wait = cluster_wait_begin(c, text, SOON, NULL, 0);
     struct owners o = newest(c);
-    while (!are_settled(c, groups, all, &o)) { // ends: after SOON ticks
+    // ends: after SOON ticks
+    for (int looks = 0; !are_settled(c, groups, all, &o); looks++) {
+        if (looks > QUICK_LOOKS)
+            never(c, false, 1);
         snprintf(text, sizeof text,
                  "groups %s have configuration %d and its shards", groups,
                  (int)o.number);
@@ -523,4 +544,16 @@ void kill_firsts(struct cluster *c, const char *groups)
         if (all_live(c, *g))
             cluster_kill(c, name);
     }
+}
+
+void isolate_groups(struct cluster *c, const char *groups)
+{
+    await_mostly_settled(c, groups);
+    for (const char *g = groups; *g != '\0'; g++)
+        for (const char *h = g + 1; *h != '\0'; h++) {
+            char one[] = {*g, '1', ' ', *g, '2', ' ', *g, '3', '\0'};
+            char other[] = {*h, '1', ' ', *h, '2', ' ', *h, '3', '\0'};
+            cluster_partition(c, one, other, CUT_REFUSE);
+        }
+    kill_firsts(c, groups);
 }

@@ -77,8 +77,7 @@ static void let_b_leave(struct cluster *c, struct load *l, struct fleet *f)
 // Ends without the first server of each group: nothing may be at it alone.
 static void end(struct cluster *c, struct load *l)
 {
-    await_mostly_settled(c, "abc");
-    kill_firsts(c, "abc");
+    isolate_groups(c, "abc");
     load_run(l, SOME / 2, SOON);
     load_end(l);
 }

@@ -83,8 +83,7 @@ static void anything_at_any_time(struct cluster *c)
                              "operations still run %d ticks after the last "
                              "fault",
                              REST);
-    await_mostly_settled(c, "abc");
-    kill_firsts(c, "abc");
+    isolate_groups(c, "abc");
     if (newest(c).number >= 5)
         cluster_mark(c, "five configurations");
     // STAFF BEGIN guided

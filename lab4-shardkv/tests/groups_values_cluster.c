@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "grading/workload.h"
-#include "lab4-shardkv/tests/names.h"
 
 // --- One value in each shard -----------------------------------------------
 
@@ -64,12 +63,7 @@ void expect_status(struct cluster *c, const char *client, const char *key,
                    Kv__Status status)
 {
     kv_begin_get(c, client, key);
-    const Kv__Answer *answer = kv_end(c, client);
-    if (answer == NULL || answer->status != status)
-        cluster_fail(c, "%s: %s, and not %s", client_operation(c, client),
-                     answer == NULL ? "no answer"
-                                    : kv_status_name(answer->status),
-                     kv_status_name(status));
+    kv_expect_status(c, client, status);
 }
 
 size_t value_size(struct cluster *c, const char *client, const char *key)

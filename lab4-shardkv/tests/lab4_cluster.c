@@ -36,7 +36,9 @@ static void print_master(struct cluster *c, const char *name, FILE *out)
 
 static void print_shards(const Shard__ShardsStatusReply *r, FILE *out)
 {
-    fprintf(out, "slot %" PRId64 ", configuration %" PRIu64 ", serves", r->next,
+    if (r->next > 0) // optional in the open form
+        fprintf(out, "slot %" PRId64 ", ", r->next);
+    fprintf(out, "configuration %" PRIu64 ", serves",
             r->config == NULL ? 0 : r->config->number);
     for (size_t i = 0; i < r->n_shards; i++)
         if (r->shards[i]->state == SHARD__SHARD_STATUS__STATE__SERVING)

@@ -12,6 +12,7 @@ enum {
     STEPS = 2,  // calls of a move at which it is interrupted
     SERVERS = 2 * REPLICAS,
     VALUES = 3,
+    FILLERS = 7,
     LARGE = 600 * 1000, // bytes of a value: some designs send it alone
 };
 
@@ -138,17 +139,28 @@ static void return_to_a(struct cluster *c, unsigned shard)
     await_mostly_settled(c, "ab");
 }
 
+// Reads the first `count` values while the groups cannot reach each other.
+static void expect_at_owner(struct cluster *c, unsigned shard, unsigned count,
+                            char fill, size_t size)
+{
+    await_mostly_settled(c, "ab");
+    cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
+    for (unsigned i = 1; i <= count; i++) {
+        char key[KEY_SIZE];
+        nth_key_in(shard, i, key);
+        expect_large(c, "k2", key, fill, size);
+    }
+    cluster_heal(c);
+}
+
 // Ends all partitions. The shard must reach b, and then a, with these values.
 static void expect_values(struct cluster *c, unsigned shard, char fill,
                           size_t size)
 {
     cluster_heal(c);
-    return_to_a(c, shard);
-    for (unsigned i = 1; i <= VALUES; i++) {
-        char key[KEY_SIZE];
-        nth_key_in(shard, i, key);
-        expect_large(c, "k2", key, fill, size);
-    }
+    expect_at_owner(c, shard, 1, fill, size);
+    move(c, shard, 'a');
+    expect_at_owner(c, shard, VALUES, fill, size);
 }
 
 // --- Tests -----------------------------------------------------------------
@@ -179,7 +191,7 @@ static void a_shard_has_one_owner_at_a_time(struct cluster *c)
         cluster_heal(c);
         load_run(l, 10, SOON);
     }
-    kill_firsts(c, "ab");
+    isolate_groups(c, "ab");
     load_end(l);
 }
 
@@ -265,6 +277,24 @@ static void requests_of_an_old_move_change_nothing(struct cluster *c)
     }
 }
 
+// b3 misses a whole move and the way back. In the next move it reaches a before
+// it has caught up with its own group.
+static void fall_behind_by_a_move(struct cluster *c, unsigned shard)
+{
+    unsigned partition = prepare_move(c, shard);
+    cluster_partition(c, "b3", "b1 b2", CUT_REFUSE);
+    unsigned behind = cluster_last_fault(c);
+    cluster_undo(c, partition);
+    return_to_a(c, shard);
+    write_values(c, shard, 'n', 1);
+    cluster_partition(c, GROUP_A, "b1 b2", CUT_REFUSE);
+    move(c, shard, 'b');
+    await_transit(c, "a2", "b2", shard);
+    cluster_undo(c, behind);
+    never(c, false, WHILE);
+    expect_values(c, shard, 'n', 1);
+}
+
 // The second move has come as far as the first one had. Then the server reaches
 // its own group, with the reply that it got in the first move.
 static void replies_of_an_old_move_change_nothing(struct cluster *c)
@@ -283,15 +313,21 @@ static void replies_of_an_old_move_change_nothing(struct cluster *c)
         never(c, false, WHILE);
         expect_values(c, shard, (char)('0' + step), LARGE);
     }
+    fall_behind_by_a_move(c, shard);
 }
 
 // The Append of k2 has run, and its reply was lost. Each session keeps a large
-// value as its answer.
+// value as its answer, so the shard has nearly 8 MiB, its limit.
 static void a_large_shard_moves_with_its_sessions(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
     const char *key = key_in(shard);
     write_values(c, shard, 'x', LARGE);
+    for (unsigned i = 1; i <= FILLERS; i++) {
+        char filler[KEY_SIZE];
+        nth_key_in(shard, VALUES + i, filler);
+        put_large(c, "k1", filler, 'f', LARGE);
+    }
     put_large(c, "k1", key, 'z', LARGE);
     kv_append(c, "k1", key, "z");
     cluster_inject(c, &(struct cluster_rule){.at = GROUP_A,
@@ -314,10 +350,12 @@ static void a_gid_has_64_bits(struct cluster *c)
     append_all(c, "k1", "1");
     join(c, "z");
     await_settled(c, "az");
+    cluster_partition(c, GROUP_A, "z1 z2 z3", CUT_REFUSE);
     append_all(c, "k1", "2");
+    cluster_heal(c);
     leave(c, "z");
     await_settled(c, "az");
-    kill_firsts(c, "az");
+    isolate_groups(c, "az");
     expect_each(c, "k1", "12");
 }
 
@@ -355,7 +393,7 @@ static const struct cluster_test tests[] = {
          "for a later move of the same shard."),
     TEST("2.4", 1, "a large shard moves with its sessions",
          a_large_shard_moves_with_its_sessions,
-         "A shard of several megabytes arrives whole, and its new owner "
+         "A shard of nearly 8 MiB arrives whole, and its new owner "
          "detects a retry."),
     TEST("2.3", 1, "a gid has 64 bits", a_gid_has_64_bits,
          "A group whose gid exceeds 2^63 gets shards, and hands them over."),

@@ -19,7 +19,9 @@ enum {
     CLIENTS_MAX = 32,
     KEYS_MAX = 16,
     TEXT_MAX = 32,
-    APPENDS_MAX = 50,    // to a key, and then comes a Put
+    APPENDS_MAX = 50, // to a key, and then comes a Put
+    NEW_KEY_ODDS = 8, // one in so many operations has the newest key
+    NEW_KEY_TICKS = 4,
     SHORT_DEADLINES = 6, // 1, 2, 4, ... ticks
 };
 
@@ -40,6 +42,7 @@ struct load {
     size_t worker_count;
     char keys[KEYS_MAX][TEXT_MAX];
     unsigned appends[KEYS_MAX]; // since the last Put
+    int64_t begun_ms;
 
     struct recorder *recorder;
     size_t not_run;  // operations whose clerks have claimed that
@@ -51,6 +54,7 @@ struct load *load_begin(struct cluster *c, const struct load_spec *spec)
     struct load *l = xcalloc(1, sizeof *l);
     l->c = c;
     l->spec = *spec;
+    l->begun_ms = clock_now_ms();
     if (l->spec.keys == 0)
         l->spec.keys = 2;
     if (l->spec.get_percent == 0)
@@ -120,7 +124,7 @@ static enum linear_kind draw_kind(struct load *l, struct random *dice,
     return LINEAR_PUT;
 }
 
-static void begin_operation(struct load *l, struct worker *w, unsigned key,
+static void begin_operation(struct load *l, struct worker *w, const char *key,
                             enum linear_kind kind, int ticks)
 {
     static const Kv__Kind kinds[] = {KV__KIND__GET, KV__KIND__PUT,
@@ -130,16 +134,14 @@ static void begin_operation(struct load *l, struct worker *w, unsigned key,
     if (kind != LINEAR_GET) {
         int size = snprintf(text, sizeof text, "%s.%u;", w->name, ++w->number);
         op.argument = slice_of(text, (size_t)size);
-        l->appends[key] = kind == LINEAR_PUT ? 0 : l->appends[key] + 1;
     }
     w->runs = true;
     w->kind = kind;
     if (w->has_short_deadlines)
-        kv_begin_claiming(l->c, w->name, kinds[kind], l->keys[key], op.argument,
-                          ticks);
+        kv_begin_claiming(l->c, w->name, kinds[kind], key, op.argument, ticks);
     else
-        kv_begin(l->c, w->name, kinds[kind], l->keys[key], op.argument, ticks);
-    recorder_call(l->recorder, w->name, l->keys[key], &op);
+        kv_begin(l->c, w->name, kinds[kind], key, op.argument, ticks);
+    recorder_call(l->recorder, w->name, key, &op);
 }
 
 // What the answer says goes into the record. NULL: the outcome is not known.
@@ -188,8 +190,6 @@ static void begin_next(struct load *l, struct worker *w)
     struct random dice = dice_of(l, w);
     unsigned key = (unsigned)random_below(&dice, l->spec.keys);
     enum linear_kind kind = draw_kind(l, &dice, key);
-    char words[TEXT_MAX + 8];
-    snprintf(words, sizeof words, "%s %s", kinds[kind], l->keys[key]);
     if (l->spec.rest > 0)
         w->next_ms = clock_now_ms() +
                      cluster_tick_ms() * (int64_t)random_below(
@@ -197,11 +197,24 @@ static void begin_next(struct load *l, struct worker *w)
     int ticks = w->has_short_deadlines
                     ? 1 << random_below(&dice, SHORT_DEADLINES)
                     : l->spec.patience;
-    w->begun++;
-    if (world_grants(WORLD_OP, w->name, w->begun, words))
-        begin_operation(l, w, key, kind, ticks);
+    bool is_new = l->spec.keys > 1 && random_below(&dice, NEW_KEY_ODDS) == 0;
+    char name[TEXT_MAX];
+    if (is_new)
+        snprintf(name, sizeof name, "new%lld",
+                 (long long)((clock_now_ms() - l->begun_ms) /
+                             (NEW_KEY_TICKS * cluster_tick_ms())));
     else
+        snprintf(name, sizeof name, "%s", l->keys[key]);
+    char words[TEXT_MAX + 8];
+    snprintf(words, sizeof words, "%s %s", kinds[kind], name);
+    w->begun++;
+    if (!world_grants(WORLD_OP, w->name, w->begun, words)) {
         l->left_out++;
+        return;
+    }
+    if (!is_new && kind != LINEAR_GET)
+        l->appends[key] = kind == LINEAR_PUT ? 0 : l->appends[key] + 1;
+    begin_operation(l, w, name, kind, ticks);
 }
 
 static bool may_begin(const struct load *l, const struct worker *w)
@@ -279,7 +292,7 @@ void load_end(struct load *l)
     await_all(l);
     struct worker *reader = &l->workers[l->worker_count];
     for (unsigned key = 0; key < l->spec.keys; key++) {
-        begin_operation(l, reader, key, LINEAR_GET, l->spec.patience);
+        begin_operation(l, reader, l->keys[key], LINEAR_GET, l->spec.patience);
         if (kv_end(l->c, reader->name) == NULL)
             cluster_fail_waiting(
                 l->c,

@@ -7,6 +7,7 @@
 
 enum {
     SHOWN = 60, // bytes of a value in a message
+    KEY_SHOWN = 40,
     NAMES_BYTES = 256,
 };
 
@@ -37,32 +38,46 @@ static const char *kind_name(Kv__Kind kind)
 }
 
 static void send_operation(struct cluster *c, const char *client, Kv__Kind kind,
-                           const char *key, struct slice value, int ticks,
+                           struct slice key, struct slice value, int ticks,
                            bool claims)
 {
     static const struct rpc_method run = {&kv__clerk__descriptor, "Run"};
     Kv__Operation operation = KV__OPERATION__INIT;
     operation.kind = kind;
-    operation.key = data_of(slice_text(key));
+    operation.key = data_of(key);
     operation.value = data_of(value);
     Kv__ClerkRequest request = KV__CLERK_REQUEST__INIT;
     request.operation = &operation;
     request.timeout_ms = (uint32_t)(ticks * cluster_tick_ms());
     request.report_not_run = claims;
     client_begin(c, client, &run, &request.base);
-    client_describe(c, client, "%s of %s", kind_name(kind), key);
+    int shown = (int)strnlen((const char *)key.data,
+                             key.size < KEY_SHOWN ? key.size : KEY_SHOWN);
+    if ((size_t)shown == key.size && shown > 0)
+        client_describe(c, client, "%s of %.*s", kind_name(kind), shown,
+                        (const char *)key.data);
+    else
+        client_describe(c, client, "%s of a key of %zu bytes ('%.*s...')",
+                        kind_name(kind), key.size, shown < 8 ? shown : 8,
+                        (const char *)key.data);
+}
+
+void kv_begin_bytes(struct cluster *c, const char *client, Kv__Kind kind,
+                    struct slice key, struct slice value, int ticks)
+{
+    send_operation(c, client, kind, key, value, ticks, false);
 }
 
 void kv_begin(struct cluster *c, const char *client, Kv__Kind kind,
               const char *key, struct slice value, int ticks)
 {
-    send_operation(c, client, kind, key, value, ticks, false);
+    send_operation(c, client, kind, slice_text(key), value, ticks, false);
 }
 
 void kv_begin_claiming(struct cluster *c, const char *client, Kv__Kind kind,
                        const char *key, struct slice value, int ticks)
 {
-    send_operation(c, client, kind, key, value, ticks, true);
+    send_operation(c, client, kind, slice_text(key), value, ticks, true);
 }
 
 void kv_begin_get(struct cluster *c, const char *client, const char *key)
@@ -137,16 +152,23 @@ void kv_expect_waiting(struct cluster *c, const char *clients, int ticks)
 
 // --- Expected --------------------------------------------------------------
 
-const Kv__Answer *kv_done(struct cluster *c, const char *client)
+const Kv__Answer *kv_expect_status(struct cluster *c, const char *client,
+                                   Kv__Status status)
 {
     const Kv__Answer *answer = kv_end(c, client);
     if (answer == NULL)
         cluster_fail_waiting(c, "%s: expected an answer; got none in time",
                              client_operation(c, client));
-    if (answer->status != KV__STATUS__OK)
-        cluster_fail(c, "%s: expected OK; got %s", client_operation(c, client),
+    if (answer->status != status)
+        cluster_fail(c, "%s: expected %s; got %s", client_operation(c, client),
+                     status_name(&(Kv__Answer){.status = status}),
                      status_name(answer));
     return answer;
+}
+
+const Kv__Answer *kv_done(struct cluster *c, const char *client)
+{
+    return kv_expect_status(c, client, KV__STATUS__OK);
 }
 
 void kv_put(struct cluster *c, const char *client, const char *key,

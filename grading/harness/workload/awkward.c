@@ -1,0 +1,179 @@
+// awkward.c - keys and values that careless copying damages: see workload.h.
+#define CLUSTER_NO_PLACES
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/kv/store.h"
+#include "common/rpc/faults.h"
+#include "common/runtime/alloc.h"
+#include "grading/workload.h"
+
+enum {
+    LATE = 10, // ticks: less than a clerk waits for a server
+};
+
+#define BYTES(text)                                                            \
+    {                                                                          \
+        .data = (const unsigned char *)(text), sizeof(text) - 1                \
+    }
+
+struct pair {
+    struct slice key;
+    struct slice value; // no data: the key must be missing
+};
+
+static const struct pair pairs[] = {
+    {BYTES("empty"), BYTES("")},
+    {BYTES("binary"), BYTES("a\0\n\x80\xff\0")},
+    {BYTES("zero\0a"), BYTES("\0")},
+    {BYTES("zero\0b"), BYTES("b")},
+    {BYTES("zero"), {NULL}},
+};
+enum { PAIRS = sizeof pairs / sizeof *pairs };
+
+// A key of `size` bytes that ends with `last`. Borrowed until the next call.
+static struct slice long_key(size_t size, char last)
+{
+    static char key[STORE_KEY_MAX + 1];
+    memset(key, 'k', size);
+    key[size - 1] = last;
+    return slice_of(key, size);
+}
+
+static void run(struct cluster *c, const char *client, Kv__Kind kind,
+                struct pair pair, Kv__Status status)
+{
+    kv_begin_bytes(c, client, kind, pair.key, pair.value, KV_SOON);
+    kv_expect_status(c, client, status);
+}
+
+// The client's operation must end with this value.
+static void expect_bytes(struct cluster *c, const char *client,
+                         struct slice value)
+{
+    const Kv__Answer *answer = kv_expect_status(c, client, KV__STATUS__OK);
+    struct slice got = slice_of(answer->value.data, answer->value.len);
+    if (!answer->found)
+        cluster_fail(c, "%s: expected a value of %zu bytes; `found` is false",
+                     client_operation(c, client), value.size);
+    if (!slice_equal(got, value))
+        cluster_fail(c,
+                     "%s: expected the %zu bytes that were written; got %zu "
+                     "other bytes (a value is not a C string)",
+                     client_operation(c, client), value.size, got.size);
+}
+
+static void expect_pair(struct cluster *c, const char *client, struct pair pair)
+{
+    kv_begin_bytes(c, client, KV__KIND__GET, pair.key, slice_of(NULL, 0),
+                   KV_SOON);
+    if (pair.value.data == NULL)
+        kv_expect_status(c, client, KV__STATUS__NO_KEY);
+    else
+        expect_bytes(c, client, pair.value);
+}
+
+void kv_put_awkward(struct cluster *c, const char *client)
+{
+    struct slice x = slice_text("x");
+    for (size_t i = 0; i < PAIRS; i++)
+        if (pairs[i].value.data != NULL)
+            run(c, client, KV__KIND__PUT, pairs[i], KV__STATUS__OK);
+    run(c, client, KV__KIND__PUT, (struct pair){slice_text(""), x},
+        KV__STATUS__BAD_KEY);
+    run(c, client, KV__KIND__APPEND,
+        (struct pair){long_key(STORE_KEY_MAX + 1, 'k'), x},
+        KV__STATUS__TOO_LARGE);
+    run(c, client, KV__KIND__APPEND,
+        (struct pair){long_key(STORE_KEY_MAX, 'x'), x}, KV__STATUS__OK);
+}
+
+void kv_expect_awkward(struct cluster *c, const char *client)
+{
+    for (size_t i = 0; i < PAIRS; i++)
+        expect_pair(c, client, pairs[i]);
+    expect_pair(c, client,
+                (struct pair){long_key(STORE_KEY_MAX, 'x'), slice_text("x")});
+    expect_pair(c, client, (struct pair){.key = long_key(STORE_KEY_MAX, 'k')});
+}
+
+// --- The largest value -----------------------------------------------------
+
+static const char largest[] = "largest";
+
+// STORE_VALUE_MAX + 1 bytes of all kinds. Owned.
+static unsigned char *make_bytes(void)
+{
+    unsigned char *bytes = xmalloc(STORE_VALUE_MAX + 1);
+    for (size_t i = 0; i < 256; i++)
+        bytes[i] = (unsigned char)(i * 7);
+    for (size_t size = 256; size < STORE_VALUE_MAX; size *= 2) {
+        memcpy(bytes + size, bytes, size);
+        bytes[size] = (unsigned char)(size % 251); // no two halves are equal
+    }
+    bytes[STORE_VALUE_MAX] = 0;
+    return bytes;
+}
+
+static bool is_full(struct cluster *c, const char *reader)
+{
+    kv_begin_get(c, reader, largest);
+    return kv_done(c, reader)->value.len == STORE_VALUE_MAX;
+}
+
+void kv_begin_largest(struct cluster *c, struct kv_largest *l)
+{
+    unsigned char *bytes = make_bytes();
+    struct slice key = slice_text(largest);
+    run(c, l->reader, KV__KIND__PUT,
+        (struct pair){key, slice_of(bytes, STORE_VALUE_MAX - 1)},
+        KV__STATUS__OK);
+    run(c, l->reader, KV__KIND__PUT,
+        (struct pair){key, slice_of(bytes, STORE_VALUE_MAX + 1)},
+        KV__STATUS__TOO_LARGE);
+    cluster_inject(c, &(struct cluster_rule){.at = l->servers,
+                                             .from = l->writer,
+                                             .lose_reply_percent = 100,
+                                             .method = "KeyValue.Append"});
+    l->fault = cluster_last_fault(c);
+    kv_begin(c, l->writer, KV__KIND__APPEND, largest,
+             slice_of(bytes + STORE_VALUE_MAX - 1, 1), 10 * KV_SOON);
+    free(bytes);
+    eventually(c, is_full(c, l->reader), KV_SOON,
+               "%s runs, and fills the value to exactly its limit",
+               client_operation(c, l->writer));
+}
+
+// The first try of a refused Append arrives when there would be room for it.
+static void expect_refusal_to_be_final(struct cluster *c,
+                                       const struct kv_largest *l)
+{
+    uint32_t flags = cluster_last_flags(c);
+    cluster_flags(c, flags | FAULT_FAST_LOSS);
+    cluster_inject(c, &(struct cluster_rule){.at = l->servers,
+                                             .from = l->writer,
+                                             .late_percent = 100,
+                                             .late_ticks = LATE,
+                                             .method = "KeyValue.Append"});
+    unsigned late = cluster_last_fault(c);
+    kv_begin_append(c, l->writer, largest, "x");
+    never(c, false, 2);
+    cluster_undo(c, late);
+    cluster_flags(c, flags);
+    kv_expect_status(c, l->writer, KV__STATUS__TOO_LARGE);
+    kv_put(c, l->reader, largest, "small");
+    never(c, false, LATE);
+    kv_expect(c, l->reader, largest, "small");
+}
+
+void kv_end_largest(struct cluster *c, const struct kv_largest *l)
+{
+    unsigned char *bytes = make_bytes();
+    cluster_undo(c, l->fault);
+    expect_bytes(c, l->writer, slice_of(bytes, STORE_VALUE_MAX - 1));
+    expect_pair(
+        c, l->reader,
+        (struct pair){slice_text(largest), slice_of(bytes, STORE_VALUE_MAX)});
+    free(bytes);
+    expect_refusal_to_be_final(c, l);
+}
