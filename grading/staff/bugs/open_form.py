@@ -26,8 +26,9 @@ def programs(tests: list[suites.Test]) -> list[str]:
 
 
 def fails(base: str, program: str, title: str) -> bool:
-    run = suites.Run([program], f"{trials.ROWS}/open", title, base=base,
-                     seed=1, limit_s=trials.STUCK_S, parallel=trials.LEAST,
+    run = suites.Run([program], f"{trials.ROWS}/{next(trials.COUNTER)}",
+                     title, base=base, seed=1, limit_s=trials.STUCK_S,
+                     parallel=trials.LEAST,
                      factor="1" if program.endswith("-sim") else "")
     (_, verdict), = trials.ended([run], 1)
     return verdict in ("fail", "timeout")

@@ -1,0 +1,163 @@
+"""Looks for gaps in the tests with a random sample of mutants: make mutants.
+
+The mutants (mutations.py) are of the correct samples of the assignments whose
+protocol students design. A mutant is caught if it loses points. Simulated
+tests run first; unless MANY of them fail, a failure counts only if it also
+occurs between processes. mutants.txt must say of each survivor why no client
+can see it.
+"""
+import hashlib
+import os
+import queue
+import subprocess
+from collections.abc import Iterator
+from concurrent import futures
+from typing import NamedTuple
+
+from grading.staff.bugs import mutations, open_form, rules, tables, trials
+from grading.staff.samples import solutions
+from grading.support import suites, workbench
+
+ASSIGNMENTS = ("2-open", "3-open", "4-open", "5")
+REASONS = "grading/staff/bugs/mutants.txt"
+MANY = 3
+WORKERS = 3
+UNBUILT = "does not compile"
+
+
+class Design(NamedTuple):
+    """A correct sample; files: those that differ from the reference's."""
+    lab: str
+    name: str
+    files: tuple[tuple[str, bytes], ...]
+
+
+class Mutant(NamedTuple):
+    """parts: whose tests may catch it."""
+    name: str
+    design: Design
+    parts: tuple[str, ...]
+    path: str
+    text: str
+
+
+def of_assignment(number: str) -> Iterator[Mutant]:
+    """A mutation that several samples share counts for the first."""
+    lab = solutions.Lab(number, compiled=False)
+    reference = lab.solve(["all"])
+    seen = set()
+    for sample in solutions.read_expect(number).values():
+        if set(sample.points) != {"all"}:
+            continue
+        files = lab.solve(sample.made)
+        design = Design(number, sample.name, tuple(
+            (path, text) for path, text in files.items()
+            if text != reference.get(path)))
+        for path, text in files.items():
+            if not path.endswith(".c") or (lab.log and "/open/" not in path):
+                continue
+            parts = tuple(lab.handout.owned.get(path, lab.parts))
+            for each in mutations.mutations(
+                    text.decode(), lab.given.get(path, b"").decode()):
+                name = f"{os.path.basename(path)} {each.name}"
+                if name not in seen:
+                    seen.add(name)
+                    yield Mutant(f"{number} {sample.name} {name}", design,
+                                 parts, path, each.text)
+
+
+def in_random_order(seed: str) -> list[Mutant]:
+    """A change of the code adds or removes mutants, and moves no others."""
+    return sorted(
+        (mutant for lab in ASSIGNMENTS for mutant in of_assignment(lab)),
+        key=lambda m: hashlib.sha256(f"{seed} {m.name}".encode()).digest())
+
+
+def read_reasons() -> dict[str, str]:
+    """A mutant's name -> why no client can see it."""
+    reasons, reason = {}, ""
+    for line in tables.text_of(REASONS).splitlines():
+        if line.startswith("== "):
+            reason = line[3:]
+        elif line and not line.startswith("#"):
+            reasons[line] = reason
+    return reasons
+
+
+# --- one mutant --------------------------------------------------------------
+
+def fails_simulated(place: str, test: suites.Test, seeds: int) -> bool:
+    """Without run-tests, which would shrink a failure and draw it."""
+    run = subprocess.run(
+        suites.dying_with_us([test.program]), cwd=place, check=False,
+        env=suites.environment(SIM_RUN=f"{test.index} 1 1 {seeds}",
+                               SIM_HUNT="1"),
+        stdin=subprocess.DEVNULL, capture_output=True)
+    return run.stdout.count(b'"verdict": "pass"') < seeds
+
+
+def builds(place: str, lab: str, goals: list[str]) -> bool:
+    return suites.make([f"LAB={lab}", *goals], f"{place}.log", 1, place)
+
+
+def lost_by(place: str, lab: str, tests: list[suites.Test]) -> str:
+    """The title of a test whose points the code at `place` loses, or ""."""
+    searches = [t for t in tests if t.program.endswith(suites.SEARCHES)]
+    linked = searches[0].program.rpartition("/tests/")[0]
+    program = f"lab{lab.partition('-')[0]}"
+    if not builds(place, lab, [f"{linked}/bin/{program}",
+                               f"{linked}/sim/{program}.so"]):
+        return UNBUILT
+    twins = {rules.in_processes(t): t for t in tests if t.simulated}
+    graded = [t for t in tests if t.points and not t.simulated]
+    suspects = []
+    for test in graded:
+        if test.title in twins and fails_simulated(
+                place, twins[test.title], test.about["repetitions"]):
+            suspects.append(test)
+            if len(suspects) == MANY:
+                return suspects[0].title
+    others = [t for t in graded if t.title not in twins]
+    if others and not builds(place, lab, [t.program for t in others]):
+        return UNBUILT
+    return next((t.title for t in suspects + others + searches
+                 if open_form.fails(place, t.program, t.title)), "")
+
+
+def of_parts(tests: list[suites.Test],
+             parts: tuple[str, ...]) -> list[suites.Test]:
+    """The tests of the first of these parts, and of later ones."""
+    return [test for test in tests if test.about["part"] >= min(parts)]
+
+
+def try_design(design: Design, mutants: list[Mutant],
+               tests: list[suites.Test]) -> Iterator[tuple[Mutant, str]]:
+    """Each mutant with the result of lost_by. trials.TREE has been built."""
+    places: queue.Queue[str] = queue.Queue()
+    for number in range(WORKERS):
+        place = f"{trials.WORK}/{number}"
+        trials.clone(place, dict(design.files))
+        places.put(place)
+
+    def try_one(mutant: Mutant) -> tuple[Mutant, str]:
+        place = places.get()
+        with open(f"{place}/{mutant.path}", "rb") as file:
+            original = file.read()
+        try:
+            trials.replace(place, {mutant.path: mutant.text.encode()})
+            return mutant, lost_by(place, design.lab,
+                                   of_parts(tests, mutant.parts))
+        finally:
+            trials.replace(place, {mutant.path: original})
+            places.put(place)
+
+    pool = futures.ThreadPoolExecutor(WORKERS)
+    try:
+        lost = lost_by(place, design.lab, of_parts(tests, mutants[0].parts))
+        if lost:
+            raise ValueError(f"{design.lab} {design.name}, without a "
+                             f"mutation: {lost}")
+        yield from pool.map(try_one, mutants)
+    finally:
+        pool.shutdown(cancel_futures=True)
+        workbench.remove(trials.WORK)
