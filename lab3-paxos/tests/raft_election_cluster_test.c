@@ -41,6 +41,8 @@ static void one_leader_is_elected(struct cluster *c)
     ck_assert_msg(is_led_by(c, "s5", v.leader, v.term),
                   "s5 does not follow %s, the leader of term %" PRIu64,
                   v.leader, v.term);
+    cluster_kill(c, v.leader); // a fixed leader is not an elected one
+    await_leader(c, NULL);
 }
 
 static void a_new_leader_follows_a_crash(struct cluster *c)

@@ -2,8 +2,10 @@
 
 Points are said by part and as shares, so that they hold when a lab's points
 change: `all`; `some`, neither all nor none; `few`, at most a third; `0`.
+`few:2.3,2.4` is about these sections of the assignment together, not a part.
 """
 import csv
+import glob
 import json
 from collections.abc import Callable, Iterator
 from typing import NamedTuple, Optional
@@ -34,6 +36,17 @@ class Row(NamedTuple):
     most: list[float]
     note: str
     outcomes: dict[str, str]  # title of a test -> pass, fail, ...
+    tests: dict[str, tuple[str, float]]  # title -> section, points
+
+
+def read_tests(out: str, name: str) -> dict[str, tuple[str, float]]:
+    for path in glob.glob(f"{glob.escape(out)}/students/*/"
+                          f"{glob.escape(name)}.json"):
+        with open(path, encoding="utf-8") as file:
+            return {f"{t['suite']}: {t['name']}":
+                    (t.get("section", ""), t["points"])
+                    for t in json.load(file).get("tests") or ()}
+    return {}
 
 
 def read_book(out: str) -> list[Row]:
@@ -47,7 +60,7 @@ def read_book(out: str) -> list[Row]:
     return [Row(name, about["path"],
                 [part["points"] for part in about["parts"].values()],
                 [part["of"] for part in about["parts"].values()],
-                notes[name], about["outcomes"])
+                notes[name], about["outcomes"], read_tests(out, name))
             for name, about in submissions.items()]
 
 
@@ -60,6 +73,18 @@ def row_of(rows: list[Row], want: Expected) -> Optional[Row]:
 def share(row: Row) -> str:
     return " ".join("?" if got is None else f"{got:g}/{most:g}"
                     for got, most in zip(row.points, row.most))
+
+
+def of_sections(row: Row, sections: str) -> Row:
+    """The row with these sections as its only part."""
+    tests = {title: points for title, (section, points) in row.tests.items()
+             if section in sections.split(",")}
+    got = sum(points for title, points in tests.items()
+              if row.outcomes.get(title) == "pass")
+    # A misspelled section must not count as evaded without a point.
+    known = set(sections.split(",")) <= {s for s, _ in row.tests.values()}
+    return row._replace(points=[got if known else None],
+                        most=[sum(tests.values())])
 
 
 def differences(row: Row, want: Expected) -> Iterator[str]:
@@ -98,6 +123,12 @@ def compare(rows: list[Row], wanted: list[Expected]) -> int:
     failed = 0
     for want in wanted:
         row = row_of(rows, want)
+        word, _, sections = want.points[0].partition(":")
+        if row and sections:
+            whole, row = share(row), of_sections(row, sections)
+            print(f"{row.name}: {share(row)} in sections {sections}; by part: "
+                  f"{whole}")
+            want = want._replace(points=[word])
         found = list(differences(row, want)) if row else ["was not graded"]
         if found:
             failed += 1
