@@ -75,6 +75,7 @@ static void values_are_kept(struct cluster *c)
     kv_append(c, "c2", "a", "y");
     kv_expect(c, "c1", "a", "xy");
     kv_expect(c, "c1", "b", NULL);
+    server_status(c, "s2"); // it must answer, whatever it reports
     expect_without_s1(c, "a", "xy");
 }
 

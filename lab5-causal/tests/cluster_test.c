@@ -74,6 +74,7 @@ static void between_servers(struct cluster *c, struct cluster_rule rule)
 static void losses_are_made_up(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, NO_SESSIONS);
+    never(c, false, 20); // an idle server may lengthen its timeouts
     for (int i = 0; i < 2; i++) {
         between_servers(c,
                         (struct cluster_rule){.lose_request_percent = 100 * i,

@@ -1,6 +1,7 @@
 """Tests lab 5's commands, and the limits that only its reference promises."""
 import contextlib
 import resource
+import shutil
 import subprocess
 import time
 from pathlib import Path
@@ -91,6 +92,64 @@ def test_bad_input_is_refused(kv, kvd, scratch):
         assert "session" in kv("get", "k", status=1)
     assert "belongs to s1 of s1,s2,s3" in kv(
         "--name=s1", "--peers=s0,s1", command="kvd", status=2)
+
+
+@pytest.mark.parametrize("loss", ("older copy", "journal deleted"))
+@pytest.mark.parametrize("put_first", (False, True))
+def test_a_restored_disk_recovers_or_stops(kv, kvd, scratch, capfd, loss,
+                                           put_first):
+    disk = Path(scratch, "s1.disk")
+    with kvd("s1"):
+        kv("put", "a", "1")
+    shutil.copytree(disk, f"{scratch}/copy")
+    with kvd("s1"), kvd("s2"):
+        kv("put", "b", "2")
+        until(lambda: kv("--server=s2", "get", "b", status=None) == "2\n")
+    if loss == "older copy":
+        shutil.rmtree(disk)
+        Path(scratch, "copy").rename(disk)
+    else:
+        (disk / "deltas").unlink()
+    shutil.rmtree(f"{scratch}/s1.tokens")
+    with kvd("s1") as server:
+        assert "newer than this server's disk" in kv("get", "b", status=1)
+        if put_first:
+            kv("--name=new", "put", "c", "3")
+        with kvd("s2"):
+            if put_first:
+                assert server.wait(20) == 1
+                assert "restored from a copy" in capfd.readouterr().err
+                return
+            until(lambda: kv("get", "b", status=None) == "2\n")
+            kv("put", "c", "3")
+            until(lambda: kv("--server=s2", "get", "c", status=None) == "3\n")
+
+
+@pytest.mark.parametrize("server", ("s1", "s2"))
+def test_tokens_of_another_store_are_refused(kv, kvd, scratch, server):
+    with kvd("s1"):
+        kv("put", "cart", "old")
+        kv("get", "cart")
+    for name in "s1.disk", "s1.tokens":
+        shutil.rmtree(f"{scratch}/{name}")
+    with kvd("s1"), kvd("s2"):
+        kv("--name=bob", "put", "cart", "new")
+        until(lambda: kv("--name=bob", "--server=s2", "get", "cart",
+                         status=None) == "new\n")
+        said = kv("--server", server, "put", "cart", "jam", status=1)
+        assert "another store" in said and f"{scratch}/kv.tokens" in said
+        Path(scratch, "kv.tokens/session").unlink()
+        assert "key and store" in kv("--server", server, "put", "cart", "jam",
+                                     status=1)
+
+
+def test_disks_and_tokens_of_the_fourth_release_open(kv, kvd, scratch):
+    shutil.copytree("grading/staff/tests/data/lab5-442a6d0c", scratch,
+                    dirs_exist_ok=True)
+    with kvd("s1"), kvd("s2"):
+        kv("put", "cart", "both")  # with the stored context
+        until(lambda: kv("--server=s2", "get", "cart", status=None)
+              == "both\n")
 
 
 def test_a_server_that_cannot_start_names_the_place(kv, scratch):
