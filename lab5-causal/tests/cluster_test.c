@@ -35,6 +35,7 @@ static void both_sides_are_kept(struct cluster *c)
 }
 
 // Of three values that replace each other s3 has the last, and gets the first.
+// A fourth value, which no Put has replaced, stays beside the last.
 static void replaced_values_stay_away(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, NO_SESSIONS);
@@ -43,6 +44,7 @@ static void replaced_values_stay_away(struct cluster *c)
         PUT(r, 1, s, 1);
         GET(r, 1, s, 1);
     }
+    PUT(r, 3, 3, 1);
     int last = PUT(r, 2, 1, 2);
     run_reboot(r, 3);
     cluster_kill(c, "s2");
