@@ -7,21 +7,21 @@
 #include "lab1-mapreduce/engine/split.h"
 #include "lab1-mapreduce/master.h"
 
-// All that a master borrows.
+// Everything that the master borrows for one job.
 struct prepared {
     struct master_spec spec;
     struct split split;
     struct output output;
 };
 
-// Finds the application, cuts the input, makes the output folder. NULL and
-// *out, which must get prepared_end; or why the job cannot begin (owned).
+// Finds the application, splits the input and creates the output directory.
+// Returns NULL and *out (end it with prepared_end), or an error text (owned).
 char *prepare(const struct options *o, struct prepared *out);
 
-// Ends the job: keeps its output, or removes it. NULL, or why not (owned).
+// Keeps or removes the job's output. Returns NULL, or an error text (owned).
 char *prepared_end(struct prepared *p, bool keep);
 
-// Finds an application and checks its argument. NULL and *app, or why not.
+// Finds *app and checks its argument. Returns NULL, or an error text (owned).
 char *prepare_app(const struct options *o, const struct mr_app **app);
 
 #endif
