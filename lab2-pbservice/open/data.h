@@ -7,7 +7,7 @@
 #include "common/kv/store.h"
 
 // SOLUTION BEGIN 2b
-// One thread at a time: the owner locks.
+// Not thread-safe: the server holds its lock for each call.
 struct data {
     struct store *store;
     Kv__Session **receipts; // each client's last write, with its answer
@@ -17,7 +17,7 @@ struct data {
 void data_init(struct data *d);
 void data_release(struct data *d);
 
-// Runs an operation unless it has run. The answer borrows from `d`.
+// Runs an operation unless it is a duplicate. The answer borrows from `d`.
 Kv__Answer data_execute(struct data *d, const Kv__Operation *op);
 
 // Fills an empty *state, which borrows from `d` until data_unfill.
