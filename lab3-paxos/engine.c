@@ -1,4 +1,4 @@
-// engine.c - see engine.h: the functions of paxos.h under the names of a log.
+// engine.c - see engine.h: adapts paxos.h to the interface of a log.
 // STAFF BEGIN guided
 //
 // Read next: rsm.h.

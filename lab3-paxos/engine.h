@@ -1,10 +1,10 @@
-// engine.h - a replicated log: what a server needs of the protocol below it.
+// engine.h - a replicated log: the interface to the consensus protocol.
 //
-// The log has slots 0, 1, 2, ... A slot holds a batch, which is bytes, and the
-// replicas agree on it: once a replica can read a slot, it never changes, and
-// it is the same at all of them.
+// The log has slots 0, 1, 2, ... The replicas agree on one batch of bytes for
+// each slot: once a replica can read a slot, its batch never changes and is the
+// same at every replica.
 //
-// With Paxos, slot n holds what is decided for instance n.
+// With Paxos, slot n holds the value decided for instance n.
 // STAFF BEGIN guided
 //
 // Read next: rsm.h.
@@ -21,12 +21,12 @@
 
 struct node;
 
-#define ENGINE_BATCH_MAX (SIZE_MAX / 2) // bytes: no other limit than memory
+#define ENGINE_BATCH_MAX (SIZE_MAX / 2) // bytes; in effect, no limit
 
 // STAFF BEGIN raft
-// How a state machine gets into a snapshot, and out of it. `save` appends the
-// whole state to *out, which has no limit. `load` replaces the state by such
-// bytes: ERR_OK, or ERR_PROTO if they are malformed.
+// Saves and restores a state machine. `save` appends the whole state to *out,
+// which has no limit. `load` replaces the state with saved bytes, and returns
+// ERR_OK, or ERR_PROTO if they are malformed.
 struct snapshots {
     void (*save)(void *state, struct buf *out);
     int (*load)(void *state, struct slice bytes);
@@ -35,54 +35,54 @@ struct snapshots {
 // STAFF END
 
 struct engine_spec {
-    const char *peers; // names between commas; the same text at each replica
+    const char *peers; // comma-separated names; the same at each replica
     int64_t tick_ms;   // the unit of timeouts; the same at each replica
     // STAFF BEGIN raft
-    const char *disk; // NULL: Paxos. Else the engine is Raft, and this is a
-                      // directory for this replica alone
-    bool ran_before;  // so if that directory is empty, the disk was lost
+    const char *disk; // NULL selects Paxos. Otherwise the engine is Raft, and
+                      // this is the replica's private directory
+    bool ran_before;  // if set, an empty `disk` means that it was lost
     struct snapshots snapshots; // for Raft
     // STAFF END
 };
 
-// Each function gets `self` first. `propose` and `wait` are called without a
-// lock.
+// Each function takes `self` as its first argument. The caller holds no lock
+// when it calls `propose` or `wait`.
 struct engine {
     void *self;
 
-    // Proposes `batch` for `slot`, and returns when that slot can be read. It
-    // may hold another replica's batch then. ERR_OK. ERR_NOT_FOUND: this
-    // replica has applied the slot meanwhile. ERR_TIMEOUT, ERR_CLOSED: the
-    // batch may be in the slot, now or later. One thread at a time.
+    // Proposes `batch` for `slot`. ERR_OK: the slot can be read, but may hold
+    // another replica's batch. ERR_NOT_FOUND: this replica has applied the slot
+    // meanwhile. ERR_TIMEOUT, ERR_CLOSED: the batch may be in the slot, now or
+    // later. One thread at a time.
     int (*propose)(void *self, int64_t slot, struct slice batch,
                    int64_t deadline_ms);
     // Waits until `slot` can be read; proposes nothing. The results are those
     // of `propose`.
     int (*wait)(void *self, int64_t slot, int64_t deadline_ms);
-    // Replaces *batch, whose limit is ENGINE_BATCH_MAX, by the batch in slot
-    // *slot. False: this replica does not know it. With Paxos, `read` does not
-    // change *slot.
+    // Replaces *batch, whose limit is ENGINE_BATCH_MAX, with the batch in slot
+    // *slot. Returns false if this replica does not know that batch. With
+    // Paxos, `read` does not change *slot.
     // STAFF BEGIN raft
-    // If a snapshot has replaced the slot, its state is loaded, *slot becomes
-    // the last slot that it has, and *batch is empty.
+    // If a snapshot has replaced the slot, loads the snapshot, sets *slot to
+    // the last slot that it covers, and empties *batch.
     // STAFF END
     bool (*read)(void *self, int64_t *slot, struct buf *batch);
-    // This replica has applied all slots up to `slot`, and needs them no more.
+    // Reports that this replica has applied all slots up to `slot`.
     void (*done)(void *self, int64_t slot);
-    int64_t (*highest)(void *self); // slot known here to be started; -1: none
-    int64_t (*lowest)(void *self);  // slot that is not deleted here
+    int64_t (*highest)(void *self); // the last slot known here; -1: none
+    int64_t (*lowest)(void *self);  // the first slot not yet deleted here
     // STAFF BEGIN raft
-    // Without a lock, too. For reads that need no slot: *slot is the last one
-    // that may have been answered before. The results are those of `wait`.
-    // NULL: not supported.
+    // For reads that bypass the log: sets *slot to the last slot whose clients
+    // may already have an answer. Called without a lock; returns as `wait`
+    // does. NULL if the engine has no such reads.
     int (*confirm)(void *self, int64_t deadline_ms, int64_t *slot);
     // STAFF END
 
-    // For the owner, which serves both services. To end the engine
-    // it calls node_cancel; `stop`, which ends all waits (ERR_CLOSED);
+    // The engine's owner serves both services. To shut down, it calls in this
+    // order: node_cancel; `stop`, which ends all waits (ERR_CLOSED);
     // rpc_server_stop; `free`.
     ProtobufCService *service; // for the other replicas
-    ProtobufCService *inspect; // for people and tests
+    ProtobufCService *inspect; // for status commands and tests
     void (*stop)(void *self);
     void (*free)(void *self);
 
@@ -93,8 +93,8 @@ struct engine {
     // STAFF END
 };
 
-// The engine of the replica at node `n` (borrowed; the spec is copied). ERR_OK
-// and *out, or the error of paxos_new.
+// Creates the engine of the replica at node `n` (borrowed; the spec is copied).
+// Returns ERR_OK and *out, or the error of paxos_new.
 int engine_new(struct node *n, const struct engine_spec *spec,
                struct engine *out);
 

@@ -1,4 +1,4 @@
-// messages.h - a peer's messages: those it sends, and what it answers.
+// messages.h - builds a peer's requests, and answers those of other peers.
 #ifndef LAB3_MESSAGES_H
 #define LAB3_MESSAGES_H
 
@@ -18,17 +18,17 @@ struct message {
     uint64_t needs[PAXOS_PEERS_MAX];
 };
 
-// Fills in a request, which borrows `value`. *m must stay where it is.
+// Fills in a request, which borrows `value`. Do not move or copy *m afterward.
 void message_init_locked(struct message *m, struct paxos *p, int64_t instance,
                          uint64_t ballot, struct slice value);
 
-// The vote that another peer has answered with, borrowed from the answer; NULL
-// if there is none, or it is invalid. First merges the other peer's Done vector
-// (1.10), for which it takes the lock.
+// Returns the vote in another peer's answer (borrowed), or NULL if it is
+// missing or invalid. First takes the lock and merges that peer's Done vector
+// (1.10).
 const Px__Vote *message_read_vote(struct paxos *p,
                                   const struct rpc_answer *answer);
 
-// For paxos_new: sets up the services for other peers, people and tests.
+// For paxos_new: sets up the peer service and the inspection service.
 void messages_init(struct paxos *p);
 
 #endif

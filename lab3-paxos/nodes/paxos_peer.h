@@ -1,7 +1,7 @@
-// paxos_peer.h - a server that is a Paxos peer and nothing else.
+// paxos_peer.h - a server that runs only a Paxos peer, for tests.
 //
-// Tests call the functions of paxos.h there, through PaxosControl (api.proto)
-// at its control server.
+// Tests call its functions of paxos.h through the PaxosControl service
+// (api.proto) at its control server.
 #ifndef LAB3_NODES_PAXOS_PEER_H
 #define LAB3_NODES_PAXOS_PEER_H
 

@@ -1,5 +1,5 @@
-// probe.h - sends single messages of the paper to a peer, as a test says. It is
-// not a peer itself.
+// probe.h - lets a test send single Paxos messages to a peer. The probe is not
+// a peer itself.
 #ifndef LAB3_NODES_PROBE_H
 #define LAB3_NODES_PROBE_H
 
@@ -7,8 +7,8 @@
 
 struct node;
 
-// Begins with its service (Probe of api.proto), as clerks.h says. `arg` is not
-// used.
+// Returns a probe, whose first member is its Probe service (api.proto), as
+// clerks.h requires. `arg` is not used.
 ProtobufCService *probe_start(struct node *n, const void *arg);
 void probe_stop(ProtobufCService *probe);
 

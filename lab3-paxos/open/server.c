@@ -20,9 +20,9 @@
 #include "common/runtime/random.h"
 
 // Each instance decides one entry: a random tag, then a packed operation. The
-// threads of clients take turns, and each proposes its entry for one instance
-// after the other until it wins. That also fills gaps and catches up, so the
-// server has no thread of its own.
+// request handlers take turns, and each proposes its entry for successive
+// instances until it is chosen. That also fills gaps and catches up, so the
+// server needs no background thread.
 enum { TAG_BYTES = sizeof(uint64_t) };
 // SOLUTION END
 
@@ -36,15 +36,15 @@ struct kvd {
     struct mutex lock; // guards the rest
     struct cond turn;  // `proposing` has become false
     bool proposing;
-    uint64_t waiting; // requests
-    int64_t next;     // the instances below have been applied
+    uint64_t waiting; // requests in progress
+    int64_t next;     // the first instance not yet applied
     struct kv *kv;
     struct random tags;
     // SOLUTION END
 };
 
 // SOLUTION BEGIN 3b
-// Runs the entry of the next instance. `reply` and the result: as in kv_run.
+// Applies the next instance's entry. `reply` and the result are as in kv_run.
 static bool apply_locked(struct kvd *k, struct slice entry, struct buf *reply)
 {
     mutex_assert_held(&k->lock);
@@ -81,7 +81,7 @@ static bool commit_locked(struct kvd *k, struct slice entry,
 }
 // SOLUTION END
 
-// A client's request, a packed Kv.Operation. Appends the packed Kv.Answer to
+// Runs a client's packed Kv.Operation, and appends the packed Kv.Answer to
 // *reply. False: the client gets no answer. Many threads call this at once.
 static bool serve(void *kvd, struct slice operation, int64_t deadline_ms,
                   struct buf *reply)

@@ -28,7 +28,7 @@ struct unsaved durable_next(struct raft *r)
     return u;
 }
 
-// What has changed since durable_next is not durable yet.
+// Changes made since durable_next are not durable yet.
 void durable_done(struct raft *r, const struct unsaved *u)
 {
     struct durable *d = &r->durable;

@@ -6,18 +6,18 @@
 // the entry was committed.
 //
 //  D1  Before a server answers a request, all changes of its persistent state
-//      up to then must be durable. (For a heartbeat that follows a durable
-//      entry, those of current_term and voted_for are enough: the answer
+//      so far must be durable. (For a heartbeat that follows a durable entry,
+//      the changes of current_term and voted_for are enough: the answer
 //      acknowledges nothing new.)
 //
 //  D2  A server sends a request after its current_term and voted_for are
 //      durable. Entries may be sent earlier: the leader writes them to its disk
 //      while the others write them to theirs (dissertation, section 10.2.1).
 //
-//  D3  A leader counts itself as having an entry when the entry is durable.
+//  D3  A leader counts itself as having an entry once the entry is durable.
 //
-// The core numbers the changes: 1, 2, 3, ... The owner writes them to the disk,
-// one after the other in one thread:
+// The core numbers the changes: 1, 2, 3, ... Its owner (peer.c) writes them to
+// the disk in that order, from a single thread:
 //
 //     struct unsaved u = durable_next(r);
 //     write u.current_term, ... and flush        without the owner's lock
@@ -37,18 +37,18 @@
 
 struct raft;
 
-// What is to be written next. The entries first_index to last_index replace all
-// entries on disk from first_index on; there may be none of them.
+// The next changes to write. The entries first_index to last_index replace all
+// entries on disk from first_index on; the range may be empty.
 struct unsaved {
-    uint64_t change;   // the last one that this covers
+    uint64_t change;   // the number of the last change included
     bool vote_changed; // current_term, voted_for or new_disk
     uint64_t current_term;
     int voted_for;
     uint64_t new_disk;
     uint64_t first_index;
     uint64_t last_index;
-    uint64_t snapshot_index; // not 0: there is a new snapshot. It replaces all
-                             // that is on disk; first_index follows it
+    uint64_t snapshot_index; // not 0: a new snapshot, which replaces all
+                             // records on disk; first_index follows it
 };
 
 // Whether there is anything to write.
@@ -56,9 +56,9 @@ bool durable_has_next(const struct raft *r);
 struct unsaved durable_next(struct raft *r);
 void durable_done(struct raft *r, const struct unsaved *u);
 
-// After raft_init, the owner loads what the disk has, in the order in which it
-// was written. An entry replaces all loaded entries from its index on. False:
-// the record is invalid, since no server would have written it at this point.
+// After raft_init, the owner loads the records on disk in the order in which
+// they were written. An entry replaces all loaded entries from its index on.
+// False: the record is invalid, since no server would have written it here.
 bool durable_load_vote(struct raft *r, uint64_t current_term, int voted_for);
 void durable_load_new_disk(struct raft *r, uint64_t new_disk);
 bool durable_load_entry(struct raft *r, uint64_t index, uint64_t term,
@@ -66,9 +66,9 @@ bool durable_load_entry(struct raft *r, uint64_t index, uint64_t term,
 bool durable_load_snapshot(struct raft *r, uint64_t index, uint64_t term,
                            struct slice state);
 
-// For the core: the persistent state has changed.
+// The core calls these functions whenever it has changed the persistent state.
 void durable_vote_changed(struct raft *r); // current_term, voted_for, new_disk
-void durable_log_changed(struct raft *r, uint64_t index); // from here on
+void durable_log_changed(struct raft *r, uint64_t index); // from `index` on
 void durable_snapshot_changed(struct raft *r);
 
 // D1, D2: the number of the change that must be durable before an answer or a

@@ -7,7 +7,7 @@
 // SOLUTION BEGIN R1
 static void stand(struct raft *r, enum raft_role role, int64_t now_ms);
 
-// C2, and for a pre-vote E1.
+// With a majority, wins the election (C2) or ends the pre-vote (E1).
 static void count_votes(struct raft *r, int64_t now_ms)
 {
     if (!is_quorum(r, r->votes))
@@ -18,8 +18,8 @@ static void count_votes(struct raft *r, int64_t now_ms)
         replication_begin(r, now_ms);
 }
 
-// Begins an election or a pre-vote. Ends: a pre-vote is followed by an election
-// at most, and that by nothing.
+// Begins an election or a pre-vote. The recursion through count_votes ends: a
+// pre-vote can start an election, but an election starts neither.
 static void stand(struct raft *r, enum raft_role role, int64_t now_ms)
 {
     if (role == RAFT_CANDIDATE) { // C1

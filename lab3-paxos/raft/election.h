@@ -1,4 +1,4 @@
-// election.h - how a leader is elected, and when it resigns.
+// election.h - how a leader is elected, and when it steps down.
 //
 // Figure 2, "Followers" and "Candidates":
 //
@@ -8,8 +8,8 @@
 //      of its term and has voted for no candidate since the timeout began, the
 //      follower becomes a candidate.
 //
-//  C1  A candidate increments current_term, votes for itself, begins a new
-//      election timeout, and asks all others for their votes.
+//  C1  A candidate increments current_term, votes for itself, restarts its
+//      election timer, and asks all other servers for their votes.
 //
 //  C2  With the votes of a majority it becomes the leader.
 //
@@ -29,7 +29,7 @@
 //
 //  E1  Before C1 a server asks whether a majority would vote for it (pre-vote),
 //      and changes no state meanwhile. So a server that was cut off does not
-//      come back with a higher term, which would depose a leader that works.
+//      come back with a higher term, which would depose a healthy leader.
 //
 //  E2  A server grants a pre-vote by V1 and V2, without the limit of one vote
 //      in each term. It refuses while it is a leader or hears from one.
@@ -48,11 +48,11 @@
 
 struct raft;
 
-// Time has passed: F2, C4, E3. Before r->election_ms it returns at once.
+// Handles the election timeout (F2, C4, E3). A no-op before r->election_ms.
 void election_tick(struct raft *r, int64_t now_ms);
 
-// The request for the vote of server `to`. False: that server has been asked
-// already.
+// Builds the vote request for server `to`. Returns false if that server has
+// been asked already.
 bool election_next(struct raft *r, unsigned to, Raft__VoteRequest *out);
 
 // F1: answers another server's request.
@@ -60,7 +60,7 @@ Raft__VoteReply election_on_request(struct raft *r,
                                     const Raft__VoteRequest *request,
                                     int64_t now_ms);
 
-// Server `from` has answered `request`.
+// Handles the reply of server `from` to `request`.
 void election_on_reply(struct raft *r, unsigned from,
                        const Raft__VoteRequest *request,
                        const Raft__VoteReply *reply, int64_t now_ms);

@@ -1,5 +1,5 @@
-// handlers.c - what a server answers: each handler checks the request, calls
-// the core, and answers when the changes are durable.
+// handlers.c - the RPC handlers: each checks the request, calls the core, and
+// answers when the changes are durable.
 //
 // Read next: leader.c.
 #include "common/rpc/server.h"
@@ -12,7 +12,7 @@
 #include "lab3-paxos/raft/snapshot.h"
 
 enum {
-    NUMBER_BITS = 48, // of a term or an index: no server gets beyond
+    NUMBER_BITS = 48, // no valid term or index needs more bits
 };
 
 bool peer_is_possible(uint64_t number)
@@ -20,8 +20,8 @@ bool peer_is_possible(uint64_t number)
     return number < UINT64_C(1) << NUMBER_BITS;
 }
 
-// Every request has a term and a sender. Could server `from` have sent this
-// term? If not, the request gets no answer.
+// Checks the term and the sender, which every request has. An invalid request
+// gets no answer.
 static bool is_valid(const struct raft_peer *p, uint64_t term, uint32_t from,
                      void *call)
 {

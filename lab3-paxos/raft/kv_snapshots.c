@@ -39,7 +39,7 @@ struct snapshots kv_snapshots(struct kv *kv)
 }
 
 enum {
-    GET_MAX = 2 * STORE_KEY_MAX, // bytes of a Get: it has a key and no value
+    GET_MAX = 2 * STORE_KEY_MAX, // bytes; a Get has a key but no value
 };
 
 bool kv_is_get(struct slice operation)

@@ -1,5 +1,5 @@
-// kv_snapshots.h - what a server of the key/value service needs for a Raft log
-// beside the state machine itself (common/kv/machine.h).
+// kv_snapshots.h - adapts the key/value state machine (common/kv/machine.h) to
+// a Raft log.
 #ifndef LAB3_RAFT_KV_SNAPSHOTS_H
 #define LAB3_RAFT_KV_SNAPSHOTS_H
 

@@ -1,6 +1,6 @@
-// leader.c - what a server asks of the leader for its clients: to append a
-// command, and to confirm that it leads. The leader serves its own clients
-// without a call.
+// leader.c - the requests that a server sends to the leader for its clients: to
+// append a command, and to confirm a read. The leader serves its own clients
+// without an RPC.
 //
 // Read next: raft_engine.h.
 #include "common/rpc/rpc.h"
@@ -28,10 +28,10 @@ static void call_leader_locked(struct raft_peer *p, const char *name,
                         answer);
 }
 
-// *err is the result of an attempt. True: it is ERR_BUSY, and the caller should
-// try again. False: *err is the final result. After a failure, first waits for
-// a tick at most, even if the result is final, since a client may try again:
-// until there is a new leader, the next attempt would fail at once.
+// *err is the result of an attempt. Returns true if the caller should retry
+// (ERR_BUSY); otherwise *err is final. After any failure, first waits for up to
+// a tick, since a client may retry as well: until there is a new leader, the
+// next attempt would fail at once.
 static bool may_try_again_locked(struct raft_peer *p, int64_t deadline_ms,
                                  int *err)
 {
@@ -52,7 +52,7 @@ static bool may_try_again_locked(struct raft_peer *p, int64_t deadline_ms,
 // --- Commands --------------------------------------------------------------
 
 // ERR_BUSY: the command was not appended. No leader is known, or the server
-// that was called does not lead or cannot be reached.
+// that was called is unreachable or is not the leader.
 static int propose_to_leader_locked(struct raft_peer *p, struct slice command,
                                     int64_t deadline_ms,
                                     struct raft_position *out)

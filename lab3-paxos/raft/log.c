@@ -13,8 +13,8 @@ enum {
 
 // --- Entries ---------------------------------------------------------------
 
-// Small entries have few sizes. If they had all sizes, malloc would keep some
-// of each size for each thread, and memory would grow for a million commands.
+// Rounds small entries up to a few sizes. Otherwise malloc's per-thread caches,
+// one for each size, would keep growing over a million commands.
 static size_t room_for(size_t size)
 {
     size_t room = ROOM_MIN;

@@ -1,12 +1,12 @@
 // peer.h - a Raft server with its threads, messages and disk.
 //
-// The shell around the core (raft.h), and what a replicated state machine needs
-// of a log: to bring commands into it, and to read it in order.
+// This is the shell around the core (raft.h). It lets a replicated state
+// machine append commands to the log and read them in order.
 //
 //     raft_peer_propose     at any server; the leader appends the command
-//     raft_peer_confirm     how much must be applied before a read
+// the index to apply before a read
 //     raft_peer_read        the next committed entry, or a snapshot
-//     raft_peer_compact     "I have applied this much, and here is my state"
+// replaces the applied entries with a snapshot
 //
 // Fault model: any number of servers may crash, and fewer than half may lose
 // their disks (rejoin.h). Commands are committed while a majority is up.
@@ -32,16 +32,16 @@ enum {
 };
 
 struct raft_peer_spec {
-    const char *peers; // names between commas; the same text at each server
+    const char *peers; // comma-separated names; the same at each server
     int64_t tick_ms;   // the unit of timeouts; the same at each server
-    const char *disk;  // a directory for this server alone; it may be missing
-    bool ran_before;   // so if the directory is empty, its disk was lost
+    const char *disk;  // this server's private directory; need not exist
+    bool ran_before;   // if set, an empty `disk` means that it was lost
 };
 
-// Creates the server that has the name of node `n` (borrowed; the spec is
-// copied), and loads what its disk has. The caller serves raft_peer_service to
-// the other servers. ERR_OK and *out; ERR_NOT_FOUND: `n` is not one of the
-// peers; ERR_LIMIT: too many peers; or an error of the disk, after a message.
+// Creates the server at node `n` (borrowed; the spec is copied), and loads its
+// state from disk. The caller serves raft_peer_service to the other servers.
+// Returns ERR_OK and *out; ERR_NOT_FOUND if `n` is not one of the peers;
+// ERR_LIMIT if there are too many peers; or a disk error, which it logs.
 int raft_peer_new(struct node *n, const struct raft_peer_spec *spec,
                   struct raft_peer **out);
 ProtobufCService *raft_peer_service(struct raft_peer *p);
@@ -52,17 +52,17 @@ ProtobufCService *raft_peer_service(struct raft_peer *p);
 void raft_peer_stop(struct raft_peer *p);
 void raft_peer_free(struct raft_peer *p);
 
-// The place of a command in the leader's log. The command is committed at this
-// place, unless the leader's term ends first.
+// The position of a command in the leader's log. The command will be committed
+// there, unless the leader's term ends first.
 struct raft_position {
     uint64_t index;
-    uint64_t term; // RAFT_ANY_TERM: for raft_peer_await
+    uint64_t term; // raft_peer_await also accepts RAFT_ANY_TERM
 };
 #define RAFT_ANY_TERM UINT64_MAX
 
-// Brings a command into the log: ERR_OK and *out. ERR_TIMEOUT: there was no
+// Has the leader append a command: ERR_OK and *out. ERR_TIMEOUT: there was no
 // leader until the deadline, or the command may be in the log, now or later.
-// ERR_CLOSED: the server stops. ERR_LIMIT: the command is too large.
+// ERR_CLOSED: the server is stopping. ERR_LIMIT: the command is too large.
 int raft_peer_propose(struct raft_peer *p, struct slice command,
                       int64_t deadline_ms, struct raft_position *out);
 
@@ -72,8 +72,8 @@ int raft_peer_propose(struct raft_peer *p, struct slice command,
 int raft_peer_await(struct raft_peer *p, struct raft_position position,
                     int64_t deadline_ms);
 
-// For a read without an entry in the log (read.h): *index covers all entries
-// that were committed when it was called. ERR_OK, ERR_TIMEOUT or ERR_CLOSED.
+// For a read that bypasses the log (read.h): *index covers all entries that
+// were committed before this call. Returns ERR_OK, ERR_TIMEOUT or ERR_CLOSED.
 int raft_peer_confirm(struct raft_peer *p, int64_t deadline_ms,
                       uint64_t *index);
 
@@ -85,21 +85,21 @@ int raft_peer_confirm(struct raft_peer *p, int64_t deadline_ms,
 bool raft_peer_read(struct raft_peer *p, uint64_t applied, struct buf *bytes,
                     uint64_t *index, bool *is_snapshot);
 
-// Ends all work of this server, as after an error of its disk, and cancels its
-// node, so that the program ends (program_serve). The owner still has to call
+// Stops this server's work, as after a disk error, and cancels its node, so
+// that the program exits (program_serve). The owner still has to call
 // raft_peer_stop.
 void raft_peer_fail(struct raft_peer *p);
 
-// `state` (copied) is that of a state machine that has applied the entries up
-// to `applied`. It replaces them as a snapshot.
+// Replaces the entries up to `applied` with a snapshot. `state` (copied) is the
+// state machine's state after those entries.
 void raft_peer_compact(struct raft_peer *p, uint64_t applied,
                        struct slice state);
 
 struct raft_peer_status {
     uint64_t term;
-    const char *leader; // a name, for as long as the peer; NULL: not known
-    bool leads;         // this server does
-    bool rejoins;       // it has lost its disk, and does not vote yet
+    const char *leader; // borrowed until raft_peer_free; NULL: unknown
+    bool leads;         // this server is the leader
+    bool rejoins;       // this server lost its disk and cannot vote yet
     uint64_t snapshot_index, commit_index, last_index;
     size_t log_bytes;    // of entries in memory, with the overhead of each
     size_t state_bytes;  // of the snapshot

@@ -1,5 +1,5 @@
-// progress.h - what a server keeps beside its log: how far others are, what is
-// durable, and what is being received.
+// progress.h - a server's bookkeeping beside its log: the other servers'
+// progress, the durable changes, and an incoming snapshot.
 //
 // Read next: state.h.
 #ifndef LAB3_RAFT_PROGRESS_H
@@ -16,25 +16,24 @@ enum {
     RAFT_SERVERS_MAX = 16,
 };
 
-// What a candidate or a leader knows of another server, and has sent to it.
-// When a leader's term begins, it sets next_index, `probing` and heartbeat_ms,
-// and all else is 0.
+// A candidate's or leader's record of one other server. A new leader sets
+// next_index, `probing` and heartbeat_ms, and zeroes the other fields.
 struct progress {
     int64_t pause_ms; // a call has failed: no request before this time
-    bool asked;       // for its vote, in this election
+    bool asked;       // its vote was requested in this election
 
     // replication.h
     uint64_t next_index;    // of the next entry to send
-    uint64_t match_index;   // it has the entries up to here, durably
+    uint64_t match_index;   // the server's log matches up to here, durably
     bool probing;           // next_index is a guess: one request at a time
-    unsigned in_flight;     // requests with entries that have no outcome yet
-    int64_t heartbeat_ms;   // the next heartbeat is due
-    uint64_t awaited_index; // a client there waits for this entry; 0: none
+    unsigned in_flight;     // requests with entries that await a reply
+    int64_t heartbeat_ms;   // when the next heartbeat is due
+    uint64_t awaited_index; // a client of that server waits for it; 0: none
 
     // rejoin.h
-    uint64_t new_disk;     // of a server that has lost its disk; 0: it has not
-    uint64_t held_index;   // and its match_index, which does not count: J2
-    uint64_t rejoin_index; // of the no-op that it needs
+    uint64_t new_disk;     // the ID of its new disk; 0: it has not lost one
+    uint64_t held_index;   // its real match_index while it rejoins: J2
+    uint64_t rejoin_index; // of the no-op that it needs to rejoin: J3
     bool has_forgotten;    // it lacks entries that it had acknowledged: J5
 
     // read.h
@@ -42,20 +41,20 @@ struct progress {
     uint64_t acked_round;
 
     // snapshot.h
-    struct entry *snapshot; // that is being sent; NULL: none
+    struct entry *snapshot; // the one being sent; NULL: none
     uint64_t snapshot_index;
     uint64_t offset;      // of the next piece
-    bool piece_in_flight; // it has no outcome yet
+    bool piece_in_flight; // a piece awaits its reply
 
-    // For solutions of earlier handouts alone.
+    // Used only by solutions written for earlier handouts.
     uint64_t counted_index;
     bool tests_match;
 };
 
 // Which changes of the persistent state are durable: durable.h.
 struct durable {
-    uint64_t changes;        // so far
-    uint64_t vote_change;    // the last one of current_term or voted_for
+    uint64_t changes;        // the number of the latest change
+    uint64_t vote_change;    // the latest change of current_term or voted_for
     uint64_t saved;          // the changes up to this one are durable,
     uint64_t saved_index;    // and the entries up to here,
     uint64_t saved_snapshot; // and the snapshot with this index
@@ -65,7 +64,7 @@ struct durable {
 
 // A snapshot of which some pieces have arrived: snapshot.h.
 struct incoming {
-    uint64_t leader_term; // of the leader that sends it; 0: there is none
+    uint64_t leader_term; // the sending leader's term; 0: no snapshot
     uint64_t index;       // last_included_index
     struct buf state;
 };

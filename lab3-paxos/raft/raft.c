@@ -53,7 +53,7 @@ static bool next_of_leader(struct raft *r, unsigned to, int64_t now_ms,
     out->call = RAFT_APPEND_ENTRIES;
     if (!replication_next(r, to, now_ms, out->entries, &out->append))
         return false;
-    uint64_t previous = out->append.prev_log_index; // 0: no log lacks it
+    uint64_t previous = out->append.prev_log_index; // every log has index 0
     out->tests_match = previous > 0 && previous <= r->progress[to].match_index;
     for (size_t i = 0; i < out->append.n_entries; i++)
         entry_hold((struct entry *)out->entries[i]);
@@ -120,12 +120,12 @@ static void on_vote(struct raft *r, unsigned from,
     if (reply != NULL)
         election_on_reply(r, from, &request->vote, reply, now_ms);
     else if (request->vote.term == r->current_term)
-        r->progress[from].asked = false; // so it is asked again
+        r->progress[from].asked = false; // request its vote again
 }
 
-// Whether an outcome still matters: this server is the leader of the term in
-// which it sent the request. `counts`: server `from` has answered, and has its
-// disk (J2).
+// Returns whether this server is still the leader of the request's term. If so,
+// and if the reply `counts` (it arrived, and its sender is not rejoining: J2),
+// records that server `from` has answered.
 static bool is_current(struct raft *r, unsigned from,
                        const struct raft_request *request, uint64_t term,
                        bool counts)

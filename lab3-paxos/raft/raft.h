@@ -1,12 +1,12 @@
-// raft.h - the core of Raft as its owner uses it.
+// raft.h - the core of Raft, as seen by its owner, the shell (peer.h).
 //
 // Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm
 // (Extended Version)", 2014. Its Figure 2 is the whole protocol on one page:
 // keep it beside you. README.md lists which file has which of its rules.
 //
 // The core is plain functions, without threads, clocks, messages or disks.
-// `now_ms` is any clock that never goes back. One thread at a time: the owner
-// locks. The owner does five things, in any order:
+// `now_ms` is any monotonic clock. The core is not thread-safe: the owner holds
+// a lock. The owner does five things, in any order:
 //
 //     raft_tick          now and then, and soon after r->election_ms
 //     raft_next          for each other server: what to send to it
@@ -28,12 +28,12 @@
 
 struct raft_spec {
     unsigned servers; // how many: 1 to RAFT_SERVERS_MAX
-    unsigned me;      // our place among them
+    unsigned me;      // this server's index among them
     int64_t tick_ms;  // the unit of timeouts; the same at each server
     uint64_t seed;
 };
 
-// Begins with an empty log. The owner then loads what the disk has: durable.h.
+// Starts with an empty log. The owner then loads the saved state (durable.h).
 void raft_init(struct raft *r, const struct raft_spec *spec, int64_t now_ms);
 void raft_release(struct raft *r);
 
@@ -52,7 +52,7 @@ struct raft_request {
     enum raft_call call;
     uint64_t after;   // D2: send it when durable.saved has reached this
     uint64_t round;   // read.h
-    bool tests_match; // AppendEntries after an entry that the server has: J5
+    bool tests_match; // a refusal would show that entries were lost: J5
     union {
         ProtobufCMessage base;
         Raft__VoteRequest vote;
@@ -63,9 +63,9 @@ struct raft_request {
     struct entry *state;
 };
 
-// The next request to server `to`. True: the owner sends it, and calls
-// raft_on_reply when there is an outcome. False: no request is due until
-// raft_due_ms, unless something changes.
+// Builds the next request to server `to`. True: the owner sends it, and passes
+// the outcome to raft_on_reply. False: no request is due before raft_due_ms,
+// unless the state changes.
 bool raft_next(struct raft *r, unsigned to, int64_t now_ms,
                struct raft_request *out);
 int64_t raft_due_ms(const struct raft *r, unsigned to);
@@ -73,8 +73,8 @@ int64_t raft_due_ms(const struct raft *r, unsigned to);
 // Whether to call raft_next. It may be true although no request is due.
 bool raft_may_have_next(const struct raft *r, unsigned to, int64_t now_ms);
 
-// Server `from` has answered a request with `reply`, a message of the type that
-// peer.proto says. NULL: the answer was lost, or there was none.
+// Handles the reply of server `from` to `request`; peer.proto gives its type.
+// `reply` is NULL if the call failed or timed out.
 void raft_on_reply(struct raft *r, unsigned from,
                    const struct raft_request *request,
                    const ProtobufCMessage *reply, int64_t now_ms);

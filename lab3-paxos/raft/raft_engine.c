@@ -15,12 +15,12 @@ struct raft_engine {
     Raft__RaftInspect_Service inspect; // must be first: it is cast
     struct raft_peer *peer;            // constant
     struct snapshots snapshots;        // constant
-    struct raft_position proposed;     // by the thread in `propose`; index 0:
-                                       // nothing
+    struct raft_position proposed;     // the last proposal; index 0: none. Used
+                                       // only by `propose`
     _Atomic uint64_t doubts;           // see replica_doubts
 };
 
-// --- What rsm.h needs ------------------------------------------------------
+// --- The functions of struct engine ----------------------------------------
 
 static int await_proposed(struct raft_engine *e, int64_t deadline_ms)
 {
@@ -35,7 +35,7 @@ static int propose(void *engine, int64_t slot, struct slice batch,
 {
     struct raft_engine *e = engine;
     int err = ERR_NOT_FOUND;
-    if (e->proposed.index > (uint64_t)slot) // it has not been applied here
+    if (e->proposed.index > (uint64_t)slot) // the last proposal is pending
         err = await_proposed(e, deadline_ms);
     if (err != ERR_NOT_FOUND)
         return err; // N2
@@ -72,15 +72,15 @@ static bool read_slot(void *engine, int64_t *slot, struct buf *batch)
         return false;
     if (!is_snapshot)
         return true;
-    // N1: its state stands for these entries.
+    // N1: the snapshot stands for the entries that it has replaced.
     if (e->snapshots.load(e->snapshots.state, buf_slice(batch)) != ERR_OK) {
         log_error("raft", "the snapshot up to entry %llu is malformed",
                   (unsigned long long)index);
         raft_peer_fail(e->peer);
         return false;
     }
-    e->doubts++;        // the snapshot may cover a batch that waits here
-    buf_release(batch); // which may be much larger than a batch
+    e->doubts++;        // the snapshot may cover a pending batch
+    buf_release(batch); // a snapshot may be much larger than a batch
     *slot = (int64_t)index - 1;
     return true;
 }
@@ -121,7 +121,7 @@ static int confirm(void *engine, int64_t deadline_ms, int64_t *slot)
 
 // --- Inspect ---------------------------------------------------------------
 
-// Replies with the role and the last entries added, for the page of a run.
+// Adds the role and the last entries to the reply, for a run's HTML report.
 static void reply_in_detail(struct raft_peer *p, Raft__RaftStatusReply answer,
                             Raft__RaftStatusReply_Closure reply, void *call)
 {
@@ -148,7 +148,7 @@ static void reply_in_detail(struct raft_peer *p, Raft__RaftStatusReply answer,
             s->command.len = COMMAND_BYTES;
         list[answer.n_log++] = s;
     }
-    reply(&answer, call); // it borrows the commands
+    reply(&answer, call); // under the lock: `answer` borrows the commands
     mutex_unlock(&p->lock);
 }
 

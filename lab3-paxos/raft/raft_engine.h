@@ -1,8 +1,8 @@
 // raft_engine.h - Raft as the engine of a replicated state machine (engine.h).
 //
-// Slot n of the log is the entry n + 1. A leader has no gaps in its log, so a
-// batch may get into a later slot than the one that it was proposed for. A
-// replica may restart with its disk, and the log stays short:
+// Slot n is entry n + 1 of Raft's log. A leader's log has no gaps, so a batch
+// may land in a later slot than the one that it was proposed for. A replica may
+// restart from its disk, and the log stays short:
 //
 //  N1  The state machine gets the entries in order, each of them once. A
 //      snapshot stands for the entries that it has replaced.
@@ -11,9 +11,9 @@
 //      term has ended, or there was no answer. So it may be in the log twice.
 //      Only the state machine can detect that (common/kv/sessions.h).
 //
-//  N3  When the log takes more memory than the last snapshot, a new one
-//      replaces it. So the log is bounded, whichever replicas are down, and the
-//      cost of snapshots is in proportion to what was written.
+//  N3  When the log takes more memory than the last snapshot, a new snapshot
+//      replaces the log. So the log is bounded even if replicas are down, and
+//      the cost of snapshots is proportional to the bytes written.
 //
 // Read next: ../rsm.h.
 #ifndef LAB3_RAFT_RAFT_ENGINE_H
@@ -29,9 +29,9 @@ enum {
 int raft_engine_new(struct node *n, const struct engine_spec *spec,
                     struct engine *out);
 
-// For programs with the options --log (paxos or raft), --disk (a directory, or
-// NULL) and --start (first or again): puts them into *out. Returns NULL, or
-// what is wrong with them, owned.
+// Parses the options --log (paxos or raft), --disk (a directory, or NULL) and
+// --start (first or again) into *out. Returns NULL, or an error message
+// (owned).
 char *raft_engine_options(const char *log, const char *disk, const char *start,
                           struct engine_spec *out);
 

@@ -6,8 +6,7 @@ bool read_begin(struct raft *r, struct raft_read *out)
 {
     if (r->role != RAFT_LEADER || r->commit_index < r->first_of_term) // Q1
         return false;
-    // A round that has not been sent to any server yet serves this read as
-    // well.
+    // Share the current round unless it has already been sent to a server.
     bool was_sent = false;
     for (unsigned i = 0; i < r->servers; i++)
         was_sent =

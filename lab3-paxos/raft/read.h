@@ -12,7 +12,7 @@
 //      machine applies all entries up to there before it answers the read.
 //
 //  Q3  A majority, counting the leader itself, has answered a request that the
-//      leader sent after the read had arrived.
+//      leader sent after the read arrived.
 //
 // The leader counts *rounds* of heartbeats: a read begins a new round, and all
 // reads that arrive before this round is sent share it.
@@ -27,7 +27,7 @@
 struct raft;
 
 struct raft_read {
-    uint64_t term;  // the leader's
+    uint64_t term;  // the leader's term
     uint64_t round; // Q3
     uint64_t index; // Q2
 };

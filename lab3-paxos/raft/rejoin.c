@@ -33,7 +33,7 @@ void rejoin_next(const struct raft *r, const struct progress *p,
         out->rejoined = p->new_disk;
 }
 
-// The server has said that its disk is new: it has nothing that it had.
+// The server reports a new disk, so it has lost all its entries.
 static void begin_rejoin(struct raft *r, struct progress *p, uint64_t new_disk)
 {
     p->new_disk = new_disk;
@@ -41,7 +41,7 @@ static void begin_rejoin(struct raft *r, struct progress *p, uint64_t new_disk)
     p->rejoin_index = replication_propose(r, slice_of(NULL, 0)); // J3
 }
 
-// It has accepted the request of J4: from now on it counts like any other.
+// The server has accepted the request of J4, and counts for quorums again.
 static void end_rejoin(struct raft *r, struct progress *p)
 {
     p->new_disk = 0;

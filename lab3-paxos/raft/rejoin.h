@@ -1,8 +1,8 @@
-// rejoin.h - a server that has lost its disk.
+// rejoin.h - how a server rejoins after it has lost its disk.
 //
-// Such a server has forgotten for whom it has voted and which entries it has
-// acknowledged, and others still count on both. With an empty log it might
-// elect a leader that lacks committed entries, or vote twice in a term. So:
+// Such a server has forgotten its votes and the entries that it acknowledged,
+// but the other servers still rely on both. With an empty log it might elect a
+// leader that lacks committed entries, or vote twice in a term. So:
 //
 //  J1  Until it has rejoined, it neither votes nor stands for election.
 //
@@ -13,23 +13,23 @@
 //      leader, except in a turn (below).
 //
 //  J3  A leader that receives such a number appends a no-op. When the no-op is
-//      committed, and the server has it too, the leader's next request says so
-//      (`rejoined`).
+//      committed, and the server has it too, the leader sets `rejoined` in its
+//      next request.
 //
-//  J4  With this request the server has rejoined. Its vote in the current term
-//      is now for this leader, whomever it may have voted for before.
+//  J4  On this request the server rejoins. It records a vote for this leader in
+//      the current term, regardless of any vote before the loss.
 //
 // Why this is safe. By J2 a majority without this server has the no-op. Suppose
 // that the server voted in a term T, before the loss, for a candidate that can
 // still be elected. This candidate also needs the vote of a server M of that
-// majority. Either M
+// majority. There are two cases:
 //
-//     voted before it got the no-op. Then the no-op is of term T or a later
-//     one. In that term the server's vote is that of J4, so it does not vote in
-//     T again. Or M
+//     M voted before it got the no-op. Then the no-op is of term T or later. In
+//     that term the rejoined server's vote is that of J4, so it does not vote
+//     in T again.
 //
-//     votes after it got the no-op. Then it refuses the candidate, which lacks
-//     the no-op (V2): the no-op is newer than the loss, the candidate is older,
+//     M votes after it got the no-op. Then M refuses the candidate, which lacks
+//     the no-op (V2): the no-op is newer than the loss, the candidacy is older,
 //     and a candidate's log does not grow.
 //
 // Suppose that the server acknowledged an entry before the loss, and that the
@@ -39,12 +39,12 @@
 // disks (J1). By J3 the server has all entries before the no-op, and so has
 // this one again.
 //
-// Fewer than half of the servers may be in this state at a time. Meanwhile, the
+// Fewer than half of the servers may be rejoining at a time. Meanwhile, the
 // other servers that are up must be a majority of all servers.
 //
-//  J5  If the operator does not say that the disk was lost (`ran_before` in
-//      peer.h), a leader tells the server so when entries are missing that the
-//      server had acknowledged.
+//  J5  The operator may fail to report the loss (`ran_before` in peer.h). So a
+//      leader sets `has_forgotten` if a server lacks entries that it has
+//      acknowledged, and the server then rejoins.
 //
 // Read next: durable.h.
 #ifndef LAB3_RAFT_REJOIN_H
@@ -59,24 +59,24 @@ struct progress;
 struct raft;
 struct raft_request;
 
-// This server has lost its disk. Does nothing if it knows that already.
+// Records the loss of this server's disk, unless it is already rejoining.
 void rejoin_begin(struct raft *r);
 
-// The leader has sent a request that this server has accepted: J4, J5.
+// Handles the rejoin fields of a request that this server accepts: J4, J5.
 void rejoin_on_request(struct raft *r, const Raft__AppendRequest *request);
 
-// For the leader's next request to a server: J3, J5.
+// Sets the rejoin fields in the leader's next request to a server: J3, J5.
 void rejoin_next(const struct raft *r, const struct progress *p,
                  Raft__AppendRequest *out);
 
-// Server `from` has answered this leader: J3, J5. Before replication_on_reply.
+// Handles the reply of server `from`: J3, J5. Call before replication_on_reply.
 void rejoin_on_reply(struct raft *r, unsigned from,
                      const struct raft_request *request,
                      const Raft__AppendReply *reply);
 
-// J2: the leader sends entries to a server, or hears what has come of them.
-// From the begin of such a turn to its end match_index is what that server has,
-// disk or not, and nothing is committed because of it.
+// J2: a *turn* brackets the code that builds a request to a server or handles
+// its reply. During a turn, a rejoining server's match_index has its real
+// value; the end of the turn resets it to 0 and undoes any commit.
 struct rejoin_turn {
     unsigned server;
     uint64_t commit_index;

@@ -1,4 +1,4 @@
-// replication.h - how a leader brings its log to the other servers.
+// replication.h - how a leader replicates its log to the other servers.
 //
 // Figure 2, "Leaders":
 //
@@ -8,13 +8,13 @@
 //  L2  A client's command is appended to the leader's log, and answered after
 //      it has been applied.
 //
-//  L3  A server whose next_index is not above the last index gets the entries
-//      from next_index on. If it accepts them, next_index and match_index
-//      rise. If its log differs before these entries, next_index falls, and the
-//      leader tries again.
+//  L3  If a server's next_index is within the log, the leader sends it the
+//      entries from next_index on. If the server accepts them, next_index and
+//      match_index rise. If its log differs before these entries, next_index
+//      falls, and the leader tries again.
 //
 //  L4  An entry of the leader's own term is committed when a majority has it,
-//      and with it all entries before. Entries of earlier terms are never
+//      and so are all earlier entries. Entries of earlier terms are never
 //      committed by counting servers (section 5.4.2 and Figure 8).
 //
 // Figure 2, "AppendEntries RPC", at the receiver:
@@ -52,25 +52,25 @@ struct raft;
 
 enum {
     APPEND_ENTRIES = 64,    // in one request, at most
-    APPEND_BYTES = 4 << 20, // of several entries in one request
+    APPEND_BYTES = 4 << 20, // limit for a request with several entries
     APPENDS_IN_FLIGHT = 2,  // requests with entries, to one server
 };
 
-// This candidate has been elected. It begins its term with a no-op, since L4
+// Makes this candidate the leader. It begins its term with a no-op, since L4
 // and read.h need an entry of this term.
 void replication_begin(struct raft *r, int64_t now_ms);
 
 // L2: appends a command (copied). Returns its index; 0: not the leader.
 uint64_t replication_propose(struct raft *r, struct slice command);
 
-// Server `server` has proposed the entry at `index`, and a client waits there:
-// the server learns at once that the entry is committed, and not with the next
+// Records that a client of `server` waits for the entry at `index`. The leader
+// then reports the commit to that server at once, without waiting for the next
 // heartbeat.
 void replication_await(struct raft *r, unsigned server, uint64_t index);
-// Whether the leader should send `server` a heartbeat now for that reason.
+// Whether such an awaited commit should be reported to `server` now.
 bool replication_has_news(const struct raft *r, unsigned server);
 
-// The leader's next request to server `to`: L1, L3. `entries` has room for
+// Builds the next request to server `to`: L1, L3. `entries` has room for
 // APPEND_ENTRIES; the request borrows them from the log. False: none is due.
 bool replication_next(struct raft *r, unsigned to, int64_t now_ms,
                       Raft__Entry **entries, Raft__AppendRequest *out);
@@ -80,12 +80,12 @@ Raft__AppendReply replication_on_request(struct raft *r,
                                          const Raft__AppendRequest *request,
                                          int64_t now_ms);
 
-// Server `from` has answered `request`. NULL: its answer was lost.
+// Handles the reply of server `from` to `request`. NULL: the reply was lost.
 void replication_on_reply(struct raft *r, unsigned from,
                           const Raft__AppendRequest *request,
                           const Raft__AppendReply *reply);
 
-// L4: match_index of a server, or what is durable here, has risen.
+// L4: called when a server's match_index or durable.saved_index has risen.
 void replication_advance_commit(struct raft *r);
 
 #endif

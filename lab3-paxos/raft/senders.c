@@ -1,7 +1,7 @@
 // senders.c - the threads that call other servers.
 //
-// Each asks the core what is to be sent to its server, sends it, and hands the
-// answer to the core.
+// Each thread asks the core for the next request to its server, sends it, and
+// passes the reply to the core.
 //
 // Read next: handlers.c.
 #include "common/rpc/node.h"
@@ -12,7 +12,7 @@
 #include "lab3-paxos/raft/peer_private.h"
 
 enum {
-    ANSWER_TICKS = 6, // for an answer; more for a large request
+    ANSWER_TICKS = 6, // RPC timeout; longer for a large request
 };
 
 static const char *method_of(const struct raft_request *request)
@@ -39,7 +39,7 @@ static size_t bytes_of(const struct raft_request *request)
     return bytes;
 }
 
-// The reply, or NULL if no server can have sent it.
+// Returns the reply, or NULL if it is missing or its term is invalid.
 static const ProtobufCMessage *check_reply(const struct raft_request *request,
                                            const ProtobufCMessage *reply)
 {
@@ -120,7 +120,7 @@ static void send_requests(void *sender)
     mutex_lock(&p->lock);
     while (!p->stopping) {
         if (raft_next(&p->raft, s->to, clock_now_ms(), &request)) {
-            senders_wake_locked(p, s->to); // there may be more
+            senders_wake_locked(p, s->to); // another request may be due
             call_locked(p, s->to, &request);
         } else {
             cond_wait(&p->work[s->to], &p->lock, raft_due_ms(&p->raft, s->to));

@@ -19,8 +19,8 @@ void snapshot_take(struct raft *r, uint64_t index, struct slice state)
 
 // --- What the leader sends -------------------------------------------------
 
-// The snapshot for a server stays the same until all of it has arrived, even if
-// there is a newer one meanwhile.
+// A transfer keeps its snapshot to the end, even if the leader takes a newer
+// one meanwhile.
 static void begin_transfer(const struct raft *r, struct progress *p)
 {
     p->snapshot = entry_hold(r->log.snapshot);
@@ -73,7 +73,7 @@ void snapshot_on_reply(struct raft *r, unsigned from,
     // SOLUTION BEGIN R4; stub: not_implemented("R4 snapshot_on_reply");
     struct progress *p = &r->progress[from];
     p->piece_in_flight = false;
-    if (reply == NULL) // the same piece again
+    if (reply == NULL) // send the same piece again
         return;
     if (reply->installed)
         end_transfer(p);

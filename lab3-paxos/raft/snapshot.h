@@ -1,8 +1,8 @@
-// snapshot.h - a state in the place of old entries.
+// snapshot.h - log compaction: snapshots replace old entries.
 //
 // Section 7 of the paper. Each server replaces the entries that its state
-// machine has applied by a snapshot of that state. A server that needs entries
-// which the leader no longer has gets the snapshot instead, in pieces.
+// machine has applied with a snapshot of the state. If a follower needs entries
+// that the leader no longer has, it gets the snapshot instead, in pieces.
 //
 // Figure 13, "InstallSnapshot RPC", at the receiver:
 //
@@ -13,7 +13,7 @@
 //
 //  I3  A piece is added at its offset.
 //
-//  I4  The server answers, and waits for more, until the last piece is there.
+//  I4  The server answers, and waits for more, until the last piece arrives.
 //
 //  I5  The snapshot replaces an older one.
 //
@@ -22,10 +22,10 @@
 //
 //  I7  Otherwise all entries are deleted.
 //
-//  I8  The state machine gets the state of the snapshot.
+//  I8  The state machine loads the snapshot.
 //
-// Beyond Figure 13: a server that has committed all of these entries does not
-// need the snapshot, and says so at the first piece.
+// Beyond Figure 13: a server that has committed every entry covered does not
+// need the snapshot, and says so in its reply to the first piece.
 //
 // Read next: read.h.
 #ifndef LAB3_RAFT_SNAPSHOT_H
@@ -43,14 +43,14 @@ struct raft;
 enum {
     SNAPSHOT_PIECE = 256 << 10, // bytes in one request
 };
-#define SNAPSHOT_MAX (SIZE_MAX / 2) // bytes: as much as fits into memory
+#define SNAPSHOT_MAX (SIZE_MAX / 2) // bytes; in effect, no limit
 
-// The state machine has applied the entries up to `index`, and this is its
-// state (copied). Does nothing if the log has a snapshot that is as new.
+// Replaces the entries up to `index` with `state` (copied), the result of
+// applying them. Does nothing if the log has a snapshot that is as new.
 void snapshot_take(struct raft *r, uint64_t index, struct slice state);
 
-// The leader's next piece for server `to`, which borrows from *snapshot. False:
-// the server needs none, or a piece is under way.
+// Builds the next piece for server `to`; the piece borrows from *snapshot.
+// False: the server needs no snapshot, or a piece is in flight.
 bool snapshot_next(struct raft *r, unsigned to, Raft__SnapshotRequest *out,
                    struct entry **snapshot);
 
@@ -61,7 +61,7 @@ Raft__SnapshotReply snapshot_on_request(struct raft *r,
                                         const Raft__SnapshotRequest *request,
                                         int64_t now_ms);
 
-// Server `from` has answered `request`. NULL: its answer was lost.
+// Handles the reply of server `from` to `request`. NULL: the reply was lost.
 void snapshot_on_reply(struct raft *r, unsigned from,
                        const Raft__SnapshotRequest *request,
                        const Raft__SnapshotReply *reply);

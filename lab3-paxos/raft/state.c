@@ -23,7 +23,7 @@ void reset_election_timer(struct raft *r, int64_t now_ms)
 
 static void end_term_as_leader(struct raft *r, int64_t now_ms)
 {
-    reset_election_timer(r, now_ms); // it had no such timeout
+    reset_election_timer(r, now_ms); // while leading, it used the timer for E3
     for (unsigned i = 0; i < r->servers; i++) {
         entry_drop(r->progress[i].snapshot);
         r->progress[i].snapshot = NULL;

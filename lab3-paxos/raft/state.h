@@ -22,8 +22,8 @@
 enum {
     NO_SERVER = -1,
 
-    // In ticks. An election timeout is a random time of once to twice
-    // ELECTION_TICKS, so two servers seldom stand for election together.
+    // In ticks. An election timeout is random, between ELECTION_TICKS and twice
+    // that, so two servers seldom stand for election together.
     HEARTBEAT_TICKS = 2,
     ELECTION_TICKS = 10,
 };
@@ -38,16 +38,16 @@ enum raft_role {
 struct raft {
     // Constant from raft_init on.
     unsigned servers; // how many
-    unsigned me;      // our place among them
+    unsigned me;      // this server's index among them
     int64_t tick_ms;
 
     int64_t lag_ms; // by how much a round trip exceeds a tick: set by senders.c
 
-    // Persistent state on all servers. What is durable of it: durable.h.
+    // Persistent state on all servers. durable.h tracks how much is on disk.
     uint64_t current_term;
     int voted_for;     // in current_term; or NO_SERVER
-    uint64_t new_disk; // not 0: it has lost its disk, and rejoins before it
-                       // votes (rejoin.h)
+    uint64_t new_disk; // not 0: the server has lost its disk, and rejoins
+                       // before it votes (rejoin.h)
     struct raft_log log;
     struct durable durable;
 
@@ -55,25 +55,25 @@ struct raft {
     uint64_t commit_index;
     enum raft_role role;
     int leader;               // of current_term, if known; or NO_SERVER
-    int64_t election_ms;      // the election timeout ends then
+    int64_t election_ms;      // when the election timeout ends
     int64_t leader_ms;        // until then the leader counts as alive: E2
     struct incoming incoming; // a snapshot that the leader is sending
     struct random random;
 
     // Volatile state on candidates and leaders. Sets of servers: bit i is
     // server i.
-    uint32_t votes;                             // have voted for this candidate
-    uint32_t heard;                             // have answered this leader: E3
+    uint32_t votes;                             // who voted for this candidate
+    uint32_t heard;                             // who answered this leader: E3
     struct progress progress[RAFT_SERVERS_MAX]; // of the others
-    uint64_t first_of_term; // the no-op with which this leader began
-    uint64_t round;         // read.h
+    uint64_t first_of_term; // the index of this leader's initial no-op
+    uint64_t round;         // of heartbeats, for reads: read.h
 };
 
 uint32_t server_bit(unsigned server);
 // Whether these servers are a majority of all.
 bool is_quorum(const struct raft *r, uint32_t servers);
 
-// S2. Does nothing unless `term` is higher.
+// S2: adopts `term` as a follower. Does nothing unless `term` is higher.
 void adopt_term(struct raft *r, uint64_t term, int64_t now_ms);
 
 void become_follower(struct raft *r, int64_t now_ms);

@@ -23,9 +23,9 @@ struct storage {
     struct disk *disk;
     struct journal *journal;
     char *owner;
-    // What is being written: entries[0] has the index unsaved.first_index.
+    // The write in progress: entries[0] has the index unsaved.first_index.
     struct unsaved unsaved;
-    struct entry *snapshot; // NULL: no new one
+    struct entry *snapshot; // NULL: no new snapshot
     struct entry **entries;
     size_t count;
 };
@@ -36,12 +36,12 @@ struct loading {
     struct raft *raft;
     const char *owner;
     struct buf state; // the pieces of a snapshot
-    bool is_refused;  // a record is, after a message
+    bool is_refused;  // a record was refused, and the reason logged
 };
 
-// A function of durable.h has refused a record, which the arguments name: that
-// function is wrong, or the file is. Says what was loaded before. Returns
-// false.
+// Logs that a function of durable.h has refused the record described by
+// `format`, and the state loaded so far. Either that function or the file is
+// wrong. Returns false.
 __attribute__((format(printf, 2, 3))) static bool
 refuse(struct loading *l, const char *format, ...)
 {
@@ -62,7 +62,7 @@ refuse(struct loading *l, const char *format, ...)
 
 static bool load_vote(struct loading *l, const Raft__SavedVote *saved)
 {
-    // Disks of earlier releases name none.
+    // Disks of earlier releases record no owner.
     if (saved->owner[0] != '\0' && strcmp(saved->owner, l->owner) != 0) {
         log_error("raft", "this is the disk of %s, and not of %s", saved->owner,
                   l->owner);
@@ -122,7 +122,7 @@ static int load_record(void *loading, struct slice bytes)
     return loaded ? ERR_OK : ERR_PROTO;
 }
 
-// An error of the disk in words, with what to do about it.
+// Describes a disk error, and what to do about it.
 static const char *reason(int err, bool is_refused)
 {
     if (err == ERR_FULL)
@@ -238,7 +238,7 @@ static void add_snapshot(struct storage *s)
     piece.last_included_term = s->snapshot->message.term;
     Raft__Record record = RAFT__RECORD__INIT;
     record.snapshot = &piece;
-    while (!piece.done) { // ends: each piece but the last has SNAPSHOT_PIECE
+    while (!piece.done) { // ends: each round consumes a piece of the state
         size_t rest = state.size - (size_t)piece.offset;
         piece.data.data = (uint8_t *)state.data + piece.offset;
         piece.data.len = rest < SNAPSHOT_PIECE ? rest : SNAPSHOT_PIECE;
@@ -253,7 +253,7 @@ int storage_write(struct storage *s)
     if (s->snapshot != NULL)
         journal_restart(s->journal);
     if (s->snapshot != NULL || s->unsaved.vote_changed)
-        add_vote(s); // first: no entry is from a later term
+        add_vote(s); // first, so no entry's term is ahead of the saved term
     if (s->snapshot != NULL)
         add_snapshot(s);
     for (size_t i = 0; i < s->count; i++)

@@ -1,14 +1,14 @@
 // storage.h - the disk of a Raft server.
 //
 // The persistent state of the core (durable.h) is in one journal. Changes are
-// appended to it, and all changes that are made during one flush share the
-// next. A new entry replaces all earlier ones from its index on, so entries
-// that conflict need not be deleted. A new snapshot begins the journal again:
+// appended to it; those made during one flush are written together by the next
+// (group commit). A new entry replaces all earlier ones from its index on, so
+// conflicting entries need not be deleted. A new snapshot restarts the journal:
 // current_term and voted_for, the snapshot, and the entries that follow it
-// replace all earlier records in one step.
+// replace all earlier records atomically.
 //
-// One thread writes. It holds the owner's lock only before a write, to collect
-// what is to be written, and after it, to report that this is durable:
+// One thread writes. It holds the server's lock only before a write, to collect
+// the changes, and after it, to report that they are durable:
 //
 //     storage_begin      locked
 //     storage_write      not locked: it waits for the disk
@@ -23,21 +23,21 @@
 struct raft;
 struct storage;
 
-// Opens the directory `path`, which may be missing, and brings the state that
-// it has into `r`, which has just been initialized. `owner` (copied) names the
-// server and the list of all servers, "s1 (of s1,s2,s3)": with the disk of
-// another server, or of another list, votes and majorities would mean nothing.
-// ERR_OK and *out, or an error, after a message: ERR_PROTO if the files are
-// damaged, or have another owner.
+// Opens the directory `path`, which need not exist, and loads its state into
+// `r`, which has just been initialized. `owner` (copied) names this server and
+// all servers, as in "s1 (of s1,s2,s3)": the votes and majorities on another
+// server's or cluster's disk would be meaningless. Returns ERR_OK and *out, or
+// an error, which it logs: ERR_PROTO if the files are damaged or have another
+// owner.
 int storage_open(const char *path, const char *owner, struct raft *r,
                  struct storage **out);
 void storage_close(struct storage *s); // NULL is fine
 
-// Writes what durable_next says. After an error, and a message, the server must
-// not go on: it is not known what its disk has.
+// These two collect and write the changes of durable_next. After an error,
+// which is logged, the server must stop: the contents of its disk are unknown.
 void storage_begin(struct storage *s, struct raft *r);
 int storage_write(struct storage *s);
-// Calls durable_done, except after an error: then `r` must be NULL.
+// Calls durable_done. After a failed write, pass NULL for `r` to skip that.
 void storage_end(struct storage *s, struct raft *r);
 
 uint64_t storage_bytes(const struct storage *s); // on the disk
