@@ -15,7 +15,7 @@
 #include "common/runtime/random.h"
 #include "lab5-causal/server.h"
 
-// The reply, borrowed from *answer; or NULL.
+// Returns the reply, borrowed from *answer, or NULL if the call failed.
 static const Causal__Reply *send_order(struct node *node,
                                        const Causal__Order *order,
                                        struct rpc_answer *answer)
@@ -30,7 +30,7 @@ static const Causal__Reply *send_order(struct node *node,
 // --- For the harness -------------------------------------------------------
 
 struct driven {
-    Causal__Clerk_Service service; // first
+    Causal__Clerk_Service service; // must be first: it is cast
     struct node *node;
 };
 
@@ -58,7 +58,7 @@ static void stop_driven(ProtobufCService *service)
 
 const struct clerks_kind causal_clerks = {start_driven, stop_driven};
 
-// --- For a person ----------------------------------------------------------
+// --- For the command line --------------------------------------------------
 
 // The caller frees out->data, also after an error.
 static char *load_token(struct disk *d, const char *name,

@@ -8,12 +8,12 @@
 
 struct disk;
 
-// Clerks for the harness, which carries their tokens.
+// The clerks that the harness drives. The harness keeps their tokens.
 extern const struct clerks_kind causal_clerks;
 
-// Runs an operation for a person, and prints a Get's values, one on a line.
-// The session and each key's context are kept in `tokens`, at `path`. Returns
-// NULL, or an error message, owned.
+// Runs an operation for `lab5 kv`, and prints a Get's values, one per line. The
+// session and each key's context are kept in `tokens`, at `path`. Returns NULL,
+// or an error message, owned.
 char *clerk_by_hand(struct node *node, struct disk *tokens, const char *path,
                     Causal__Order order);
 

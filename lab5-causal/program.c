@@ -14,12 +14,12 @@
 #include "lab5-causal/server.h"
 
 enum {
-    ASK_MS = 5000,        // for an operation that a person types
-    IDENTITY_BYTES = 256, // more than the options that are kept on a disk
+    ASK_MS = 5000,        // the timeout of `lab5 kv`
+    IDENTITY_BYTES = 256, // enough for a disk's identity: name and peers
 };
 
 struct options {
-    struct arguments beside; // first
+    struct arguments beside; // must be first: it is cast
     const char *cluster, *name, *names, *peers, *server, *disk;
     uint64_t tick_ms;
 };
@@ -35,9 +35,9 @@ static char *own_disk_path(const struct options *o, const char *name,
                                        is_server ? "disk" : "tokens");
 }
 
-// Opens the disk of the node `name`; a client has no `peers`. A disk remembers
-// whose it is, since the vectors on it depend on --peers. 0, or the exit status
-// after a message.
+// Opens the disk of the node `name`; a client has no `peers`. A disk records
+// its owner, since the vectors on it depend on --peers. Returns 0, or prints an
+// error and returns the exit status.
 static int open_own_disk(const struct options *o, const char *name,
                          const char *peers, struct disk **out)
 {
@@ -89,7 +89,7 @@ static int command_kvd(const struct arguments *arguments)
     char *wrong = program_nodes_wrong("peers", o->peers, SERVERS_MAX, o->name);
     if (wrong != NULL)
         return program_complain(&lab5, EXIT_USAGE, wrong);
-    process_interrupted(); // from now on a signal ends it cleanly
+    process_interrupted(); // from now on a signal stops the server cleanly
     struct server_spec spec = {.tick_ms = (int64_t)o->tick_ms};
     char *names = xstrdup(o->peers);
     for (char *rest = names; rest != NULL; spec.count++) {

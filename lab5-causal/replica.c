@@ -112,7 +112,7 @@ static void add_sibling(struct replica *r, const Gossip__Write *w)
     }
     for (struct sibling *s = e->siblings; s != NULL; s = s->rival)
         if (has_dot(&s->context, w))
-            return; // its successor has arrived first
+            return; // the write that replaces it has arrived first
     struct sibling *s = xcalloc(1, sizeof *s + strlen(w->value) + 1);
     s->context = vector_from(w->context, w->n_context);
     gossip__write__init(&s->write);
@@ -144,7 +144,7 @@ static void add_run(struct replica *r, const Gossip__Run *run)
     for (size_t i = r->run_count; i-- > 0;)
         if (r->runs[i]->origin == run->origin &&
             r->runs[i]->first >= run->first)
-            return; // an earlier page had it, too
+            return; // an earlier page already had this run
     r->runs = xrealloc(r->runs, (r->run_count + 1) * sizeof(Gossip__Run *));
     Gossip__Run *copy = r->runs[r->run_count++] = xmalloc(sizeof *copy);
     gossip__run__init(copy);
@@ -160,7 +160,7 @@ void replica_absorb(struct replica *r, const Gossip__Delta *d)
     for (size_t i = 0; i < d->n_writes; i++) {
         const Gossip__Write *w = d->writes[i];
         if (has_dot(&r->have, w))
-            continue; // another peer has sent it, too
+            continue; // another peer has already sent this write
         r->have.at[w->origin] = w->number;
         add_sibling(r, w);
     }

@@ -8,33 +8,33 @@
 #include "lab5-causal/server.h"
 
 // SOLUTION BEGIN 5b
-// A write is named by its dot: its origin, and its number there. Invariants:
+// A write is named by its dot: its origin server and its number there. Rules:
 //
 // - For each dot in `have`, the replica has that write or one that replaces it.
 //   So a replaced write leaves the log at once, even if a peer still lacks it.
 // - A context that covers a write also covers that write's context. So the
-//   siblings alone say what has been replaced, even before it has arrived.
-// - With a write, `have` covers all that its origin had: a replica merges only
-//   whole deltas. So it never shows an effect without its cause.
+//   siblings alone show which writes are replaced, even those yet to arrive.
+// - If `have` covers a write, it covers all that its origin had then: a replica
+//   merges only whole deltas. So it never shows an effect without its cause.
 //
 // A dot must never name two writes. That fails if a server's disk is deleted or
-// replaced by an older copy. So each start of a server that writes begins a run
-// with a random id. A dot's lineage is a hash of its origin's runs up to that
-// dot: two writes with the same dot have different lineages. An origin's birth
-// is the lineage of its first write, and tells one store from another.
+// replaced by an older copy. So each incarnation that writes begins a *run*
+// with a random ID. A dot's *lineage* is a hash of its origin's runs up to that
+// dot: two writes with the same dot have different lineages. An origin's
+// *birth* is the lineage of its first write, and identifies the store.
 //
 // The limits count a server's own writes, since it cannot refuse its peers'.
 enum {
     OWN_SIBLINGS_MAX = 128, // of one key
     OWN_BYTES_MAX = 16 << 20,
-    WRITE_OVERHEAD = 256, // bytes that count beside key and value
+    WRITE_OVERHEAD = 256, // bytes charged per write beyond key and value
 };
 
 struct sibling {
     Gossip__Write write; // borrows the entry's key, and the fields below
     struct vector context;
     struct sibling *prev, *next; // in the log of its origin
-    struct sibling *rival;       // the next one of its key
+    struct sibling *rival;       // the next sibling of the same key
     char value[];
 };
 
@@ -44,8 +44,8 @@ struct replica {
     struct hybrid time;
     struct key_entry *entries;
     struct sibling *logs[SERVERS_MAX]; // by origin, oldest first
-    size_t weights[SERVERS_MAX];       // of these, in bytes
-    Gossip__Run **runs;                // those of each origin in their order
+    size_t weights[SERVERS_MAX];       // the bytes in each log
+    Gossip__Run **runs;                // in order within each origin
     size_t run_count;
 };
 void replica_forget_all(struct replica *r);
@@ -55,11 +55,11 @@ struct vector vector_from(const uint64_t *numbers, size_t count);
 uint64_t replica_lineage(const struct replica *r, unsigned origin,
                          uint64_t number);
 
-// The first sibling of a key, or NULL; and the context that replaces them all.
+// A key's first sibling (or NULL), and the context that replaces its siblings.
 struct sibling *replica_siblings(const struct replica *r, const char *key);
 struct vector replica_context(const struct replica *r, const char *key);
 
-// The limit that this new write would exceed, in words; or NULL.
+// Returns a message about the limit that this new write would exceed, or NULL.
 const char *replica_exceeds(const struct replica *r, const Gossip__Write *w);
 
 // The writes that `theirs` lacks, or a page of about `page_bytes`. The result
@@ -70,7 +70,7 @@ void delta_release(Gossip__Delta *d);
 bool delta_is_valid(const Gossip__Delta *d);
 void replica_absorb(struct replica *r, const Gossip__Delta *d); // copies
 
-// A context or a session, as a packed Token. Its checksum includes a context's
+// Packs a context or a session as a Token. A context's checksum includes its
 // key: the context of another key would replace values that its client has
 // never read. A session has the empty key. The result borrows `bytes`.
 ProtobufCBinaryData seal_token(const struct replica *r, struct vector vector,

@@ -25,8 +25,8 @@ struct server_spec {
     int64_t tick_ms;
 };
 
-// Serves causal.Store. `spec` is borrowed until the stop. ERR_OK and *out, or
-// an error.
+// Serves causal.Store. Borrows `spec` until server_stop. Returns ERR_OK and
+// *out, or an error.
 int server_start(const struct server_spec *spec, struct server **out);
 // The caller cancels the node first, which ends its calls. NULL is fine.
 void server_stop(struct server *s);
