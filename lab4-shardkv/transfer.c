@@ -10,8 +10,8 @@
 
 enum {
     // Timeouts, in ticks.
-    QUERY_TICKS = 50,   // the masters: two of them may hang
-    SUBMIT_TICKS = 100, // our own log, which may be busy with large pieces
+    QUERY_TICKS = 50,   // for the masters, two of which may hang
+    SUBMIT_TICKS = 100, // for our own log, which large pieces may slow down
 };
 
 static int64_t after(const struct transfer *t, int64_t ticks)

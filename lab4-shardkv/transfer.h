@@ -1,13 +1,13 @@
 // transfer.h - the three requests that bring a group to its next configuration.
 //
-// Each asks another node something, and puts what it learns into the log of its
-// own group. The mover calls them, again and again, and decides when and which
-// server to ask (mover.h). All of them may be called at several servers of the
-// group at the same time, or once more after they have been successful.
+// Each sends a request to another node, and puts the result into its own
+// group's log. The mover calls them repeatedly, and decides when and which
+// server to ask (mover.h). Any of them may be called at several servers of the
+// group at the same time, or again after it has succeeded.
 //
-// The mover chooses its pauses and its next server by their results, and sees
-// in the group's state what is left to do. So a wrong result, or a wrong
-// verdict in the reply to a Fetch, costs only time (no test checks this).
+// The mover uses their results to choose its pauses and its next server, but
+// reads the remaining work from the group's state. So a wrong result, or a
+// wrong verdict in the reply to a Fetch, costs only time (no test checks this).
 //
 // Read next: mover.h.
 #ifndef LAB4_TRANSFER_H
@@ -23,7 +23,7 @@ struct master_clerk;
 struct node;
 struct replica;
 
-// Who makes the requests: set by mover_start.
+// The context of the three requests, set by mover_start.
 struct transfer {
     struct node *node;
     struct replica *replica; // of our group's log
@@ -31,22 +31,22 @@ struct transfer {
     int64_t tick_ms;
 };
 
-// Given, for the three requests: puts an operation into the log. True: this
-// server has applied it. False: it may still get into the log.
+// A given helper: puts an operation into the log. True: this server has applied
+// it. False: it may still get into the log.
 bool transfer_submit(const struct transfer *t,
                      const Shard__GroupOperation *operation);
 
 // Asks the masters for configuration `number`, and puts it into the log. True:
-// it is there, and this server has applied it (G1 in shards.h decides whether
-// the group adopts it). False: there is no such configuration yet, or the
-// masters or the log gave no answer.
+// this server has applied that entry (G1 in shards.h decides whether the group
+// adopts it). False: there is no such configuration yet, or the masters or the
+// log gave no answer.
 bool transfer_adopt(const struct transfer *t, uint64_t number);
 
 enum transfer_outcome {
-    TRANSFER_FAILED,   // no answer from the server, or not from our log
+    TRANSFER_FAILED,   // the server or our own log gave no answer
     TRANSFER_NOT_YET,  // the donor has not adopted that configuration
     TRANSFER_NO_SHARD, // the donor has no such frozen shard
-    TRANSFER_DONE,     // it is in our log
+    TRANSFER_DONE,     // the result is in our log
 };
 
 // Fetches the next piece of an incoming shard from `server`, one of the

@@ -1,6 +1,6 @@
 // none.c - the open form has neither transactions nor snapshots.
 //
-// Outside of a handout, the commands and the masters refer to both.
+// These stubs let the full tree link: its commands and masters refer to both.
 #include "common/runtime/unsolved.h"
 #include "lab4-shardkv/snapshots/snapshots.h"
 #include "lab4-shardkv/transactions/clerk.h"

@@ -1,4 +1,4 @@
-// state.h - what a group replicates, if you want it apart from the server.
+// state.h - a group's replicated state, if you want it apart from the server.
 #ifndef LAB4_OPEN_STATE_H
 #define LAB4_OPEN_STATE_H
 
@@ -6,17 +6,17 @@
 #include "lab4-shardkv/open/peer.pb-c.h"
 
 // SOLUTION BEGIN 4b
-// In this design shards are pushed, and a group pauses meanwhile.
+// In this design a group pushes shards to their new owners, pausing to do so.
 //
 //  O1  The state of a group follows from its log alone.
 //  O2  A group adopts configurations in order. Until it has sent and received
-//      all shards of one, it serves no client and adopts no other.
+//      all shards of the current one, it serves no client and adopts no other.
 //  O3  A shard stays with its last owner until another group is assigned it.
 //  O4  A parcel counts only in the configuration that moves it, and once.
 //  O5  The sender deletes a shard when the receiver's log has it.
 //
 // There is no deadlock: the groups with the lowest configuration can always
-// deliver their parcels, and by O2 their senders have not gone on.
+// deliver their parcels, and by O2 the groups that send to them are waiting.
 
 struct place {
     uint64_t holder; // O3: the shard's last owner; 0: it never had one
@@ -32,7 +32,7 @@ struct group {
 
 bool state_is_arriving(const struct group *g, size_t shard);
 bool state_is_leaving(const struct group *g, size_t shard);
-bool state_is_paused(const struct group *g); // some shard is one of these
+bool state_is_paused(const struct group *g); // a shard is arriving or leaving
 bool state_is_served(const struct group *g, size_t shard);
 bool state_is_current(const struct group *g, const Shardopen__Parcel *p); // O4
 

@@ -1,5 +1,5 @@
-// group_state.h - snapshots of a group: the end of shards.c, which alone
-// includes it, since nothing else knows what a struct shards has.
+// group_state.h - snapshots of a group. Only shards.c includes this file, at
+// its end, because struct shards is private to shards.c.
 #ifndef LAB4_GROUP_STATE_H
 #define LAB4_GROUP_STATE_H
 
@@ -17,14 +17,14 @@
 
 // --- Saving ----------------------------------------------------------------
 
-// The messages of a state, most of which borrow from it.
+// The messages of one snapshot. Most of them borrow from the group's state.
 struct saving {
     Shard__GroupState state;
     Shard__ShardState *shards;
     Kv__State *items; // of the shards
     Shard__FrozenState *frozen;
     Shard__PendingDelete *deletes;
-    Shard__FrozenId *ids; // of both
+    Shard__FrozenId *ids; // of the frozen shards and the pending deletes
     size_t n_ids;
 };
 
@@ -141,7 +141,7 @@ static bool is_donor(Shard__Group *group)
     return group != NULL && config_is_sound(&alone);
 }
 
-// Whether a shard can be in this state in this configuration.
+// Whether shard `i` has a state that the configuration allows.
 static bool is_shard(const Shard__GroupState *state, size_t i)
 {
     const Shard__ShardState *shard = state->shards[i];
@@ -206,7 +206,7 @@ static int take_shard(struct shards *to, size_t i,
     return from->items == NULL ? ERR_OK : kv_from(from->items, &shard->kv);
 }
 
-// The newest is the last one to be added.
+// Adds the oldest first, which restores the order of the list.
 static int take_frozen(struct shards *to, const Shard__GroupState *from)
 {
     for (size_t i = from->n_frozen; i > 0; i--) {
@@ -265,7 +265,7 @@ static int load_group(void *shards, struct slice bytes)
         struct shards old = *s;
         *s = *loaded;
         *loaded = old;
-        loaded->txns = s->txns; // txns_load has changed its own
+        loaded->txns = s->txns; // keep the original, which txns_load updated
         s->txns = old.txns;
     }
     shards_free(loaded);

@@ -29,7 +29,7 @@ static void fill_session(Shard__MasterSession *out, const Kv__Session *session,
 static void save_master(void *master, struct buf *out)
 {
     const struct sessions *answers = master_answers(master);
-    Kv__State list; // who has a session; the answers in it mean nothing
+    Kv__State list; // lists the sessions; ignore the answers in it
     kv__state__init(&list);
     sessions_fill(answers, &list);
     size_t count = list.n_sessions;
@@ -72,7 +72,7 @@ static bool are_sound(const Shard__MasterState *state, size_t shards)
     return state->n_configs > 0;
 }
 
-// As sessions_take, for one session with another kind of answer.
+// Like sessions_take, for one session whose answer is a MasterAnswer.
 static int take_session(struct sessions *to, const Shard__MasterSession *from)
 {
     bool answered = from->answer != NULL;
@@ -110,7 +110,7 @@ static int load_master(void *master, struct slice bytes)
         err = take_session(answers, state->sessions[i]);
     if (err == ERR_OK) {
         master_replace(master, state->configs, state->n_configs, answers);
-        state->configs = NULL; // they are the master's now
+        state->configs = NULL; // the master owns them now
         state->n_configs = 0;
     } else {
         sessions_free(answers);

@@ -1,9 +1,9 @@
 // none.c - a master and a group without snapshots.
 //
-// The master.c and shards.c of a submission come from a handout, which has
-// nothing of this directory. Their servers run on Paxos and need no snapshot,
-// but the programs are linked with the rest of it. These functions count only
-// where no others have their names.
+// A submission's master.c and shards.c come from a handout, which omits this
+// directory. Those servers run on Paxos and need no snapshots, but the programs
+// still link the directory. These weak definitions fill in the missing
+// functions.
 #include <stdlib.h>
 
 #include "lab4-shardkv/master.h"

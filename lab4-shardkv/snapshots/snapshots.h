@@ -1,8 +1,8 @@
-// snapshots.h - masters and groups on a Raft log: their states as bytes.
+// snapshots.h - saves and loads masters and groups that run on a Raft log.
 //
-// A snapshot is a packed message of snapshots.proto. Whatever is loaded has
-// been checked first: a state that no sequence of operations leads to is
-// refused as a whole, and then nothing changes.
+// A snapshot is a packed message of snapshots.proto. Loading validates it
+// first: a state that no sequence of operations could produce is refused as a
+// whole, and nothing changes.
 #ifndef LAB4_SNAPSHOTS_H
 #define LAB4_SNAPSHOTS_H
 
@@ -11,7 +11,7 @@
 struct master;
 struct shards;
 
-// For the engine of a replica whose state this is (borrowed).
+// Each returns the engine_spec.snapshots for its state (borrowed).
 struct snapshots master_snapshots(struct master *m);
 struct snapshots group_snapshots(struct shards *s);
 

@@ -1,5 +1,5 @@
-// answers.c - the answers of transactions in the sessions of their lowest
-// shards.
+// answers.c - records each transaction's answer in its session, which is in the
+// lowest shard of its keys.
 #include <stdlib.h>
 
 #include "common/kv/machine.h"
@@ -17,7 +17,7 @@ void txns_record(struct txns *t, const Txn__Transaction *txn,
     if (sessions_find(sessions, txn->client, txn->sequence, &old) !=
         SESSIONS_NEW)
         return;
-    // Shards move with Kv.Answers, so that is what it is packed in.
+    // Sessions move between groups as Kv.Answers, so wrap the answer in one.
     Kv__Answer outer = KV__ANSWER__INIT;
     outer.value.len = txn__answer__get_packed_size(answer);
     outer.value.data = xmalloc(outer.value.len + 1);

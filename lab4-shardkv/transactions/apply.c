@@ -28,9 +28,9 @@ static Txn__Answer *begin(struct txns *t, const Txn__Begin *begin)
                                      : ops_answer(status);
 }
 
-// txns_decide answers OVER both after an abort and if it comes too late,
-// perhaps after a commit. A coordinator must tell them apart: the first becomes
-// AGAIN.
+// txns_decide answers OVER both after an abort and if the Decide is too late,
+// perhaps after a commit. A coordinator must tell these apart, so an abort
+// becomes AGAIN here.
 static Txn__Answer *apply_decide(struct txns *t, const Txn__Decide *decide)
 {
     const Txn__Part *part = part_find(t, decide->number);
@@ -48,8 +48,8 @@ static bool is_sound(const Txn__PrepareRequest *prepare)
            ops_check(prepare->txn) == TXN__STATUS__OK;
 }
 
-// Applies an entry of log.proto. The answer, owned; NULL: there is none, or the
-// entry is malformed.
+// Applies an entry of log.proto. Returns the answer (owned), or NULL if there
+// is no answer or the entry is malformed.
 static Txn__Answer *run(struct txns *t, const Txn__Entry *entry)
 {
     switch (entry->what_case) {
@@ -80,8 +80,8 @@ static Txn__Answer *run(struct txns *t, const Txn__Entry *entry)
     }
 }
 
-// A client's operation or a configuration, while transactions are here. False:
-// it is not in their way.
+// Handles a configuration or a blocked client operation while transactions are
+// in progress. Returns false if group_log_apply should handle the entry.
 static bool intercept(struct txns *t, const Txn__Entry *entry,
                       struct buf *reply)
 {
@@ -92,12 +92,12 @@ static bool intercept(struct txns *t, const Txn__Entry *entry,
     else if (entry->what_case != TXN__ENTRY__WHAT_CLIENT ||
              !locks_block(t, entry->client))
         return false;
-    if (reply != NULL) // without `client`: it must wait
+    if (reply != NULL) // an answer without `client` means "blocked"
         replica_append(&answer.base, reply);
     return true;
 }
 
-// Is it one of those that only log.proto has? They begin with their field.
+// Whether this is a transaction's entry. Its first byte has the field number.
 static bool is_of_transactions(struct slice operation)
 {
     enum { FIELD_SHIFT = 3, FIRST = 6 };
@@ -140,7 +140,7 @@ bool txn_log_apply(void *shards, struct slice operation, struct buf *reply)
     uint64_t before = number_of(shards);
     bool answered = apply(shards, operation, reply);
     uint64_t now = number_of(shards);
-    if (now != before) // whichever entry has freed the last key in its way
+    if (now != before) // any entry that frees locks may cause the adoption
         log_info("shards", "configuration %" PRIu64 " adopted", now);
     return answered;
 }

@@ -1,6 +1,6 @@
 // choice.h - which server a clerk sends a transaction to.
 //
-// `clerk`: as clerk_kind.start returns it. Read next: clerk.h.
+// `clerk` is the result of clerk_kind.start. Read next: clerk.h.
 #ifndef LAB4_TXN_CHOICE_H
 #define LAB4_TXN_CHOICE_H
 
@@ -9,17 +9,17 @@
 
 #include "lab4-shardkv/transactions/api.pb-c.h"
 
-// The lowest shard of the keys. Its group is the coordinator group.
+// Returns the lowest shard of the keys. Its group is the coordinator group.
 size_t choice_shard(const Shard__Config *config, Txn__Operation *const *ops,
                     size_t count);
 
-// A call to this group of the clerk's configuration has timed out: chooses the
-// server for the next call, as probe_after_miss does.
+// Chooses the next server of `group` after a call has timed out, as
+// probe_after_miss does. `group` belongs to the clerk's configuration.
 void choice_after_miss(void *clerk, const Shard__Group *group, int64_t tick_ms,
                        int64_t deadline_ms);
 
 // Follows the hints in a group's answer: timeouts grow with the group's round
-// trip, and the clerk changes to the leader if a probe reaches it.
+// trip, and the clerk switches to the leader if a probe reaches it.
 void choice_follow(void *clerk, const Shard__Group *group,
                    const Txn__Answer *answer, int64_t deadline_ms);
 

@@ -14,9 +14,9 @@
 #include "lab4-shardkv/transactions/ops.h"
 
 enum {
-    // For one call, in ticks: the server may wait so long for votes.
+    // The timeout of one call: longer than the server's wait for votes.
     TRY_TICKS = VOTE_TICKS + 10,
-    // The end of a call that is kept free of waiting for locks.
+    // The last ticks of a call are reserved for the commit, not for locks.
     COMMIT_TICKS = 20,
 };
 
@@ -26,8 +26,8 @@ struct attempt {
     Txn__Transaction txn;
     Txn__Timestamp age;
     size_t shard;      // the lowest one: its session numbers the transaction
-    bool may_have_run; // an attempt without an answer, or with WAIT
-    size_t failures;   // of servers
+    bool may_have_run; // an attempt got no answer, or WAIT
+    size_t failures;   // calls that got no answer
     bool waits;        // the last answer was WAIT
 };
 
@@ -37,9 +37,9 @@ static size_t shard_of(const Txn__Operation *op, const Shard__Config *config)
                            config->n_owners);
 }
 
-// Sets the group of each operation, and the list of groups, by the
-// configuration that the clerk has. False: a shard is unassigned. The list is
-// owned by `a`, the groups in it are borrowed.
+// Sets each operation's group, and the list of groups, from `config`. Returns
+// false if a shard is unassigned. `a` owns the list, but borrows the groups in
+// it.
 static bool find_groups(struct attempt *a, const Shard__Config *config)
 {
     Txn__Transaction *txn = &a->txn;
@@ -78,7 +78,7 @@ static void keep_timestamp(struct attempt *a, const Txn__Timestamp *timestamp)
     a->txn.age = &a->age;
 }
 
-// One call to a server of the group that has the lowest shard.
+// Calls one server of the coordinator group.
 static Txn__Answer *call(struct attempt *a, int64_t deadline_ms)
 {
     static const struct rpc_method method = {&txn__transactions__descriptor,
@@ -110,9 +110,9 @@ static Txn__Answer *call(struct attempt *a, int64_t deadline_ms)
     return answer;
 }
 
-// What to do with an answer, which it takes: returns it if it is final, else
-// NULL, and the transaction is sent again. *is_lost: its session has expired
-// after an attempt that may have run.
+// Takes ownership of `answer`, and returns it if it is final. Otherwise returns
+// NULL, and the transaction is sent again. Sets *is_lost if the session has
+// expired after an attempt that may have run.
 static Txn__Answer *judge(struct attempt *a, Txn__Answer *answer,
                           int64_t deadline_ms, bool *is_lost)
 {
@@ -132,7 +132,7 @@ static Txn__Answer *judge(struct attempt *a, Txn__Answer *answer,
     // SOLUTION END
 }
 
-// One attempt. The answer, owned, if it is final, else NULL.
+// Makes one attempt. Returns the answer (owned) if it is final, else NULL.
 static Txn__Answer *try(struct attempt *a, int64_t deadline_ms, bool *is_lost)
 {
     if (!find_groups(a, clerk_parts(a->clerk).config)) {
@@ -184,7 +184,7 @@ Txn__Answer *txn_clerk_run(void *clerk, Txn__Operation **ops, size_t count,
 // --- Driven by a test ------------------------------------------------------
 
 struct driven {
-    Txn__Clerk_Service service; // first
+    Txn__Clerk_Service service; // must be first: it is cast
     void *clerk;
 };
 

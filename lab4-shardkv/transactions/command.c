@@ -25,19 +25,19 @@
 
 enum {
     EXIT_UNKNOWN = 3,
-    EXIT_UNPRINTED = 4, // a script must not take that for a refusal
+    EXIT_UNPRINTED = 4, // committed; a script must not see a refusal
 };
 
 // The operations of a command line, one for each key.
 struct ops {
     Txn__Operation acts[OPS_MAX];
     Txn__Operation *list[OPS_MAX]; // sorted by key after parsing
-    const char **gets;             // to be printed, in the order of the words
+    const char **gets;             // the keys to print, in command-line order
     size_t count;
     size_t n_gets;
 };
 
-// --- Reading the words -----------------------------------------------------
+// --- Parsing the arguments -------------------------------------------------
 
 static ProtobufCBinaryData bytes_of(const char *text)
 {
@@ -49,8 +49,8 @@ static bool has_key(const Txn__Operation *op, const char *key)
     return slice_equal(slice_of(op->key.data, op->key.len), slice_text(key));
 }
 
-// The operation of a key: `if`, `get` and `put` of one key are one operation.
-// NULL: there are too many.
+// Finds or adds the operation for `key`: its `if`, `get` and `put` share one.
+// Returns NULL if there are too many keys.
 static Txn__Operation *op_of(struct ops *a, const char *key)
 {
     for (size_t i = 0; i < a->count; i++)
@@ -65,12 +65,12 @@ static Txn__Operation *op_of(struct ops *a, const char *key)
     return op;
 }
 
-// What may be said of a key: VERB KEY, or VERB KEY LINK, and maybe a value.
+// The syntax of a clause: VERB KEY or VERB KEY LINK, and perhaps a value.
 struct form {
     const char *verb;
     const char *link; // NULL: none
-    size_t words;     // all of them
-    bool has_value;   // the last one
+    size_t words;     // the length of the clause
+    bool has_value;   // its last word is a value
 };
 static const struct form forms[] = {
     {"if", "=", 4, true},
@@ -79,7 +79,7 @@ static const struct form forms[] = {
     {"put", NULL, 3, true},
 };
 
-// The form in which these words begin; NULL: none.
+// Returns the form of the first clause in `words`, or NULL if none matches.
 static const struct form *form_of(const char *const *words, size_t count)
 {
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
@@ -91,7 +91,7 @@ static const struct form *form_of(const char *const *words, size_t count)
     return NULL;
 }
 
-// False: it was said before.
+// Returns false if the key already has such an `if` or `put`.
 static bool set_op(struct ops *a, Txn__Operation *op, const struct form *f,
                    const char *const *words)
 {
@@ -113,7 +113,7 @@ static bool set_op(struct ops *a, Txn__Operation *op, const struct form *f,
     return is_first;
 }
 
-// Adds what the words say. NULL, or what is wrong; owned.
+// Adds one clause. Returns NULL, or an error message (owned).
 static char *add_op(struct ops *a, const struct form *f,
                     const char *const *words)
 {
@@ -141,11 +141,11 @@ static int by_key(const void *a, const void *b)
                        *(Txn__Operation *const *)b);
 }
 
-// NULL, or what is wrong; owned.
+// Parses all clauses. Returns NULL, or an error message (owned).
 static char *read_words(struct ops *a, const char *const *words, size_t count)
 {
     size_t at = 0;
-    do { // ends: each form has words
+    do { // ends: each clause consumes words
         const struct form *f = form_of(&words[at], count - at);
         if (f == NULL)
             return xasprintf("%s%s%s: expected if KEY = VALUE, if KEY absent, "
@@ -171,7 +171,7 @@ static void print_found(FILE *out, const Txn__Found *found)
         return;
     }
     fprintf(out, "= ");
-    if (found->value.len > 0) // else there is no data either
+    if (found->value.len > 0) // otherwise `data` is NULL
         fwrite(found->value.data, 1, found->value.len, out);
 }
 
@@ -180,7 +180,7 @@ static int print_gets(const struct ops *a, const Txn__Answer *answer)
 {
     for (size_t i = 0; i < a->n_gets; i++) {
         size_t op = 0;
-        while (!has_key(a->list[op], a->gets[i])) // ends: it has an operation
+        while (!has_key(a->list[op], a->gets[i])) // ends: each get has an op
             op++;
         printf("%s ", a->gets[i]);
         print_found(stdout, answer->found[op]);
@@ -218,11 +218,11 @@ static int print_answer(const struct ops *a, const Txn__Answer *answer)
 
 // --- Without an answer -----------------------------------------------------
 
-// What has held the transaction up last.
+// The latest reason why the transaction has not finished.
 struct obstacle {
     enum { NO_MASTERS, NO_COORDINATOR, NO_VOTE, NO_OWNER, LOCKS } kind;
-    uint64_t gid;    // of NO_VOTE
-    bool has_called; // a coordinator
+    uint64_t gid;    // NO_VOTE: the silent group
+    bool has_called; // a call to a coordinator has ended
     int64_t
         last_tick_ms; // a call that ends later was cut short by the deadline
 };
@@ -251,7 +251,7 @@ static void note_obstacle(void *obstacle, const char *to,
     }
 }
 
-// Owned.
+// Describes the obstacle. The caller frees the text.
 static char *obstacle_text(const struct obstacle *o, const struct ops *a,
                            const Shard__Config *config)
 {

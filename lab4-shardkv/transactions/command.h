@@ -4,9 +4,9 @@
 
 struct arguments;
 
-// The exit status: 0 committed; 1 a condition did not hold, or a limit was
-// exceeded: nothing was written; 2 the words are invalid; 3 the outcome is
-// unknown.
+// Returns the exit status: 0 committed; 1 nothing was written, because a
+// condition failed or a limit was exceeded; 2 invalid arguments; 3 no answer; 4
+// committed, but the output could not be printed.
 int command_txn(const struct arguments *arguments);
 
 #endif

@@ -52,11 +52,11 @@ uint64_t coordinator_low(const struct coordinator *c)
 struct collecting {
     const Txn__Transaction *txn;
     struct neighbors *neighbors;
-    Txn__Answer **votes;   // of each of its groups; NULL: missing
+    Txn__Answer **votes;   // one for each of txn->groups; NULL: missing
     Txn__Answer *decision; // NULL: none yet
 
-    // Of the current gather.
-    size_t asked[RPC_GATHER_MAX]; // the groups
+    // For the current call of rpc_gather.
+    size_t asked[RPC_GATHER_MAX]; // indexes into txn->groups
     struct neighbor called[RPC_GATHER_MAX];
     int64_t cut_short_ms; // from then on, a failure is not the server's fault
     bool must_pause; // a group waits for locks, or all its servers have failed
@@ -192,13 +192,13 @@ Txn__Answer *coordinator_decide(const struct coordinator *c,
 
 // --- From a client ---------------------------------------------------------
 
-// One call of a client.
+// The state of one client request.
 struct run {
     Txn__Transaction txn;
     Txn__Timestamp age;
-    int64_t locks_ms; // the end of waiting for locks at the coordinator group,
-    int64_t votes_ms; // for votes,
-    int64_t deadline_ms; // and of the call
+    int64_t locks_ms;    // when to stop waiting for this group's locks
+    int64_t votes_ms;    // when to stop waiting for votes
+    int64_t deadline_ms; // when the client stops waiting
     bool may_have_run;   // another coordinator has decided the last attempt
 };
 
@@ -264,5 +264,5 @@ Txn__Answer *coordinator_run(const struct coordinator *c,
     if (answer->status != TXN__STATUS__WAIT || request->wait_ms > 0)
         return answer;
     txn__answer__free_unpacked(answer, NULL);
-    return NULL; // this client does not know WAIT
+    return NULL; // with wait_ms 0, the client does not accept WAIT
 }

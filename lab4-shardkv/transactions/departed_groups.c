@@ -8,12 +8,12 @@
 
 enum {
     // In ticks.
-    QUERY_TICKS = 50, // the masters: two of them may hang
-    GET_TICKS = 5,    // a server
+    QUERY_TICKS = 50, // for the masters, two of which may hang
+    GET_TICKS = 5,    // for one server of a group
 };
 
-// A Get goes through the group's log, and is refused if the group does not
-// serve the key there.
+// Tests ownership with a Get: it goes through the group's log, and is refused
+// if the group does not serve the key at that point.
 static bool serves(const struct departed *d, const Shard__Group *group,
                    ProtobufCBinaryData key)
 {

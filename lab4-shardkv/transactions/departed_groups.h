@@ -16,9 +16,9 @@ struct departed {
     struct master_clerk *masters; // used by one thread
 };
 
-// Do other groups serve all shards that the transaction needed of group `gid`?
-// Asks the masters for the owners of these shards, and then the owners. Their
-// answers come from their logs, so none is stale.
+// Whether other groups now serve all shards that the transaction used in group
+// `gid`. Asks the masters for the owners of these shards, and then asks the
+// owners, whose answers go through their logs and so are not stale.
 bool departed_from(const struct departed *d, const Txn__End *end, uint64_t gid);
 
 #endif

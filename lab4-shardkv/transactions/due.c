@@ -50,7 +50,7 @@ bool due_since(struct due *d, const Txn__Number *number, enum due_kind kind,
     return d->now_ms >= s.first_ms + ticks * d->tick_ms + d->delay_ms;
 }
 
-// X13: a part without a mark that has been here for too long.
+// X13: checks whether an unwounded subtransaction has been here too long.
 static void look_for_forgotten(struct due *d, const struct txns *t,
                                const Txn__Part *part)
 {

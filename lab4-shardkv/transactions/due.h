@@ -13,41 +13,41 @@
 struct txns;
 
 enum {
-    // In ticks, after this server has first seen it.
+    // In ticks since this server first saw the subtransaction.
     DUE_ORPHAN_TICKS = 50, // longer than a coordinator may take
     DUE_STRAY_TICKS = 200,
 };
 
-// What a transaction was when a server saw it.
+// The state in which a scan (due_look) found a transaction.
 enum due_kind { DUE_ENDED, DUE_HELD, DUE_WOUNDED };
 
 struct due {
-    // Set by the owner.
+    // Set by the caller.
     int64_t tick_ms;
-    int64_t delay_ms; // X13: so much later than the first server
+    int64_t delay_ms; // X13: this server's delay after the first server
 
     // Set by due_look, owned.
-    Txn__End **ends; // ours, not yet confirmed
+    Txn__End **ends; // this group's unconfirmed decisions
     size_t n_ends;
-    Txn__Answer **orphans; // ours: votes without a coordinator
+    Txn__Answer **orphans; // this group's votes whose coordinator seems gone
     size_t n_orphans;
-    Txn__Part **strays; // of other groups: in the way of older parts, or here
-    size_t n_strays;    // for very long
+    Txn__Part **strays; // coordinated by other groups, and wounded or stale
+    size_t n_strays;
 
     int64_t now_ms;          // when due_look was called
-    struct sighting *before; // all that was there the time before
+    struct sighting *before; // the transactions that the previous scan found
     size_t n_before;
-    struct sighting *seen; // and that time
+    struct sighting *seen; // the transactions that this scan has found
     size_t n_seen;
 };
 
-// Reads the group's state. `hurry`: all ends are due now.
+// Scans the group's state. With `hurry`, all decisions are due at once.
 void due_look(struct due *d, const struct txns *t, bool hurry);
 void due_release(struct due *d);
 
-// Within due_look: has this server seen the transaction, as this kind, for so
-// many ticks? This also notes that it is there. May be called any number of
-// times.
+// For use during due_look: returns whether this server has seen the transaction
+// in state `kind` for `ticks` ticks. Also records that this scan has found it.
+// May be called any number of times.
 bool due_since(struct due *d, const Txn__Number *number, enum due_kind kind,
                int64_t ticks);
 

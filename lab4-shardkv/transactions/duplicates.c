@@ -30,7 +30,7 @@ Txn__Answer *repeats_prepare(const struct replica *r,
                              const Txn__PrepareRequest *request)
 {
     struct prepare p = {.number = request->number};
-    if (p.number != NULL) // else it is malformed
+    if (p.number != NULL) // otherwise the request is malformed
         rsm_read_local(replica_rsm(r), look_for_vote, &p);
     return p.answer;
 }

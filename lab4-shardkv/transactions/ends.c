@@ -5,7 +5,7 @@
 #include "lab4-shardkv/transactions/ops.h"
 #include "lab4-shardkv/transactions/txns_private.h"
 
-// Removes a group from those that the end of a transaction waits for.
+// Removes a group from the participants that have yet to confirm a decision.
 static void drop_group(Txn__Transaction *txn, uint64_t gid)
 {
     for (size_t i = 0; i < txn->n_groups; i++)
@@ -43,7 +43,7 @@ void ends_add(struct txns *t, Txn__Part *part, bool commit)
     t->state->ends[t->state->n_ends++] = end;
 }
 
-// The index of an end, or n_ends.
+// Returns the index of a transaction's decision in state->ends, or n_ends.
 static size_t find_end(const struct txns *t, uint64_t count)
 {
     size_t at = 0;
@@ -62,7 +62,7 @@ void txns_confirm(struct txns *t, const Txn__Confirm *confirm)
     for (size_t i = 0; i < confirm->n_endings; i++) {
         size_t at = find_end(t, confirm->endings[i]->count);
         if (at == t->state->n_ends)
-            continue; // another server was first
+            continue; // another server has already confirmed it
         Txn__End *end = t->state->ends[at];
         drop_group(end->txn, confirm->endings[i]->gid);
         if (end->txn->n_groups > 0)
@@ -72,7 +72,7 @@ void txns_confirm(struct txns *t, const Txn__Confirm *confirm)
     }
 }
 
-// How many ends has this group still to confirm?
+// Counts the decisions that group `gid` has yet to confirm.
 static size_t count_ends(const struct txns *t, uint64_t gid)
 {
     size_t count = 0;

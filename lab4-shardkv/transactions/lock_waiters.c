@@ -13,7 +13,7 @@
 struct tickets {
     struct mutex lock;   // guards the rest, and all open tickets
     struct ticket *open; // the newest first
-    uint64_t last;       // number; begins anywhere, so that servers differ
+    uint64_t last;       // last number issued; each server starts at random
     bool stopped;
 };
 
@@ -64,7 +64,7 @@ void tickets_close(struct tickets *t, struct ticket *ticket)
 {
     mutex_lock(&t->lock);
     struct ticket **at = &t->open;
-    while (*at != ticket) // ends: it is open
+    while (*at != ticket) // ends: the ticket is in the list
         at = &(*at)->next;
     *at = ticket->next;
     mutex_unlock(&t->lock);

@@ -1,8 +1,8 @@
 // lock_waiters.h - threads of this server that wait for locks.
 //
-// An entry that may have to wait has a ticket. When the group's log gets so far
-// that the part has its locks, each server of the group gives the answer to the
-// thread that waits with this ticket, if it is one of its own.
+// An entry that may have to wait carries a *ticket*, which names the waiting
+// thread. When a later entry grants the locks, every server of the group
+// computes the answer, and the server that issued the ticket wakes that thread.
 //
 // Any thread.
 //
@@ -25,17 +25,17 @@ struct ticket { // on the stack of the thread that waits
 };
 
 struct tickets *tickets_new(void);
-void tickets_free(struct tickets *t); // no ticket is open; NULL is fine
+void tickets_free(struct tickets *t); // close all tickets first; NULL is fine
 
-// Sets *ticket. Call it before the entry is submitted: the answer may come
-// before the submission returns.
+// Initializes *ticket. Call it before the entry is submitted: the answer may
+// come before the submission returns.
 void tickets_open(struct tickets *t, struct ticket *ticket);
-// The answer, owned; NULL: none by the deadline, or tickets_stop was called.
+// Returns the answer (owned), or NULL at the deadline or after tickets_stop.
 Txn__Answer *tickets_wait(struct tickets *t, struct ticket *ticket,
                           int64_t deadline_ms);
 void tickets_close(struct tickets *t, struct ticket *ticket);
 
-// For txns_on_answer; the answer is borrowed.
+// The callback for txns_on_answer; the answer is borrowed.
 void tickets_answer(void *tickets, uint64_t number, const Txn__Answer *answer);
 
 void tickets_stop(struct tickets *t); // ends all waits, now and later

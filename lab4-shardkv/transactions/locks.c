@@ -20,8 +20,8 @@ static bool is_older(const Txn__Part *a, const Txn__Part *b)
     return x->gid != y->gid ? x->gid < y->gid : x->count < y->count;
 }
 
-// Do they share a key of this group that one of them writes? X3. Both have
-// their operations in the order of the keys.
+// X3: whether `a` and `b` share a key of this group that one of them writes.
+// Both have their operations sorted by key.
 static bool conflicts(const struct txns *t, const Txn__Part *a,
                       const Txn__Part *b)
 {
@@ -54,7 +54,7 @@ static bool is_blocked(const struct txns *t, const Txn__Part *part)
     // SOLUTION END
 }
 
-// X5. True: locks have been freed.
+// X5. Returns true if locks have been freed.
 static bool wound_younger(struct txns *t, const Txn__Part *part)
 {
     // SOLUTION BEGIN T2; stub: return not_yet("T2 wound_younger"), false;
@@ -77,7 +77,7 @@ static bool wound_younger(struct txns *t, const Txn__Part *part)
 
 // --- Getting the locks -----------------------------------------------------
 
-// Must it hold its locks until other groups have voted? X16
+// Whether `part` has to hold its locks until other groups have voted (X16).
 static bool needs_votes(const struct txns *t, const Txn__Part *part)
 {
     return !txns_is_coordinator(t, part) || part->txn->n_groups > 1;
@@ -94,7 +94,7 @@ Txn__Answer *locks_vote(const struct txns *t, const Txn__Part *part)
     return vote;
 }
 
-// A single operation whose key is free.
+// Runs a single operation whose key is unlocked.
 static Txn__Answer *run_single(struct txns *t, Txn__Part *part)
 {
     Kv__Answer answer;
@@ -108,7 +108,7 @@ static Txn__Answer *run_single(struct txns *t, Txn__Part *part)
     return run;
 }
 
-// A part whose keys are all free: it gets its locks, or it runs and is gone.
+// An unblocked subtransaction gets its locks, or it runs and is freed.
 static Txn__Answer *take(struct txns *t, Txn__Part *part)
 {
     if (part->single != NULL)
@@ -151,7 +151,7 @@ Txn__Answer *locks_arrive(struct txns *t, Txn__Part *part)
 }
 
 // SOLUTION BEGIN T1
-// The oldest part that waits and is not blocked; NULL: none.
+// Returns the oldest waiting subtransaction that is not blocked, or NULL.
 static Txn__Part *next_free(const struct txns *t)
 {
     Txn__Part *next = NULL;
@@ -169,7 +169,7 @@ static void wake(struct txns *t)
 {
     // SOLUTION BEGIN T1; stub: not_yet("T1 wake");
     Txn__Part *part = next_free(t);
-    while (part != NULL) { // X14; ends: each time, one part waits no more
+    while (part != NULL) { // X14; ends: each round removes one waiter
         uint64_t ticket = part->ticket;
         part_answer(t, ticket, take(t, part));
         part = next_free(t);
@@ -202,7 +202,7 @@ static void as_transaction(const struct txns *t, const Kv__Operation *operation,
     out->act.gid = t->gid;
     out->acts[0] = &out->act;
     txn__timestamp__init(&out->age);
-    out->age.clock = UINT64_MAX; // younger than all that are here
+    out->age.clock = UINT64_MAX; // younger than every subtransaction here
     txn__transaction__init(&out->txn);
     out->txn.acts = out->acts;
     out->txn.n_acts = 1;
@@ -241,7 +241,7 @@ Txn__Answer *locks_queue(struct txns *t, const Txn__Queue *queue)
         return ops_answer(TXN__STATUS__AGAIN);
     struct one one;
     as_transaction(t, queue->operation, &one);
-    one.txn.age = NULL; // it gets one
+    one.txn.age = NULL; // part_new assigns the timestamp
     Txn__Part *part = part_new(t, NULL, &one.txn, queue->ticket);
     part->single = ops_copy(&queue->operation->base);
     return locks_arrive(t, part);

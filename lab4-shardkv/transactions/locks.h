@@ -1,25 +1,25 @@
-// locks.h - grants locks, queues conflicting parts and breaks deadlocks.
+// locks.h - grants locks, queues conflicting requests and breaks deadlocks.
 //
-// A part locks all its keys in this group at once. Locks are held from the vote
-// to the end, so what conditions have seen stays true (two-phase locking:
-// Eswaran et al., "The Notions of Consistency and Predicate Locks", 1976).
-// Deadlocks are broken by timestamp: an older part wounds a younger one that is
-// in its way (Rosenkrantz et al., "System Level Concurrency Control", 1978).
+// Locks are held from the vote to the decision, so the values that conditions
+// have read cannot change (two-phase locking: Eswaran et al., "The Notions of
+// Consistency and Predicate Locks", 1976). Deadlocks are broken by timestamp:
+// an older transaction *wounds* (aborts) a younger one that blocks it
+// (Rosenkrantz et al., "System Level Concurrency Control", 1978).
 //
-//  X3  A part gets all its locks here in one entry, or it waits and has none.
-//      Two parts conflict if they need the same key here and one of them writes
-//      it. A part is blocked by a held part that conflicts with it, and by an
-//      older waiting one that does.
+//  X3  A subtransaction gets all its locks in one log entry, or it waits and
+//      holds none. Two subtransactions conflict if they need the same key in
+//      this group and one of them writes it. A subtransaction is blocked by a
+//      conflicting one that holds its locks, or that waits and is older.
 //  X4  A transaction gets its timestamp when it first begins, and keeps it in
-//      all further attempts. So each becomes the oldest in the end.
-//  X5  A part that arrives wounds each younger one that is held and conflicts
-//      with it. At the coordinator group, that transaction is aborted at once;
-//      at a participant, its coordinator group is asked, since it may have
-//      committed.
-//  X6  Conditions are looked at when the locks are there. If one does not hold,
-//      the part takes no lock.
-//  X14  When locks are freed, the waiting parts are looked at by timestamp,
-//      again and again, until none can go on.
+//      all further attempts. So it eventually becomes the oldest.
+//  X5  An arriving subtransaction wounds each younger, conflicting one that
+//      holds its locks. If this group coordinates the wounded transaction, it
+//      aborts it at once; otherwise it asks the coordinator group, which may
+//      have committed already.
+//  X6  Conditions are evaluated once the locks are available. If one does not
+//      hold, the subtransaction takes no lock.
+//  X14  When locks are freed, the waiting subtransactions are examined in
+//      timestamp order, repeatedly, until none can proceed.
 //  X16  Single operations, and transactions of one group, run as soon as they
 //      are not blocked, and never hold a lock.
 //
@@ -34,21 +34,21 @@
 
 struct txns;
 
-// A part that is not in the state yet; takes ownership of it. The answer: YES,
-// if it holds its locks; WAIT; or what it has done or been refused.
+// Admits a new subtransaction, and takes ownership of it. Returns YES if it
+// holds its locks, WAIT if it is blocked, or else its result or refusal.
 Txn__Answer *locks_arrive(struct txns *t, Txn__Part *part);
 
-// To be called when locks have been freed, or parts have gone.
+// Call this whenever locks have been freed or subtransactions removed.
 void locks_wake(struct txns *t);
 
-// The part holds its locks: the vote for it.
+// Returns the vote of a subtransaction that holds its locks.
 Txn__Answer *locks_vote(const struct txns *t, const Txn__Part *part);
 
-// Must a single operation wait for the locks of transactions?
+// Whether a single operation (a Get or Put) has to wait for locks.
 bool locks_block(const struct txns *t, const Kv__Operation *operation);
 
-// Runs a single operation, now or when it is its turn: an answer with `single`,
-// WAIT or WRONG_GROUP. NULL: an old duplicate.
+// Runs a single operation, now or when its turn comes. Returns an answer with
+// `single` set, WAIT or WRONG_GROUP; NULL for an old duplicate.
 Txn__Answer *locks_queue(struct txns *t, const Txn__Queue *queue);
 
 #endif

@@ -7,7 +7,7 @@
 #include "lab4-shardkv/transactions/ops.h"
 #include "lab4-shardkv/transactions/txns_private.h"
 
-// All its keys are in shards that this group serves now.
+// All of the subtransaction's keys here are in shards that this group serves.
 bool moves_touch(const struct txns *t, const Txn__Part *part)
 {
     const Shard__Config *next = t->state->next;
@@ -26,8 +26,8 @@ bool moves_touch(const struct txns *t, const Txn__Part *part)
 }
 
 // SOLUTION BEGIN T3
-// Would shards_reconfigure adopt it now? The parts that are here are in shards,
-// so there is a configuration.
+// Whether shards_reconfigure would adopt `next` now. The group has
+// subtransactions, so it has a current configuration.
 static bool is_next(const struct txns *t, const Shard__Config *next)
 {
     const Shard__Config *current = shards_current(t->shards);
@@ -53,7 +53,7 @@ bool moves_configure(struct txns *t, const Shard__Config *next)
         part_answer(t, part->ticket, ops_answer(TXN__STATUS__WRONG_GROUP));
         part_free(part);
     }
-    locks_wake(t); // and adopts it, if nothing is in its way
+    locks_wake(t); // also adopts `next`, unless a lock prevents it
     return true;
     // SOLUTION END
 }
@@ -65,7 +65,7 @@ void moves_adopt(struct txns *t)
         return;
     // SOLUTION BEGIN T3; stub: not_implemented("T3 moves_adopt");
     for (size_t i = 0; i < t->state->n_parts; i++)
-        if (moves_touch(t, t->state->parts[i])) // it is held
+        if (moves_touch(t, t->state->parts[i])) // it holds its locks
             return;
     t->state->next = NULL;
     shards_reconfigure(t->shards, next);

@@ -1,9 +1,9 @@
 // moves.h - shards do not move while their keys are locked.
 //
 //  X15  A configuration that takes away a shard with a locked key waits until
-//      its keys are free. Meanwhile no part locks a key in such a shard or
-//      waits for one: it is sent away with WRONG_GROUP, as are those that wait
-//      there already. So the configuration is adopted soon.
+//      the shard's keys are free. Meanwhile no subtransaction locks or waits
+//      for a key in such a shard: it is refused with WRONG_GROUP, as are those
+//      already waiting. So the configuration is adopted soon.
 //
 // Read next: votes.h.
 #ifndef LAB4_TXN_MOVES_H
@@ -16,14 +16,14 @@
 struct txns;
 
 // As shards_reconfigure, but the group may keep the configuration, and adopt it
-// when no lock is in its way. True: it has adopted or kept it now. False: it
-// does not take it, or has kept it before.
+// when no lock is in its way. True: this call has adopted or kept it. False:
+// the group rejects it, or has kept it before.
 bool moves_configure(struct txns *t, const Shard__Config *next);
 
 // Adopts the configuration that waits, if nothing is in its way.
 void moves_adopt(struct txns *t);
 
-// Has this part a key in a shard that is about to leave?
+// Whether this subtransaction has a key in a shard that is about to leave.
 bool moves_touch(const struct txns *t, const Txn__Part *part);
 
 #endif

@@ -13,9 +13,9 @@ struct record {
     uint64_t gid;
     size_t turn;
     size_t failures;
-    size_t misses[CONFIG_SERVERS_MAX]; // in a row, of each server
-    int64_t avoid_ms; // then it is the first server's turn again
-    int64_t rest_ms;  // the end of the rest
+    size_t misses[CONFIG_SERVERS_MAX]; // consecutive failures of each server
+    int64_t avoid_ms;                  // when to return to the first server
+    int64_t rest_ms;                   // when `rests` ends
     struct record *next;
 };
 
@@ -98,7 +98,7 @@ void neighbors_note(struct neighbors *n, const struct neighbor *called,
     if (answered) {
         *misses = 0;
         r->failures = 0;
-    } else if (r->turn == called->turn) { // else another thread has noted it
+    } else if (r->turn == called->turn) { // else another thread has counted it
         ++*misses;
         r->turn++;
         r->failures++;

@@ -1,9 +1,9 @@
 // neighbors.h - other groups: which of their servers to call, and for how long.
 //
-// All threads of a server share this, so a hung server costs one timeout, and
-// not one for each transaction. After NEIGHBORS_AVOID_TICKS, a group's first
-// server gets another chance: if callers stayed spread over the servers, their
-// proposals would compete permanently.
+// All threads of a server share these records, so a hung server costs one
+// timeout, not one for each transaction. After NEIGHBORS_AVOID_TICKS, a group's
+// first server gets another chance: if callers stayed spread over the servers,
+// their proposals would keep competing.
 //
 // Any thread.
 #ifndef LAB4_TXN_NEIGHBORS_H
@@ -27,8 +27,8 @@ enum {
 struct neighbor {
     const Shard__Group *group; // borrowed
     const char *server;        // to call; borrowed from the group
-    size_t turn;               // its index, modulo the size of the group
-    size_t failures;           // in a row
+    size_t turn;               // the server's index, modulo the group's size
+    size_t failures;           // consecutive failed calls to the group
     bool is_silent;            // all of its servers have failed
     bool rests;                // see neighbors_rest
     int64_t tick_ms; // for the timeout: node_tick_ms, doubled if it is silent
@@ -39,7 +39,7 @@ void neighbors_free(struct neighbors *n); // NULL is fine
 
 struct neighbor neighbors_find(struct neighbors *n, const Shard__Group *group);
 
-// The server that was called has answered, or not.
+// Records whether the server that was called has answered.
 void neighbors_note(struct neighbors *n, const struct neighbor *called,
                     bool answered);
 
@@ -48,8 +48,8 @@ void neighbors_note(struct neighbors *n, const struct neighbor *called,
 void neighbors_follow(struct neighbors *n, const Shard__Group *group,
                       const char *leader);
 
-// While the group is silent, it `rests` for the next NEIGHBORS_REST_TICKS: a
-// thread that serves all groups spends that time on the others.
+// Sets `rests` for the next NEIGHBORS_REST_TICKS, as long as the group is
+// silent. The recovery thread skips a resting group and serves the others.
 void neighbors_rest(struct neighbors *n, const Shard__Group *group);
 
 #endif

@@ -1,9 +1,8 @@
 // none.c - groups and clerks without transactions.
 //
-// The shards.c and clerk.c of a submission come from a handout, which has
-// nothing of this directory. Their servers have no transactions, but the
-// program is linked with the rest of it. These functions count only where no
-// others have their names.
+// A submission's shards.c and clerk.c come from a handout, which omits this
+// directory. Those servers have no transactions, but the program still links
+// the directory. These weak definitions fill in the missing functions.
 #include <stdlib.h>
 
 #include "lab4-shardkv/clerk.h"

@@ -149,7 +149,7 @@ static bool holds(const Txn__Operation *op, const Txn__Found *found)
                slice_equal(slice_from(found->value), slice_from(op->expected));
     case TXN__OPERATION__CONDITION__ABSENT:
         return !found->found;
-    default: // from outside
+    default: // an invalid value from the network
         return false;
     }
 }

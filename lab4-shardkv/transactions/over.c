@@ -7,7 +7,7 @@
 #include "lab4-shardkv/transactions/txns_private.h"
 
 // SOLUTION BEGIN T3
-// NULL: nothing is known of this coordinator group.
+// Returns the record of coordinator group `gid`, or NULL.
 static Txn__Coordinator *find_coordinator(const struct txns *t, uint64_t gid)
 {
     for (size_t i = 0; i < t->state->n_homes; i++)
@@ -58,8 +58,8 @@ bool over_has(const struct txns *t, uint64_t gid, uint64_t count)
 }
 
 // SOLUTION BEGIN T3
-// The coordinator group has forgotten these attempts, and their Prepare was
-// late.
+// Removes the subtransactions below the low-water mark. Their Prepare was late,
+// and the coordinator group has forgotten them.
 static void remove_strays(struct txns *t, const Txn__Coordinator *coord)
 {
     bool freed = false;

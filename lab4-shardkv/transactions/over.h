@@ -1,10 +1,10 @@
 // over.h - remembers ended transactions, so that late messages do nothing.
 //
 //  X11  A participant remembers each attempt that its coordinator group has
-//      ended, also if it has never seen its Prepare: a late one must not lock
+//      ended, even without having seen its Prepare: a late one must not lock
 //      keys, which no message would free. Each message of a coordinator group
-//      has its low-water mark: all attempts below are over, and need not be
-//      remembered one by one.
+//      carries its low-water mark: all attempts below it are over, and need not
+//      be remembered one by one.
 //
 // Read next: moves.h.
 #ifndef LAB4_TXN_OVER_H
@@ -15,11 +15,11 @@
 
 struct txns;
 
-// `low` is the low-water mark of the coordinator group `gid`. Removes the parts
-// below it, since no message will end them. Does nothing if `gid` is our own.
+// Removes the subtransactions below `low`, the low-water mark of coordinator
+// group `gid`: no message will end them. Does nothing if `gid` is our own.
 void over_forget(struct txns *t, uint64_t gid, uint64_t low);
 
-// The transaction `count` of the coordinator group `gid` is over.
+// Records that attempt `count` of the coordinator group `gid` is over.
 void over_add(struct txns *t, uint64_t gid, uint64_t count);
 bool over_has(const struct txns *t, uint64_t gid, uint64_t count);
 

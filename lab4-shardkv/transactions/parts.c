@@ -10,7 +10,7 @@
 #include "lab4-shardkv/transactions/txns_private.h"
 
 enum {
-    // What txns_describe shows.
+    // The limits of txns_describe.
     PARTS_SHOWN = 12,
     KEY_SHOWN = 32, // bytes
 };
@@ -65,7 +65,7 @@ void part_add(struct txns *t, Txn__Part *part)
 void part_remove(struct txns *t, Txn__Part *part)
 {
     size_t at = 0;
-    while (t->state->parts[at] != part) // ends: it is there
+    while (t->state->parts[at] != part) // ends: `part` is in the array
         at++;
     state_close_gap(t->state->parts, at, t->state->n_parts--);
 }
@@ -107,7 +107,7 @@ Txn__Answer *part_join(const struct txns *t, Txn__Part *part, uint64_t ticket)
                       : ops_answer(TXN__STATUS__WAIT);
 }
 
-// --- For a person ----------------------------------------------------------
+// --- Status text -----------------------------------------------------------
 
 static void print_keys(const struct txns *t, const Txn__Part *part, FILE *out)
 {

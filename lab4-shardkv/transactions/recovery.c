@@ -71,7 +71,7 @@ static void note(const struct recovery *e, const struct neighbor *n,
         neighbors_rest(e->spec.coordinator->neighbors, n->group);
 }
 
-// The entry is in the log, and has been applied here.
+// Submits an entry. Returns true if this server has applied it.
 static bool submit(const struct recovery *e, const Txn__Entry *entry)
 {
     const struct coordinator *c = e->spec.coordinator;
@@ -102,8 +102,8 @@ static bool take_reply(void *finishing, size_t i, struct rpc_answer *answer)
     return true;
 }
 
-// Is the group among those that are asked now? It is added if its turn has
-// come: those that answered last time, or else those that did not.
+// Whether this round calls `group`; adds it if so. A `doubtful` round calls the
+// groups whose last call failed, and a normal round calls the others.
 static bool is_asked(struct finishing *f, const Shard__Group *group,
                      bool doubtful)
 {
@@ -164,11 +164,11 @@ static void send_endings(struct finishing *f)
         note(e, &f->asked[i], f->confirmed[i]);
 }
 
-// The participant has confirmed this ending, or it has left: X17.
+// Whether the participant has confirmed this ending, or has left (X17).
 static bool is_confirmed(const struct finishing *f, const Txn__Ending *ending)
 {
     size_t i = 0;
-    while (f->asked[i].group->gid != ending->gid) // ends: it was asked
+    while (f->asked[i].group->gid != ending->gid) // ends: it is in `asked`
         i++;
     if (f->confirmed[i])
         return true;
@@ -176,7 +176,7 @@ static bool is_confirmed(const struct finishing *f, const Txn__Ending *ending)
     if (!neighbor_of(e, f->asked[i].group).is_silent)
         return false;
     size_t end = 0;
-    while (e->due.ends[end]->number->count != ending->count) // ends: as above
+    while (e->due.ends[end]->number->count != ending->count) // ends: it is due
         end++;
     if (!departed_from(&e->departed, e->due.ends[end], ending->gid))
         return false;
@@ -213,10 +213,10 @@ static void finish(struct recovery *e, bool doubtful)
     free(f.list);
 }
 
-// --- Parts that are in the way ---------------------------------------------
+// --- Wounded and stale subtransactions -------------------------------------
 
-// X5: asks the coordinator group of a part to end it. If the coordinator group
-// has done so long ago, the part came too late, and goes.
+// X5: asks the coordinator group to abort a subtransaction. If that group has
+// already forgotten it, its Prepare was late, and this group removes it.
 static void wound(struct recovery *e, const Txn__Part *part)
 {
     static const struct rpc_method method = {&txn__groups__descriptor, "Wound"};

@@ -1,11 +1,11 @@
 // recovery.h - completes transactions after a decision or a crash.
 //
-// Every server of a group has a recovery thread. Each tick, and at once after
-// a decision here, it looks at the group's state and does what is due:
+// Every server of a group has a recovery thread. Each tick, and right after a
+// decision here, the thread scans the group's state and does what is due:
 //
-//   - It sends participants how transactions of this coordinator group have
-//     ended (Finish), and puts their confirmations into the log.
-//   - It asks coordinator groups to abort what blocks older parts (Wound).
+//   - It sends this group's decisions to the participants (Finish), and puts
+//     their confirmations into the log.
+//   - It asks other groups to abort transactions that block older ones (Wound).
 //   - It decides this group's transactions whose coordinator seems gone.
 //
 //  X13  Any server of the group may do this, and two may at once. To save
@@ -13,8 +13,8 @@
 //      one RECOVERY_TAKEOVER_TICKS later than the one before it.
 //  X17  A participant that has left may be shut down before it has confirmed.
 //      If none of its servers answers, and other groups serve all shards that
-//      the transaction had there, the coordinator group itself confirms it: a
-//      shard leaves only unlocked (X15).
+//      the transaction used there, the coordinator group confirms on its
+//      behalf: a shard moves only when it is unlocked (X15).
 //
 // Read next: duplicates.h.
 #ifndef LAB4_TXN_RECOVERY_H
@@ -33,7 +33,7 @@ enum {
 struct recovery_spec {
     const struct coordinator *coordinator; // borrowed until recovery_stop
     uint64_t gid;
-    const char *masters; // names between commas
+    const char *masters; // comma-separated names
     size_t rank;         // of this server in its group: 0, 1, ...
 };
 

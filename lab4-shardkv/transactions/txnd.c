@@ -17,12 +17,12 @@
 #include "lab4-shardkv/transactions/txns.h"
 
 struct clients {
-    Txn__Transactions_Service service; // first
+    Txn__Transactions_Service service; // must be first: it is cast
     struct txnd *txnd;
 };
 
 struct groups {
-    Txn__Groups_Service service; // first
+    Txn__Groups_Service service; // must be first: it is cast
     struct txnd *txnd;
 };
 
@@ -34,7 +34,7 @@ struct txnd {
     struct recovery *recovery;
 };
 
-// Takes ownership of the answer. Without one, the caller retries.
+// Takes ownership of the answer. NULL sends no reply, so the caller retries.
 static void reply_with(const struct coordinator *c, Txn__Answer *answer,
                        Txn__Answer_Closure reply, void *call)
 {
@@ -65,8 +65,8 @@ static void clients_run(Txn__Transactions_Service *service,
 
 // --- Other groups ----------------------------------------------------------
 
-// A request of another group goes into the log even if its caller stops waiting
-// meanwhile (coordinator_log_ms). The caller's next request finds it done
+// Another group's request goes into the log even if its sender stops waiting
+// (coordinator_log_ms). The sender's retry is then answered as a duplicate
 // (duplicates.h).
 
 static const struct coordinator *coordinator_of(Txn__Groups_Service *service)

@@ -1,4 +1,4 @@
-// txnd.h - transactions at a server of a group, as that server needs them.
+// txnd.h - adds the transaction services to a group's server.
 //
 // Read next: clerk.h.
 #ifndef LAB4_TXN_TXND_H
@@ -13,12 +13,12 @@ struct replica;
 struct shards;
 struct txnd;
 
-// For the state machine `shards`, before its log is started.
+// Creates the services for the state machine `shards`, before its log starts.
 struct txnd *txnd_new(struct shards *shards);
 
 struct txnd_spec {
     uint64_t gid;
-    const char *masters; // names between commas
+    const char *masters; // comma-separated names
     size_t rank;         // of this server in its group: 0, 1, ...
     int64_t tick_ms;
 };
@@ -30,8 +30,8 @@ int txnd_start(struct txnd *t, struct node *n, struct replica *r,
 ProtobufCService *txnd_for_clients(struct txnd *t);
 ProtobufCService *txnd_for_groups(struct txnd *t);
 
-// To end it: node_cancel; txnd_stop, which ends all waits for locks;
-// replica_stop; txnd_free. NULL is fine for both.
+// To shut down, call in this order: node_cancel; txnd_stop, which ends all
+// waits for locks; replica_stop; txnd_free. NULL is fine for both.
 void txnd_stop(struct txnd *t);
 void txnd_free(struct txnd *t);
 

@@ -148,7 +148,7 @@ static void finish_one(struct txns *t, uint64_t coord,
 {
     if (ending->gid != t->gid || over_has(t, coord, ending->count))
         return;
-    over_add(t, coord, ending->count); // X11: whether it was here or not
+    over_add(t, coord, ending->count); // X11: even if no Prepare has arrived
     // SOLUTION BEGIN T2; stub: not_implemented("T2 finish_one");
     Txn__Number number = TXN__NUMBER__INIT;
     number.gid = coord;

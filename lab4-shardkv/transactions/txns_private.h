@@ -1,4 +1,4 @@
-// txns_private.h - what the files of the core share.
+// txns_private.h - helpers shared by the files of the core.
 #ifndef LAB4_TXN_TXNS_PRIVATE_H
 #define LAB4_TXN_TXNS_PRIVATE_H
 
@@ -8,49 +8,49 @@
 struct txns {
     struct shards *shards; // the group's data
     uint64_t gid;
-    Txn__State *state; // all that is in a snapshot
+    Txn__State *state; // the replicated state, as saved in snapshots
 
-    // txns_on_answer
+    // Set by txns_on_answer.
     void (*answer)(void *owner, uint64_t ticket, const Txn__Answer *answer);
     void *owner;
 };
 
-// Arrays of messages: room for one more element; and the element `at` of
-// `count` is removed.
+// For an array of `count` pointers: state_grow returns it with room for one
+// more, and state_close_gap removes element `at`.
 void *state_grow(void *array, size_t count);
 void state_close_gap(void *array, size_t at, size_t count);
 
-// Owned; the part has copies. Without a number it gets the next one of this
-// coordinator group, and without a timestamp it begins now.
+// Returns a subtransaction (owned) with copies of the arguments. Assigns this
+// group's next number if `number` is NULL, and a timestamp if `txn` has none.
 Txn__Part *part_new(struct txns *t, const Txn__Number *number,
                     const Txn__Transaction *txn, uint64_t ticket);
 void part_add(struct txns *t, Txn__Part *part);    // takes ownership
 void part_remove(struct txns *t, Txn__Part *part); // the caller owns it
 void part_free(Txn__Part *part);
 Txn__Part *part_find(const struct txns *t, const Txn__Number *number);
-// That of a client's transaction at the coordinator group, if it has begun;
-// else NULL.
+// At the coordinator group, returns the subtransaction with the same client and
+// sequence number as `txn`, or NULL.
 Txn__Part *part_of_session(const struct txns *t, const Txn__Transaction *txn);
 
-// Answers an entry whose part is here already, YES or WAIT: from now on the
-// part has this ticket.
+// Attaches a retry to its existing subtransaction, whose ticket becomes
+// `ticket`. Returns the YES vote, or WAIT.
 Txn__Answer *part_join(const struct txns *t, Txn__Part *part, uint64_t ticket);
 
 // Answers the thread that waits with this ticket, and frees the answer.
 void part_answer(const struct txns *t, uint64_t ticket, Txn__Answer *answer);
 
-// Keeps the answer in the session of the lowest shard, unless its client has
-// gone on.
+// Records the answer in the session of the lowest shard, unless that session is
+// no longer waiting for it.
 void txns_record(struct txns *t, const Txn__Transaction *txn,
                  const Txn__Answer *answer);
-// The answer from the bytes that a session has. BAD_TXN: they are of a Put.
+// Unpacks an answer from a session. BAD_TXN: the bytes are a Put's answer.
 Txn__Answer *txns_recorded(struct slice packed);
 
-// Removes a part that is held at the coordinator group, and keeps its
-// transaction until all participants have confirmed the end: X10.
+// X10: removes and frees a subtransaction that holds its locks at the
+// coordinator group, and keeps the decision until all participants confirm it.
 void ends_add(struct txns *t, Txn__Part *part, bool commit);
 bool ends_has(const struct txns *t, uint64_t count);
-// Is there room for another transaction of these groups?
+// Whether the limits of txns.h allow this transaction to begin.
 bool ends_allow(const struct txns *t, const Txn__Transaction *txn);
 
 #endif

@@ -15,8 +15,8 @@ Txn__Answer *votes_again(const Txn__Transaction *txn)
 }
 
 // SOLUTION BEGIN T2
-// What all operations have found, in their order. Each group has voted with its
-// own, in the same order.
+// Merges the values that the groups have read into the order of the operations.
+// Each vote lists its own group's values in that order.
 static Txn__Answer *merge(const Txn__Transaction *txn,
                           Txn__Answer *const *votes)
 {
@@ -66,7 +66,7 @@ Txn__Answer *votes_decide(const Txn__Transaction *txn,
         case TXN__STATUS__WRONG_GROUP:
         case TXN__STATUS__AGAIN:
         case TXN__STATUS__WAIT:
-        default: // from outside
+        default: // an invalid value from the network
             return votes_again(txn);
         }
     }

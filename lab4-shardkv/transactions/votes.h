@@ -1,4 +1,4 @@
-// votes.h - from the votes of all groups to a decision.
+// votes.h - combines the votes of all groups into a decision.
 //
 // Read next: apply.h, where the core ends.
 #ifndef LAB4_TXN_VOTES_H
@@ -8,17 +8,17 @@
 
 // votes[i] is the answer of txn->groups[i], the coordinator group included;
 // NULL: it has not voted yet. Returns an answer, owned:
-//   OK              all said YES: commit. It has what all operations have found
+//   OK              all said YES: commit. Has the values read by all operations
 //   FAILED          a condition does not hold   } to be decided and recorded
-//   TOO_LARGE       too much was found          }
+//   TOO_LARGE       too many bytes were read    }
 //   AGAIN           a group has not run it: abort, and retry (X4)
 //   OVER            this attempt has ended already
-// NULL: votes are missing, and those that are here are all YES. Of several
-// refusals, the first in `votes` counts.
+// NULL: some votes are missing, and all others are YES. Of several refusals,
+// the first in `votes` counts.
 Txn__Answer *votes_decide(const Txn__Transaction *txn,
                           Txn__Answer *const *votes);
 
-// The answer AGAIN, with the transaction's timestamp.
+// Returns the answer AGAIN, with the transaction's timestamp.
 Txn__Answer *votes_again(const Txn__Transaction *txn);
 
 #endif
