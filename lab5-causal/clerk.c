@@ -78,7 +78,7 @@ static char *save_token(struct disk *d, const char *name, ProtobufCBinaryData t)
     int err = disk_put(d, name, slice_of(t.data, t.len));
     if (err == ERR_OK)
         return NULL;
-    return xasprintf("the server has answered; cannot save the client's %s: %s",
+    return xasprintf("the request ran, but cannot save the client's %s: %s",
                      name, err_text(err));
 }
 
@@ -92,7 +92,7 @@ static char *why_not_done(const Causal__Order *order, const char *path,
                          rpc_reason_text(answer->reason),
                          unknown ? "; the put may have run" : "");
     if (reply->refusal[0] != '\0')
-        return xasprintf("%s refuses: %s (this client's tokens are in %s)",
+        return xasprintf("%s refused: %s (this client's tokens are in %s)",
                          order->server, reply->refusal, path);
     if (reply->behind)
         return xasprintf("%s is behind this client's session: try again, or "

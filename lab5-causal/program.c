@@ -56,7 +56,7 @@ static int open_own_disk(const struct options *o, const char *name,
                           (int)owner.size, (const char *)owner.data, me);
     if (err != ERR_OK)
         wrong = xasprintf("%s: %s%s", path, err_text(err),
-                          err == ERR_BUSY ? " (give each its own --name)" : "");
+                          err == ERR_BUSY ? " (use another --name)" : "");
     buf_release(&owner);
     free(me);
     free(path);
@@ -155,12 +155,12 @@ static int command_clerks(const struct arguments *arguments)
 
 static const struct program_option options[] = {
     {"cluster", "DIR", "directory of the cluster", FIELD(cluster), 0},
-    {"name", "NAME", "this node's own name (of a client: kv)", FIELD(name), 0},
+    {"name", "NAME", "this node's name (for a client: kv)", FIELD(name), 0},
     {"names", "NAMES", "the clerks, separated by commas", FIELD(names), 0},
     {"peers", "NAMES", "all servers, the same at each (s1,s2,s3)", FIELD(peers),
      0},
     {"server", "NAME", "the server to call (s1)", FIELD(server), 0},
-    {"disk", "DIR", "its data (CLUSTER/NAME.disk, or .tokens)", FIELD(disk), 0},
+    {"disk", "DIR", "storage (CLUSTER/NAME.disk or .tokens)", FIELD(disk), 0},
     {"tick", "MS", "milliseconds of a tick (100)", FIELD(tick_ms), 60000},
     {NULL, NULL, NULL, 0, 0},
 };
@@ -168,7 +168,7 @@ static const struct program_option options[] = {
 static const struct program_command commands[] = {
     {"kvd", "Runs a server.", " cluster name peers disk tick ",
      " cluster name ", NULL, command_kvd},
-    {"kv", "Runs get KEY, or put KEY VALUE, which replaces what get printed.",
+    {"kv", "Runs get KEY, or put KEY VALUE (replaces the values last read).",
      " cluster name server disk ", " cluster ", "WORD...", command_kv},
     {"clerks", "Runs clients for tests.", " cluster names ", " cluster names ",
      NULL, command_clerks},

@@ -68,7 +68,7 @@ const char *replica_exceeds(const struct replica *r, const Gossip__Write *w)
             rivals++;
     }
     if (rivals >= OWN_SIBLINGS_MAX)
-        return "the key has 128 siblings from this server: get it, then put";
+        return "the key has 128 siblings from this server; get it first";
     if (weight > OWN_BYTES_MAX)
         return "the values from this server would exceed 16 MiB";
     return NULL;

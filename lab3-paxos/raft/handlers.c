@@ -27,7 +27,7 @@ static bool is_valid(const struct raft_peer *p, uint64_t term, uint32_t from,
 {
     if (peer_is_possible(term) && from < p->raft.servers && from != p->raft.me)
         return true;
-    log_warn("raft", "invalid request of %s: term %llu, server %u",
+    log_warn("raft", "invalid request from %s: term %llu, server %u",
              rpc_call_source(call), (unsigned long long)term, from);
     return false;
 }

@@ -227,14 +227,14 @@ char *raft_engine_options(const char *log, const char *disk, const char *start,
 {
     bool is_raft = strcmp(log, "raft") == 0;
     if (!is_raft && strcmp(log, "paxos") != 0)
-        return xasprintf("--log is '%s': paxos or raft is needed", log);
+        return xasprintf("--log is '%s': expected paxos or raft", log);
     if (is_raft && disk == NULL)
         return xstrdup("--log raft needs --disk DIR");
     if (!is_raft && disk != NULL)
         return xstrdup("--disk needs --log raft: Paxos keeps nothing on disk");
     out->ran_before = strcmp(start, "again") == 0;
     if (!out->ran_before && strcmp(start, "first") != 0)
-        return xasprintf("--start is '%s': first or again is needed", start);
+        return xasprintf("--start is '%s': expected first or again", start);
     out->disk = is_raft ? disk : NULL;
     return NULL;
 }

@@ -64,7 +64,7 @@ static bool load_vote(struct loading *l, const Raft__SavedVote *saved)
 {
     // Disks of earlier releases record no owner.
     if (saved->owner[0] != '\0' && strcmp(saved->owner, l->owner) != 0) {
-        log_error("raft", "this is the disk of %s, and not of %s", saved->owner,
+        log_error("raft", "this disk belongs to %s, not to %s", saved->owner,
                   l->owner);
         l->is_refused = true;
         return false;
@@ -134,7 +134,7 @@ static const char *reason(int err, bool is_refused)
         return "a record of its log was refused";
     if (err == ERR_PROTO)
         return "its log is damaged (start this server with an empty directory "
-               "and --start again, and it copies the log of the others)";
+               "and --start again; it will copy the leader's log)";
     return err_text(err);
 }
 
@@ -260,7 +260,7 @@ int storage_write(struct storage *s)
         add_entry(s, i);
     int err = journal_flush(s->journal);
     if (err != ERR_OK)
-        log_error("raft", "this server ends: it cannot write to %s/%s: %s",
+        log_error("raft", "this server stops: cannot write to %s/%s: %s",
                   s->path, JOURNAL, reason(err, false));
     return err;
 }

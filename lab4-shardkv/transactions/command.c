@@ -129,10 +129,10 @@ static char *add_op(struct ops *a, const struct form *f,
                          STORE_VALUE_MAX);
     Txn__Operation *op = op_of(a, words[1]);
     if (op == NULL)
-        return xasprintf("there are more than %d keys", OPS_MAX);
+        return xasprintf("too many keys; the limit is %d", OPS_MAX);
     return set_op(a, op, f, words)
                ? NULL
-               : xasprintf("there are two of '%s %s'", f->verb, words[1]);
+               : xasprintf("'%s %s' is given twice", f->verb, words[1]);
 }
 
 static int by_key(const void *a, const void *b)
@@ -191,7 +191,7 @@ static int print_gets(const struct ops *a, const Txn__Answer *answer)
     clearerr(stdout);
     return program_complain(
         &lab4_program, EXIT_UNPRINTED,
-        xasprintf("committed, but what was read cannot be printed: %s",
+        xasprintf("committed, but cannot print the values: %s",
                   err_text(err_from_errno(errno))));
 }
 
@@ -209,8 +209,8 @@ static int print_answer(const struct ops *a, const Txn__Answer *answer)
         fprintf(stderr, "\n");
     } else {
         fprintf(stderr,
-                "%s: nothing was written: the values that the keys have now "
-                "are above %d MiB together, or the new ones above %d MiB\n",
+                "%s: nothing was written: the keys' current values exceed "
+                "%d MiB in total, or the transaction exceeds %d MiB\n",
                 program, OPS_FOUND_MAX >> 20, OPS_BYTES_MAX >> 20);
     }
     return EXIT_FAILED;
@@ -265,11 +265,11 @@ static char *obstacle_text(const struct obstacle *o, const struct ops *a,
     case NO_VOTE:
         return xasprintf("no answer from group %" PRIu64, o->gid);
     case NO_OWNER:
-        return xstrdup("no group serves one of its keys now");
+        return xstrdup("one of the keys is not served by any group");
     case LOCKS:
         break;
     }
-    return xstrdup("no decision in time; its keys may be locked or moving");
+    return xstrdup("no decision in time; the keys may be locked or moving");
 }
 
 // --- lab4 txn --------------------------------------------------------------

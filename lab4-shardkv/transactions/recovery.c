@@ -180,7 +180,7 @@ static bool is_confirmed(const struct finishing *f, const Txn__Ending *ending)
         end++;
     if (!departed_from(&e->departed, e->due.ends[end], ending->gid))
         return false;
-    log_info("txn", "group %" PRIu64 " has left, and is confirmed",
+    log_info("txn", "group %" PRIu64 " has left; confirming on its behalf",
              ending->gid);
     return true;
 }
@@ -264,7 +264,7 @@ static void look(void *shards, void *arg)
 // X13: decides a transaction whose coordinator seems to be gone.
 static void adopt_orphan(struct recovery *e, const Txn__Answer *begun)
 {
-    log_info("txn", "transaction %" PRIu64 " has no coordinator",
+    log_info("txn", "transaction %" PRIu64 " has no coordinator; taking over",
              begun->number->count);
     txn__answer__free_unpacked(
         coordinator_decide(e->spec.coordinator, begun, after(e, ANSWER_TICKS)),
