@@ -8,7 +8,7 @@
 #include "common/runtime/log.h"
 #include "common/runtime/random.h"
 
-// --- A session -------------------------------------------------------------
+// --- Sessions --------------------------------------------------------------
 
 static void open_session(struct session *s)
 {
@@ -99,7 +99,7 @@ const char *caller_outcome_text(bool may_have_run)
                           "will not run";
 }
 
-// --- An operation ----------------------------------------------------------
+// --- Key/value operations --------------------------------------------------
 
 static const struct rpc_method methods[] = {
     [KV__KIND__GET] = {&kv__key_value__descriptor, "Get"},

@@ -7,8 +7,8 @@ struct round {
     const struct probe *probe;
     const char *servers[RPC_GATHER_MAX]; // in the order of preference
     int64_t began_ms;
-    size_t needed; // replies, until the round ends
-    size_t best;   // the first of `servers` that has replied; none: count
+    size_t needed; // replies still needed to end the round
+    size_t best;   // lowest index in `servers` that replied, or the count
 };
 
 static bool on_reply(void *round, size_t i, struct rpc_answer *answer)
@@ -43,7 +43,7 @@ size_t probe_first(const struct probe *p, size_t first, int64_t deadline_ms)
         r.servers[i] = p->servers[(first + i) % p->count];
     int64_t tick_ms = p->caller->tick_ms;
     call_better(&r, p->count / 2 + 1, NODE_STRETCH_MAX * tick_ms, deadline_ms);
-    if (r.needed == 0 && r.best > 0) // others may have been only a little later
+    if (r.needed == 0 && r.best > 0) // a better one may be just behind
         call_better(&r, r.best, 2 * (clock_now_ms() - r.began_ms) + tick_ms / 2,
                     deadline_ms);
     return (first + r.best) % p->count;

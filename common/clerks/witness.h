@@ -1,7 +1,7 @@
-// witness.h - what is known of an operation that ended without an answer.
+// witness.h - determines whether an unanswered operation may have run.
 //
-// A witness watches all calls of a clerk's node. So what it says does not
-// depend on how the clerk was written. One thread at a time.
+// A witness observes every call that a clerk's node makes, so its conclusion
+// does not depend on how the clerk is written. Not thread-safe.
 #ifndef COMMON_CLERKS_WITNESS_H
 #define COMMON_CLERKS_WITNESS_H
 
@@ -12,8 +12,8 @@ struct node;
 
 struct witness {
     struct node *node;
-    // False: each call of the service KeyValue was refused, by the network or
-    // by a server. So the operation did not run and will not run.
+    // False if the network or a server refused every KeyValue call, so that the
+    // operation did not run and will not run.
     bool may_have_run;
     char **silent; // the peers whose last call had no reply
     size_t n_silent;
@@ -23,10 +23,10 @@ struct witness {
 void witness_init(struct witness *w, struct node *n);
 void witness_release(struct witness *w);
 
-// For a person: the outcome, and which peers did not answer. Owned.
+// Returns a message, owned, with the outcome and the peers that did not answer.
 char *witness_text(const struct witness *w);
 
-// The same of any operation of `n`; `cause`: "no answer from s1". Owned.
+// Like witness_text, with a given `cause` such as "no answer from s1". Owned.
 char *witness_explain(const struct node *n, const char *cause,
                       bool may_have_run);
 

@@ -10,7 +10,7 @@
 #define SESSIONS_AGAIN SESSIONS_RETRY
 #define SESSIONS_LATE SESSIONS_OLD
 
-// sessions_find and sessions_record for answers that are a Kv.Answer. *answer
+// Wrap sessions_find and sessions_record for answers of type Kv.Answer. *answer
 // is borrowed until the next call.
 enum sessions_verdict sessions_check(struct sessions *s, uint64_t client,
                                      uint64_t sequence,

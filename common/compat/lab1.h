@@ -1,5 +1,5 @@
-// lab1.h - old names of functions of lab1-mapreduce/job.h, which alone includes
-// this: a lab 1 of an earlier release has functions of these names.
+// lab1.h - old names of functions in lab1-mapreduce/job.h. No other header
+// includes this, because lab 1 of earlier releases defines these names itself.
 #ifndef COMMON_COMPAT_LAB1_H
 #define COMMON_COMPAT_LAB1_H
 

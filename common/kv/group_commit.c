@@ -15,47 +15,46 @@
 #include "common/runtime/unlocked.h"
 
 enum {
-    // The operations of a batch and what protobuf adds to them.
+    // The size of a batch's operations plus protobuf's overhead.
     PACKED_MAX = GROUP_COMMIT_OPERATION_MAX + (1 << 20),
-    // Before a batch is packed: the longest wait for the next client, and how
-    // many of these waits there may be.
+    // Before packing a batch, wait at most GATHERS times for the next client,
+    // and at most GATHER_MS each time.
     GATHER_MS = 2,
     GATHERS = 3,
-    // Batches that do not wait for clients after one has waited without
-    // success.
+    // After an unsuccessful wait for clients, this many batches skip the wait.
     HASTY_BATCHES = 32,
-    WAITING = 1, // no error has this number
+    WAITING = 1, // an outcome that differs from every error code
 };
 
 struct group_commit {
     struct group_commit_spec spec; // constant
-    uint64_t tag;                  // constant: this replica's
+    uint64_t tag;                  // constant; identifies this replica
 
     // spec.lock guards the rest.
     struct group_commit_post *queue; // operations that are in no batch yet
-    struct group_commit_post **end;  // of the queue
+    struct group_commit_post **end;  // the queue's tail pointer
     size_t queued;
-    // The operations of the current batch; NULL: its thread has left.
+    // The current batch's operations; NULL where the submitter has timed out.
     struct group_commit_post *batch[GROUP_COMMIT_OPERATIONS];
-    size_t batched;    // 0: there is no batch
-    uint64_t number;   // of the current batch
+    size_t batched;    // their number; 0: there is no batch
+    uint64_t number;   // the current batch's sequence number
     struct buf packed; // the current batch, a Kv.Batch
-    size_t limit;      // operations of a batch at most
+    size_t limit;      // maximum operations per batch
     bool committing;   // a thread is in `commit`, or about to call it
     bool stopped;
-    // Operations have ended, or `committing` has. Operations of batch n wait at
-    // changed[n % 2]: so the end of a batch wakes no thread whose operation is
-    // in the next one, but for the thread that commits it.
+    // Signaled when operations end or `committing` turns false. Operations of
+    // batch n wait on changed[n % 2], so the end of a batch wakes just one
+    // thread of the next batch: the one that will commit it.
     struct cond changed[2];
     size_t expected;     // operations that the next batch should wait for
-    struct cond arrived; // so many are queued
+    struct cond arrived; // signaled when `expected` operations are queued
     // Operations of group_commit_post_locked. While there are any, one thread
     // is in commit_posts_locked.
-    size_t posts;                   // whose `ended` has not returned
-    int64_t latest_ms;              // of their deadlines
-    struct group_commit_post *over; // whose `ended` is to be called
-    struct cond free;               // `committing` has ended
-    unsigned hasty;                 // so many batches more do not wait for them
+    size_t posts;                   // posts whose `ended` has not returned
+    int64_t latest_ms;              // the latest of their deadlines
+    struct group_commit_post *over; // posts whose `ended` is due
+    struct cond free;               // signaled when `committing` turns false
+    unsigned hasty; // batches that will still skip gather_locked's wait
     struct group_commit_status status;
 };
 
@@ -63,9 +62,9 @@ struct group_commit *group_commit_new(const struct group_commit_spec *spec)
 {
     struct group_commit *g = xcalloc(1, sizeof *g);
     g->spec = *spec;
-    // The clock tells this replica from its earlier incarnations: under a
-    // harness they have drawn the same seed, and their batches may still be in
-    // a log.
+    // The clock distinguishes this replica from its earlier incarnations: under
+    // the harness they had the same seed, and their batches may still be in a
+    // log.
     g->tag = random_mix(random_seed(), (uint64_t)clock_now_ns());
     g->end = &g->queue;
     g->limit = GROUP_COMMIT_OPERATIONS;
@@ -92,7 +91,7 @@ void group_commit_free(struct group_commit *g)
 
 // --- Committing ------------------------------------------------------------
 
-// The next batch is what is queued, up to its limits.
+// Packs queued operations into the next batch, up to the batch limits.
 static void pack_batch_locked(struct group_commit *g)
 {
     mutex_assert_held(g->spec.lock);
@@ -120,15 +119,15 @@ static void pack_batch_locked(struct group_commit *g)
     buf_clear(&g->packed);
     unsigned char *to =
         buf_reserve(&g->packed, kv__batch__get_packed_size(&batch));
-    assert(to != NULL); // each operation has its limit
+    assert(to != NULL); // check_locked limits each operation's size
     g->packed.size = kv__batch__pack(&batch, to);
 }
 
 // Clients that have just been answered often send their next operation at once.
-// Without a short wait for as many as last time, the first one would go alone,
-// and the others would wait for the batch after it: twice as many batches, of
-// half the size. The wait goes on as long as clients return. If most of them
-// need longer, it only delays the batch: so the next ones do without it.
+// Without a short wait for as many clients as last time, the first would be
+// committed alone: twice as many batches, of half the size. The wait continues
+// as long as clients keep arriving. If most of them are slower, waiting only
+// delays the batch, so the next batches skip it.
 static void gather_locked(struct group_commit *g)
 {
     mutex_assert_held(g->spec.lock);
@@ -149,9 +148,8 @@ static void gather_locked(struct group_commit *g)
         g->hasty = HASTY_BATCHES;
 }
 
-// B5: if no thread commits, one that waits is to do so. It tries the current
-// batch again (B2), or begins the next one. All clients of the batch may have
-// left.
+// B5: if no thread is committing, wakes one to retry the current batch (B2) or
+// start the next. All submitters of the current batch may have timed out.
 static void hand_on_locked(struct group_commit *g)
 {
     mutex_assert_held(g->spec.lock);
@@ -164,7 +162,7 @@ static void hand_on_locked(struct group_commit *g)
         cond_signal(&g->free);
 }
 
-// `no_op`: also if there is no operation to commit.
+// With `no_op`, calls `commit` even if the batch is empty.
 static void commit_once_locked(struct group_commit *g, int64_t deadline_ms,
                                bool no_op)
 {
@@ -173,7 +171,7 @@ static void commit_once_locked(struct group_commit *g, int64_t deadline_ms,
     if (g->batched == 0) {
         gather_locked(g);
         pack_batch_locked(g);
-    } // else it is tried again, as it is: B2
+    } // otherwise the batch is retried unchanged: B2
     if (!g->stopped && (g->batched > 0 || no_op))
         g->spec.commit(g->spec.owner, buf_slice(&g->packed), deadline_ms);
     mutex_assert_held(g->spec.lock);
@@ -192,8 +190,8 @@ bool group_commit_run_locked(struct group_commit *g, int64_t deadline_ms)
 
 // --- Waiting ---------------------------------------------------------------
 
-// The thread of `w` waits no longer. If the operation is in the current batch
-// it may still run.
+// Removes `w` from the queue or the current batch. An operation that was
+// already batched may still run.
 static void leave_locked(struct group_commit *g,
                          const struct group_commit_post *w)
 {
@@ -212,7 +210,7 @@ static void leave_locked(struct group_commit *g,
     g->queued--;
 }
 
-// `p` waits no longer: in the queue or the current batch, it is dealt with.
+// Records the outcome of `p`. The caller removes it from the queue or batch.
 static void end_locked(struct group_commit *g, struct group_commit_post *p,
                        int outcome)
 {
@@ -220,7 +218,7 @@ static void end_locked(struct group_commit *g, struct group_commit_post *p,
     p->outcome = outcome;
     g->status.waiting--;
     if (p->ended == NULL)
-        return; // its thread will see it
+        return; // the submitting thread polls `outcome`
     p->next = g->over;
     g->over = p;
 }
@@ -239,7 +237,7 @@ static void add_locked(struct group_commit *g, struct group_commit_post *p)
         cond_signal(&g->arrived);
 }
 
-// ERR_OK if the operation may be submitted.
+// Returns ERR_OK if the operation may be submitted.
 static int check_locked(const struct group_commit *g, struct slice operation)
 {
     if (operation.size > GROUP_COMMIT_OPERATION_MAX)
@@ -333,7 +331,7 @@ static void end_late_locked(struct group_commit *g)
     }
 }
 
-// Calls `ended` of all posts that are over.
+// Calls `ended` for every finished post.
 static void tell_posts_locked(struct group_commit *g)
 {
     mutex_assert_held(g->spec.lock);
@@ -344,17 +342,17 @@ static void tell_posts_locked(struct group_commit *g)
     for (; list != NULL; told++) {
         struct group_commit_post *p = list;
         list = p->next;
-        p->ended(p); // which may free it
+        p->ended(p); // may free p
     }
     mutex_lock(g->spec.lock);
     g->posts -= told;
 }
 
-// Commits until all posts are over.
+// Commits until all posts have finished.
 static void commit_posts_locked(struct group_commit *g)
 {
     mutex_assert_held(g->spec.lock);
-    while (g->posts > 0) { // ends: each of them has a deadline
+    while (g->posts > 0) { // ends: each post has a deadline
         end_late_locked(g);
         if (g->over != NULL)
             tell_posts_locked(g);
@@ -393,8 +391,8 @@ static void apply_batch_locked(struct group_commit *g, const Kv__Batch *batch)
     bool current = ours && batch->number == g->number && // B4
                    batch->n_operations == g->batched;    // else it was aborted
     if (current) {
-        // All clients that wait now may be back in a moment. A single client
-        // need not wait for others.
+        // Expect the waiting clients to send their next operations soon. A
+        // single client need not wait for others.
         size_t waiting = g->status.waiting;
         g->expected = waiting < 2 ? 0 : waiting < g->limit ? waiting : g->limit;
     }
@@ -422,7 +420,7 @@ void group_commit_apply_locked(struct group_commit *g, struct slice packed)
     arena_init(&arena, SIZE_MAX);
     const Kv__Batch *batch =
         kv__batch__unpack(&arena.allocator, packed.size, packed.data);
-    if (batch != NULL) // else it is malformed, on every replica alike
+    if (batch != NULL) // every replica ignores a malformed batch
         apply_batch_locked(g, batch);
     arena_release(&arena);
 }

@@ -1,8 +1,8 @@
 // group_commit.h - operations that wait at the same time share a commit.
 //
-// To commit an operation a replica sends it to others: to its backup in lab 2,
-// to a majority in lab 3. That costs the same for one operation as for sixty.
-// So one thread packs all that wait into a *batch* and commits it, and later
+// To commit an operation, a replica sends it to its backup in lab 2, or to a
+// majority in lab 3. That costs the same for one operation as for sixty. So one
+// thread packs all waiting operations into a *batch* and commits it, and later
 // ones go into the next batch (DeWitt et al., "Implementation Techniques for
 // Main Memory Database Systems", 1984, 5.2).
 //
@@ -31,36 +31,36 @@ struct mutex;
 struct group_commit;
 
 enum {
-    GROUP_COMMIT_OPERATIONS = 64,          // of a batch, at most
-    GROUP_COMMIT_BYTES = 4 << 20,          // of a batch with several operations
+    GROUP_COMMIT_OPERATIONS = 64,          // maximum per batch
+    GROUP_COMMIT_BYTES = 4 << 20,          // maximum for several operations
     GROUP_COMMIT_OPERATION_MAX = 16 << 20, // bytes
     GROUP_COMMIT_REPLY_MAX = 32 << 20,     // bytes: a limit for reply buffers
 };
 
-// What is replicated. It is deterministic: replies and state follow from the
-// operations alone, not from time, random numbers, addresses or the replica.
+// The replicated service. It is deterministic: replies and state follow from
+// the operations alone, not from time, randomness, addresses or the replica.
 struct state_machine {
-    // Runs an operation, and appends the reply to *reply, which is NULL if no
-    // thread here waits for it. False: a duplicate of an older operation, whose
-    // client waits no more. Called with the lock held; it does not wait.
+    // Runs an operation and appends the reply to *reply, which is NULL if no
+    // local thread waits for it. Returns false for a duplicate of an older
+    // operation. Called with the lock held; it does not block.
     bool (*apply)(void *state, struct slice operation, struct buf *reply);
     void *state;
 };
 
 struct group_commit_spec {
-    struct mutex *lock; // guards the owner's data, the state machine, all this
+    struct mutex *lock; // guards the owner, the state machine and the batches
     struct state_machine machine;
     // Tries to commit `batch` (borrowed). Called with the lock held, which it
     // unlocks while it waits for others. When the batch is committed it calls
     // group_commit_apply_locked. If it returns without that, it is called again
     // at once with the same batch (B2): so it must itself wait for replies, or
-    // pause. `deadline_ms`: until then the calling thread's client waits.
+    // pause. `deadline_ms` is the deadline of the calling thread's client.
     void (*commit)(void *owner, struct slice batch, int64_t deadline_ms);
     void *owner;
 };
 
 struct group_commit *group_commit_new(const struct group_commit_spec *spec);
-void group_commit_free(struct group_commit *g); // no thread waits; NULL is fine
+void group_commit_free(struct group_commit *g); // no waiters; NULL is fine
 
 // Waits until the operation, which is borrowed, has been applied here.
 //   ERR_OK         its reply has been appended to *reply
@@ -72,23 +72,23 @@ void group_commit_free(struct group_commit *g); // no thread waits; NULL is fine
 int group_commit_submit_locked(struct group_commit *g, struct slice operation,
                                int64_t deadline_ms, struct buf *reply);
 
-// An operation that no thread waits for. Its owner keeps this struct, and what
-// it refers to, until `ended` is called.
+// An asynchronous operation: no thread waits for it. The caller keeps this
+// struct and the data it points to alive until `ended` is called.
 struct group_commit_post {
     struct slice operation;
     int64_t deadline_ms;
-    struct buf *reply; // as above
-    int outcome;       // for `ended`, as above
+    struct buf *reply; // as for group_commit_submit_locked
+    int outcome;       // its return value; set before `ended` is called
     // Called once, without the lock.
     void (*ended)(struct group_commit_post *post);
-    // For group_commit.c:
+    // Private to group_commit.c:
     bool batched;
     struct group_commit_post *next;
 };
 
-// Submits an operation without waiting for it, if another thread commits those
-// that were posted before. Else this thread does that, as long as there are
-// any; it unlocks the lock meanwhile.
+// Submits an operation. Returns at once if another thread is already committing
+// posted operations. Otherwise this thread commits them until none is left, and
+// releases the lock at times while it does.
 void group_commit_post_locked(struct group_commit *g,
                               struct group_commit_post *post);
 
@@ -96,25 +96,25 @@ void group_commit_post_locked(struct group_commit *g,
 // the same batches in the same order. Malformed bytes are a no-op everywhere.
 void group_commit_apply_locked(struct group_commit *g, struct slice batch);
 
-// Calls `commit` once, with a no-op if no operation waits. False: another
-// thread is in `commit`, and nothing was done.
+// Calls `commit` once, with a no-op if no operation is waiting. Returns false,
+// and does nothing, if another thread is in `commit`.
 bool group_commit_run_locked(struct group_commit *g, int64_t deadline_ms);
 
-// This replica may no longer commit. Ends all waits: with ERR_CLOSED in the
-// current batch, which `commit` may have sent; else with ERR_DENIED.
+// Call when this replica may no longer commit. Operations in the current batch,
+// which may have been sent, end with ERR_CLOSED; the rest with ERR_DENIED.
 void group_commit_abort_locked(struct group_commit *g);
 
 // Ends all waits, now and later, with ERR_CLOSED. `commit` is not called again.
 void group_commit_stop_locked(struct group_commit *g);
 
-// Limits the operations in each batch, from the next one on.
+// Limits the number of operations per batch, starting with the next batch.
 void group_commit_limit_locked(struct group_commit *g, size_t operations);
 
 struct group_commit_status {
-    uint64_t applied; // operations, since group_commit_new
+    uint64_t applied; // operations applied since group_commit_new
     uint64_t ours;    // batches of this replica that were applied
     uint64_t empty;   // no-ops that were applied
-    size_t waiting;   // operations whose threads wait now
+    size_t waiting;   // operations that are waiting now
 };
 struct group_commit_status group_commit_status_locked(struct group_commit *g);
 

@@ -1,8 +1,8 @@
-// journal.c - see journal.h; what is in the file: journal_format.c.
+// journal.c - see journal.h. journal_format.c describes the file format.
 //
-// Records are collected in memory and written by the flush. A large restart is
-// written in parts, to a draft that gets the journal's name when it is
-// complete, as a value of disk.c does.
+// Records are buffered in memory and written by the flush. A large restart is
+// written in chunks to a draft file, which is renamed when it is complete, as
+// in disk.c.
 #include "common/runtime/journal.h"
 
 #include <assert.h>
@@ -25,14 +25,14 @@ enum {
 struct journal {
     struct disk *disk;
     char *name;
-    struct disk_file *file; // NULL: none could be opened
+    struct disk_file *file; // NULL if opening it failed
     int err;                // the first failure
     bool restarts;          // the file is a draft
     uint64_t written;       // bytes in the file
     uint64_t flushed;       // where the records of the next flush begin
-    struct buf added;       // that are not in the file yet
-    size_t last;            // where the last of them begins, if `has_last`: the
-    bool has_last; // caller may still be writing it, and it has no checksum
+    struct buf added;       // records not yet written to the file
+    size_t last;   // offset in `added` of the last record, if `has_last`
+    bool has_last; // the caller may still be filling it: no checksum yet
 };
 
 uint64_t journal_size(const struct journal *j)
@@ -57,7 +57,7 @@ static void write_added(struct journal *j)
     finish_last(j);
     if (j->err != ERR_OK)
         return;
-    // A harness may want the crash between the two halves.
+    // The harness may inject a crash between the two halves.
     size_t half = self_get()->on_crash_point != NULL ? j->added.size / 2 : 0;
     if (half > 0) {
         j->err = disk_file_append(j->file, j->added.data, half);
@@ -93,7 +93,7 @@ static void write_seal(struct journal *j)
     j->written += sizeof seal;
 }
 
-// The draft is complete, and gets the journal's name.
+// Renames the completed draft to the journal's name.
 static int end_restart(struct journal *j)
 {
     char draft[DISK_DRAFT_MAX];
@@ -109,7 +109,7 @@ int journal_flush(struct journal *j)
     self_crash_point(CRASH_BEFORE_PUT, j->name);
     bool appends = !j->restarts && j->added.size > 0;
     write_added(j);
-    if (j->restarts) // no crash can tear a file that has no name yet
+    if (j->restarts) // a crash cannot tear a draft, so seal it first
         write_seal(j);
     self_crash_point(CRASH_BEFORE_COMMIT, j->name);
     if (j->err == ERR_OK)
@@ -153,10 +153,10 @@ void journal_restart(struct journal *j)
 
 // --- Opening ---------------------------------------------------------------
 
-// Writes the file again, without what a crash has left of the last flush. What
-// was read may be in the system's memory alone: the process that wrote it was
-// killed before its flush, or the flush has failed, and then another one of the
-// same file would write nothing, and report nothing.
+// Rewrites the file without the debris of an interrupted flush. The records
+// just read may exist only in the page cache: their writer was killed before
+// its sync, or the sync failed, and then syncing the same file again would
+// write nothing and report no error.
 static int write_again(struct journal *j)
 {
     create_draft(j);
@@ -164,7 +164,7 @@ static int write_again(struct journal *j)
 }
 
 struct reader {
-    struct journal *copy; // gets each record
+    struct journal *copy; // receives each record
     int (*each)(void *arg, struct slice record);
     void *arg;
     bool refuses;
@@ -228,7 +228,7 @@ int journal_open(struct disk *d, const char *name,
     int err = disk_file_open(d, name, &j->file);
     if (err == ERR_OK) {
         err = load(j, &(struct reader){j, each, arg, false});
-    } else if (err == ERR_NOT_FOUND) { // created as a whole, like any restart
+    } else if (err == ERR_NOT_FOUND) { // create it atomically, like a restart
         journal_restart(j);
         err = journal_flush(j);
     }
@@ -247,7 +247,7 @@ void journal_close(struct journal *j)
     if (j == NULL)
         return;
     disk_file_close(j->file);
-    if (j->restarts) { // it takes room, and a disk may be full
+    if (j->restarts) { // remove the draft: the disk may be full
         char draft[DISK_DRAFT_MAX];
         disk_draft_of(draft, j->name);
         disk_unlink(j->disk, draft);

@@ -1,32 +1,32 @@
 // journal.h - a file of records that survives a crash.
 //
-// For what changes often. disk_put writes a file and flushes twice for each
-// value; a journal appends records to one file, and one flush makes all of them
-// durable:
+// Use it for state that changes often. disk_put writes a file and flushes twice
+// for each value; a journal appends records to one file, and one flush makes
+// all of them durable:
 //
 //     journal_add       any number of records
 //     journal_flush     ERR_OK: they survive any crash
 //
-// A crash before that leaves some of the new records, in their order and never
-// a part of one. journal_open writes what it reads into a new file, so that
-// this is durable, too: the old one may be in the system's memory alone.
-// Records that are no longer needed go all at once:
+// A crash before the flush ends keeps a prefix of the new records, never a
+// partial record. journal_open copies the records into a new file to make them
+// durable, because the old file may exist only in the page cache. To discard
+// obsolete records, rewrite the journal:
 //
 //     journal_restart
 //     journal_add       the records that are still needed
 //     journal_flush     now they replace all earlier ones; a crash before that
 //                       leaves the earlier ones
 //
-// What cannot have been left by a crash is damage, by a disk or a person:
-// journal_open refuses it, logs the file and the byte, and leaves the file as
-// it is. Two things cannot be told from a crash, and end the journal there:
-// damage to the last flush if the machine stopped right after that flush, and a
-// file that was cut off behind the records of its last restart or opening.
+// A state that no crash can produce is damage: journal_open fails, logs the
+// file and the offset, and leaves the file unchanged. Two kinds of damage look
+// like a crash, and silently truncate the journal: damage to the last flush if
+// the machine stopped right after that flush, and a file cut off after the
+// records of its last restart or opening.
 //
-// A journal is a file in the directory of disk.h, whose names it shares. One
-// thread at a time. There are crash points before and after each flush
-// (CRASH_..._PUT), in the midst of what it writes (CRASH_OUTFILE_APPEND), and
-// when all is written, but not durable (CRASH_BEFORE_COMMIT).
+// A journal is a file in the directory of disk.h, and shares its namespace. Not
+// thread-safe. There are crash points before and after each flush
+// (CRASH_..._PUT), halfway through its write (CRASH_OUTFILE_APPEND), and
+// between the write and the sync (CRASH_BEFORE_COMMIT).
 #ifndef COMMON_RUNTIME_JOURNAL_H
 #define COMMON_RUNTIME_JOURNAL_H
 
@@ -42,36 +42,36 @@ enum {
     JOURNAL_RECORD_MAX = 1 << 30, // bytes
 };
 
-// Opens the journal `name`, and creates it if it is missing. Calls
-// each(arg, record) for each record, in order; the record is borrowed. If that
-// returns an error, so does this function, and it logs where the record is.
-// ERR_PROTO: the file is damaged, or not a journal. The disk is borrowed until
+// Opens the journal `name`, and creates it if it is missing. Calls each(arg,
+// record) for each record, in order; the record is borrowed. If `each` returns
+// an error, this function logs the record's offset and returns it. ERR_PROTO:
+// the file is damaged, or not a journal. The disk is borrowed until
 // journal_close.
 int journal_open(struct disk *d, const char *name,
                  int (*each)(void *arg, struct slice record), void *arg,
                  struct journal **out);
 void journal_close(struct journal *j); // does not flush. NULL is fine
 
-// Adds a record of `size` bytes, which the caller writes to the returned place
-// before its next call for this journal.
+// Adds a record of `size` bytes and returns its buffer. The caller fills the
+// buffer before its next call on this journal.
 unsigned char *journal_add(struct journal *j, size_t size);
 
-// After an error nothing more can be added: what is in the file is not known,
-// and the journal has to be opened again.
+// Makes the added records durable. After an error the file's contents are
+// unknown, and all later flushes fail until the journal is reopened.
 int journal_flush(struct journal *j);
 
 // The records that are added until the next journal_flush replace all others.
 void journal_restart(struct journal *j);
 
-// Bytes of the file, with what has been added.
+// Returns the file's size in bytes, including records not yet flushed.
 uint64_t journal_size(const struct journal *j);
 
 // --- The format ------------------------------------------------------------
 
-// For journal_open, and to be tested without a file: calls `each` for the
-// records of a whole file. ERR_OK: what follows the first *end bytes was left
-// by a crash. Else the record at *end is damaged, or `each` has returned the
-// error.
+// Parses a file's contents and calls `each` for every record; public so that
+// tests need no file. With ERR_OK, any bytes after the first *end are debris
+// from a crash. Otherwise the record at *end is damaged, or `each` has returned
+// the error.
 int journal_read(struct slice file, int (*each)(void *arg, struct slice record),
                  void *arg, size_t *end);
 

@@ -1,21 +1,21 @@
-// journal_format.c - what is in the file of a journal, and what a crash may
-// have done to it.
+// journal_format.c - the file format of a journal, and how a crash is
+// distinguished from damage.
 //
 // The file begins with 8 bytes that name the format. Records follow, each with
-// a head of 20 bytes, little-endian:
+// a 20-byte header, little-endian:
 //
 //     4  the record's size
 //     8  flushed: where the records of its flush begin
-//     8  a checksum of the two and of the record
+//     8  a checksum of these two fields and the record
 //
-// A seal follows the records of each flush: a head without a record, whose
-// `flushed` is its own place and whose checksum is inverted. It is appended
-// when the flush has ended, and belongs to the next one.
+// A seal follows the records of each flush: a header without a record, whose
+// `flushed` is its own offset and whose checksum is inverted. It is appended
+// when the flush has ended, and becomes durable with the next flush.
 //
-// A flush begins only after the one before has ended. So a record or a seal
-// proves that all bytes before its `flushed` were durable. If some record is
-// not whole, and a later head has a `flushed` behind it, that is damage. If
-// there is no such head, the flush was cut short by a crash, and never ended.
+// Flushes do not overlap, so a record or a seal proves that all bytes before
+// its `flushed` were durable. An incomplete record is damage if a later
+// header's `flushed` points past it. If there is no such header, a crash
+// interrupted the flush.
 //
 // The first flush is durable, with its seal, before the file gets its name. So
 // a file that ends before its first seal is damaged, too. Files of the format
@@ -72,7 +72,7 @@ static bool is_seal(struct slice file, size_t at)
     return memcmp(file.data + at, seal, JOURNAL_HEAD) == 0;
 }
 
-// The record at `at`, if it is whole and its flush began at `least` or later.
+// Finds an intact record at `at` whose flush began at `least` or later.
 static bool find_record(struct slice file, size_t at, size_t least,
                         struct slice *record)
 {
@@ -87,7 +87,7 @@ static bool find_record(struct slice file, size_t at, size_t least,
     return get_number(head + 12, 8) == checksum(*record, flushed);
 }
 
-// Whether a flush has begun behind `at`.
+// Whether some flush began after offset `at`.
 static bool was_flushed(struct slice file, size_t at)
 {
     struct slice record;
@@ -113,7 +113,7 @@ int journal_read(struct slice file, int (*each)(void *arg, struct slice record),
     *end = JOURNAL_BEGIN;
     bool sealed = false;
     struct slice record;
-    for (;;) { // ends: each turn takes bytes
+    for (;;) { // ends: each iteration consumes bytes
         if (is_seal(file, *end)) {
             sealed = true;
             *end += JOURNAL_HEAD;

@@ -9,16 +9,16 @@
 
 enum {
     JOURNAL_BEGIN = 8, // bytes before the first record
-    JOURNAL_HEAD = 20, // bytes before each record, and of a seal
+    JOURNAL_HEAD = 20, // bytes in a record's header, and in a seal
 };
 
 static const char journal_magic[JOURNAL_BEGIN + 1] = "journal2";
 
-// Writes the head of a record whose flush begins at byte `flushed` of the file.
+// Writes the header of a record whose flush begins at file offset `flushed`.
 void journal_write_head(unsigned char *head, struct slice record,
                         uint64_t flushed);
 
-// Writes the seal for byte `at` of the file: all before it is durable.
+// Writes the seal for file offset `at`, which marks all earlier bytes durable.
 void journal_write_seal(unsigned char *seal, uint64_t at);
 
 #endif

@@ -7,11 +7,10 @@
 #include "common/runtime/scan.h"
 
 enum {
-    DEPTH_MAX =
-        64, // collections in collections, which are skipped by recursion
+    DEPTH_MAX = 64, // nesting limit; the parser is recursive
 };
 
-// --- Scanned -----------------------------------------------------------------
+// --- Parsing -----------------------------------------------------------------
 
 static bool skip(struct json *j, struct json_value *value, int depth);
 
@@ -113,13 +112,13 @@ static bool read_word(struct json *j, struct json_value *value)
     return json_fail(j, "not JSON");
 }
 
-// The rest of an array or object, behind its bracket.
+// Skips the rest of an array or object, after its opening bracket.
 static bool skip_rest(struct json *j, unsigned char close, int depth)
 {
     struct json_value ignored;
     if (json_take(j, close))
         return true;
-    for (;;) { // ends: each turn takes bytes
+    for (;;) { // ends: each iteration consumes bytes
         if (close == '}' && !json_name(j, &ignored))
             return false;
         if (!skip(j, &ignored, depth))
@@ -181,7 +180,7 @@ int64_t json_integer(struct slice text)
 {
     if (text.size == 0)
         return -1;
-    uint64_t value = 0; // of 19 digits no more than twice INT64_MAX
+    uint64_t value = 0; // 19 digits cannot overflow it
     for (size_t i = 0; i < text.size; i++) {
         unsigned digit = text.data[i] - (unsigned)'0';
         if (digit > 9 || i == 19)
@@ -244,12 +243,12 @@ bool utf8_valid(struct slice text)
 // --- Escapes -----------------------------------------------------------------
 
 enum {
-    HIGH_FIRST = 0xd800, // surrogates: a high one and a low one behind it
+    HIGH_FIRST = 0xd800, // surrogates: a high one, then a low one
     LOW_FIRST = 0xdc00,
     LOW_LAST = 0xdfff,
 };
 
-// Four hexadecimal digits; UINT32_MAX if they are something else.
+// Parses four hexadecimal digits; returns UINT32_MAX for anything else.
 static uint32_t hex4(const unsigned char *at, const unsigned char *end)
 {
     if (end - at < 4)
@@ -267,7 +266,7 @@ static uint32_t hex4(const unsigned char *at, const unsigned char *end)
     return value;
 }
 
-// Behind "\u"; *at moves behind it all.
+// Decodes the digits after "\u", and advances *at past them.
 static bool unescape_point(const unsigned char **at, const unsigned char *end,
                            uint32_t *point, const char **why)
 {
@@ -291,7 +290,7 @@ static bool unescape_point(const unsigned char **at, const unsigned char *end,
     return true;
 }
 
-// Behind a backslash; *at moves behind the escape.
+// Decodes the escape after a backslash, and advances *at past it.
 static bool unescape_one(const unsigned char **at, const unsigned char *end,
                          uint32_t *point, const char **why)
 {
@@ -316,7 +315,7 @@ bool json_unescape(unsigned char *to, struct slice text, size_t *size,
     const unsigned char *at = text.data;
     const unsigned char *end = at + text.size;
     *size = 0;
-    while (at < end) { // no escape is shorter than what it stands for
+    while (at < end) { // the output is never longer than the input
         const unsigned char *slash = memchr(at, '\\', (size_t)(end - at));
         size_t plain = (size_t)((slash != NULL ? slash : end) - at);
         memcpy(to + *size, at, plain);
@@ -333,7 +332,7 @@ bool json_unescape(unsigned char *to, struct slice text, size_t *size,
     return true;
 }
 
-// --- Written, and read again -------------------------------------------------
+// --- Writing, and reading our own output -------------------------------------
 
 void json_put(FILE *out, struct slice text)
 {
@@ -364,7 +363,7 @@ struct slice json_field(const char *object, const char *name)
     struct json_value value;
     unsigned char before = '{';
     while (json_take(&j, before) && json_name(&j, &field) &&
-           json_read(&j, &value)) { // ends: each turn takes bytes
+           json_read(&j, &value)) { // ends: each iteration consumes bytes
         if (slice_equal(field.text, slice_text(name)))
             return value.text;
         before = ',';

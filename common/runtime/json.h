@@ -1,5 +1,5 @@
-// json.h - JSON (RFC 8259) and UTF-8: written, and scanned where they stand.
-// jansson is over ten times slower on histories, and uses the same names.
+// json.h - writes JSON (RFC 8259) and UTF-8, and parses them in place. jansson
+// is over ten times slower on histories, and its names collide with these.
 #ifndef COMMON_RUNTIME_JSON_H
 #define COMMON_RUNTIME_JSON_H
 
@@ -21,21 +21,20 @@ enum json_type {
 struct json {
     const unsigned char *at;
     const unsigned char *end;
-    const char *why; // what is wrong at `at`, once a function has said false
+    const char *why; // the error at `at`, after a function has returned false
 };
 
 struct json_value {
     enum json_type type;
-    bool escaped; // a string with backslashes in it
-    // As written; of a string what is between the quotes, of arrays and
-    // objects what is between the brackets.
+    bool escaped; // the string contains backslashes
+    // The source text, without the enclosing quotes or brackets.
     struct slice text;
-    int64_t integer; // of a number; -1: see json_integer
+    int64_t integer; // for a number: json_integer(text)
 };
 
-bool json_fail(struct json *j, const char *why); // false
+bool json_fail(struct json *j, const char *why); // sets j->why; returns false
 void json_space(struct json *j);
-// Takes `c` and the space before it, if that is what comes.
+// Skips whitespace, then consumes `c` if it is the next byte.
 inline bool json_take(struct json *j, unsigned char c)
 {
     if (j->at < j->end && *j->at <= ' ')
@@ -46,31 +45,30 @@ inline bool json_take(struct json *j, unsigned char c)
     return true;
 }
 bool json_read(struct json *j, struct json_value *value);
-// "name": and the space around.
+// Reads a field's name and the colon after it.
 bool json_name(struct json *j, struct json_value *name);
 
-// A whole number in decimal digits; -1 if it is something else, or too large.
+// Parses decimal digits. Returns -1 for any other text, or on overflow.
 int64_t json_integer(struct slice text);
 
-// What stands between the quotes of a string of JSON or EDN, without its
-// escapes. `to` has room for text.size bytes. False: an escape is wrong, *why
-// says how.
+// Decodes the escapes in the body of a JSON or EDN string. `to` has room for
+// text.size bytes. On an invalid escape, sets *why and returns false.
 bool json_unescape(unsigned char *to, struct slice text, size_t *size,
                    const char **why);
 
-// Writes a string, with its quotes. Bytes that are no UTF-8 become the
-// characters of these numbers. It may stand in a page: no tag begins in it.
+// Writes a quoted string. A byte that is not valid UTF-8 becomes the code point
+// of the same value. '<' is escaped, so the output is safe to embed in HTML.
 void json_put(FILE *out, struct slice text);
 
-// A field of an object in a line that we have written: as it stands there; as
-// a text, owned; as a number. Empty, or 0, if it is missing.
+// Return a field of a trusted JSON object: as source text, as an owned string,
+// or as a number. A missing field is empty, or 0.
 struct slice json_field(const char *object, const char *name);
 char *json_text(const char *object, const char *name);
 uint64_t json_number(const char *object, const char *name);
 
-// The code point at `s`, of *size bytes; 0 bytes: that is no UTF-8.
+// Decodes the code point at `s`. *size is its length, or 0 for invalid UTF-8.
 uint32_t utf8_get(const unsigned char *s, size_t left, size_t *size);
-// Writes a code point, 4 bytes at most; how many.
+// Encodes a code point, and returns its length: at most 4 bytes.
 size_t utf8_put(unsigned char *to, uint32_t point);
 bool utf8_valid(struct slice text);
 

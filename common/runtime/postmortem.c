@@ -1,6 +1,6 @@
-// postmortem.c - the handler of signals that end a process.
+// postmortem.c - the handler for fatal signals.
 //
-// It calls stdio, which a handler must not do if the program is to go on. It
+// The handler calls stdio, which is unsafe only if the program continues. It
 // takes no lock, and the worst outcome is a second crash.
 #include "common/runtime/postmortem.h"
 
@@ -14,21 +14,21 @@
 #include "common/runtime/sanitizer.h"
 
 enum {
-    // Bytes of the handler's own stack: the thread may have none left.
+    // Sizes of the handler's own stack: the thread's stack may be exhausted.
     MAIN_HANDLER_STACK = 256 << 10, // a simulation prints a backtrace on it
     HANDLER_STACK = 32 << 10,
-    BEYOND = 2 * POSTMORTEM_GUARD, // so far below a stack it may overflow
+    BEYOND = 2 * POSTMORTEM_GUARD, // an overflow faults this close to the stack
 };
 
 _Thread_local struct postmortem_stack postmortem_stack;
 
 static void (*also)(int signal);
 static char *noted;
-static pid_t noting; // processes that it forks note nothing
+static pid_t noting; // forked children must not write to `noted`
 
 void postmortem_write_lines(void)
 {
-    // Without a new buffer, glibc changes a stream that is in use only in part.
+    // glibc fully changes the mode of a used stream only with a new buffer.
     static char buffer[BUFSIZ];
     fflush(stdout);
     setvbuf(stdout, buffer, _IOLBF, sizeof buffer);

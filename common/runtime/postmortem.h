@@ -1,16 +1,16 @@
-// postmortem.h - what a process still does when it crashes: it writes what
-// printf has buffered, and reports a stack overflow as such.
+// postmortem.h - crash handling: flushes the output that printf has buffered,
+// and identifies stack overflows.
 //
-// For the libraries and the harness. With a sanitizer no signal is handled
-// here: the sanitizer has its own reports.
+// For the libraries and the harness. Builds with a sanitizer install no signal
+// handler, because the sanitizer prints its own reports.
 #ifndef COMMON_RUNTIME_POSTMORTEM_H
 #define COMMON_RUNTIME_POSTMORTEM_H
 
 #include <stddef.h>
 
 enum {
-    POSTMORTEM_STACK = 8 << 20,   // bytes of a thread's stack, at least
-    POSTMORTEM_GUARD = 128 << 10, // below it: large frames probe every 64 KB
+    POSTMORTEM_STACK = 8 << 20,   // minimum bytes in a thread's stack
+    POSTMORTEM_GUARD = 128 << 10, // guard area; large frames probe every 64 KB
     POSTMORTEM_CAUSE_MAX = 256,   // bytes, with the final NUL
 };
 
@@ -19,18 +19,17 @@ struct postmortem_stack {
     size_t size;
 };
 
-// That of the running thread. A simulation changes it with each switch.
+// The running thread's stack. The simulator updates it at each context switch.
 extern _Thread_local struct postmortem_stack postmortem_stack;
 
-// From now on crashes are handled, except by signals for which the program has
-// its own handler. Call it in the main thread; further calls do nothing.
+// Installs the crash handler, except for signals that the program already
+// handles. Call it in the main thread; further calls do nothing.
 void postmortem_watch(void);
 
-// From now on stdout is written line by line: a kill leaves no time to flush.
+// Makes stdout line-buffered, because a kill leaves no time to flush.
 void postmortem_write_lines(void);
 
-// Calls fn(arg) as the body of a new thread of the system, which has `size`
-// bytes of stack.
+// Calls fn(arg) as the body of a new OS thread, whose stack has `size` bytes.
 void postmortem_run_thread(void (*fn)(void *arg), void *arg, size_t size);
 
 // The handler calls `more` last, before the signal ends the process.
@@ -39,7 +38,7 @@ void postmortem_also(void (*more)(int signal));
 // The cause of a crash of this process, if known, is also written to `shared`.
 void postmortem_note_to(char shared[POSTMORTEM_CAUSE_MAX]);
 
-// Prints why the process is about to end, and notes it.
+// Prints why the process is about to end, and copies that to `shared`, if set.
 void postmortem_explain(const char *cause);
 
 #endif

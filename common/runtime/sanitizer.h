@@ -1,4 +1,4 @@
-// sanitizer.h - which sanitizer this is compiled with: gcc and clang tell it in
+// sanitizer.h - detects the active sanitizer, which gcc and clang report in
 // different ways.
 #ifndef COMMON_RUNTIME_SANITIZER_H
 #define COMMON_RUNTIME_SANITIZER_H

@@ -10,12 +10,11 @@ enum {
     TITLE_COLUMNS = 120,
 };
 
-// What stands at one place of a text: a character, or a byte that is part of no
-// character.
+// One character of a text, or one byte that is not valid UTF-8.
 struct sign {
     size_t size; // bytes
     size_t columns;
-    bool plain; // it can be shown as it is
+    bool plain; // needs no escaping
 };
 
 static bool is_shown(uint32_t code)
@@ -31,7 +30,7 @@ static bool is_shown(uint32_t code)
 static size_t columns_of(uint32_t code)
 {
     if (code >= 0x300 && code < 0x370)
-        return 0; // accents
+        return 0; // combining accents
     return (code >= 0x1100 && code < 0x1160) ||
                    (code >= 0x2e80 && code < 0xd7a4) ||
                    (code >= 0xf900 && code < 0xfb00) ||
@@ -131,7 +130,7 @@ void words_xml(FILE *out, const char *text)
             fputs("&quot;", out);
             break;
         default:
-            return; // the end
+            return; // the end of the string
         }
     }
 }

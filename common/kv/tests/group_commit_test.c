@@ -12,29 +12,29 @@
 
 enum {
     THREADS = 8,
-    LONG_MS = 60 * 1000, // a test would run into its limit
+    LONG_MS = 60 * 1000, // longer than the test's time limit
 };
 
 // What the owner's `commit` does with a batch.
 enum answer {
     COMMIT,
     FAIL,        // returns at once, and is called again
-    HANG,        // waits until this is no longer what it shall do
-    LOSE,        // another replica's batch is committed in its place, then ours
+    HANG,        // blocks until the test changes the answer
+    LOSE,        // another replica's batch is committed first, then ours
     ABORT,       // this replica may no longer commit
-    ABORT_LATER, // and the batch is committed after that
+    ABORT_LATER, // like ABORT, but the batch is then committed anyway
 };
 
 struct owner {
     struct mutex lock;
     struct cond changed;
     struct group_commit *group;
-    struct buf applied; // operations, each with a blank behind it
+    struct buf applied; // operations, each followed by a space
     enum answer answer;
-    int calls;          // of commit
+    int calls;          // calls of `commit`
     unsigned posters;   // bit i: client i posts its operation
-    struct buf last;    // batch
-    bool other_batch;   // it was not the one before
+    struct buf last;    // the last batch passed to `commit`
+    bool other_batch;   // `last` differs from the previous batch
     struct slice other; // another replica's batch
 };
 
@@ -110,7 +110,7 @@ static void expect_applied(const struct owner *o, const char *wanted)
     ck_assert(slice_equal(buf_slice(&o->applied), slice_text(wanted)));
 }
 
-// Submits, and checks the outcome and what was answered (NULL: nothing).
+// Submits an operation, and checks its outcome and reply (NULL: no reply).
 static void submit(struct owner *o, const char *operation, int64_t timeout_ms,
                    int wanted, const char *answer)
 {
@@ -131,7 +131,7 @@ struct client {
     struct thread *thread;
     const char *operation;
     int64_t timeout_ms;
-    int64_t keeps_lock_ms; // at the end
+    int64_t keeps_lock_ms; // how long it holds the lock at the end
     int err;
     bool posts;
     bool ended;
@@ -240,7 +240,7 @@ static void expect_a_shared_batch(unsigned posters)
     start_clients(&o, clients, THREADS, LONG_MS);
     go_on(&o, COMMIT);
     join(&o, clients, THREADS);
-    ck_assert_int_eq(o.calls, 2); // the first one's, and one for all others
+    ck_assert_int_eq(o.calls, 2); // one for c0, one for all the others
     expect_applied(&o, "c0 c1 c2 c3 c4 c5 c6 c7 ");
     for (int i = 0; i < THREADS; i++)
         ck_assert_int_eq(clients[i].err, ERR_OK);
@@ -256,7 +256,7 @@ END_TEST
 START_TEST(posted_operations_share_a_batch)
 {
     expect_a_shared_batch(0xff);
-    expect_a_shared_batch(0xaa); // with others that threads wait for
+    expect_a_shared_batch(0xaa); // mixed with submitted operations
     expect_a_shared_batch(0x55);
 }
 END_TEST
@@ -292,7 +292,7 @@ END_TEST
 
 enum {
     ROUNDS = 100,
-    CALL_MS = 2, // a commit takes so long, and a client until it is back
+    CALL_MS = 2, // duration of a commit, and of a client's pause
 };
 
 static void commit_slowly(void *owner, struct slice batch, int64_t deadline_ms)
@@ -316,8 +316,8 @@ static void call_again_and_again(void *client)
     }
 }
 
-// Two clients that need longer to return than a batch waits for them take
-// turns, and hardly more time than one. Only simulated time tells that exactly.
+// Two clients that pause longer than a batch waits for them alternate, and take
+// barely longer than one would. Only simulated time can measure that exactly.
 START_TEST(a_batch_does_not_wait_for_slow_clients)
 {
     struct owner o;
@@ -371,7 +371,7 @@ START_TEST(a_failed_batch_is_tried_again_unchanged)
     ck_assert_uint_eq(waiting(&o), 0);
     int before = o.calls;
     while (o.calls <= before + 1) // a busy machine needs more than one
-        submit(&o, "b", 20, ERR_TIMEOUT, NULL); // which is in no batch yet
+        submit(&o, "b", 20, ERR_TIMEOUT, NULL); // queued, not batched
     ck_assert(!o.other_batch);
     expect_applied(&o, "");
     o.answer = COMMIT;
@@ -396,8 +396,8 @@ START_TEST(a_thread_leaves_at_its_deadline)
 }
 END_TEST
 
-// The first client wakes the second one, which is to commit next, and keeps the
-// lock until the deadline of that one has passed.
+// The first client wakes the second, which should commit next, but holds the
+// lock until the second client's deadline has passed.
 START_TEST(a_thread_that_leaves_lets_another_one_commit)
 {
     enum { SHORT_MS = 50, ENOUGH_MS = 5000 };
@@ -422,7 +422,7 @@ START_TEST(a_thread_that_leaves_lets_another_one_commit)
 }
 END_TEST
 
-// Another replica, whose batch with the operation "a" is not committed yet.
+// Starts another replica, whose batch with the operation "a" is uncommitted.
 static void begin_other(struct owner *other)
 {
     begin(other);
@@ -441,7 +441,7 @@ START_TEST(equal_operations_of_two_replicas_are_told_apart)
     o.answer = LOSE;
     submit(&o, "a", LONG_MS, ERR_OK, "a");
     expect_applied(&o, "a a ");
-    ck_assert_int_eq(o.calls, 2); // ours was not the first, and was tried again
+    ck_assert_int_eq(o.calls, 2); // our batch lost once and was retried
     ck_assert(!o.other_batch);
     struct group_commit_status status = group_commit_status_locked(o.group);
     ck_assert_uint_eq(status.applied, 2);
@@ -459,7 +459,7 @@ START_TEST(an_abort_tells_what_may_have_run)
     begin(&o);
     start_clients(&o, clients, 3, LONG_MS);
     group_commit_abort_locked(o.group);
-    ck_assert_uint_eq(waiting(&o), 0); // not for the batch in `commit` either
+    ck_assert_uint_eq(waiting(&o), 0); // including the batch in `commit`
     mutex_unlock(&o.lock);
     thread_join(clients[1].thread);
     thread_join(clients[2].thread);
@@ -471,7 +471,7 @@ START_TEST(an_abort_tells_what_may_have_run)
     join(&o, clients, 1);
     ck_assert_int_eq(clients[0].err, ERR_CLOSED);
 
-    // It may commit again.
+    // After an abort the replica may commit again.
     o.answer = ABORT;
     submit(&o, "a", LONG_MS, ERR_CLOSED, NULL);
     submit(&o, "b", LONG_MS, ERR_OK, "b");

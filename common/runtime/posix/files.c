@@ -1,4 +1,4 @@
-// files.c - the files of a disk are files in a directory.
+// files.c - the disk back end that uses real files in a directory.
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,14 +20,14 @@ enum {
 };
 
 struct disk {
-    int fd; // of the directory; also holds its lock
+    int fd; // the directory; also holds its lock
 };
 
 struct disk_file {
     int fd;
-    bool synced;  // at least once
-    off_t size;   // of what was appended
-    off_t padded; // zeros follow up to here
+    bool synced;  // has been synced at least once
+    off_t size;   // bytes appended so far
+    off_t padded; // the file's size with its padding of zeros
 };
 
 static int lock_folder(int fd)
@@ -49,7 +49,7 @@ int disk_open_folder(const char *path, struct disk **out)
         return err_from_errno(errno);
 
     int err = lock_folder(fd);
-    // Not only if we have made the folder: who did may have crashed since.
+    // Sync even if the directory existed: its creator may have crashed first.
     if (err == ERR_OK)
         err = file_sync_folder(fd, "..");
     if (err != ERR_OK) {
@@ -65,7 +65,7 @@ void disk_close(struct disk *d)
 {
     if (d == NULL)
         return;
-    close(d->fd); // and with it goes the lock
+    close(d->fd); // also releases the lock
     free(d);
 }
 
@@ -143,7 +143,7 @@ void disk_file_close(struct disk_file *f)
         return;
     if (f->padded > f->size) {
         int failed = ftruncate(f->fd, f->size);
-        (void)failed; // then the zeros stay, as after a crash
+        (void)failed; // on failure the padding stays, as after a crash
     }
     close(f->fd);
     free(f);
@@ -157,8 +157,8 @@ int disk_file_append(struct disk_file *f, const void *data, size_t size)
     return file_write(f->fd, data, size);
 }
 
-// A sync of a file that has grown has to write its metadata too, which takes
-// longer than the data. Without room for the zeros, syncs are only slower.
+// Syncing a file that has grown also writes its metadata, which takes longer
+// than the data, so grow it in advance. Failing to pad only slows syncs down.
 static void pad(struct disk_file *f)
 {
     static char zeros[PADDING];
@@ -181,11 +181,11 @@ int disk_file_sync(struct disk_file *f)
     return file_sync_data(f->fd);
 }
 
-// Fills exactly `size` bytes. Only its owner changes a file, so an early end is
-// no race but damage.
+// Reads exactly `size` bytes. Only the lock holder changes a file, so an early
+// end of file means damage, not a race.
 static int read_whole(int fd, unsigned char *to, size_t size)
 {
-    while (size > 0) { // ends: each turn reads, fails, or was interrupted
+    while (size > 0) { // ends: at the size or on an error
         ssize_t got = read(fd, to, size);
         if (got < 0 && errno != EINTR)
             return err_from_errno(errno);

@@ -1,7 +1,7 @@
-// files.c - names and bytes, as processes see them and as the disk has them.
+// files.c - simulates a page cache and the disk beneath it.
 //
-// Both are kept in as far as they differ. Nothing is outside of the memory of
-// the program, and all of it is in the test's heap.
+// File contents and directory entries each have a cached and a durable state.
+// All of it is allocated in the test's heap.
 #include "common/runtime/sim/files.h"
 
 #include <fcntl.h>
@@ -22,15 +22,15 @@
 
 enum {
     PAGE = 4096,          // bytes that reach the disk together
-    SYNC_NS = 200 * 1000, // what a disk takes
+    SYNC_NS = 200 * 1000, // the duration of a sync
 };
 
 struct disk_file {
-    struct buf bytes;  // as processes see it
-    struct buf stored; // as the disk has it: no longer than that
+    struct buf bytes;  // the cached contents, which processes see
+    struct buf stored; // the durable contents; never longer than `bytes`
     size_t clean;      // the next flush writes the bytes from here on
-    bool has_lost;     // a flush has failed: of the others, some are missing
-    int users;         // that have it open
+    bool has_lost;     // a failed flush has lost some pages before `clean`
+    int users;         // open handles
     struct disk *disk;
     struct disk_file *next;
 };
@@ -40,9 +40,9 @@ struct name {
     struct disk_file *file;
 };
 
-// All names, in order. Each change makes a new version.
+// A directory's entries, sorted by name. Each change creates a new version.
 struct names {
-    struct names *before; // NULL: this one is on the disk
+    struct names *before; // NULL: this version is durable
     uint64_t number;
     size_t count;
     struct name all[];
@@ -52,15 +52,15 @@ struct disk {
     char *path;
     const struct process *user; // NULL: no process has it open
     struct names *names;        // the latest version
-    struct disk_file *files;    // that have a name in some version, or users
+    struct disk_file *files;    // files that are open, or named in some version
     struct disk *next;
 };
 
 static struct disk *disks;
-static uint64_t failures; // of power, and kills that might have been
-static uint64_t flushes;  // that may fail
+static uint64_t failures; // counts the kills that could lose data
+static uint64_t flushes;  // counts the flushes that could fail
 static bool may_fail;
-static bool power_fails; // at the next kills, for sure
+static bool power_fails; // forces the next kills to be power failures
 
 // --- Names ------------------------------------------------------------------
 
@@ -72,14 +72,14 @@ static struct disk_file *find(const struct names *n, const char *name)
     return NULL;
 }
 
-// The name is that file's; NULL: no file's.
+// Binds `name` to `file`, or removes the name if `file` is NULL.
 static void bind(struct names *n, const char *name, struct disk_file *file)
 {
     size_t i = 0;
     while (i < n->count && strcmp(n->all[i].text, name) < 0)
         i++;
     bool found = i < n->count && strcmp(n->all[i].text, name) == 0;
-    size_t behind = n->count - i - found; // bytewise order stays
+    size_t behind = n->count - i - found; // entries that follow it
     memmove(&n->all[i + (file != NULL)], &n->all[i + found],
             behind * sizeof *n->all);
     n->count = i + (file != NULL) + behind;
@@ -89,7 +89,7 @@ static void bind(struct names *n, const char *name, struct disk_file *file)
     n->all[i].file = file;
 }
 
-// A version to be changed, with room for one more name.
+// Starts a new version of the directory, with room for one more name.
 static struct names *next_version(struct disk *d)
 {
     size_t count = d->names == NULL ? 0 : d->names->count;
@@ -127,7 +127,7 @@ static void free_unused_files(struct disk *d)
     }
 }
 
-// `n` is on the disk.
+// Makes version `n` durable, and frees the older versions.
 static void forget_before(struct disk *d, struct names *n)
 {
     while (n->before != NULL) {
@@ -138,9 +138,9 @@ static void forget_before(struct disk *d, struct names *n)
     free_unused_files(d);
 }
 
-// --- What the disk has ------------------------------------------------------
+// --- Durable state ----------------------------------------------------------
 
-// How much of the file the disk has after a flush that has not ended.
+// Chooses the file's durable size after an interrupted flush.
 static size_t draw_size(const struct disk_file *f, uint64_t die)
 {
     size_t more = f->bytes.size - f->stored.size;
@@ -149,8 +149,8 @@ static size_t draw_size(const struct disk_file *f, uint64_t die)
     return f->stored.size + random_mix(die, 1) % (more + 1);
 }
 
-// Writes the pages that are not clean: with a die, any of them. Those that are
-// missing are as they were, or 0 where the file was shorter.
+// Writes the dirty pages: all if `die` is 0, else a subset chosen by that seed.
+// A skipped page keeps its old contents, or zeros if the file was shorter.
 static void write_pages(struct disk_file *f, uint64_t die)
 {
     size_t size = die != 0 ? draw_size(f, die) : f->bytes.size;
@@ -167,7 +167,7 @@ static void write_pages(struct disk_file *f, uint64_t die)
     f->clean = f->bytes.size;
 }
 
-// From now on processes see what the disk has.
+// Drops the cache, so that processes see the durable contents.
 static void forget_pages(struct disk_file *f)
 {
     buf_clear(&f->bytes);
@@ -247,7 +247,7 @@ void files_node_ended(const struct process *node, bool killed)
     sim_heap_use(heap);
 }
 
-// --- For people -------------------------------------------------------------
+// --- Copies for inspection --------------------------------------------------
 
 static bool shown;
 
@@ -256,7 +256,7 @@ void files_show(void)
     shown = true;
 }
 
-// Writes what the disk has of the file, from there on.
+// Copies the file's durable bytes, starting at offset `from`, to a real file.
 static void show_file(const struct disk *d, const struct name *n, size_t from)
 {
     char *path = xasprintf("%s/%s", d->path, n->text);
@@ -306,8 +306,8 @@ bool world_syncing(void)
     return false;
 }
 
-// As the system finds a directory: each way to it is the same. Owned; NULL: its
-// parent is not there.
+// Returns the canonical path of a directory, owned; NULL if its parent does not
+// exist.
 static char *key_of(const char *path)
 {
     char *copy = xstrdup(path);
@@ -351,7 +351,7 @@ int disk_open_folder(const char *path, struct disk **out)
     if (d->user != NULL)
         return ERR_BUSY;
     d->user = sim_thread()->node;
-    wait_for_disk(__builtin_return_address(0)); // for the directory's own name
+    wait_for_disk(__builtin_return_address(0)); // syncs the parent directory
     *out = d;
     return ERR_OK;
 }
@@ -376,7 +376,7 @@ int disk_erase(const char *path)
     free(d->names);
     free(d->path);
     free(d);
-    return folder_remove(path); // if it was shown
+    return folder_remove(path); // the copy made for files_show, if any
 }
 
 int disk_sync(struct disk *d)
@@ -490,7 +490,7 @@ int disk_file_sync(struct disk_file *f)
     int heap = sim_heap_use(HEAP_TEST);
     write_pages(f, (uint64_t)loss);
     f->has_lost = f->has_lost || loss != 0;
-    if (loss % 2 != 0) // as Btrfs does; ext4 and XFS still show them
+    if (loss % 2 != 0) // like Btrfs; ext4 and XFS keep the lost pages cached
         forget_pages(f);
     sim_heap_use(heap);
     if (loss != 0)

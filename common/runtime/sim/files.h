@@ -1,9 +1,9 @@
 // files.h - the disks of simulated nodes.
 //
-// They are in memory, by their paths, and outlive their nodes. A killed process
-// loses nothing that it has written; a power failure also takes any part of
-// what was not synced, in any order of pages, and the latest changes of names.
-// Which kills are power failures, and what they take, is the plan's.
+// The disks are kept in memory, keyed by path, and outlive their nodes. A
+// killed process loses nothing that it has written. A power failure can lose
+// any unsynced page, and the latest directory changes. The fault plan decides
+// which kills are power failures, and what they lose.
 #ifndef COMMON_RUNTIME_SIM_FILES_H
 #define COMMON_RUNTIME_SIM_FILES_H
 
@@ -11,14 +11,14 @@
 
 struct process;
 
-// The node has ended: killed, or by itself.
+// Call when a node has exited or been killed.
 void files_node_ended(const struct process *node, bool killed);
 
-// Whether a flush may fail, as the plan says; at first none does. One that
-// fails loses some of the pages, and is the only one to report that.
+// Allows the fault plan to fail flushes; off by default. A failed flush loses
+// some pages, and later flushes do not report the loss.
 void files_may_fail(bool may);
 
-// From now on what is synced is written to real files as well, for people.
+// From now on, also copies synced data to real files, for inspection.
 void files_show(void);
 
 #endif

@@ -24,12 +24,12 @@
 #pragma GCC diagnostic ignored "-Wmissing-prototypes"
 
 enum {
-    FIRST_ID = 1 << 22, // no real process or thread has so high a number
+    FIRST_ID = 1 << 22, // above every real process or thread id
 };
 
 void sim_libc_node_begins(void)
 {
-    // The library keeps the time zone, which must outlive this node's heap.
+    // libc caches the time zone, which must outlive this node's heap.
     int heap = sim_heap_use(HEAP_TEST);
     localtime_r(&(time_t){0}, &(struct tm){0});
     sim_heap_use(heap);
@@ -85,8 +85,8 @@ int __wrap_backtrace(void **frames, int most)
 
 // --- The working directory --------------------------------------------------
 
-// Static until the second call from now. A path that had to be cut is still too
-// long for the system.
+// Resolves `path` in the node's working directory. Results alternate between
+// two static buffers. A truncated path still exceeds PATH_MAX, and so fails.
 static const char *resolve(const char *path)
 {
     static char paths[2][PATH_MAX + 1];
@@ -162,8 +162,8 @@ int __wrap_rmdir(const char *path)
 
 // --- Streams ----------------------------------------------------------------
 
-// The library has all open streams in one list, so none may stay behind in the
-// heap of a node that has ended.
+// libc links all open streams into one list, so none may remain in the heap of
+// a node that has ended.
 struct stream {
     FILE *file;
     const struct process *node;
@@ -229,7 +229,7 @@ void sim_libc_node_ended(const struct process *node)
         if (node->end.exited)
             fflush(s->file);
         __fpurge(s->file);
-        if (!sim_heap_is_reused()) // else the next run needs its descriptor
+        if (!sim_heap_is_reused()) // the next run reuses its descriptor
             __wrap_fclose(s->file);
     }
 }

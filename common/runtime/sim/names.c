@@ -1,4 +1,4 @@
-// names.c - what the program calls in place of the standard library's.
+// names.c - replaces libc's rename, link, symlink and unlink.
 #include "common/runtime/sim/names.h"
 
 #include <errno.h>
@@ -17,21 +17,21 @@
 // Never freed.
 struct name {
     uint64_t file;
-    uint64_t valid; // while real_changes is below this
+    uint64_t valid; // `file` is current while real_changes is below this
     UT_hash_handle hh;
     char path[];
 };
 
 static struct name *names;
 static uint64_t changes;
-static uint64_t real_changes; // those in the file system
+static uint64_t real_changes; // changes to the real file system
 
 uint64_t sim_names_changed(void)
 {
     return changes;
 }
 
-// The last three components: nodes and harness spell the rest differently.
+// A path's last three components; nodes and harness spell the rest differently.
 static const char *tail_of(const char *path)
 {
     const char *at = path + strlen(path);

@@ -1,4 +1,4 @@
-// peek.h - runs a node's code without making it a part of the run.
+// peek.h - runs a node's code without affecting the simulated run.
 #ifndef COMMON_RUNTIME_SIM_PEEK_H
 #define COMMON_RUNTIME_SIM_PEEK_H
 
@@ -11,8 +11,8 @@ struct process;
 // within sim_peek. NULL: no call.
 extern void (*sim_on_change)(struct process *node);
 
-// Calls read(arg) in the current thread. Free mutexes count as locked, no call
-// of the runtime is recorded, and no other thread runs. The call is abandoned
+// Calls read(arg) in the current thread. Locking a free mutex always succeeds,
+// no runtime call is recorded, and no other thread runs. The call is abandoned
 // at a held mutex, at any other call that synchronizes, and at a function that
 // is not implemented.
 void sim_peek(void (*read)(void *arg), void *arg);

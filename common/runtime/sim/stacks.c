@@ -11,10 +11,10 @@ enum {
 };
 
 static struct sim_stack *newest;
-static struct sim_stack *newest_kept; // by sim_stacks_shrink
+static struct sim_stack *newest_kept; // sim_stacks_shrink stops here
 static size_t mapped;                 // bytes of all stacks
 
-// To be used again: a new stack costs system calls and page faults.
+// Stacks kept for reuse: a new stack costs system calls and page faults.
 static struct sim_stack *spares;
 
 static struct sim_stack *map_stack(size_t size)

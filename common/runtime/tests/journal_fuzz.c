@@ -1,10 +1,9 @@
-// journal_fuzz.c - libFuzzer target: any bytes as the file of a journal.
+// journal_fuzz.c - libFuzzer target: parses arbitrary bytes as a journal.
 //
-// What is read up to the end must be read again, and nothing else, when the
-// file ends there.
+// Truncating the input where parsing ended must yield the same records.
 //
 // `build/fuzz/journal --write-corpus DIRECTORY` writes the seed corpus, which
-// is in corpus/journal: journals.
+// is kept in corpus/journal.
 #include <assert.h>
 #include <stdint.h>
 #include <stdio.h>

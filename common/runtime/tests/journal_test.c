@@ -18,13 +18,13 @@
 
 enum {
     BIG = 3 << 20,
-    HEAD = 20, // bytes before a record, and of a seal
+    HEAD = 20, // bytes in a record's header, and in a seal
 };
 
 static struct disk *disk;
 static struct journal *journal;
 
-// The records that were read, with a blank after each.
+// The records that were read, each followed by a space.
 static char texts[4096];
 
 static int note_text(void *arg, struct slice record)
@@ -95,7 +95,7 @@ START_TEST(a_restart_replaces_all_records)
     ck_assert_int_eq(try_open(), ERR_OK);
     uint64_t size = journal_size(journal);
     journal_restart(journal);
-    memset(journal_add(journal, BIG), 'x', BIG); // more than is collected
+    memset(journal_add(journal, BIG), 'x', BIG); // overflows the buffer
     add("lost");
     end(); // before the flush
     expect("one two three ");
@@ -126,7 +126,7 @@ static void crash_in_flush(const void *arg)
         _exit(1);
     if (crash->restart)
         journal_restart(journal);
-    child_crash_at(crash->kind, 1); // half of the bytes: "four", and a part
+    child_crash_at(crash->kind, 1); // writes "four" and some of the next
     add("four");
     add("fifth one");
     journal_flush(journal);
@@ -176,8 +176,8 @@ static void open_unsynced(const void *arg)
                                                                          : 2);
 }
 
-// In the old file it may be in the system's memory alone, forever: after a
-// flush that has failed.
+// After a failed flush, the old file's records may exist only in the page
+// cache.
 START_TEST(what_is_read_is_written_again)
 {
     write_two_flushes();
@@ -213,20 +213,20 @@ START_TEST(any_part_of_a_flush_may_be_missing)
     write_two_flushes();
     struct slice all = read_file();
     all.size -= HEAD;                  // the flush has not ended: no seal
-    size_t last = all.size - 5 - HEAD; // "three", and its head
+    size_t last = all.size - 5 - HEAD; // "three" and its header
     size_t at;
     for (size_t size = last; size < all.size; size++) {
         ck_assert_int_eq(read_records(slice_of(file, size), &at), ERR_OK);
         ck_assert_str_eq(texts, "one two ");
         ck_assert_uint_eq(at, last);
     }
-    memset(file + all.size - 3, 0, 3); // the file was made longer, no more
+    memset(file + all.size - 3, 0, 3); // the size grew, but the data was lost
     ck_assert_int_eq(read_records(all, &at), ERR_OK);
     ck_assert_str_eq(texts, "one two ");
 }
 END_TEST
 
-// A seal reaches the disk with the next flush, whose pages have no order.
+// A seal reaches the disk with the next flush, which writes pages in any order.
 START_TEST(a_power_failure_may_tear_a_seal)
 {
     write_two_flushes();
@@ -255,7 +255,7 @@ static void expect_refused_and_kept(struct slice bytes, const char *steps,
     ck_assert(slice_equal(read_file(), bytes));
 }
 
-// Steps of a new journal: add, flush, restart, and open again.
+// Creates a journal and runs `steps`: a(dd), f(lush), r(estart), o(pen again).
 static void take_steps(const char *steps)
 {
     unlink(in_folder("disk/log"));
@@ -293,7 +293,7 @@ static void damage_each_byte(const struct ending *e)
     size_t size = read_file().size;
     size_t durable = e->appended != NULL ? size - HEAD : size;
     memcpy(copy, file, size);
-    ck_assert_ptr_nonnull(freopen("/dev/null", "w", stderr)); // each is logged
+    ck_assert_ptr_nonnull(freopen("/dev/null", "w", stderr)); // hide the logs
     for (size_t i = 0; i < size * sizeof masks; i++) {
         size_t at = i % size;
         size_t ended;

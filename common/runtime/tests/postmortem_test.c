@@ -14,7 +14,7 @@
 #include "common/runtime/thread.h"
 #include "grading/harness/check/unit.h"
 
-// As in a node whose output goes to a file.
+// Buffers stdout, as in a node whose output goes to a file.
 static void buffer_output(void)
 {
     static char buffer[BUFSIZ];
