@@ -11,7 +11,7 @@
 #include "grading/linear/txns/acts.h"
 
 enum {
-    KEYS_SHOWN = 20, // names of wrong keys
+    KEYS_SHOWN = 20, // the most keys with violations to name
 };
 
 char *judged_count(size_t count, const char *one)
@@ -25,8 +25,8 @@ void judged_release(struct judged *j)
     free(j->reports);
 }
 
-// All keys. Of several that are wrong, the one that was certain first is told;
-// or else, one that is unknown.
+// Reports the key whose violation became certain first; without a violation, a
+// key whose verdict is unknown.
 void judged_decide_keys(struct judged *j)
 {
     bool unknown = j->how.init != NULL && strcmp(j->how.init, "unknown") == 0;
@@ -44,8 +44,8 @@ void judged_decide_keys(struct judged *j)
         j->report = *linear_first_wrong(&j->h, &j->options, j->reports);
 }
 
-// The same file, read otherwise: is the verdict another one? Of the two, the
-// violation is kept.
+// Whether the verdict changes when the file is read with `how`. If either
+// reading gives a violation, *j keeps that one.
 static bool depends_on(struct judged *j, struct linear_reading how)
 {
     struct judged other = {.how = how, .options = j->options};
@@ -57,7 +57,7 @@ static bool depends_on(struct judged *j, struct linear_reading how)
     if (differs && other.wrong > 0) {
         struct linear_history h = j->h;
         j->h = other.h;
-        j->h.mapped = h.mapped; // its texts are there
+        j->h.mapped = h.mapped; // its strings point into the mapping
         j->h.mapped_size = h.mapped_size;
         j->h.file_size = h.file_size;
         h.mapped = NULL;
@@ -81,8 +81,8 @@ static bool has_ended(const struct linear_history *h)
     return false;
 }
 
-// Can the last operation have said more than the file? A read, if a longer
-// value was written.
+// Whether the last operation's line may be truncated. A read's value can be
+// only if it is a prefix of a longer written value.
 static bool can_be_cut_off(const struct linear_history *h)
 {
     const struct linear_op *last = &h->ops[0];
@@ -99,8 +99,8 @@ static bool can_be_cut_off(const struct linear_history *h)
     return can;
 }
 
-// What was skipped, cut off or ignored, and what failed, neither makes a
-// history right nor wrong.
+// Sets a doubt if the verdict rests on skipped, truncated or ignored input, or
+// if no operation succeeded.
 void judged_decide(struct judged *j)
 {
     judged_decide_keys(j);
@@ -197,7 +197,7 @@ static void print_wrong_keys(FILE *out, const struct judged *j)
     fputs(". What was certain first:\n", out);
 }
 
-// Explains, with the places of the argument in the file.
+// Builds the explanation, and looks up its operations' positions in the file.
 void judged_explain(struct judged *j, struct linear_explanation *e)
 {
     linear_explain(&j->h, &j->options, &j->report, e);

@@ -1,5 +1,5 @@
-// judged.h - a history as `linear` judges it: the verdict of all its keys, what
-// makes it doubtful, and both as text or JSON; private.
+// judged.h - the overall verdict on a history, any reason to doubt it, and
+// their output as text or JSON; private.
 #ifndef GRADING_LINEAR_JUDGED_H
 #define GRADING_LINEAR_JUDGED_H
 
@@ -8,55 +8,55 @@
 #include "grading/linear/explain.h"
 #include "grading/linear/read.h"
 
-enum { // what `linear` ends with
+enum { // the exit statuses of `linear`
     JUDGED_RIGHT = 0,
     JUDGED_WRONG = 1,
     JUDGED_BAD = 2, // the history could not be read
     JUDGED_UNKNOWN = 3,
 };
 
-// A history from a file, and what comes of it.
+// A history from a file, and the results of checking it.
 struct judged {
     struct linear_reading how;
     struct linear_options options;
     struct linear_history h;
     struct linear_report *reports; // by key; owned
-    struct linear_report report;   // the one that is explained
-    size_t wrong;                  // keys
-    const char *doubt; // why the verdict does not count; NULL: it does
+    struct linear_report report;   // the report to explain
+    size_t wrong;                  // the number of keys with a violation
+    const char *doubt;             // why the verdict is unreliable, or NULL
 };
 
-// What the line of a verdict says in parentheses.
+// The counts that follow a verdict in parentheses.
 struct judged_counts {
-    size_t ops; // with the failed ones
+    size_t ops; // including failed ones
     size_t failed;
     size_t keys;
-    size_t skipped; // lines
+    size_t skipped; // skipped lines
     bool txns;
 };
 
-// All keys; and whether what was not read decides.
+// Both check all keys; judged_decide also sets `doubt`.
 void judged_decide_keys(struct judged *j);
 void judged_decide(struct judged *j);
 int judged_status(const struct judged *j);
-// Of the beginning of a file of events: no later event can make it right.
+// For a growing file of events: whether the violation is already certain.
 bool judged_is_final(const struct judged *j);
-// The verdict and its explanation; returns the status.
+// Prints the verdict and its explanation; returns the exit status.
 int judged_tell(FILE *out, const char *path, struct judged *j);
-// With a doubt the verdict is unknown.
+// Prints the verdict line, which says "unknown" if `doubt` is not NULL.
 void judged_print_line(FILE *out, const char *path, enum linear_verdict verdict,
                        const char *doubt, const struct judged_counts *counts);
-// The verdict as a line; returns the status.
+// Prints the verdict line; returns the exit status.
 int judged_print(FILE *out, const char *path, const struct judged *j);
 void judged_explain(struct judged *j, struct linear_explanation *e);
 void judged_print_why(FILE *out, const struct judged *j,
                       const struct linear_explanation *e);
-// Both as a line of JSON; of a history that is right, *e is zeroed.
+// Prints verdict and explanation as one JSON line. *e is zeroed for a pass.
 void judged_print_json(FILE *out, const char *path, const struct judged *j,
                        const struct linear_explanation *e);
 void judged_release(struct judged *j);
 
-// "1 line", "2 lines"; owned.
+// Returns an owned string such as "1 line" or "2 lines".
 char *judged_count(size_t count, const char *one);
 
 #endif

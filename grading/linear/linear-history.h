@@ -1,6 +1,6 @@
-// linear-history.h - is what the clients of a service saw linearizable?
+// linear-history.h - checks whether a service's client history is linearizable.
 //
-// A program records operations while they run, and asks in the end:
+// A program records operations as they run, and checks them at the end:
 //
 //     struct linear_recording *r = linear_recording_new();
 //     size_t put = linear_recording_call(r, "c1", "put", "x", "1");
@@ -13,8 +13,8 @@
 //     cc test.c $(pkg-config --cflags --libs linear-history)
 //
 // The command `linear` explains the same histories with pictures; its manual
-// page has the operations. All texts are copied. Any thread may call: the order
-// of the calls is that of the history.
+// page describes the operations. All strings are copied. The functions are
+// thread-safe, and the order of their calls is the order of the history.
 #ifndef LINEAR_HISTORY_H
 #define LINEAR_HISTORY_H
 
@@ -36,28 +36,28 @@ void linear_recording_free(struct linear_recording *r); // NULL is fine
 size_t linear_recording_call(struct linear_recording *r, const char *client,
                              const char *operation, const char *key,
                              const char *value);
-// A "cas" of a key from `expected` (NULL: no value) to `value`.
+// Records a compare-and-swap from `expected` (NULL: no value) to `value`.
 size_t linear_recording_cas(struct linear_recording *r, const char *client,
                             const char *key, const char *expected,
                             const char *value);
 
-// It has ended: "ok"; "no", the service refused it because of what it found;
-// "fail", it certainly did not happen; "maybe", nobody knows, as after a
-// timeout, or if this is never called. `value` is what it found, or NULL:
-// nothing.
+// Records an operation's outcome: "ok"; "no" if the service refused it because
+// of its state; "fail" if it certainly did not happen; "maybe" if that is
+// unknown, as after a timeout, or if this is never called. `value` is the value
+// read, or NULL for none.
 void linear_recording_return(struct linear_recording *r, size_t call,
                              const char *outcome, const char *value);
 
-// A line of the format `lines`, for what has no function here: transactions of
-// several keys, or the value that keys begin with.
+// Adds a raw line in the format `lines`, for features without a function here:
+// multi-key transactions, or the initial value of keys.
 void linear_recording_line(struct linear_recording *r, const char *line);
 
-// 0: linearizable, or strictly serializable; 1: not; 2: the history makes no
-// sense; 3: unknown, a limit was met. *why, unless `why` is NULL, says it in
-// words, for free(). More may be recorded afterwards.
+// Returns 0: linearizable, or strictly serializable; 1: a violation; 2: a
+// malformed history; 3: unknown, as when a limit is reached. Unless `why` is
+// NULL, sets *why to a message; free() it. Recording may continue afterward.
 int linear_recording_check(struct linear_recording *r, char **why);
 
-// The same for a file in any format that `linear` reads.
+// Like linear_recording_check, for a file in any format that `linear` reads.
 int linear_check_file(const char *path, char **why);
 
 #ifdef __cplusplus

@@ -1,7 +1,7 @@
-// model.h - a type of your own: `linear check --model ./counter.so FILE`.
+// model.h - custom data types: `linear check --model ./counter.so FILE`.
 //
-// One function says what a call does to a state, and whether it can have ended
-// as it did. This is the whole of examples/models/counter.c:
+// One function applies a call to a state, and returns whether the call's result
+// was possible. This is all of examples/models/counter.c:
 //
 //     static bool step(void *state, const struct linear_call *call)
 //     {
@@ -18,10 +18,10 @@
 //
 //     cc -shared -fPIC -I. -o counter.so grading/.../counter.c
 //
-// In histories of the format `lines` "v" is the argument, and in the line of a
-// return the result; in a line that has both, "new" is the result. In EDN the
-// :value of :invoke is the argument, and that of :ok the result. The string "7"
-// keeps its quotes if the history has integers, too.
+// In the format `lines`, "v" is the argument on a call's line and the result on
+// a return's line; on a line with both, "new" is the result. In EDN the :value
+// of :invoke is the argument, and that of :ok the result. The string "7" keeps
+// its quotes if the history also has integers.
 #ifndef GRADING_LINEAR_MODEL_H
 #define GRADING_LINEAR_MODEL_H
 
@@ -37,25 +37,24 @@ struct linear_call {
     const char *client;   // "" unless the model is `by_client`
     const char *argument; // "": none
     const char *result;   // NULL: none, nil or null
-    bool refused;         // it was, and then changes nothing
-    bool unknown; // how it ended is: only what it does to the state matters
+    bool refused; // the service refused the call; the state is unchanged
+    bool unknown; // outcome unknown: only the effect on the state matters
 };
 
 enum {
-    LINEAR_MODEL_1 = 1, // this header
+    LINEAR_MODEL_1 = 1, // the version of this interface
 };
 
 struct linear_model {
     int version;
-    size_t size; // of a state, in bytes. Equal states must have equal bytes
-    void (*begin)(void *state); // what a key begins with; NULL: zeros
-    // Can the call end so in this state? Then the state is changed to what it
-    // leaves. It depends on nothing else: it is called in any order, and by
-    // several threads.
+    size_t size; // bytes in a state. Equal states must have equal bytes
+    void (*begin)(void *state); // sets the initial state; NULL: all zeros
+    // Returns whether the call's result is possible in this state, and if so
+    // updates the state. It must depend on nothing else: several threads call
+    // it, in any order.
     bool (*step)(void *state, const struct linear_call *call);
-    const char *reads; // names of calls that never change a state, with spaces
-                       // between them: the check is faster then. NULL: none
-    bool by_client;    // it matters who calls
+    const char *reads; // space-separated names of read-only calls, or NULL;
+    bool by_client;    // `step` depends on which client calls
 };
 
 static inline bool linear_is(const struct linear_call *call, const char *name)
@@ -68,7 +67,7 @@ static inline int64_t linear_number(const char *text)
     return strtoll(text + (*text == '"'), NULL, 10);
 }
 
-// It returned that, or it is unknown what.
+// Whether the call returned `number`, or its result is unknown.
 static inline bool linear_returned(const struct linear_call *call,
                                    int64_t number)
 {
@@ -79,14 +78,14 @@ static inline bool linear_returned(const struct linear_call *call,
             end != call->result && *end == '\0');
 }
 
-// For a history that the model cannot judge, a state that has no room, say.
+// Exits on a history that the model cannot judge, as when its state overflows.
 static inline void linear_give_up(const char *why)
 {
     fprintf(stderr, "linear: the model gives up: %s\n", why);
     exit(2);
 }
 
-// For a name that the model does not know: false would blame the service.
+// Exits on an unknown operation, where returning false would blame the service.
 static inline void linear_unknown_call(const struct linear_call *call)
 {
     char why[100];

@@ -1,24 +1,23 @@
-// objects.c - locks, and sets of one element, in O(n log n).
+// objects.c - checks locks and single elements of sets, in O(n log n).
 //
-// A lock. If the operations of each holder come one after the other, a release
-// belongs to the acquisition before it: together they are a section, which
-// happens in one piece, as a block of a register does. So blocks.c proves this,
-// too: there is an order if, and only if, no two sections must each come before
-// the other. Section A must come before B if one of A's operations returned
-// before one of B's was called; an acquisition without a release must come
-// after all that have one.
+// Locks. If each holder's operations are sequential, a release belongs to the
+// acquisition before it. Together they form a section, which cannot be
+// interleaved, like a block of a register. So the proof in blocks.c applies: an
+// order exists if and only if no two sections must each precede the other.
+// Section A must precede B if one of A's operations returned before one of B's
+// was called; an acquisition without a release must follow all released ones.
 //
-// A set's elements do not know of each other: each is checked by itself
-// (Herlihy and Wing: linearizability is local). An element that was added once,
-// and removed once, is in the set from a moment A to a moment R. Operations
-// that found it (or could not add it) must have a moment in between: A is no
-// later than all of their returns, R no earlier than all of their calls. The
-// latest such A and the earliest R leave most room to those that did not find
-// it: these can be anywhere else, and do not know of each other either. So
-// there is an order if, and only if, A's and R's ranges are not empty and none
-// of those that did not find it was called after A and returned before R. (Lee
-// and Mathur, arXiv 2410.04581, and "Efficient Linearizability Monitoring",
-// PLDI 2025, have such algorithms for sets, queues and more.)
+// Sets. Elements are independent, so each is checked alone (Herlihy and Wing:
+// linearizability is local). An element that was added once and removed once is
+// in the set from a moment A to a moment R. Operations that found it (or could
+// not add it) must take effect in between: A is no later than any of their
+// returns, R no earlier than any of their calls. The latest such A and the
+// earliest R leave the most room for operations that did not find it, which can
+// take effect anywhere else, independently. So an order exists if and only if
+// the ranges for A and R are not empty, and no operation that missed the
+// element was called after A and returned before R. (Lee and Mathur, arXiv
+// 2410.04581, and "Efficient Linearizability Monitoring", PLDI 2025, give such
+// algorithms for sets, queues and more.)
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -49,8 +48,8 @@ uint32_t *key_by_call(const struct key_ops *k)
 struct section {
     uint32_t acquire;
     uint32_t release;  // NOBODY: none
-    int64_t first_ret; // of the two
-    int64_t last_call; // INT64_MAX: it is not released
+    int64_t first_ret; // the earlier of the two returns
+    int64_t last_call; // the release's call; INT64_MAX: never released
 };
 
 struct sections {
@@ -59,7 +58,7 @@ struct sections {
     size_t count;
     struct texts holders;
     uint32_t *last; // by holder: its last operation; owned
-    uint32_t *open; // by holder: its section that is not over; NOBODY
+    uint32_t *open; // by holder: its unreleased section, or NOBODY
 };
 
 static bool begin_section(struct sections *s, uint32_t holder, uint32_t op)
@@ -88,7 +87,7 @@ static bool end_section(struct sections *s, uint32_t holder, uint32_t op)
     return true;
 }
 
-// False: it is not clear which release belongs to which acquisition.
+// Returns false if releases and acquisitions cannot be paired unambiguously.
 static bool add_to_sections(struct sections *s, uint32_t i)
 {
     const struct linear_op *op = key_op(s->k, i);
@@ -103,8 +102,8 @@ static bool add_to_sections(struct sections *s, uint32_t i)
                                                 : end_section(s, holder, i));
 }
 
-// An acquisition of unknown outcome need not have happened, unless its release
-// has.
+// An acquisition of unknown outcome can be ignored, unless its release is known
+// to have happened.
 static bool can_be_left_out(const struct sections *s,
                             const struct section *section)
 {
@@ -120,8 +119,8 @@ static int by_first_ret(const void *a, const void *b)
     return (x->first_ret > y->first_ret) - (x->first_ret < y->first_ret);
 }
 
-// Of those with an earlier first return, the one with the latest call is in
-// conflict with this one, or none is, or two of them are with each other.
+// Visits sections by first return. Comparing each with the earlier section that
+// has the latest call is enough to find a conflict, if there is one.
 static enum decision check_sections(struct sections *s, struct linear_report *r)
 {
     size_t kept = 0;
@@ -173,8 +172,8 @@ enum decision engine_lock(const struct key_ops *k, struct linear_report *r)
 struct element {
     uint32_t add;    // NOBODY: none
     uint32_t remove; // NOBODY: none
-    uint32_t first;  // that found it, to return
-    uint32_t last;   // that found it, to be called
+    uint32_t first;  // the first to return of the operations that found it
+    uint32_t last;   // the last of them to be called
 };
 
 static int64_t ret_of(const struct key_ops *k, uint32_t i)
@@ -194,7 +193,7 @@ static bool found_it(const struct linear_op *op)
                : op->kind == LINEAR_CONTAINS && op->outcome == LINEAR_OK;
 }
 
-// False: it was added, or removed, more than once.
+// Returns false if the element was added, or removed, more than once.
 static bool find_element(const struct key_ops *k, struct element *e)
 {
     *e = (struct element){NOBODY, NOBODY, NOBODY, NOBODY};
@@ -232,7 +231,7 @@ enum decision engine_element(const struct key_ops *k, struct linear_report *r)
                                            WITNESSES_END});
     if (key_op(k, e.add)->outcome == LINEAR_MAYBE && !seen)
         return DECIDED_YES;
-    // The one that limits A, and the one that limits R.
+    // `in` is the operation that bounds A, and `out` the one that bounds R.
     uint32_t in = e.add;
     uint32_t out = e.add;
     const uint32_t others[] = {e.first, e.last, e.remove};

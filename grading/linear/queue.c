@@ -1,4 +1,4 @@
-// queue.c - a queue whose items are distinct, in O(n log n).
+// queue.c - checks a queue whose items are distinct, in O(n log n).
 //
 // Each item has a moment E at which it enters and a moment D at which it
 // leaves, in the intervals of its two operations; E is before D, so E's
@@ -7,25 +7,25 @@
 // must be before b if it must enter before b, or leave before b: if a's
 // interval ends before b's begins.
 //
-// There is an order if, and only if, no two items must each be before the
-// other. In a circle of "must be before" neighbours that must enter (or leave)
-// in order can be joined, since that is transitive. So the two reasons
-// alternate: a before b and c before d by entering, b before c and d before a
-// by leaving. a enters before d, or c before b: of two intervals that end
-// before two others begin, the one that ends first ends before both. Either way
-// there is a shorter circle, and the shortest has two items. Without circles
-// there is an order of all items; let each enter, and leave, as soon as it can
-// and all before it have: at the latest call of them, which is no later than
-// its own return, or that item would have to be before it.
+// An order exists if and only if no two items must each be before the other. In
+// a cycle of "must be before", adjacent edges with the same reason (entering or
+// leaving) can be merged, since each is transitive. So the reasons alternate: a
+// before b and c before d by entering, b before c and d before a by leaving.
+// Then a enters before d, or c before b: if two intervals end before two others
+// begin, the one that ends first ends before both. Either way there is a
+// shorter cycle, and the shortest has two items. Without cycles the items can
+// be ordered. Let each enter, and leave, at the latest call among itself and
+// its predecessors. That is no later than its own return, or it would have to
+// be before that predecessor.
 //
-// Who found the queue empty is like an item that enters and leaves at one
-// moment t of its interval: t must not lie where another item must be in the
-// queue, from the end of its E to the begin of its D. Such a t is all that is
-// needed, as no two items must then each be before the other.
+// A dequeue that found the queue empty acts like an item that enters and leaves
+// at one moment t of its interval. t must not lie where another item must be in
+// the queue, from the end of that item's E to the start of its D. Such a t
+// suffices, as no two items must then each be before the other.
 //
-// A dequeue that has not said what it found can have taken any item that was
-// never seen to leave, at any moment after its call. Those that must leave by a
-// deadline get the dequeues in the order of both.
+// A dequeue with an unknown result can have taken any item that was never seen
+// to leave, at any moment after its call. Items that must leave by a deadline
+// are matched with these dequeues, both in order of time.
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -34,10 +34,10 @@
 struct item {
     uint32_t enqueue;
     uint32_t dequeue; // NOBODY: none is known
-    int64_t enters;   // by then it must have
-    int64_t leaves;   // not before
-    int64_t deadline; // it must leave by then: an item behind it does
-    uint32_t behind;  // that item
+    int64_t enters;   // the latest time at which it can enter
+    int64_t leaves;   // the earliest time at which it can leave
+    int64_t deadline; // it must leave by then, because a later item does
+    uint32_t behind;  // that later item
 };
 
 struct queue {
@@ -46,9 +46,9 @@ struct queue {
     struct texts values;
     struct item *items; // by the value's number; owned
     size_t count;
-    uint32_t *empty; // those that found it so; owned
+    uint32_t *empty; // dequeues that found the queue empty; owned
     size_t empty_count;
-    int64_t *unknown; // calls of dequeues that did not say what they found
+    int64_t *unknown; // call times of dequeues with unknown results
     size_t unknown_count;
 };
 
@@ -105,7 +105,7 @@ static enum decision find_items(struct queue *q)
     return d;
 }
 
-// What was not seen to leave, and has perhaps not been enqueued, is left out.
+// Sets `enters` and `leaves`. Drops items that may never have been enqueued.
 static void set_times(struct queue *q)
 {
     for (size_t i = 0; i < q->values.count; i++) {
@@ -126,7 +126,7 @@ static void set_times(struct queue *q)
     }
 }
 
-// --- The order of two ------------------------------------------------------
+// --- Pairs of items --------------------------------------------------------
 
 static int64_t call_of(const struct queue *q, const struct item *item)
 {
@@ -140,11 +140,11 @@ static int by_call(const void *a, const void *b, void *queue)
     return (x > y) - (x < y);
 }
 
-// The earliest end of a dequeue among the items that were enqueued after it.
+// An item's deadline is the earliest return of a dequeue of any later item.
 static void set_deadlines(struct queue *q)
 {
     qsort_r(q->items, q->count, sizeof q->items[0], by_call, q);
-    // From the last on: the item of those from there on that must leave first.
+    // first[i] is the item, among those from i on, that must leave first.
     uint32_t *first = xcalloc(q->count + 1, sizeof first[0]);
     first[q->count] = NOBODY;
     int64_t earliest = INT64_MAX;
@@ -159,7 +159,7 @@ static void set_deadlines(struct queue *q)
         struct item *item = &q->items[i];
         size_t low = 0;
         size_t high = q->count;
-        while (low < high) { // the first that was called after it had entered
+        while (low < high) { // finds the first item enqueued after `enters`
             size_t middle = low + (high - low) / 2;
             if (call_of(q, &q->items[middle]) <= item->enters)
                 low = middle + 1;
@@ -195,7 +195,7 @@ static int by_deadline(const void *a, const void *b)
                          &((const struct item *)b)->deadline);
 }
 
-// Can the unknown dequeues have taken what must leave, and was not seen to?
+// Checks that each item can leave by its deadline, using unknown dequeues too.
 static enum decision check_pairs(struct queue *q)
 {
     struct item *taken = xcalloc(q->count + 1, sizeof taken[0]);
@@ -219,7 +219,7 @@ static enum decision check_pairs(struct queue *q)
     return d;
 }
 
-// --- Empty ------------------------------------------------------------------
+// --- Dequeues that found nothing --------------------------------------------
 
 static int by_entry(const void *a, const void *b)
 {
@@ -227,8 +227,8 @@ static int by_entry(const void *a, const void *b)
                          &((const struct item *)b)->enters);
 }
 
-// Was there something in the queue all the time? Joins the spans in which an
-// item must be in it; where one ends as the next begins there is a moment.
+// Checks that the queue can be empty during each such dequeue. Merges the spans
+// in which it must hold an item; spans that merely touch leave an empty moment.
 static enum decision check_empty(struct queue *q)
 {
     qsort(q->items, q->count, sizeof q->items[0], by_entry);
@@ -248,7 +248,7 @@ static enum decision check_empty(struct queue *q)
         const struct linear_op *op = key_op(q->k, q->empty[e]);
         size_t low = 0;
         size_t high = count;
-        while (low < high) { // the first span that begins too late
+        while (low < high) { // finds the first span that starts after the call
             size_t middle = low + (high - low) / 2;
             if (spans[middle].enters < op->call)
                 low = middle + 1;
@@ -257,7 +257,7 @@ static enum decision check_empty(struct queue *q)
         }
         bool full = low > 0 && key_ret(op) < spans[low - 1].leaves;
         if (full && q->unknown_count > 0)
-            d = UNDECIDED; // one of them can have emptied it
+            d = UNDECIDED; // an unknown dequeue may have emptied the queue
         else if (full)
             d = NO_ORDER(q, LINEAR_NO_ORDER_FITS, spans[low - 1].enqueue,
                          spans[low - 1].dequeue, q->empty[e]);

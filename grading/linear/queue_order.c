@@ -1,8 +1,8 @@
-// queue_order.c - an order of a queue's operations without a search.
+// queue_order.c - orders a queue's operations greedily, without a search.
 //
-// A Dequeue happens as soon as it can. Otherwise the item is enqueued whose
-// Dequeue is called first. That nearly always succeeds if items are distinct; a
-// search would try the orders of all items that wait in the queue.
+// A Dequeue is placed as early as possible; otherwise the next Enqueue is the
+// one whose Dequeue is called first. That nearly always succeeds if items are
+// distinct, where a search would try every order of the queued items.
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -11,10 +11,10 @@
 struct ordering {
     const struct key_ops *k;
     int64_t *taken; // by Enqueue: the call of its Dequeue; INT64_MAX: none
-    uint32_t *ops;  // the order up to `done`; behind that by their calls
+    uint32_t *ops;  // ordered up to `done`; the rest is sorted by call
     uint32_t done;
     uint32_t count;
-    uint32_t front; // in `ops`: the first item's Enqueue; `done`: none
+    uint32_t front; // index in `ops` of the front item's Enqueue; `done`: empty
 };
 
 static int by_call(const void *a, const void *b, void *k)
@@ -48,8 +48,8 @@ static void find_ops(struct ordering *o)
     free(calls);
 }
 
-// The lowest goes next; INT64_MAX: the operation cannot. A Dequeue of unknown
-// outcome takes an item that no other one has returned.
+// The lowest rank goes next; INT64_MAX: this operation cannot. A Dequeue of
+// unknown outcome may take an item that no other Dequeue returned.
 static int64_t rank_of(const struct ordering *o, uint32_t i)
 {
     const struct linear_op *op = key_op(o->k, i);
@@ -66,7 +66,7 @@ static int64_t rank_of(const struct ordering *o, uint32_t i)
     return fits ? -1 : INT64_MAX;
 }
 
-// False: no operation can be next.
+// Returns false if no operation can go next.
 static bool place_next(struct ordering *o)
 {
     int64_t first_ret = INT64_MAX;
@@ -100,7 +100,7 @@ uint32_t *queue_order(const struct key_ops *k, size_t *count)
                          .taken = xcalloc(k->count + 1, sizeof o.taken[0]),
                          .ops = xcalloc(k->count + 1, sizeof o.ops[0])};
     find_ops(&o);
-    while (place_next(&o)) // ends: each turn places an operation
+    while (place_next(&o)) // ends: each iteration places an operation
         continue;
     free(o.taken);
     *count = o.done;

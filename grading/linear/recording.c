@@ -1,5 +1,5 @@
-// recording.c - see linear-history.h: a recording is a text in the format
-// `lines`, which is read as a file would be.
+// recording.c - see linear-history.h. A recording is text in the format
+// `lines`, and is parsed like a file.
 #include "grading/linear/linear-history.h"
 
 #include <stdio.h>
@@ -12,9 +12,9 @@
 #include "grading/linear/judged.h"
 
 struct linear_recording {
-    struct mutex lock; // guards all that follows
+    struct mutex lock; // guards the fields below
     FILE *out;
-    char *text; // what is in `out` after a flush; owned
+    char *text; // the buffer of `out`, valid after a flush; owned
     size_t size;
     size_t calls;
     const char **results; // by call: see result_field(); owned
@@ -27,7 +27,7 @@ struct linear_recording *linear_recording_new(void)
     mutex_init(&r->lock);
     r->out = open_memstream(&r->text, &r->size);
     if (r->out == NULL)
-        abort(); // no memory is left
+        abort(); // out of memory
     return r;
 }
 
@@ -44,7 +44,7 @@ void linear_recording_free(struct linear_recording *r)
 
 // --- Lines -------------------------------------------------------------------
 
-// NULL: no value.
+// Writes null if `value` is NULL.
 static void put_field(FILE *out, const char *name, const char *value)
 {
     fprintf(out, ",\"%s\":", name);
@@ -54,8 +54,8 @@ static void put_field(FILE *out, const char *name, const char *value)
         fputs("null", out);
 }
 
-// The field for an operation's result. NULL: it has none, and a reply such as
-// "OK" would be taken for the value that was written.
+// Returns the field for an operation's result. Returns NULL for writes, whose
+// reply, such as "OK", would be mistaken for the value written.
 static const char *result_field(const char *operation)
 {
     if (strcmp(operation, "put") == 0 || strcmp(operation, "enqueue") == 0)
@@ -128,7 +128,7 @@ void linear_recording_line(struct linear_recording *r, const char *line)
 
 // --- Verdicts ----------------------------------------------------------------
 
-// Of a history that has been read, unless `bad` says why not; frees both.
+// Checks the history in *j, unless `bad` holds a parse error. Frees both.
 static int judge(struct judged *j, const char *name, char *bad, char **why)
 {
     int status = JUDGED_BAD;
@@ -138,7 +138,7 @@ static int judge(struct judged *j, const char *name, char *bad, char **why)
         bad = xasprintf("%s: no operations in it", name);
     FILE *out = open_memstream(&text, &size);
     if (out == NULL)
-        abort(); // no memory is left
+        abort(); // out of memory
     if (bad != NULL) {
         fputs(bad, out);
     } else {

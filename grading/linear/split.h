@@ -1,4 +1,4 @@
-// split.h - a history's operations by key, and a set's by element; private.
+// split.h - groups operations by key, and a set's by element; private.
 //
 // Keys are checked one by one, and so are elements: linearizability is local.
 #ifndef GRADING_LINEAR_SPLIT_H
@@ -9,8 +9,8 @@
 // The operations of each key, in their order.
 struct keys {
     const struct linear_history *h;
-    uint32_t *at;  // owned: of key k from at[begin[k]] to at[begin[k + 1]];
-                   // NULL: there is one key
+    uint32_t *at;  // owned; key k has at[begin[k]] up to at[begin[k + 1]]; NULL
+                   // if there is only one key
     size_t *begin; // owned
 };
 
@@ -18,13 +18,13 @@ void keys_init(struct keys *g, const struct linear_history *h);
 void keys_release(struct keys *g);
 struct key_ops keys_ops(const struct keys *g, uint32_t key);
 
-// The key's history, which shares all with the whole: sets and queues are empty
-// at the beginning, whatever registers begin with.
+// Returns a shallow copy of the history, with the key's initial value. Sets and
+// queues start empty, whatever the initial value of registers.
 struct linear_history key_history(const struct key_ops *k);
 
 // The operations of each element of a set.
 struct elements {
-    size_t *begin; // of element i from mine[begin[i]] to mine[begin[i + 1]]
+    size_t *begin; // element i has mine[begin[i]] up to mine[begin[i + 1]]
     uint32_t *mine;
     size_t count;
 };

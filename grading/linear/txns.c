@@ -1,11 +1,11 @@
-// txns.c - see txns.h: transactions as they are recorded.
+// txns.c - records transactions: see txns.h.
 #include "grading/linear/txns.h"
 
 #include <assert.h>
 
 #include "grading/linear/txns/acts.h"
 
-// The number of a text in `t`, of which the history keeps a copy.
+// Returns the number of `text` in `t`, adding a copy if it is new.
 static uint32_t number_of(struct linear_history *h, struct texts *t,
                           struct slice text)
 {
@@ -68,7 +68,7 @@ void linear_txn_return(struct linear_history *h, size_t txn,
         struct linear_act *act = &h->acts[op->first_act + i];
         if (acts != NULL && acts[i].seen != LINEAR_SAW_UNKNOWN)
             set_found(h, act, &acts[i]);
-        else if (outcome == LINEAR_NO) // it need not be what was expected
+        else if (outcome == LINEAR_NO) // the condition may not have held
             act->seen = LINEAR_SAW_UNKNOWN;
     }
 }

@@ -1,4 +1,4 @@
-// witness.c - an order in which a key's operations can have happened.
+// witness.c - finds a linearization of a key's operations.
 #include <assert.h>
 #include <stdlib.h>
 
@@ -32,10 +32,10 @@ static uint32_t *find_order(const struct key_ops *k,
     return NULL;
 }
 
-// An operation, and a moment at which it can happen.
+// An operation, and a moment at which it can take effect.
 struct timed {
     int64_t at;
-    size_t number; // in the order of its part
+    size_t number; // its index in the order of its key or set element
     size_t op;
 };
 
@@ -48,8 +48,8 @@ static int compare_timed(const void *a, const void *b)
     return (x->number > y->number) - (x->number < y->number);
 }
 
-// Each part's operations happen as soon as they can; all together are then in
-// the order of these moments.
+// Orders the operations in *k and gives each its earliest possible moment. The
+// caller merges the elements of a set by sorting on these moments.
 static bool add_timed(const struct key_ops *k, const struct linear_options *o,
                       struct timed *all, size_t *count)
 {

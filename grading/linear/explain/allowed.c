@@ -1,4 +1,4 @@
-// allowed.c - what would have been right: tried, value by value.
+// allowed.c - finds, by trial, the values that a bad read could have returned.
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -22,7 +22,7 @@ static struct slice value_after(struct linear_history *h,
     return linear_history_join(h, before, op->argument);
 }
 
-// The last of the argument that says what it saw; SIZE_MAX: none does.
+// The argument's last operation that reports a value; SIZE_MAX if none does.
 static size_t last_reader(const struct linear_history *h,
                           const struct linear_explanation *e)
 {
@@ -39,8 +39,8 @@ static size_t last_reader(const struct linear_history *h,
     return last;
 }
 
-// Values that are near `op`: of those that were written or seen, and the one
-// that the key begins with.
+// Collects the key's initial value and the values most recently written or
+// read. Returns their number.
 static size_t find_candidates(struct linear_history *prefix, struct slice *out)
 {
     size_t n = 0;

@@ -1,8 +1,8 @@
-// argument.c - what the times and values of the argument's operations say: see
-// private.h.
+// argument.c - derives edges and lanes from the operations of an explanation's
+// argument: see private.h.
 //
-// Only of a value that can have been written once is more told than that it was
-// seen: from its write to the next one it is there, and never again.
+// A value gets a lane only if just one write can have produced it. Then the key
+// holds it from that write to the next, and never again.
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -57,8 +57,8 @@ void find_edges(const struct linear_history *h, struct linear_explanation *e)
 
 // --- Lanes -----------------------------------------------------------------
 
-// The value was there at some moment before `op` returned, and at one after it
-// was called.
+// The key held the value at some moment before `op` returned, and at some
+// moment after `op` was called.
 static void widen(struct linear_lane *lane, const struct linear_op *op)
 {
     bool returned = op->ret != LINEAR_PENDING && op->outcome != LINEAR_MAYBE;
@@ -93,7 +93,7 @@ static void add_lane(const struct linear_history *h,
     }
     lane.solid = lane.begin < lane.end;
     if (lane.begin == INT64_MAX || lane.end < 0)
-        return; // no operation limits it
+        return; // no operation bounds the lane
     if (!lane.solid) {
         int64_t begin = lane.begin;
         lane.begin = lane.end;
@@ -107,7 +107,7 @@ static bool is_inside(const struct linear_lane *a, const struct linear_lane *b)
     return b->begin < a->begin && a->end < b->end;
 }
 
-// Two values at one time; or no moment that is left for one.
+// Whether two values must be held at once, or one leaves no time for the other.
 static bool are_in_conflict(const struct linear_lane *a,
                             const struct linear_lane *b)
 {
@@ -116,7 +116,7 @@ static bool are_in_conflict(const struct linear_lane *a,
     return (a->solid && is_inside(b, a)) || (b->solid && is_inside(a, b));
 }
 
-// The first two are enough to see it.
+// Marks the first conflicting pair, which is enough to show the violation.
 static void find_conflict(struct linear_explanation *e)
 {
     for (size_t i = 0; i < e->lane_count; i++)

@@ -1,8 +1,8 @@
-// begin.c - what a key can have begun with, if that is not known.
+// begin.c - infers a key's initial value when it is unknown.
 //
-// An operation can only have seen it if no write that leaves nothing of it had
-// returned before. So these values are tried, one after the other; and then one
-// that no operation speaks of.
+// An operation can have seen the initial value only if no overwrite returned
+// before its call. The values that such operations saw are tried in turn, and
+// then a value that no operation mentions.
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,7 +27,7 @@ static void add_begin(struct begins *b, struct found found)
         b->at[b->count++] = found;
 }
 
-// Takes one Append off the value's end. False: it ends with none.
+// Strips one Append's text from the end of *value. False if none matches.
 static bool take_append(const struct linear_history *h, struct slice *value)
 {
     for (size_t i = 0; i < h->count; i++) {
@@ -59,7 +59,7 @@ static bool leaves_nothing(const struct linear_op *op)
             op->kind == LINEAR_VPUT || op->kind == LINEAR_RELEASE);
 }
 
-// `h` has one key.
+// `h` must have exactly one key.
 static void find_begins(const struct linear_history *h, struct begins *b)
 {
     int64_t replaced = INT64_MAX;
@@ -81,8 +81,8 @@ static void find_begins(const struct linear_history *h, struct begins *b)
     }
     add_begin(b, (struct found){.absent = true});
     add_begin(b, (struct found){.value = slice_text("(unknown)")});
-    // Rarely it is what an operation of unknown outcome has replaced, or it
-    // ends with a text that is also appended.
+    // Rare cases: an operation of unknown outcome replaced the initial value,
+    // or the initial value ends with a text that is also appended.
     for (size_t i = 0; i < h->count; i++) {
         const struct linear_op *op = &h->ops[i];
         struct found found;
@@ -108,7 +108,7 @@ bool linear_find_begin(const struct linear_history *h,
     history_prefix(h, key, INT64_MAX, &its);
     find_begins(&its, &b);
     size_t i = 0;
-    size_t otherwise = 0; // one that may be right is better than a wrong one
+    size_t otherwise = 0; // the fallback: a candidate with an unknown verdict
     for (; i < b.count; i++) {
         its.begins_absent = b.at[i].absent;
         its.init = b.at[i].value;

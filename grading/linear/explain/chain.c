@@ -6,7 +6,7 @@
 
 #include "common/runtime/alloc.h"
 
-// The byte that ends each text; -1: there is none.
+// Returns the byte that terminates every written text, or -1.
 static int find_terminator(const struct linear_history *h)
 {
     int end = -1;
@@ -87,7 +87,7 @@ const struct linear_op *chain_twice(const struct chain *c)
 bool chain_disordered(const struct chain *c, const struct linear_op **first,
                       const struct linear_op **second)
 {
-    const struct linear_op *latest = NULL; // to be called, of those before
+    const struct linear_op *latest = NULL; // the last one called so far
     for (size_t i = 0; i < c->count; i++) {
         const struct linear_op *append = c->parts[i].append;
         if (append != NULL && latest != NULL && precedes(append, latest)) {
@@ -112,8 +112,8 @@ static bool is_in(const struct chain *c, struct slice text)
 const struct linear_op *chain_missing(const struct chain *c,
                                       const struct linear_op *x)
 {
-    int64_t put = -1; // the last return of a write that is no Append
-    const struct linear_op *first = NULL; // of those in it, to return
+    int64_t put = -1; // the last return of a write other than Append
+    const struct linear_op *first = NULL; // the value's first writer to return
     for (size_t i = 0; i < c->h->count; i++) {
         const struct linear_op *op = &c->h->ops[i];
         int64_t ret = op->outcome == LINEAR_OK ? op->ret : INT64_MAX;

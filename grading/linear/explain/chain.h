@@ -1,7 +1,7 @@
-// chain.h - a value that Appends have made, and who wrote its parts; private.
+// chain.h - splits an appended value into segments, by writer; private.
 //
-// This is known only where each text that is written ends with the same byte,
-// and has it at its end alone. Elsewhere a chain has no parts.
+// This works only if all written texts end with the same terminator byte, and
+// contain it nowhere else. Otherwise a chain has no segments.
 #ifndef GRADING_LINEAR_EXPLAIN_CHAIN_H
 #define GRADING_LINEAR_EXPLAIN_CHAIN_H
 
@@ -9,11 +9,11 @@
 
 struct chain_part {
     struct slice text;
-    size_t begin;               // in the value
-    size_t sources;             // how many can have written it
-    const struct linear_op *by; // one of them; NULL: the key began so, or none
-    const struct linear_op *append; // the Append that alone can have; or NULL
-    bool again;                     // it is in the value before
+    size_t begin;                   // its offset in the value
+    size_t sources;                 // the number of possible writers
+    const struct linear_op *by;     // a writing operation, if there is one
+    const struct linear_op *append; // its only writer, if an Append; or NULL
+    bool again;                     // the text also occurs earlier in the value
 };
 
 struct chain {
@@ -23,32 +23,32 @@ struct chain {
     size_t count;
 };
 
-// Of a history of one key.
+// `h` must have exactly one key.
 void chain_init(struct chain *c, const struct linear_history *h,
                 struct slice value);
 void chain_release(struct chain *c);
 
-// A part that no operation had begun to write; NULL: there is none.
+// Finds a segment that no operation had begun to write, or returns NULL.
 const struct chain_part *chain_unwritten(const struct chain *c);
-// An Append that is in it twice; NULL: so below.
+// Finds an Append that occurs twice in the value, or returns NULL.
 const struct linear_op *chain_twice(const struct chain *c);
-// Two Appends, the first of which had returned before the second was called,
-// but which are in the other order.
+// Finds two Appends that appear in reverse order, although *first returned
+// before *second was called.
 bool chain_disordered(const struct chain *c, const struct linear_op **first,
                       const struct linear_op **second);
-// An Append that had returned before `x` was called, and is not in it, though
-// nothing that came later can have replaced it.
+// Finds an Append that returned before `x` was called but is missing from the
+// value, although no later write can have replaced it.
 const struct linear_op *chain_missing(const struct chain *c,
                                       const struct linear_op *x);
-// An Append that is its beginning, though `before` had returned before that was
-// called.
+// Whether the value begins with *append, although the write *before returned
+// before that Append was called.
 bool chain_headless(const struct chain *c, const struct linear_op **append,
                     const struct linear_op **before);
-// How many bytes it has in common with a value into which it cannot turn, nor
-// the other way round: both begin with a text that was written once. 0: not so.
+// The length of the common prefix, if the value and `other` begin with the same
+// once-written text and then diverge, so neither extends the other; else 0.
 size_t chain_common(const struct chain *c, struct slice other);
-// An Append in it, not `x`, that says it found something else than what is
-// before it.
+// Finds an Append in the value, other than `x`, whose reported old value
+// differs from the text that precedes it.
 const struct linear_op *chain_fork(const struct chain *c,
                                    const struct linear_op *x);
 

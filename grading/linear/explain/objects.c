@@ -1,12 +1,12 @@
-// objects.c - locks, sets and queues: what suffices to see that they are wrong,
-// and what is said of it. See private.h.
+// objects.c - shrinks and explains violations in locks, sets and queues. See
+// private.h.
 //
-// What can be taken away without making a linearizable history wrong:
-//   - what only reads;
-//   - of a set, all operations of an element;
-//   - of a queue, all operations of an item: the others stay in order;
-//   - of a lock, an acquisition and its release, if both are known and nothing
-//     is left that was refused since the lock was held.
+// A linearizable history stays linearizable after removing:
+//   - read-only operations;
+//   - from a set, all operations on one element;
+//   - from a queue, all operations on one item: the others stay in order;
+//   - from a lock, an acquisition and its release, if both are known and no
+//     refused operation remains.
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -19,13 +19,13 @@ static enum linear_type type_of(const struct linear_history *h,
     return linear_type_of(h->ops[e->ops[0]].kind);
 }
 
-// --- What suffices ---------------------------------------------------------
+// --- Shrinking -------------------------------------------------------------
 
 struct cutting {
     struct linear_history *h;
     const struct linear_options *options;
     int64_t deadline_ms;
-    uint32_t *group; // by operation; TEXTS_NONE: it stays
+    uint32_t *group; // by operation; TEXTS_NONE: never removed
     size_t groups;
 };
 
@@ -55,8 +55,8 @@ static void group_items(struct cutting *c)
     texts_release(&items);
 }
 
-// Of each holder whose operations come one after the other: then a release
-// belongs to the acquisition before it.
+// Pairs each release with its holder's previous acquisition. That requires each
+// holder's operations to be sequential.
 static void group_sections(struct cutting *c)
 {
     struct texts holders;
@@ -73,7 +73,7 @@ static void group_sections(struct cutting *c)
         uint32_t holder = texts_add(&holders, op->argument, &added);
         const struct linear_op *before = &c->h->ops[last[holder]];
         bool apart = added || precedes(before, op);
-        if (!apart) { // none of any holder: it is not clear
+        if (!apart) { // the pairing is ambiguous: form no groups
             for (size_t k = 0; k <= i; k++)
                 c->group[k] = TEXTS_NONE;
             c->groups = 0;
@@ -88,8 +88,8 @@ static void group_sections(struct cutting *c)
     texts_release(&holders);
 }
 
-// Without the groups from `first` on, up to `last`: is it wrong still? Then
-// they are gone.
+// Removes the groups in [first, last) if the history is still a violation
+// without them. Returns whether it did.
 static bool cut_groups(struct cutting *c, size_t first, size_t last)
 {
     struct linear_history rest;
@@ -113,7 +113,7 @@ static bool cut_groups(struct cutting *c, size_t first, size_t last)
     return wrong;
 }
 
-// In halves, quarters, and so on.
+// Tries to remove all groups, then halves, quarters, and so on.
 static void cut(struct cutting *c, void (*group)(struct cutting *c))
 {
     c->groups = 0;
@@ -142,9 +142,9 @@ void shrink_object(struct linear_history *h,
     free(c.group);
 }
 
-// --- Lanes: when something must be held, or inside --------------------------
+// --- Lanes: when a lock must be held, or an item present --------------------
 
-// Dequeues of which it is not known what they took: it can be anything.
+// Whether some dequeue has an unknown result: it may have taken any item.
 static bool has_unknown_dequeue(const struct linear_history *h,
                                 const struct linear_explanation *e)
 {
@@ -158,8 +158,8 @@ static bool has_unknown_dequeue(const struct linear_history *h,
     return false;
 }
 
-// The call of the operation that can have taken `item` out first; without one,
-// the end of the explained part. -1: it can have come in more than once.
+// The earliest call of an operation that may have removed the item that
+// `enters` added, else e->certain. -1 if the item may have been added twice.
 static int64_t leaves_at(const struct linear_history *h,
                          const struct linear_explanation *e,
                          const struct linear_op *enters)
@@ -178,7 +178,7 @@ static int64_t leaves_at(const struct linear_history *h,
     return leaves;
 }
 
-// The call of the holder's next operation. -1: it is not clear which is next.
+// The call time of the holder's next operation; -1 if that is ambiguous.
 static int64_t held_until(const struct linear_history *h,
                           const struct linear_explanation *e,
                           const struct linear_op *acquire)
@@ -240,8 +240,8 @@ void find_object_lanes(const struct linear_history *h,
 
 // --- The sentence ----------------------------------------------------------
 
-// Must it have happened while that of the lane was held, or inside? If the lane
-// ends with what is told, nothing may have begun there that can end it.
+// Whether `op` must have taken effect within the lane. If both end at the same
+// time, no operation that could end the lane may be called at that time.
 static bool is_during(const struct linear_history *h,
                       const struct linear_lane *lane,
                       const struct linear_op *op)
@@ -255,8 +255,8 @@ static bool is_during(const struct linear_history *h,
     return true;
 }
 
-// Two items: the one that was enqueued first must still be in the queue when
-// the other one is dequeued.
+// Explains a dequeue that returned nothing, or a later item, while an earlier
+// item must still have been in the queue.
 const char *explain_queue(FILE *out, const struct linear_history *h,
                           const struct linear_explanation *e)
 {

@@ -1,5 +1,5 @@
-// txns.c - why transactions are not strictly serializable: a story of a few of
-// them, which are called A, B, ... in the order of their calls.
+// txns.c - explains why transactions are not strictly serializable. The few
+// that are cited are named A, B, ... in the order of their calls.
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@ struct telling {
     const struct linear_explanation *e;
     const struct flaw *f;
     FILE *out;
-    uint32_t named; // bits by letter: its client has been told
+    uint32_t named; // a bit per letter: its client has been printed
 };
 
 // --- The transactions --------------------------------------------------------
@@ -77,8 +77,8 @@ static void say_name(struct telling *t, size_t letter, const char *ending)
     fprintf(t->out, "%s)", ending);
 }
 
-// In `format` there are %0 and %1, a transaction; %a and %b, "its", of the
-// same; %k, the key; and %v, the value.
+// Prints `format`, in which %0 and %1 name the two transactions, %a and %b are
+// their possessives, %k is the key, and %v is the value.
 static void tell(struct telling *t, const char *format, uint32_t first,
                  uint32_t second, uint32_t key)
 {
@@ -101,7 +101,7 @@ static void tell(struct telling *t, const char *format, uint32_t first,
     }
 }
 
-// One value tells all.
+// Describes a flaw that involves a single value.
 static const char *tell_value(struct telling *t)
 {
     static const struct {
@@ -168,7 +168,7 @@ static const char *kind_of(const struct flaw *f)
                                         : "write cycle";
 }
 
-// Two transactions, of which one is half visible to the other.
+// Describes two transactions of which one sees only some of the other's writes.
 static bool tell_half(struct telling *t)
 {
     const struct flaw *f = t->f;
@@ -184,8 +184,8 @@ static bool tell_half(struct telling *t)
     return true;
 }
 
-// Where writes do not say what they replaced, times do: a value that was found
-// later than another one has come after it.
+// Explains edges inferred from real time: if writes do not report the values
+// they replaced, a value that was read later must be the newer one.
 static void tell_since(struct telling *t)
 {
     const struct flaw *f = t->f;
@@ -239,7 +239,7 @@ static const char *tell_flaw(struct telling *t)
     }
 }
 
-// The listed transactions that the story does not name.
+// Names the listed transactions that the sentence has not mentioned.
 static void tell_evidence(struct telling *t)
 {
     const char *before = "; the evidence includes ";

@@ -1,9 +1,9 @@
-// txns_least.c - a part of a history of transactions that is wrong by itself:
-// see txns.h.
+// txns_least.c - finds a small subhistory of transactions that is a violation
+// by itself: see txns.h.
 //
-// A part has some transactions, and of all others the writes of what these have
-// found. Written values are distinct, so an order of the whole history would be
-// an order of each part: a part that is wrong shows that the whole is.
+// A subhistory has the chosen transactions and the writes that they read.
+// Written values are distinct, so a valid order of the whole history orders
+// every subhistory: a violation in a subhistory is a violation in the whole.
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,12 +19,12 @@ enum {
 struct parts {
     const struct linear_history *h;
     struct linear_options options;
-    struct table writes; // by value; a failed one only if there is no other
-    bool *chosen;        // by transaction: it is in the part; owned
-    bool *found;         // by act: a chosen transaction has found it; owned
+    struct table writes; // by value; failed writes have the lower priority
+    bool *chosen;        // by transaction: it is in the subhistory; owned
+    bool *found; // by access: a chosen transaction read this write; owned
 };
 
-// --- Parts -------------------------------------------------------------------
+// --- Subhistories ------------------------------------------------------------
 
 static void add_writes(struct parts *p, bool possible)
 {
@@ -57,7 +57,7 @@ static void parts_release(struct parts *p)
     free(p->found);
 }
 
-// Does the flaw speak of the key? NULL speaks of all.
+// Whether the flaw involves the key. A NULL flaw involves every key.
 static bool speaks_of(const struct flaw *f, uint32_t key)
 {
     if (f == NULL || f->kind != FLAW_CYCLE)
@@ -108,7 +108,7 @@ static void copy_txn(const struct parts *p, size_t txn,
     }
 }
 
-// The part, with the keys of which the flaw `about` speaks.
+// Copies the subhistory, restricted to the keys that the flaw `about` involves.
 static void copy_part(struct parts *p, const struct flaw *about,
                       struct linear_history *to)
 {
@@ -125,7 +125,7 @@ static void copy_part(struct parts *p, const struct flaw *about,
         copy_txn(p, t, about, to);
 }
 
-// The flaw of a part, with the numbers that the whole history has.
+// Translates a subhistory's flaw to the indices of the whole history.
 static void renumber(const struct linear_history *part,
                      const struct linear_history *h, struct flaw *f)
 {
@@ -140,8 +140,8 @@ static void renumber(const struct linear_history *part,
     }
 }
 
-// Are the chosen transactions wrong, whenever the other writes happened? Then
-// *flaw says why.
+// Whether the chosen transactions are a violation regardless of when the other
+// writes happened. If so, fills in *flaw.
 static bool is_wrong(struct parts *p, const struct flaw *about,
                      struct flaw *flaw)
 {
@@ -165,7 +165,7 @@ static bool is_wrong(struct parts *p, const struct flaw *about,
     return wrong;
 }
 
-// --- The least ---------------------------------------------------------------
+// --- Shrinking ---------------------------------------------------------------
 
 static void choose(struct parts *p, const uint32_t *txns, size_t count, bool in)
 {
@@ -181,8 +181,7 @@ static void choose_story(struct parts *p, const struct flaw *f)
             choose(p, f->edges[i].since, 2, true);
 }
 
-// Takes transactions out of the part, the latest first, as long as the rest is
-// wrong.
+// Drops chosen transactions, latest first, as long as the rest is a violation.
 static void shrink_part(struct parts *p, struct flaw *flaw)
 {
     int64_t deadline_ms = clock_now_ms() + SHRINK_MS;
@@ -207,7 +206,7 @@ static void shrink_part(struct parts *p, struct flaw *flaw)
     free(txns);
 }
 
-// False: they are too many, and only the first ones are listed.
+// Lists the chosen transactions in *e. Returns false if not all of them fit.
 static bool list_chosen(const struct parts *p, struct linear_explanation *e)
 {
     size_t count = 0;
@@ -230,7 +229,7 @@ void find_least(const struct linear_history *h, struct flaw *f,
     struct flaw ignored;
     parts_init(&p, h, o);
     choose_story(&p, f);
-    // The part's own flaw: it may lack the read that shows the other one.
+    // Recompute the flaw: the subhistory may lack the read that showed *f.
     if (!is_wrong(&p, f, f)) {
         if (!is_wrong(&p, NULL, f))
             memset(p.chosen, true, h->count * sizeof p.chosen[0]);

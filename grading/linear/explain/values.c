@@ -1,4 +1,4 @@
-// values.c - what operations say of values: see private.h.
+// values.c - the values that operations read and write: see private.h.
 #include <string.h>
 
 #include "grading/linear/explain/private.h"

@@ -1,7 +1,7 @@
-// gen_txns.c - a random history of transactions that is strictly serializable:
-// each happens at a moment between its call and its return, and says what it
-// found. One violation can be planted: two transactions that are under way see
-// the keys as they were before either, or one sees what had been replaced.
+// gen_txns.c - generates a random, strictly serializable history. Each
+// transaction takes effect between its call and its return, and reports the
+// values it read. One violation can be planted: two concurrent transactions
+// both read the state from before either, or one reads a stale value.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,13 +16,13 @@ enum plant {
     PLANT_WRITE_SKEW,
     PLANT_LOST,
     PLANT_STALE,
-    PLANTS, // how many
+    PLANTS, // the number of kinds
 };
 
 static const char *const plants[] = {"nothing", "read-skew", "write-skew",
                                      "lost-update", "stale"};
 
-// Client c's nth: "c3.17". Number 0: no value.
+// A client's nth value, such as "c3.17". Number 0 means no value.
 struct token {
     uint32_t client;
     uint32_t number;
@@ -31,7 +31,7 @@ struct token {
 struct key {
     struct token now;
     struct token before;
-    int64_t since; // the return of the transaction that wrote `now`; INT64_MAX:
+    int64_t since; // when the transaction that wrote `now` returned; INT64_MAX:
                    // it has not returned
 };
 
@@ -42,12 +42,12 @@ struct act {
 };
 
 struct client {
-    int64_t call; // of what it has under way; 0: nothing
+    int64_t call; // when its open transaction was called; 0: it is idle
     bool happened;
     bool unknown;
     bool lost; // its outcome is unknown, and it did not happen
     uint32_t tokens;
-    struct act *acts; // owned; as many as all have
+    struct act *acts; // act_count entries; owned
 };
 
 struct gen {
@@ -75,7 +75,7 @@ static void begin(struct gen *g, struct client *c)
     for (uint64_t i = 0; i < g->act_count; i++) {
         struct act *act = &c->acts[i];
         bool fresh;
-        do { // ends: there are more keys than acts
+        do { // ends: there are more keys than accesses
             act->key = (uint32_t)random_below(&g->random, g->key_count);
             fresh = true;
             for (uint64_t k = 0; k < i; k++)
@@ -103,7 +103,7 @@ static void happen(struct gen *g, struct client *c)
 
 // --- A violation -------------------------------------------------------------
 
-// Another client whose transaction is under way and has not happened.
+// Finds another client whose open transaction has not taken effect yet.
 static struct client *other_open(const struct gen *g, const struct client *c)
 {
     for (uint64_t i = 0; i < g->client_count; i++)
@@ -113,8 +113,8 @@ static struct client *other_open(const struct gen *g, const struct client *c)
     return NULL;
 }
 
-// `c` happens after `other`, and has found the second key, or both, as they
-// were before.
+// Runs `c` after another transaction, but lets it read the old value of the
+// second key, or of both keys.
 static bool plant_pair(struct gen *g, struct client *c)
 {
     struct client *other = other_open(g, c);
@@ -137,7 +137,7 @@ static bool plant_pair(struct gen *g, struct client *c)
     return true;
 }
 
-// It reads what was replaced before it was called.
+// Lets `c` read a value that was overwritten before its call.
 static bool plant_stale(struct gen *g, struct client *c)
 {
     const struct key *key = &g->keys[c->acts[0].key];
@@ -213,7 +213,7 @@ static void run(struct gen *g, uint64_t wanted)
     }
 }
 
-// --- What was asked for ------------------------------------------------------
+// --- Arguments ---------------------------------------------------------------
 
 static char *read_arguments(const struct linear_arguments *a, struct gen *g)
 {
@@ -247,7 +247,7 @@ char *linear_gen_txns(const struct linear_arguments *a, FILE *out)
     g.keys = xcalloc(g.key_count, sizeof g.keys[0]);
     for (uint64_t i = 0; i < g.client_count; i++)
         g.clients[i].acts = xcalloc(g.act_count, sizeof g.clients[i].acts[0]);
-    // A history without the violation would be taken for one with it.
+    // Buffer the output, so that nothing is printed if planting fails.
     char *text = NULL;
     size_t size = 0;
     g.out = a->plant != NULL ? open_memstream(&text, &size) : out;

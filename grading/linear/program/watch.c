@@ -1,8 +1,8 @@
-// watch.c - a history that is still being written.
+// watch.c - `linear watch`: checks a history that is still being written.
 //
-// A window checks the lines as they come, and can show that the history is
-// right (watch/window.h). Every other verdict is that of `check`, which reads
-// all that has been written so far.
+// A sliding window checks lines as they arrive, and can only show that the
+// history passes (watch/window.h). Every other verdict comes from `check`,
+// which reads everything written so far.
 #include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,13 +15,13 @@
 #include "grading/linear/watch/window.h"
 
 enum {
-    PAUSE = 10,       // times as long as a check has taken
-    SETTLE_MS = 1000, // for the rest of a history, after a suspicion
-    GROWTH = 4,       // of the window, after a false suspicion
+    PAUSE = 10, // between checks, wait this many times the last one's duration
+    SETTLE_MS = 1000, // after a suspicion, wait this long for more input
+    GROWTH = 4,       // the window grows by this factor after a false suspicion
     RESTARTS_MAX = 8, // after false suspicions
-    MEMORY = 4,       // bytes that a check needs for one of the history, about
-    LARGE = 1 << 20,  // bytes
-    GOES_ON = -1,     // in the place of an exit status
+    MEMORY = 4,      // approximate bytes that a check needs per byte of history
+    LARGE = 1 << 20, // bytes; larger allocations use mmap
+    GOES_ON = -1,    // instead of an exit status: keep watching
 };
 
 struct watch {
@@ -32,7 +32,7 @@ struct watch {
     unsigned restarts;
 };
 
-// Up to the end of the history, or to a finding.
+// Feeds the window until the history ends or the window has a finding.
 static enum window_finding follow(struct watch *w)
 {
     struct window *window = &w->window;
@@ -71,7 +71,7 @@ static int tell_unknown(const struct watch *w)
     return JUDGED_UNKNOWN;
 }
 
-// Begins again, so that the same false suspicion does not come back.
+// Starts over with settings that avoid the same false suspicion.
 static void restart(struct watch *w, const struct judged *whole)
 {
     struct linear_reading how = w->window.how;
@@ -89,7 +89,7 @@ static void restart(struct watch *w, const struct judged *whole)
     w->source.offset = 0;
 }
 
-// Does what `check` does, unless later lines can change its verdict.
+// Runs `check` on the history so far; GOES_ON if later lines could change that.
 static int check_whole(struct watch *w)
 {
     struct judged j = {.how = w->how, .options = w->options};
@@ -112,7 +112,7 @@ static int check_whole(struct watch *w)
     return status;
 }
 
-// An exit status, or GOES_ON.
+// Returns an exit status, or GOES_ON.
 static int watch_once(struct watch *w)
 {
     struct source *s = &w->source;

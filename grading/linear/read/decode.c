@@ -1,10 +1,10 @@
-// decode.c - files as Windows programs save them: with a byte-order mark, or in
-// UTF-16, with one or without.
+// decode.c - decodes files saved by Windows programs: UTF-8 with a byte-order
+// mark, and UTF-16 with or without one.
 #include "grading/linear/read/input.h"
 #include "grading/linear/read/unescape.h"
 
 enum {
-    REPLACEMENT = 0xfffd, // for half of a surrogate pair
+    REPLACEMENT = 0xfffd, // replaces an unpaired surrogate
 };
 
 static uint32_t unit_at(const unsigned char *at, bool big)
@@ -17,7 +17,7 @@ static bool is_between(uint32_t unit, uint32_t first, uint32_t last)
     return first <= unit && unit <= last;
 }
 
-// The code point at `at`, which moves behind it.
+// Decodes the code point at *at, and advances *at past it.
 static uint32_t point_at(const unsigned char **at, const unsigned char *end,
                          bool big)
 {
@@ -55,7 +55,7 @@ void input_decode(struct input *in)
     bool little = size >= 2 && at[0] == 0xff && at[1] == 0xfe;
     bool big = size >= 2 && at[0] == 0xfe && at[1] == 0xff;
     size_t mark = little || big ? 2 : 0;
-    // Without a mark: all formats begin with ASCII.
+    // Detect UTF-16 without a mark: every format begins with ASCII.
     little = little || (size >= 4 && at[0] != 0 && at[1] == 0 && at[2] != 0 &&
                         at[3] == 0);
     big = big ||

@@ -7,7 +7,7 @@
 #include "grading/linear/txns/acts.h"
 
 enum {
-    ACT_LEAST = 20, // bytes: shorter acts are rare
+    ACT_LEAST = 20, // bytes; few accesses are shorter
 };
 
 void lines_acts_init(struct lines_acts *a, struct input *in)
@@ -51,7 +51,7 @@ static bool read_act(struct lines_acts *a, struct json *j)
         (one->act.seen == LINEAR_SAW_VALUE &&
          !fields_text(&a->f, FIELD_OLD, &one->act.found)))
         return false;
-    // Taken as it is, a misspelled act would agree with each history.
+    // Otherwise an access with a misspelled field would fit every history.
     if (!one->act.writes && one->act.seen == LINEAR_SAW_UNKNOWN &&
         a->f.unknown.size > 0)
         return input_unclear(a->f.in, begin,
@@ -74,7 +74,7 @@ bool lines_acts_read(struct lines_acts *a, const struct fields *line)
     struct json j = {.at = acts->text.data,
                      .end = acts->text.data + acts->text.size};
     json_space(&j);
-    while (j.at < j.end) { // ends: each turn takes bytes
+    while (j.at < j.end) { // ends: each iteration consumes bytes
         if (!read_act(a, &j))
             return false;
         json_take(&j, ',');
@@ -87,7 +87,7 @@ void lines_acts_add(struct lines_acts *a, struct linear_op *op,
                     struct texts_recent *keys)
 {
     struct linear_history *h = a->f.in->h;
-    if (h->acts == NULL) // memory that is not filled costs nothing
+    if (h->acts == NULL) // reserve generously: untouched pages cost nothing
         acts_expect(h, a->f.in->bytes.size / ACT_LEAST + a->count);
     acts_begin(h, op);
     for (size_t i = 0; i < a->count; i++) {
@@ -98,8 +98,8 @@ void lines_acts_add(struct lines_acts *a, struct linear_op *op,
     }
 }
 
-// What an act repeats of its call must be the same. The condition of a
-// transaction that has happened is what it found.
+// Whether a returned access agrees with its call. If the transaction took
+// effect, the value that it read must equal its condition.
 static bool repeats(const struct linear_act *act, const struct linear_act *call,
                     bool happened)
 {
@@ -138,7 +138,7 @@ void lines_acts_return(struct lines_acts *a, const struct linear_op *op)
             act->seen = a->at[i].act.seen;
             act->found = a->at[i].act.found;
         } else if (op->outcome == LINEAR_NO) {
-            act->seen = LINEAR_SAW_UNKNOWN; // it need not be what was expected
+            act->seen = LINEAR_SAW_UNKNOWN; // the condition may not have held
         }
     }
 }

@@ -1,4 +1,4 @@
-// lines_txn.h - the acts of transactions, from the lines of ours:
+// lines_txn.h - parses a transaction's accesses in the format `lines`:
 //
 //     "acts":[{"k":"x","old":"1","v":"2"},{"k":"y","old":null}]
 #ifndef GRADING_LINEAR_READ_LINES_TXN_H
@@ -7,12 +7,12 @@
 #include "grading/linear/read/fields.h"
 #include "grading/linear/txns.h"
 
-// The acts of the last line, until it is known that all of it makes sense.
+// The current line's accesses, held until the whole line is known to be valid.
 struct lines_acts {
-    struct fields f; // of one act
+    struct fields f; // the fields of one access
     struct lines_act {
         struct slice key;
-        struct linear_act act; // without its key
+        struct linear_act act; // act.key is not set yet
     } * at;                    // owned
     size_t count;
     size_t room;
@@ -21,15 +21,15 @@ struct lines_acts {
 void lines_acts_init(struct lines_acts *a, struct input *in);
 void lines_acts_release(struct lines_acts *a);
 
-// Reads the field "acts" of a line. False: unclear.
+// Parses a line's "acts" field. Returns false if it is malformed.
 bool lines_acts_read(struct lines_acts *a, const struct fields *line);
-// They become those of `op`, the history's last; `keys` is of its keys.
+// Attaches the parsed accesses to `op`, the last operation. `keys` is a cache.
 void lines_acts_add(struct lines_acts *a, struct linear_op *op,
                     struct texts_recent *keys);
-// Do they name the same keys as those of `op`, in the same order? False: wrong.
+// Reports an error, and returns false, unless the accesses match those of `op`.
 bool lines_acts_fit(struct lines_acts *a, const struct linear_op *op,
                     const struct fields *line);
-// What the reply has told: `op` has returned. None: nothing.
+// Records the reply's values, if it has any, in the accesses of `op`.
 void lines_acts_return(struct lines_acts *a, const struct linear_op *op);
 
 #endif

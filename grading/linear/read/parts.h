@@ -1,40 +1,40 @@
-// parts.h - a large file read by several threads, each a part of its lines.
+// parts.h - reads a large file in parallel, one chunk of lines per thread.
 //
-// Lines need to know of each other only which number a client or a key has,
-// and in a log of events which operation a process has open. What is rare, a
-// wrong line above all, is left to one thread that reads the whole file.
+// Lines share only the numbering of clients and keys and, in an event log, each
+// process's open operation. Parse errors and rare cases fall back to one
+// thread, which reads the whole file.
 #ifndef GRADING_LINEAR_READ_PARTS_H
 #define GRADING_LINEAR_READ_PARTS_H
 
 #include "grading/linear/read/input.h"
 
-// Where the operations, clients and keys of a part are in the whole history.
+// Maps a chunk's operations, clients and keys into the whole history.
 struct parts_place {
     size_t first_op;
-    const uint32_t *clients; // by their numbers in the part; NULL: the same
+    const uint32_t *clients; // indexed by the chunk's numbers; NULL: identity
     const uint32_t *keys;    // the same for keys
 };
 
-// The reader of a format whose files can be read so.
+// The callbacks of a format that can be read in chunks.
 struct parts_format {
     size_t reader_size;
-    // A reader that adds to in->h, behind `before` other lines.
+    // Starts a reader that adds to in->h; `before` lines precede its chunk.
     void (*init)(void *reader, struct input *in, size_t before);
     void (*release)(void *reader);
-    // Reads a line. False: one thread shall read the file.
+    // Parses a line. Returning false falls back to one thread.
     bool (*take)(void *reader, struct slice line);
-    // Does the line add an operation? NULL: any line may.
+    // Whether the line adds an operation. If NULL, any line may.
     bool (*adds_op)(struct slice line);
-    // `first` has read all that is before the part of `next`. False: they do
-    // not fit together.
+    // Merges the reader `next` into `first`, which has read all earlier chunks.
+    // Returns false if they are inconsistent.
     bool (*join)(void *first, void *next, const struct parts_place *place);
 };
 
-// Reads the file with several threads. False: that does not pay, or is not
-// possible; then nothing has been read.
+// Reads the file with several threads. Returns false, having read nothing, if
+// that is impossible or not worthwhile.
 bool parts_read(struct input *in, const struct parts_format *format);
 
-// The number in the whole history of a client, or key, of a part.
+// Translates a chunk's number for a client or key to the whole history's.
 static inline uint32_t parts_number(const uint32_t *numbers, uint32_t number)
 {
     return numbers != NULL ? numbers[number] : number;

@@ -9,7 +9,7 @@
 
 enum {
     EXPONENT_MAX = 1 << 30,
-    ZEROS_MAX = SPELLING_PLAIN_MAX, // a number with more gets an exponent
+    ZEROS_MAX = SPELLING_PLAIN_MAX, // more zeros than this become an exponent
 };
 
 // --- Strings -----------------------------------------------------------------
@@ -98,12 +98,12 @@ struct slice spelling_of_item(struct input *in, const struct value *item)
 // The number is 0.DIGITS times ten to the power of `point`.
 struct decimal {
     const char *sign;
-    char *digits; // neither the first nor the last is 0
+    char *digits; // without leading or trailing zeros
     long point;
     const char *suffix; // EDN's "M", or ""
 };
 
-// Takes `text` apart in its place. False: it is not a decimal number.
+// Splits `text` in place. Returns false if it is not a decimal number.
 static bool split_decimal(char *text, struct decimal *d)
 {
     static const char digits[] = "0123456789";
@@ -128,7 +128,7 @@ static bool split_decimal(char *text, struct decimal *d)
     return true;
 }
 
-// Without its suffix; owned.
+// Formats the number without its suffix; the result is owned.
 static char *join_decimal(const struct decimal *d, const char *whole)
 {
     static const char zeros[ZEROS_MAX + 1] = "00000000000000000000";

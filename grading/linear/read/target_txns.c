@@ -7,7 +7,7 @@
 #include "grading/linear/read/target.h"
 #include "grading/linear/txns/acts.h"
 
-// `strings`: the kinds of text that stand for strings without having quotes.
+// `strings` has the SPELLED_ kinds whose unquoted text represents a string.
 static void write_scalar(FILE *out, struct slice text, unsigned strings)
 {
     if ((spelling_kind(text) & strings) != 0)

@@ -1,10 +1,10 @@
-// txn_event.c - transactions as Jepsen and Elle have them (register.h):
-// [[:r x nil] [:w y 1] [:append z 2]]. txns/elle.c says what they mean.
+// txn_event.c - parses transactions of Jepsen and Elle (register.h): [[:r x
+// nil] [:w y 1] [:append z 2]]. txns/elle.c interprets them.
 #include "grading/linear/read/register.h"
 #include "grading/linear/read/spelling.h"
 #include "grading/linear/txns/acts.h"
 
-// What a keyword or a string names.
+// Returns the text of a keyword or string, without a leading colon.
 static struct slice word_of(const struct value *value)
 {
     bool keyword = value->text.size > 0 && value->text.data[0] == ':';
@@ -26,7 +26,7 @@ bool registers_is_act(const struct value *f, bool *writes)
     return *writes || is_one_of(word, "r", "read");
 }
 
-// The items of a list, each in its one spelling.
+// Rewrites *list with each item in its canonical spelling.
 static bool spell_list(const struct event *e, const struct registers *r,
                        struct slice *list)
 {
@@ -60,7 +60,7 @@ static bool spell_list(const struct event *e, const struct registers *r,
                                  "a list whose elements are not simple values");
 }
 
-// What a read found: a value, a list, or nothing.
+// Records a read's result: a value, a list, or nothing.
 static bool set_found(const struct event *e, const struct registers *r,
                       const struct value *value, struct linear_act *act)
 {
@@ -79,7 +79,7 @@ static bool set_found(const struct event *e, const struct registers *r,
            input_wrong(r->in, e->at, "a read of a collection that is no list");
 }
 
-// [f key value]; a read that is called may have no value.
+// Parses [f key value]. A read may omit the value in its call.
 static bool read_act(const struct registers *r, const struct event *e,
                      const struct value *list, struct slice *key,
                      struct linear_act *act)
@@ -133,7 +133,7 @@ bool registers_call_txn(struct registers *r, const struct event *e,
     h->elle = true;
     if (e->value.type != VALUE_LIST)
         return input_wrong(r->in, e->at, "a transaction without a list");
-    while (r->style.take(r->in, &rest, &one)) { // ends: each turn takes one
+    while (r->style.take(r->in, &rest, &one)) { // ends: at the list's end
         struct slice key = slice_of(NULL, 0);
         struct linear_act act;
         if (!read_act(r, e, &one, &key, &act))
@@ -156,8 +156,8 @@ bool registers_return_txn(struct registers *r, const struct event *e,
     struct value one;
     uint32_t count = 0;
     if (e->value.type != VALUE_LIST)
-        return true;                            // nothing new
-    while (r->style.take(r->in, &rest, &one)) { // ends: each turn takes one
+        return true;                            // the reply has no values
+    while (r->style.take(r->in, &rest, &one)) { // ends: at the list's end
         struct slice key = slice_of(NULL, 0);
         struct linear_act act;
         if (!read_act(r, e, &one, &key, &act))

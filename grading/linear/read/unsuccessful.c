@@ -1,14 +1,14 @@
 // unsuccessful.c - compares a :fail or an :info with its call (register.h).
 //
-// Its value may repeat the argument, or be nil, or describe the error in any
-// form. So only what cannot be an error counts as a contradiction.
+// The event's value may repeat the argument, be nil, or describe the error in
+// any form. So it contradicts the call only if it cannot be an error report.
 #include <stdlib.h>
 
 #include "grading/linear/read/register.h"
 #include "grading/linear/read/spelling.h"
 #include "grading/linear/txns/acts.h"
 
-// Quotes do not count: to spell `value` would change how others are spelled.
+// Ignores quotes: canonicalizing `value` would change how others are spelled.
 static bool is_other_text(const struct value *value, struct slice called)
 {
     if (value->type != VALUE_TEXT || slice_equal(value->text, called))
@@ -36,7 +36,7 @@ static bool split(const struct registers *r, const struct value *list,
            registers_split(r, list->text, elements, count);
 }
 
-// A shorter list may tell how far the transaction came, and is not compared.
+// A shorter list may show how far the transaction got, and is not compared.
 static bool has_other_acts(const struct registers *r, const struct value *list,
                            const struct linear_op *op)
 {
@@ -74,7 +74,7 @@ static bool has_other_argument(const struct registers *r,
                : is_other_number(&pair[1], op->argument);
 }
 
-// What differs from the call, or NULL.
+// Returns the name of the field that differs from the call, or NULL.
 static const char *find_other(const struct registers *r, const struct event *e,
                               const struct linear_op *op)
 {

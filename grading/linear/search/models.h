@@ -1,4 +1,4 @@
-// models.h - a model's states, as numbers, and what its calls make of them;
+// models.h - numbers a custom model's states and caches its transitions;
 // private to the search.
 #ifndef GRADING_LINEAR_SEARCH_MODELS_H
 #define GRADING_LINEAR_SEARCH_MODELS_H
@@ -8,7 +8,7 @@
 #include "grading/linear/search/records.h"
 
 enum {
-    MODEL_NEVER = UINT32_MAX, // no state: the call cannot end so
+    MODEL_NEVER = UINT32_MAX, // not a state: the call's result is impossible
 };
 
 struct models {
@@ -20,27 +20,27 @@ struct models {
     struct records memo; // state, twin -> next[]
     uint32_t *next;      // owned
     size_t room;
-    uint64_t *state; // room for one; owned
+    uint64_t *state; // scratch space for one state; owned
 };
 
-// NULL: the operations are of no model.
+// Returns NULL if the operations do not belong to a custom model.
 struct models *models_new(const struct key_ops *k);
 void models_free(struct models *m);
 
 uint32_t models_begin(struct models *m);
-// The state that operation `op` leaves. `twin`: those that do the same have the
-// same.
+// Returns the state after operation `op`, or MODEL_NEVER. Equivalent operations
+// share a `twin` number, which keys the cache.
 uint32_t models_step(struct models *m, uint32_t state, uint32_t op,
                      uint32_t twin);
 
-// An operation as a call of the model; its texts are owned.
+// Converts an operation to a call of the model; the call owns its strings.
 struct linear_call models_call(const struct linear_history *h,
                                const struct linear_op *op);
 void models_call_release(struct linear_call *call);
 
-// Sets a state of zeros to what the history's key begins with.
+// Sets a zeroed state to the initial state of the history's key.
 void models_first_state(const struct linear_history *h, void *state);
-// Can the operation have ended as it did? Then `state` is what it leaves.
+// Returns whether the operation's result is possible; if so, updates `state`.
 bool models_apply(const struct linear_history *h, const struct linear_op *op,
                   void *state);
 

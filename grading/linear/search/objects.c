@@ -1,7 +1,7 @@
 // objects.c - locks, sets and queues as steps of a search: see search.h.
 //
-// A lock's value is its holder, and a set's, which has one element here, that
-// element; without one it is absent.
+// A lock's value is its holder. A set has just one element here, which is its
+// value. A free lock and an empty set have no value.
 #include "grading/linear/search/search.h"
 
 static struct step read_value(uint32_t node)
@@ -39,7 +39,7 @@ static struct step dequeue(struct search *s, const struct linear_op *op)
     return step;
 }
 
-// Those that do the same have the same numbers.
+// Equivalent operations get equal steps.
 static struct step model_step(struct search *s, const struct linear_op *op)
 {
     bool changes = op->kind == LINEAR_MODEL_WRITE && op->outcome != LINEAR_NO;

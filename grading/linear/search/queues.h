@@ -1,7 +1,7 @@
-// queues.h - what a queue can hold, as numbers; private to the search.
+// queues.h - numbers the possible contents of a queue; private to the search.
 //
-// A queue is what it was before its last item came, and that item: equal queues
-// have one number.
+// A queue is stored as a pair: the queue without its last item, and that item.
+// Equal queues get the same number.
 #ifndef GRADING_LINEAR_SEARCH_QUEUES_H
 #define GRADING_LINEAR_SEARCH_QUEUES_H
 
@@ -9,12 +9,12 @@
 
 enum {
     QUEUE_EMPTY = 0,
-    QUEUE_NO_FRONT = UINT32_MAX, // of the empty one
+    QUEUE_NO_FRONT = UINT32_MAX, // the front of an empty queue
 };
 
 struct queues {
-    struct records all; // the queue before, and the last item
-    uint32_t *fronts;   // their first items; owned
+    struct records all; // pairs of a shorter queue and a last item
+    uint32_t *fronts;   // by record: the queue's first item; owned
     size_t room;
 };
 
@@ -22,7 +22,7 @@ void queues_init(struct queues *q);
 void queues_release(struct queues *q);
 
 uint32_t queues_push(struct queues *q, uint32_t queue, uint32_t item);
-// Without its first item. The empty one stays empty.
+// Returns the queue without its first item. An empty queue stays empty.
 uint32_t queues_pop(struct queues *q, uint32_t queue);
 uint32_t queues_front(const struct queues *q, uint32_t queue);
 

@@ -1,8 +1,8 @@
-// Whatever is said of a wrong history is a claim about it: here the oracle,
-// which shares nothing with the engines, tries to refute each of them, on
-// random violations, half of them with repeated values.
+// Every statement in an explanation is a claim about the history. The oracle,
+// which shares no code with the engines, tries to refute each claim on random
+// violations, half of them with repeated values.
 //
-// LINEAR_CLAIMS: how many; `make linear-claims` has 100,000.
+// LINEAR_CLAIMS sets the number of violations (`make linear-claims`: 100,000).
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +13,8 @@
 
 enum {
     VIOLATIONS = 4000,
-    OPS_MAX = SMALL_MAX - 2, // two more are added, to ask with
-    SCALE = 8,               // between two positions
+    OPS_MAX = SMALL_MAX - 2, // leaves room for two probing operations
+    SCALE = 8, // spreads positions, so that probes fit between them
 };
 
 static const unsigned profiles[] = {
@@ -52,9 +52,9 @@ static void refute(const struct claims *c, const char *what)
     ck_abort_msg("refuted: %s", what);
 }
 
-// --- Parts of the history, made here and not by the product ------------------
+// --- Subhistories, built independently of the checker ------------------------
 
-// What is known at a position: of what has not returned, nothing.
+// Copies the history as known at `until`: later returns become unknown.
 static void copy_until(const struct linear_history *h, int64_t until,
                        struct linear_history *out)
 {
@@ -93,7 +93,7 @@ static bool only_reads(const struct linear_op *op)
            (op->kind == LINEAR_DEQUEUE && op->seen == LINEAR_SAW_ABSENT);
 }
 
-// All others only write.
+// Removes the observations of all operations but `reader`.
 static void keep_one_reader(struct linear_history *h, size_t reader)
 {
     for (size_t i = 0; i < h->count; i++) {
@@ -123,7 +123,7 @@ static void expect_certain(const struct claims *c)
     linear_history_release(&h);
 }
 
-// The argument is enough, whatever all others have found.
+// The argument must be a violation, whatever the other operations read.
 static void expect_argument(const struct claims *c)
 {
     struct linear_history h;
@@ -168,8 +168,8 @@ static bool saw(const struct linear_op *op, const struct linear_lane *lane)
                               slice_equal(op->result, lane->value);
 }
 
-// The two operations that no order can have: another holder; what is there is
-// not found.
+// Turns the two probes into operations that contradict the lane: another client
+// holds the lock, or the item is not found.
 static void ask_object(uint8_t kind, const struct linear_lane *lane,
                        struct linear_op *first, struct linear_op *second)
 {
@@ -188,8 +188,8 @@ static void ask_object(uint8_t kind, const struct linear_lane *lane,
     }
 }
 
-// If another value is there from `from` to `to`, nothing is right any more.
-// Only those that speak of the lane's value are asked.
+// Inserting another value from `from` to `to` must cause a violation. Only the
+// reads of the lane's value are kept.
 static void expect_no_other(const struct claims *c,
                             const struct linear_lane *lane, int64_t from,
                             int64_t to)
@@ -232,7 +232,7 @@ static void expect_lanes(const struct claims *c)
     }
 }
 
-// Without the write `from` no other one can leave what `to` has seen.
+// Without the write `from`, no other write may explain the value that `to` saw.
 static void expect_wrong_without(const struct claims *c, size_t from, size_t to)
 {
     struct linear_history h;
@@ -259,7 +259,7 @@ static void expect_edges(const struct claims *c)
     }
 }
 
-// One operation is blamed: it contradicts the writes alone.
+// A blamed operation must contradict the writes by itself.
 static void expect_blamed(const struct claims *c)
 {
     struct linear_history h;
@@ -269,7 +269,7 @@ static void expect_blamed(const struct claims *c)
     keep_one_reader(&h, c->e->blamed);
     if (!is_in_argument(c->e, c->e->blamed) || oracle(&h))
         refute(c, "the blamed operation contradicts the writes");
-    // Of what no operation can have brought about each mention is wrong.
+    // If no write can have produced the value, other reads of it are wrong too.
     bool alone = strstr(c->e->sentence, " had started") == NULL &&
                  strstr(c->e->sentence, " was reported ") == NULL &&
                  strstr(c->e->sentence, " from the beginning") == NULL;
@@ -302,7 +302,7 @@ START_TEST(no_claim_is_refuted)
     struct random r;
     random_init(&r, random_seed());
     long done = 0;
-    for (size_t run = 0; done < wanted; run++) { // ends: many are wrong
+    for (size_t run = 0; done < wanted; run++) { // ends: violations are common
         unsigned with = profiles[(size_t)done % PROFILES];
         struct linear_history h;
         struct linear_report report;

@@ -1,4 +1,4 @@
-// command.h - runs the commands of linear in a test's process, on one file.
+// command.h - runs commands of `linear` on one file, in the test's process.
 #ifndef GRADING_LINEAR_TESTS_COMMAND_H
 #define GRADING_LINEAR_TESTS_COMMAND_H
 
@@ -6,24 +6,24 @@ enum {
     SAID_MAX = 8192,
 };
 
-extern char path[]; // of the file
+extern char path[]; // the file's path
 
 // Creates the file; the test unlinks it.
 void setup(const char *text);
 void write_file(const char *text);
 
-// Runs the words, of which FILE stands for the file, and returns the exit
-// status. Both standard output and standard error are in `said`.
+// Runs a command line, in which FILE stands for the file, and returns the exit
+// status. `said` receives both standard output and standard error.
 int run(char *words, char said[SAID_MAX]);
 void expect(const char *call, int status, const char *says);
-// The same with this text in the file.
+// Like expect, after writing `text` to the file.
 void expect_of(const char *text, const char *call, int status,
                const char *says);
 
-// Compiles examples/models/NAME.c in the test's directory. Its path; owned.
+// Compiles examples/models/NAME.c into TMPDIR. Returns the path, owned.
 char *compile_model(const char *name);
 
-// How many random histories: LINEAR_HISTORIES, or else `quick`.
+// The number of random histories to test: LINEAR_HISTORIES, or else `quick`.
 unsigned long histories_wanted(unsigned long quick);
 
 #endif

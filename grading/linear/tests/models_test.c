@@ -1,6 +1,5 @@
-// The models that are shipped as examples, compiled as their first lines say:
-// what the checker says of random histories is what a search of all orders
-// says.
+// Compiles the example models, and compares the checker's verdicts on random
+// histories with those of an exhaustive search.
 #include <dlfcn.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +14,7 @@
 #include "grading/linear/tests/orders.h"
 
 enum {
-    RUNS = 20000, // histories of each model
+    RUNS = 20000, // histories per model
     OPS = 8,
     STATE_MAX = 512,
 };
@@ -40,9 +39,9 @@ static const struct linear_model *load(const char *name)
     return dlsym(object, "linear_model");
 }
 
-// --- All orders --------------------------------------------------------------
+// --- Exhaustive search -------------------------------------------------------
 
-// All texts are constants, with their ends.
+// All texts here are NUL-terminated string constants.
 static struct linear_call call_of(const struct linear_history *h,
                                   const struct linear_op *op)
 {
@@ -67,7 +66,7 @@ static bool step(const struct linear_history *h, const struct linear_op *op,
     return can;
 }
 
-// --- Made up -----------------------------------------------------------------
+// --- Random histories --------------------------------------------------------
 
 static void draw_end(struct random *r, struct linear_op *op)
 {
@@ -77,7 +76,7 @@ static void draw_end(struct random *r, struct linear_op *op)
     op->result = slice_text(numbers[random_below(r, 7)]);
 }
 
-// It happens: with an end that is right, mostly.
+// Applies `op` to the state, trying random results until one is valid.
 static void happen(struct random *r, const struct linear_history *h,
                    struct linear_op *op, uint64_t *state)
 {

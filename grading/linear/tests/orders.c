@@ -10,14 +10,14 @@ struct orders {
     const struct linear_history *h;
     size_t size;
     orders_step *step;
-    unsigned char *states; // by the number of operations that have happened
+    unsigned char *states; // one state for each depth of the search
 };
 
 static bool any(const struct orders *o, unsigned done, unsigned depth)
 {
     const struct linear_history *h = o->h;
     unsigned char *state = o->states + depth * o->size;
-    int64_t first_ret = INT64_MAX; // of those that are to come
+    int64_t first_ret = INT64_MAX; // among the remaining operations
     for (size_t i = 0; i < h->count; i++)
         if ((done >> i & 1) == 0 && h->ops[i].outcome != LINEAR_MAYBE &&
             h->ops[i].ret < first_ret)

@@ -1,7 +1,7 @@
 // Histories that Porcupine is tested with, and the verdicts that it gives.
 //
 // They are test_data/kv/c01-ok.txt and c01-bad.txt of
-// github.com/anishathalye/porcupine, written shorter:
+// github.com/anishathalye/porcupine, abbreviated:
 //
 // Copyright (c) 2017-2021 Anish Athalye (me@anishathalye.com)
 //
@@ -31,8 +31,8 @@
 #include "grading/linear/linear.h"
 #include "grading/linear/read.h"
 
-// One client, one operation after the other: a(ppend), p(ut) or g(et), the key,
-// and the numbers in the value: "x 0 N y" for each.
+// One client's sequential operations: a(ppend), p(ut) or g(et), the key, and
+// the numbers in the value, where N stands for "x 0 N y".
 static const char c01_ok[] =
     "a0:0 a4:1 a9:2 a4:3 g5: g0:0 a7:4 g7:4 a9:5 g9:2,5 a2:6 a2:7 g1: a0:8 "
     "p9:9 g8: g8: g9:9 a1:10 a2:11 g7:4 g7:4 a5:12 g6: g5:12 a7:0 g5:12 a7:1 "
@@ -53,7 +53,7 @@ static void write_value(FILE *out, const char *numbers)
     }
 }
 
-// The file as Porcupine has it; owned.
+// Expands a history to the text of Porcupine's file; owned.
 static char *written_out(const char *history)
 {
     char *text = NULL;
@@ -81,7 +81,7 @@ static char *written_out(const char *history)
     return text;
 }
 
-// `size`: of Porcupine's file. `wrong`: the keys that are, one after the other.
+// `size` is that of Porcupine's file; `wrong` lists the keys that must fail.
 static void expect(const char *history, size_t size, const char *wrong)
 {
     char *text = written_out(history);

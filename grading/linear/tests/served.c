@@ -12,7 +12,7 @@
 enum {
     KEYS_MAX = 3,
     CLIENTS_MAX = 8,
-    FIRST = 100000, // all values have so many DIGITS
+    FIRST = 100000, // so that every value has DIGITS digits
     DIGITS = 6,
 };
 
@@ -132,7 +132,7 @@ static void serve_txn(struct server *v, const struct linear_op *op)
     }
 }
 
-// A lock, a set or a queue. False: refused.
+// Applies `op` to a lock, a set or a queue. Returns false if it is refused.
 static bool serve_items(struct server *v, struct linear_op *op,
                         struct slice *items)
 {
@@ -238,7 +238,7 @@ void served_draw(struct random *r, const struct serving *s,
             stage[c] = CALLED;
         }
     }
-    // Another bug: an operation has happened before its call.
+    // Another bug: an operation takes effect before its call.
     for (size_t i = 1; i < h->count; i++) {
         struct linear_op *a = &h->ops[i - 1];
         struct linear_op *b = &h->ops[i];
@@ -305,7 +305,7 @@ static void write_line(FILE *out, const struct linear_history *h,
     fputs("}\n", out);
 }
 
-// Without a line end.
+// Writes an event as a tuple, without a newline.
 static void write_tuple(FILE *out, const struct linear_history *h,
                         const struct linear_op *op, bool call)
 {
@@ -318,7 +318,7 @@ static void write_tuple(FILE *out, const struct linear_history *h,
             h->keys.at[op->key].data[0], (int)v.size, (const char *)v.data);
 }
 
-// `by_client`: as if the logs of the clients were joined.
+// With `by_client`, the output looks like the clients' logs concatenated.
 static void write_each(FILE *out, const struct linear_history *h,
                        bool by_client,
                        void (*write)(FILE *, const struct linear_history *,

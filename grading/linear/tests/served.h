@@ -26,17 +26,17 @@ struct serving {
     size_t ops;
     unsigned keys;    // up to 3
     unsigned clients; // up to 8
-    unsigned values;  // 0: each write has its own
-    unsigned unknown; // percent of the operations; as many fail
-    unsigned bugs;    // percent: the server loses or hides a write
+    unsigned values;  // distinct values; 0: every write is unique
+    unsigned unknown; // percentage of unknown outcomes, and of failures
+    unsigned bugs;    // percentage of operations that trigger a server bug
 };
 
 void served_draw(struct random *r, const struct serving *s,
                  struct linear_history *h);
-// As events in the format `lines`; Elle's transactions as EDN.
+// Writes events in the format `lines`, or EDN for Elle's transactions.
 void served_write_events(FILE *out, const struct linear_history *h);
-// In a random format that can hold the type. It may say less than *h does.
-// True: as events in the order of their times.
+// Writes *h in a random format that supports its type, possibly losing detail.
+// Returns true if the output is events in time order.
 bool served_write(struct random *r, FILE *out, const struct linear_history *h);
 
 #endif

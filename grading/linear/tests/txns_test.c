@@ -1,5 +1,5 @@
-// Transactions: what the checker says of random small histories is what a
-// search of all orders says; and what is wrong has its name.
+// Compares the checker with an exhaustive search on small random histories of
+// transactions, and checks the names that it gives to anomalies.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,20 +14,20 @@
 #include "grading/linear/txns.h"
 
 enum {
-    RUNS = 10000, // of each profile
+    RUNS = 10000, // per profile
     TXNS_MAX = 7,
     KEYS = 3,
-    APART = 10, // moments
+    APART = 10, // the time between transactions
 };
 
 enum {
-    WITH_BLIND = 1,    // writes do not say what they replaced
+    WITH_BLIND = 1,    // writes do not report what they replaced
     WITH_SEQUENCE = 2, // hardly any overlap
 };
 
-// --- All orders --------------------------------------------------------------
+// --- Exhaustive search -------------------------------------------------------
 
-// What each key holds; of no bytes at NULL: nothing.
+// The value of each key; data is NULL if it has none.
 struct state {
     struct slice at[KEYS];
 };
@@ -52,7 +52,7 @@ static bool step(const struct linear_history *h, const struct linear_op *op,
     return true;
 }
 
-// --- Made up -----------------------------------------------------------------
+// --- Random histories --------------------------------------------------------
 
 static struct slice number(struct linear_history *h, size_t i)
 {
@@ -61,7 +61,7 @@ static struct slice number(struct linear_history *h, size_t i)
     return linear_history_keep(h, text, (size_t)size);
 }
 
-// One that happens between its call and its return, if it happens.
+// Adds a transaction that takes effect, if at all, between its call and return.
 static void add_txn(struct random *r, unsigned with, struct linear_history *h,
                     size_t i, struct state *state)
 {
@@ -151,7 +151,7 @@ static void expect_replay(const struct linear_history *h)
     free(order);
 }
 
-// What is shown as wrong by itself is. Returns whether that has a story.
+// The minimal history must be a violation. Returns whether it has a named kind.
 static bool expect_explained(const struct linear_history *h,
                              const struct linear_report *report)
 {
@@ -201,7 +201,7 @@ START_TEST(verdicts_are_those_of_a_search)
 }
 END_TEST
 
-// --- Elle's ------------------------------------------------------------------
+// --- Elle's transactions -----------------------------------------------------
 
 enum {
     LIST = 256, // bytes of a list's text
@@ -235,7 +235,7 @@ static bool elle_step(const struct linear_history *h,
     return true;
 }
 
-// Appends, or writes, and reads; a key may come several times.
+// Adds a transaction of reads and appends or writes; keys may repeat.
 static void add_elle(struct random *r, bool lists, struct linear_history *h,
                      size_t i, struct texts_state *state)
 {
@@ -256,7 +256,7 @@ static void add_elle(struct random *r, bool lists, struct linear_history *h,
     struct linear_op *op = &h->ops[txn];
     for (uint32_t k = 0; k < op->act_count; k++)
         h->acts[op->first_act + k].in_list = lists;
-    for (size_t k = 0; k < count && known; k++) { // what each read finds
+    for (size_t k = 0; k < count && known; k++) { // compute each read's result
         struct texts_state next;
         op->act_count = (uint32_t)k;
         elle_step(h, op, state, &next);
@@ -274,7 +274,7 @@ static void add_elle(struct random *r, bool lists, struct linear_history *h,
                       at + (int64_t)random_below(r, 30), acts);
 }
 
-// A read finds what another one has found, or less than it did.
+// Corrupts a read: copies another read's result, or drops its last item.
 static void change_read(struct random *r, struct linear_history *h)
 {
     struct linear_act *act = &h->acts[random_below(r, h->act_count)];
@@ -337,7 +337,7 @@ static bool has_order(const struct linear_history *h)
     return orders_any(h, &nothing, sizeof nothing, elle_step);
 }
 
-// *to is what a file of *from is read as, with default options.
+// Writes *from as text, and parses that into *to with default options.
 static void write_and_read(const struct linear_history *from,
                            struct linear_history *to)
 {
@@ -353,7 +353,7 @@ static void write_and_read(const struct linear_history *from,
     free(text);
 }
 
-// Only the listed transactions have returned, and no other has found anything.
+// Makes the outcomes and reads of all unlisted transactions unknown.
 static void keep_listed(struct linear_history *h,
                         const struct linear_explanation *e)
 {
@@ -371,7 +371,7 @@ static void keep_listed(struct linear_history *h,
     }
 }
 
-// NULL, or the claim that a search of all orders refutes. Changes *h.
+// Returns the claim that an exhaustive search refutes, or NULL. Changes *h.
 static const char *refute(struct linear_history *h,
                           const struct linear_report *r)
 {
@@ -390,7 +390,7 @@ static const char *refute(struct linear_history *h,
     return claim;
 }
 
-// True: the history that is drawn is wrong.
+// Tests one random history. Returns true if it has a violation.
 static bool expect_search_agrees(struct random *r, enum served_type type)
 {
     struct serving s = {.type = type, .unknown = 10, .bugs = 15};
@@ -436,12 +436,12 @@ START_TEST(files_are_judged_and_explained_as_by_a_search)
 }
 END_TEST
 
-// --- What is wrong, by its name ----------------------------------------------
+// --- Names of anomalies ------------------------------------------------------
 
 struct named {
     const char *text;
-    const char *kind; // NULL: nothing is wrong
-    const char *says; // a part of the sentence
+    const char *kind; // NULL: no violation
+    const char *says; // a substring of the explanation
 };
 
 static void expect_named_from(const char *init, const struct named *n)
@@ -556,7 +556,7 @@ START_TEST(anomalies_of_elle_are_found)
          NULL, NULL},
         {OK("0", "[:append :x 1]") OK("1", "[:append :x 2]"), NULL, NULL},
         {OK("0", "[:append :x 1] [:append :x 2]") OK("1", "[:r :x [1]]"),
-         "read skew", NULL}, // the half of one transaction
+         "read skew", NULL}, // sees half of a transaction
         {CALL("0", "[:append :x 1]") DONE("0", ":fail", "[:append :x 1]")
              OK("1", "[:r :x [1]]"),
          "failed operation took effect", NULL},

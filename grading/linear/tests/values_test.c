@@ -1,5 +1,5 @@
-// Values are compared as values, whatever their spelling, type of history and
-// format; and a return must agree with its call.
+// Equal values must compare equal in every spelling, type of history and
+// format, and a return must agree with its call.
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +20,7 @@ enum {
 
 enum syntax { EDN, TXT, JSON, SYNTAXES };
 
-// Each row is one value. The next row is easily taken for it.
+// Each row spells one value, which is easily confused with the next row's.
 static const char *const edn[VALUES][SPELLINGS] = {
     {"\"\\\"7\\\"\"", "\"\\\"7\\\"\"", "\"\\u00227\\\"\""},
     {"\"7\"", "\"7\"", "\"\\u0037\""},
@@ -52,11 +52,11 @@ static const char *const json[VALUES][SPELLINGS] = {
     {"\"a,b\"", "\"a,b\"", "\"a,b\""},
     {"\"\"", "\"\"", "\"\""}};
 
-// Operations as f, the call's value and the return's. A and B are two values,
-// and _ is nil. The history is right if they are equal.
+// Each operation is f, the call's value and the return's value. A and B are two
+// values, and _ is nil. The history passes if A equals B.
 static const struct story {
     const char *ops[2][3];
-    int otherwise; // the exit status
+    int otherwise; // the exit status if they differ
     bool model;
 } stories[] = {
     {{{"write", "A", "A"}, {"read", "_", "B"}}, 1, false},
@@ -210,7 +210,7 @@ START_TEST(a_return_must_agree_with_its_call)
 }
 END_TEST
 
-// Both as :fail and as :info, in EDN and in history.txt.
+// Tests the return as :fail and as :info, in EDN and in history.txt's format.
 static void expect_unsuccessful(const char *call, const char *ret, int status,
                                 const char *says)
 {

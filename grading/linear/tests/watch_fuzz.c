@@ -1,5 +1,5 @@
-// watch_fuzz.c - libFuzzer target: any bytes through the smallest window. What
-// passes there must not be a violation as a whole (W1).
+// watch_fuzz.c - libFuzzer target: feeds arbitrary bytes to the smallest
+// window. A history that passes there must also pass as a whole (W1).
 #include <assert.h>
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
-// `watch` says what `check` says, follows what grows, and keeps little of it.
+// `watch` must agree with `check`, follow growing files, and bound its memory.
 //
-// LINEAR_HISTORIES: how many; `make linear-random` has 100,000.
+// LINEAR_HISTORIES is the number of histories (`make linear-random`: 100,000).
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +31,7 @@ enum {
 struct sample {
     char *text; // owned
     size_t size;
-    bool in_order; // events, in the order of their times
+    bool in_order; // the text is events in time order
     struct linear_arguments a;
 };
 
@@ -63,8 +63,8 @@ static struct serving draw_serving(struct random *r, unsigned long number)
     return s;
 }
 
-// Feeds a window with pieces that end anywhere. True: the history has passed.
-// *most: the bytes that the window has kept at most.
+// Feeds a window with chunks that may end anywhere. Returns whether the history
+// passes, and sets *most to the window's peak size in bytes.
 static bool passes_window(const struct sample *s, size_t *most)
 {
     struct window w;
@@ -85,7 +85,7 @@ static bool passes_window(const struct sample *s, size_t *most)
     return passed;
 }
 
-// Would `watch` stop if the writer paused after so many bytes?
+// Whether `watch` would stop if the writer paused after `size` bytes.
 static bool stops_at(const struct sample *s, size_t size)
 {
     struct judged j = {.wrong = 0};
@@ -113,7 +113,7 @@ static int run_sample(const struct sample *s, bool watch, char said[SAID_MAX])
     return status;
 }
 
-// Returns the status of both commands.
+// Runs `watch` and `check`, which must agree. Returns their exit status.
 static int expect_same(const struct sample *s, size_t pause)
 {
     static const struct timespec long_ago[2] = {{1, 0}, {1, 0}};
@@ -168,7 +168,7 @@ START_TEST(watch_says_what_check_says)
 }
 END_TEST
 
-// How often a suspicion is false is a matter of chance, so the seed is fixed.
+// False suspicions depend on chance, so the seed is fixed.
 START_TEST(every_type_is_forgotten)
 {
     char *counter = compile_model("counter");
@@ -192,8 +192,8 @@ END_TEST
 
 // --- Long files --------------------------------------------------------------
 
-// Between `head` and `tail` are 400 kB of a register that only cas writes. With
-// --max-mem 1 that cannot be checked as a whole.
+// Writes `head`, 400 kB of cas operations on one register, and `tail`. That is
+// too large to check as a whole with --max-mem 1.
 static void write_long(const char *head, const char *tail)
 {
     FILE *out = fopen(path, "w");
@@ -256,7 +256,7 @@ START_TEST(bad_input_is_refused)
 }
 END_TEST
 
-// --- While it is written -----------------------------------------------------
+// --- Files that are still being written --------------------------------------
 
 struct writer {
     const char *first;
@@ -303,7 +303,7 @@ START_TEST(a_growing_file_is_followed)
 }
 END_TEST
 
-// The file changes after it has been read: in its place, or by its name.
+// Changes the file after it has been read: in place, or by replacing it.
 static void expect_change(bool renewed, const char *text, const char *says)
 {
     struct source s;
@@ -335,8 +335,8 @@ END_TEST
 
 #define MANY(x) x x x x x x x x x x x x
 
-// The read of 1 needs a write that the window has given up. The pause is longer
-// than `watch` waits before it checks the whole.
+// The read of 1 needs a write that the window has forgotten. The pause outlasts
+// the time that `watch` waits before it checks the whole history.
 START_TEST(a_false_suspicion_does_not_end_the_watch)
 {
     struct writer w = {"[3 :invoke :write 1][3 :info :write 1]" MANY(WRITE(2))

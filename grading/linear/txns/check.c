@@ -1,4 +1,4 @@
-// check.c - see flaw.h: from a history of transactions to a verdict.
+// check.c - computes the verdict on a history of transactions: see flaw.h.
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -27,7 +27,7 @@ static void decide(struct graph *g, const struct linear_options *o)
     if ((g->h->elle && !graph_read_elle(g)) || !graph_link(g))
         return;
     bool open = graph_find_pieces(g);
-    if (open && graph_search(g, o, true)) // mostly that is all
+    if (open && graph_search(g, o, true)) // the greedy try usually succeeds
         return;
     graph_begin(g);
     if (!graph_sort(g))
@@ -36,7 +36,7 @@ static void decide(struct graph *g, const struct linear_options *o)
         graph_search(g, o, false);
 }
 
-// Adds who has seen that transactions of unknown outcome have happened.
+// For each cited transaction of unknown outcome, adds one that saw its write.
 static void show_witnesses(const struct graph *g)
 {
     struct flaw *f = g->flaw;
@@ -52,8 +52,8 @@ static void show_witnesses(const struct graph *g)
     }
 }
 
-// A write of the value that keys begin with breaks T1: a read of that value was
-// taken for a read of the write, and the violation may be due to that.
+// Writing the initial value breaks T1: a read of the initial value may have
+// been attributed to that write, which could cause a false violation.
 static void doubt_initial_value(const struct graph *g)
 {
     const struct linear_history *h = g->h;

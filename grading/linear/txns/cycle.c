@@ -1,9 +1,9 @@
-// cycle.c - see graph.h: a short cycle among transactions that wait for each
-// other.
+// cycle.c - finds a short cycle among the transactions that the sort could not
+// place: see graph.h.
 //
-// Each of them waits for another one that has no place, so whoever goes back
-// from one to what it waits for comes to a cycle. From its transactions a
-// search in breadth finds short ones.
+// Each unplaced transaction waits for another one, so following these edges
+// backward reaches a cycle. Breadth-first searches from the transactions on
+// that cycle find short ones.
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,12 +11,12 @@
 #include "grading/linear/txns/graph.h"
 
 enum {
-    TRIES = 20, // transactions from which a shorter cycle is looked for
+    TRIES = 20, // starting points to try for a shorter cycle
 };
 
-// How the search came to a transaction.
+// The edge by which the search reached a transaction.
 struct step {
-    uint32_t from; // NONE: it did not
+    uint32_t from; // NONE: not reached
     uint32_t key;
     enum edge_why why;
     uint32_t since[2];
@@ -28,8 +28,8 @@ struct cycles {
     uint32_t *queue;
     uint32_t head;
     uint32_t tail;
-    uint32_t at;    // the transaction that is looked at
-    uint32_t start; // of the search
+    uint32_t at;    // the transaction being expanded
+    uint32_t start; // where the search began
     uint32_t late;  // g->calls from here on have been reached
     size_t length;
 };
@@ -39,10 +39,10 @@ static bool is_left(const struct graph *g, uint32_t txn)
     return g->waits[txn] != IS_OUT;
 }
 
-// --- Back --------------------------------------------------------------------
+// --- Walking backward --------------------------------------------------------
 
-// Another transaction that has no place, and has written the version that `act`
-// found, or found the one that `act` replaced.
+// Finds another unplaced transaction that wrote the version that `act` read, or
+// read the version that `act` replaced.
 static uint32_t left_at(const struct graph *g, uint32_t version, uint32_t act)
 {
     uint32_t own = g->links[act].txn;
@@ -67,7 +67,7 @@ static uint32_t left_in_piece(const struct graph *g, uint32_t piece)
     return NONE;
 }
 
-// A piece that has not ended, for which the transaction waits.
+// Finds an unplaced member of a piece that the transaction waits for.
 static uint32_t left_before_head(const struct graph *g, uint32_t txn)
 {
     for (uint32_t p = 0; p < g->piece_count; p++)
@@ -78,7 +78,7 @@ static uint32_t left_before_head(const struct graph *g, uint32_t txn)
     return NONE;
 }
 
-// One without a place for which `txn` waits.
+// Finds an unplaced transaction that `txn` waits for.
 static uint32_t left_before(const struct graph *g, uint32_t txn)
 {
     const struct linear_op *op = graph_op(g, txn);
@@ -93,11 +93,11 @@ static uint32_t left_before(const struct graph *g, uint32_t txn)
     return left_before_head(g, txn);
 }
 
-// A transaction of a cycle.
+// Finds a transaction that lies on a cycle.
 static uint32_t find_start(const struct graph *g)
 {
     uint32_t i = 0;
-    while (!is_left(g, g->calls[i].txn)) // ends: some are left
+    while (!is_left(g, g->calls[i].txn)) // ends: some are unplaced
         i++;
     bool *seen = xcalloc(g->h->count, sizeof seen[0]);
     uint32_t txn = g->calls[i].txn;
@@ -107,7 +107,7 @@ static uint32_t find_start(const struct graph *g)
     return txn;
 }
 
-// --- Forward -----------------------------------------------------------------
+// --- Searching forward -------------------------------------------------------
 
 static void reach(struct cycles *c, uint32_t txn, struct step step)
 {
@@ -125,7 +125,7 @@ static void reach_by_value(void *arg, uint32_t txn, enum edge_why why,
           (struct step){.key = key, .why = why, .since = {NONE, NONE}});
 }
 
-// The heads that wait for the transaction's pieces.
+// Visits the heads that wait for the current transaction's pieces.
 static void reach_heads(struct cycles *c)
 {
     const struct graph *g = c->g;
@@ -142,7 +142,7 @@ static void reach_heads(struct cycles *c)
     }
 }
 
-// All that were called after its return.
+// Visits all transactions called after the current one returned.
 static void reach_later(struct cycles *c)
 {
     const struct graph *g = c->g;
@@ -154,7 +154,7 @@ static void reach_later(struct cycles *c)
               (struct step){.why = EDGE_TIME, .since = {NONE, NONE}});
 }
 
-// A shortest cycle through c->start. False: there is none.
+// Finds a shortest cycle through c->start. Returns false if there is none.
 static bool find_shortest(struct cycles *c)
 {
     const struct graph *g = c->g;
@@ -180,7 +180,7 @@ static bool find_shortest(struct cycles *c)
     return true;
 }
 
-// The cycle that was found, from c->start on.
+// Stores the cycle just found in *flaw, beginning with c->start.
 static void keep(const struct cycles *c, struct flaw *flaw)
 {
     *flaw = (struct flaw){.kind = FLAW_CYCLE, .count = c->length};
@@ -196,7 +196,7 @@ static void keep(const struct cycles *c, struct flaw *flaw)
     flaw->key = flaw->edges[0].key;
 }
 
-// --- All ---------------------------------------------------------------------
+// --- Entry point -------------------------------------------------------------
 
 void graph_find_cycle(struct graph *g)
 {

@@ -1,10 +1,10 @@
-// elle.c - transactions as Elle has them: [[:r x nil] [:append x 1]].
+// elle.c - interprets Elle's transactions: [[:r x nil] [:append x 1]].
 //
-// They may come to a key several times, and writes do not say what they have
-// replaced. In lists the longest one that was read has the order of the values;
-// what is in none was appended later. In registers a write has replaced what
-// its transaction had read before. The order of all others follows from the
-// times, or is searched (pieces.c).
+// They may access a key several times, and writes do not report the value they
+// replaced. For a list, the longest read gives the order of the items; items
+// that no read saw were appended later. For a register, a write replaces the
+// value that its transaction read earlier. The order of other writes follows
+// from real time, or is searched for (pieces.c).
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@
 #include "grading/linear/txns/graph.h"
 #include "grading/linear/txns/table.h"
 
-// The longest list that was read of each key.
+// The longest list that was read from a key.
 struct longest {
     struct slice text;
     uint32_t txn;
@@ -21,13 +21,13 @@ struct longest {
 struct elle {
     struct graph *g;
     const struct linear_act *raw;
-    bool *lists;              // by key: it is not a register; owned
-    struct linear_act *acts;  // that are made of these
+    bool *lists;              // by key: it holds a list, not a register; owned
+    struct linear_act *acts;  // the accesses derived from `raw`
     struct longest *longest;  // by key; owned
-    struct linear_act *items; // of these lists, one behind the other; owned
+    struct linear_act *items; // the items of all longest lists; owned
     size_t item_count;
     size_t item_room;
-    struct table table; // of the items
+    struct table table; // indexes `items`
 };
 
 static bool wrong(const struct elle *l, enum flaw_kind kind, uint32_t key,
@@ -69,7 +69,7 @@ bool acts_take_item(struct slice *list, struct slice *item)
     return item->size > 0;
 }
 
-// The same at its end.
+// Like acts_take_item, but removes the last item.
 static bool take_last(struct slice *list, struct slice *item)
 {
     *item = slice_of(NULL, 0);
@@ -90,12 +90,12 @@ static bool take_last(struct slice *list, struct slice *item)
     return item->size > 0;
 }
 
-// Does the longer list begin with all of the other one?
+// Whether `list` is a prefix of `longer`.
 static bool begins_with(struct slice longer, struct slice list)
 {
     struct slice a;
     struct slice b;
-    while (acts_take_item(&list, &b)) // ends: each turn takes one
+    while (acts_take_item(&list, &b)) // ends: the list gets shorter
         if (!acts_take_item(&longer, &a) || !slice_equal(a, b))
             return false;
     return true;
@@ -126,7 +126,7 @@ static void add_items(struct elle *l, uint32_t key)
     struct slice list = l->longest[key].text;
     struct slice item;
     l->g->list_readers[key] = l->longest[key].txn;
-    while (acts_take_item(&list, &item)) { // ends: each turn takes one
+    while (acts_take_item(&list, &item)) { // ends: the list gets shorter
         if (l->item_count == l->item_room) {
             l->item_room = 2 * l->item_room + 64;
             l->items = xrealloc(l->items, l->item_room * sizeof l->items[0]);
@@ -155,7 +155,7 @@ static bool find_items(struct elle *l)
     return true;
 }
 
-// What the appended value stands behind, if a list has it.
+// If some read saw the appended item, records the item before it as replaced.
 static void set_before(const struct elle *l, struct linear_act *act)
 {
     uint32_t item = table_find(&l->table, act->key, act->written);
@@ -168,7 +168,7 @@ static void set_before(const struct elle *l, struct linear_act *act)
 
 // --- Transactions ------------------------------------------------------------
 
-// The transaction's last act before `act` that came to the same key; NONE.
+// Finds the transaction's previous access to the key of `act`, or NONE.
 static uint32_t before(const struct elle *l, const struct linear_op *op,
                        uint32_t act)
 {
@@ -179,8 +179,8 @@ static uint32_t before(const struct elle *l, const struct linear_op *op,
     return NONE;
 }
 
-// What a list had before the transaction: takes off it what that has appended
-// up to `act`. False: that is not at its end.
+// Strips from *list the items that the transaction appended before `act`.
+// Returns false if the list does not end with them.
 static bool take_own(const struct elle *l, const struct linear_op *op,
                      uint32_t act, struct slice *list)
 {
@@ -197,8 +197,8 @@ static bool same_lists(struct slice a, struct slice b)
     return begins_with(a, b) && begins_with(b, a);
 }
 
-// A read of a list: its last value was there before. A later one says nothing
-// new.
+// Reduces a read of a list to a read of its last item from before the
+// transaction. A repeated read is only checked against the first.
 static bool read_list(const struct elle *l, uint32_t txn, uint32_t act)
 {
     const struct linear_op *op = graph_op(l->g, txn);
@@ -236,8 +236,8 @@ static bool read_register(const struct elle *l, uint32_t txn, uint32_t act)
     return wrong(l, FLAW_INSIDE, to->key, to->found, txn, txn);
 }
 
-// What a write has replaced: the last write of its transaction, or what that
-// has read first.
+// Infers the value that a write replaced: the transaction's previous write to
+// the key, or else its first read of the key.
 static void find_replaced(const struct elle *l, uint32_t txn, uint32_t act)
 {
     uint32_t first = graph_op(l->g, txn)->first_act;

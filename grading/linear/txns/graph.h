@@ -1,15 +1,14 @@
-// graph.h - which transaction must come before which; private.
+// graph.h - the dependency graph of transactions; private.
 //
-// A *version* is what a key held at a time: what an act has written, or what
-// was there at the beginning. Its number is that of the act, or `act_count` +
-// the key's. Who found it comes after its writer and before the act that
-// replaced it. Where a write does not say what it replaced, it is the *head* of
-// a piece of the key's versions. Each piece happens without another one of its
-// key in between, and that from the beginning is the first.
+// A *version* is a value that a key held: either written by an access, whose
+// index is its number, or initial, numbered `act_count` + key. Its readers come
+// after its writer and before the access that replaced it. A blind write, which
+// does not report what it replaced, is the *head* of a *piece*: a chain of
+// versions that each replace the previous one. The pieces of a key cannot
+// interleave, and the piece of the initial version comes first.
 //
-// The names of what is wrong are Adya's ("Weak Consistency", 1999) and those of
-// Elle (Kingsbury and Alvaro, VLDB 2020), which has to guess what replaced
-// what.
+// The names of anomalies are from Adya ("Weak Consistency", 1999) and Elle
+// (Kingsbury and Alvaro, VLDB 2020), which has to infer the order of versions.
 #ifndef GRADING_LINEAR_TXNS_GRAPH_H
 #define GRADING_LINEAR_TXNS_GRAPH_H
 
@@ -17,17 +16,17 @@
 #include "grading/linear/txns/flaw.h"
 
 enum {
-    NONE = UINT32_MAX,   // no act, no version, no transaction, no piece
-    IS_OUT = UINT32_MAX, // in `waits`: it has its place, or has not happened
+    NONE = UINT32_MAX,   // no access, version, transaction or piece
+    IS_OUT = UINT32_MAX, // in `waits`: already placed, or never took effect
 };
 
-// Of an act, and of what was there at the beginning.
+// The edges of an access, or of a key's initial version.
 struct link {
     uint32_t txn;     // index into the history's `ops`
-    uint32_t found;   // the version; NONE: the act does not say
-    uint32_t after;   // of the version: the act that replaced it
-    uint32_t readers; // of the version: one that found it and left it there
-    uint32_t next;    // of such a reader: the next one
+    uint32_t found;   // the version that it read; NONE: unknown
+    uint32_t after;   // the access that replaced this version
+    uint32_t readers; // the first read-only access to this version
+    uint32_t next;    // the next reader of the same version
 };
 
 struct moment {
@@ -37,20 +36,20 @@ struct moment {
 
 struct piece {
     uint32_t key;
-    uint32_t head;     // an act; NONE: the piece is from the beginning
-    uint32_t size;     // acts that found or wrote its versions
-    bool shared;       // by several transactions
-    uint32_t left;     // those that have no place in the order so far
-    uint32_t members;  // one of them; `member_next` has the others
-    uint32_t waiting;  // a head that must wait for all of them
-    int64_t first_ret; // of its members
-    int64_t last_call; // of its members
-    uint32_t returned; // the transactions that these are of
+    uint32_t head;     // an access; NONE: the piece of the initial version
+    uint32_t size;     // its members: accesses that read or wrote its versions
+    bool shared;       // its members belong to several transactions
+    uint32_t left;     // members not yet placed in the order
+    uint32_t members;  // the first member; `member_next` links the rest
+    uint32_t waiting;  // the first head that waits for this piece to end
+    int64_t first_ret; // the earliest return of a member
+    int64_t last_call; // the latest call of a member
+    uint32_t returned; // the transactions of `first_ret` and `last_call`
     uint32_t called;
 };
 
-// A head that waits for a piece, and why: `returned` had returned before
-// `called` was called. NONE: the piece is from the beginning.
+// A head that waits for a piece, because `returned` returned before `called`
+// was called. Both are NONE for the piece of the initial version.
 struct waiting {
     uint32_t txn;
     uint32_t next;
@@ -58,7 +57,7 @@ struct waiting {
     uint32_t called;
 };
 
-// What a number was: to go back, where a search has to.
+// An entry of the undo log, for backtracking.
 struct undo {
     uint32_t *at;
     uint32_t was;
@@ -68,37 +67,37 @@ struct graph {
     const struct linear_history *h;
     const struct linear_act *acts;
     size_t act_count;
-    struct linear_act *own_acts; // NULL: they are the history's
+    struct linear_act *own_acts; // owned; NULL if `acts` is the history's
     uint32_t *list_readers; // by key: the reader of its longest list; or NULL
     struct link *links;     // by version
-    uint32_t *waits;        // by transaction: for how many things it must wait
-    bool counted;           // as far as values say so
-    uint32_t txn_count;     // that have happened
-    uint32_t *seen_by; // by transaction of unknown outcome that has happened:
-                       // one that found a value of it
+    uint32_t *waits;        // by transaction: its unmet dependencies
+    bool counted;           // `waits` already counts the dependencies on values
+    uint32_t txn_count;     // transactions that took effect
+    uint32_t *seen_by; // by transaction of unknown outcome that took effect: a
+                       // transaction that read one of its writes
     struct flaw *flaw;
 
-    struct moment *calls; // of those that have happened, sorted
+    struct moment *calls; // of transactions that took effect, by time
     struct moment *rets;
     uint32_t ret_count;
-    uint32_t next_call; // those before it wait for no return any more
-    uint32_t next_ret;  // those before it have their place
+    uint32_t next_call; // earlier `calls` no longer wait for any return
+    uint32_t next_ret;  // earlier `rets` belong to placed transactions
 
-    uint32_t *order; // transactions: `done` have their place, and those from
-    uint32_t done;   // there up to `ready` wait for nothing
+    uint32_t *order; // transactions; the first `done` are placed, and the
+    uint32_t done;   // rest up to `ready` have no unmet dependencies
     uint32_t ready;
 
-    // Only if there are heads; else NULL.
+    // NULL unless there are heads.
     struct piece *pieces;
     size_t piece_count;
     size_t piece_room;
-    uint32_t *piece_of;    // by act; NONE: of a key without heads
-    uint32_t *member_next; // by act
+    uint32_t *piece_of;    // by access; NONE if its key has no heads
+    uint32_t *member_next; // by access
     struct waiting *waiting;
     size_t waiting_count;
     size_t waiting_room;
 
-    bool going_back; // what changes is remembered
+    bool going_back; // changes are recorded in `undo`
     struct undo *undo;
     size_t undo_count;
     size_t undo_room;
@@ -106,7 +105,7 @@ struct graph {
 
 static inline bool graph_is_first(const struct graph *g, uint32_t version)
 {
-    return version >= g->act_count; // what was there at the beginning
+    return version >= g->act_count; // the key's initial version
 }
 
 static inline const struct linear_op *graph_op(const struct graph *g,
@@ -115,8 +114,8 @@ static inline const struct linear_op *graph_op(const struct graph *g,
     return &g->h->ops[txn];
 }
 
-// Fetches a transaction and an act from memory, if they exist. Always inline:
-// gcc drops calls of a function that does nothing else.
+// Prefetches a transaction and an access, if they exist. Always inline: gcc
+// drops calls to a function that does nothing else.
 __attribute__((always_inline)) static inline void
 graph_expect(const struct graph *g, size_t txn, size_t act)
 {
@@ -128,14 +127,14 @@ graph_expect(const struct graph *g, size_t txn, size_t act)
     }
 }
 
-// Whether the act has changed its key, if its transaction has happened.
+// Whether the access changes its key, assuming that its transaction ran.
 static inline bool graph_writes(const struct graph *g, uint32_t act)
 {
     return g->acts[act].writes &&
            graph_op(g, g->links[act].txn)->outcome != LINEAR_NO;
 }
 
-// *at becomes `value`; a search can go back to what it was.
+// graph_set assigns to *at, and logs the old value if a search may backtrack.
 void graph_remember(struct graph *g, uint32_t *at);
 static inline void graph_set(struct graph *g, uint32_t *at, uint32_t value)
 {
@@ -144,15 +143,15 @@ static inline void graph_set(struct graph *g, uint32_t *at, uint32_t value)
     *at = value;
 }
 
-// Calls `to` for each transaction that must come after `txn` because of a value
-// that both have found or written.
+// graph_follow calls `to` for each transaction that must come after `txn`
+// because of a value that both read or wrote.
 typedef void graph_visitor(void *arg, uint32_t txn, enum edge_why why,
                            uint32_t key);
 static inline void graph_visit(const struct graph *g, uint32_t txn,
                                uint32_t act, enum edge_why why,
                                graph_visitor *to, void *arg)
 {
-    if (g->links[act].txn != txn) // it may come to a key several times
+    if (g->links[act].txn != txn) // ignore edges within one transaction
         to(arg, g->links[act].txn, why, g->acts[act].key);
 }
 static inline void graph_follow(const struct graph *g, uint32_t txn,
@@ -174,30 +173,30 @@ static inline void graph_follow(const struct graph *g, uint32_t txn,
     }
 }
 
-// elle.c: acts as the others expect them, from those that Elle has. False:
-// *g->flaw says what is wrong.
+// elle.c: converts Elle's accesses to the form of txns.h. On a violation, sets
+// *g->flaw and returns false.
 bool graph_read_elle(struct graph *g);
 
-// writers.c: who wrote what was found. False: *g->flaw says what is wrong.
+// writers.c: links each read to its write, or sets *g->flaw and returns false.
 bool graph_link(struct graph *g);
 
-// pieces.c: the pieces of keys that have heads, and what is known of their
-// order. True: that is not all of it, and graph_search() has to follow.
+// pieces.c: builds the pieces and orders them by real time. Returns true if
+// their order may still be open, so that graph_search() is needed.
 bool graph_find_pieces(struct graph *g);
 
-// sort.c: an order in which nothing waits for what comes later.
-// Sets what the transactions wait for; all have happened, and none has a place.
+// sort.c: a topological sort. graph_begin counts the dependencies of every
+// transaction that took effect, and leaves all of them unplaced.
 void graph_begin(struct graph *g);
-// The next of those that wait for nothing, order[done], gets its place.
+// Places order[done], the next transaction without unmet dependencies.
 void graph_place(struct graph *g);
-// All that can have one. False: some cannot, as they wait for each other.
+// Places as many as possible. Returns false if a cycle blocks the rest.
 bool graph_sort(struct graph *g);
 
-// search.c: the same where the order of pieces is open. False: *g->flaw; or, if
-// it tries `once`, that the first choices have not led to an order.
+// search.c: sorts, searching for an order of the pieces. On failure returns
+// false and sets *g->flaw; with `once`, never backtracks or sets a flaw.
 bool graph_search(struct graph *g, const struct linear_options *o, bool once);
 
-// cycle.c: of those that wait for each other a short cycle, in *g->flaw.
+// cycle.c: stores a short cycle of unplaced transactions in *g->flaw.
 void graph_find_cycle(struct graph *g);
 
 #endif

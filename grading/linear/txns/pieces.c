@@ -1,7 +1,7 @@
-// pieces.c - see graph.h: keys in which writes do not say what they replaced.
+// pieces.c - orders the versions of keys that have blind writes: see graph.h.
 //
-// If one of a piece's members had returned before one of another piece's was
-// called, the whole piece comes before the other one.
+// If a member of one piece returned before a member of another was called, the
+// whole first piece precedes the second.
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,8 +10,8 @@
 #include "grading/linear/txns/graph.h"
 
 enum {
-    NEAR = 64, // pieces, by their first returns, among which others are found
-    EDGES = 4, // that a piece waits for, of these
+    NEAR = 64, // how many earlier pieces to compare each piece with
+    EDGES = 4, // the most edges to add for each piece
 };
 
 // --- Members -----------------------------------------------------------------
@@ -36,7 +36,7 @@ static void add_member(struct graph *g, uint32_t piece, uint32_t act)
     }
 }
 
-// All that follow from a version: each replaces the one before.
+// Builds the piece of all versions that follow from `head`.
 static uint32_t add_piece(struct graph *g, uint32_t key, uint32_t head)
 {
     if (g->piece_count == g->piece_room) {
@@ -57,7 +57,7 @@ static uint32_t add_piece(struct graph *g, uint32_t key, uint32_t head)
     uint32_t version = head != NONE ? head : (uint32_t)g->act_count + key;
     if (head != NONE)
         add_member(g, piece, head);
-    while (version != NONE) { // ends: a version has replaced one, at most
+    while (version != NONE) { // ends: each version has at most one predecessor
         for (uint32_t r = g->links[version].readers; r != NONE;
              r = g->links[r].next)
             add_member(g, piece, r);
@@ -68,7 +68,7 @@ static uint32_t add_piece(struct graph *g, uint32_t key, uint32_t head)
     return piece;
 }
 
-// --- Their order -------------------------------------------------------------
+// --- Ordering pieces ---------------------------------------------------------
 
 static void wait_for(struct graph *g, uint32_t piece, uint32_t other)
 {
@@ -96,7 +96,7 @@ static bool is_before(const struct piece *a, const struct piece *b)
     return a->first_ret < b->last_call;
 }
 
-// Even the write itself was called after the return.
+// Whether a member of `a` returned even before the head of `b` was called.
 static bool is_well_before(const struct graph *g, const struct piece *a,
                            const struct piece *b)
 {
@@ -113,9 +113,9 @@ static int by_first_ret(const void *a, const void *b, void *graph)
     return (x->head > y->head) - (x->head < y->head);
 }
 
-// Those of a key, sorted. Each waits for some that are shortly before it; with
-// those for which these wait, that is mostly all that is known. If two are each
-// before the other, one of the two is enough for a cycle.
+// Takes a key's pieces, sorted by first return, and makes each wait for a few
+// close predecessors; transitivity implies most other edges. If two pieces each
+// precede the other, one of the two edges is enough to form a cycle.
 static void order_pieces(struct graph *g, const uint32_t *pieces, size_t count)
 {
     for (size_t i = 1; i < count; i++) {
@@ -135,7 +135,7 @@ static void order_pieces(struct graph *g, const uint32_t *pieces, size_t count)
     }
 }
 
-// --- All ---------------------------------------------------------------------
+// --- Entry point -------------------------------------------------------------
 
 static bool is_head(const struct graph *g, uint32_t act)
 {
@@ -171,8 +171,8 @@ static uint32_t *find_heads(const struct graph *g, size_t *count)
     return heads;
 }
 
-// The pieces of one key, whose heads these are: they become the pieces'
-// numbers. True: their order may still be open.
+// Builds the pieces of one key, and overwrites `heads` with their numbers.
+// Returns true if their order may still be open.
 static bool add_key(struct graph *g, uint32_t *heads, size_t count)
 {
     uint32_t key = g->acts[heads[0]].key;

@@ -1,11 +1,10 @@
-// search.c - an order of transactions where that of pieces is open: see
+// search.c - a backtracking search for when the order of pieces is open: see
 // graph.h.
 //
-// Transactions get their places one after the other, as in sort.c. A head has
-// to wait while another piece of its key has begun and has not ended. It can
-// get its place at once if no choice is lost by that: its piece is that write
-// alone, or it has to be the next of its key, as the times say. Else it is
-// tried; and if no order follows, the next one.
+// Transactions are placed one by one, as in sort.c. A head must wait while
+// another piece of its key is in progress. It is placed at once if that rules
+// out no order: its piece is that transaction alone, or real time makes it the
+// next of its key. Otherwise the search tries each candidate in turn.
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -14,20 +13,20 @@
 #include "grading/linear/txns/graph.h"
 
 enum {
-    ASK_CLOCK = 256, // steps back, between two looks at the clock
+    ASK_CLOCK = 256, // backtracking steps between checks of the clock
 };
 
 struct choice {
-    size_t undo_count; // when it was made
-    uint32_t tried;    // candidates
+    size_t undo_count; // the undo log's length when the choice was made
+    uint32_t tried;    // candidates tried so far
 };
 
 struct search {
     struct graph *g;
-    uint32_t *begun;  // by key: the piece that has begun last; NONE
+    uint32_t *begun;  // by key: the piece that began last, or NONE
     uint32_t *sorted; // pieces by key, and by the last call of a member
-    uint32_t *first; // by key: its first in `sorted` that has not begun, or one
-                     // before it
+    uint32_t *first;  // by key: an index in `sorted`, at or before the key's
+                      // first piece that has not begun
     struct choice *choices;
     size_t count;
     size_t room;
@@ -36,7 +35,7 @@ struct search {
 
 enum turn {
     TURN_NO,     // another piece must end first
-    TURN_CHOICE, // others could be first
+    TURN_CHOICE, // another piece could go first
     TURN_YES,
 };
 
@@ -46,8 +45,8 @@ static bool has_begun(const struct graph *g, uint32_t piece)
     return head == NONE || g->waits[g->links[head].txn] == IS_OUT;
 }
 
-// Has one of its members returned before one of each piece of the key that has
-// not begun was called?
+// Whether real time puts this piece before all other pieces of its key that
+// have not begun.
 static bool comes_first(const struct search *s, uint32_t piece)
 {
     struct graph *g = s->g;
@@ -82,7 +81,7 @@ static enum turn turn_of(const struct search *s, uint32_t txn)
     return turn;
 }
 
-// order[at], which waits for nothing, gets its place.
+// Places order[at], which has no unmet dependencies.
 static void place(struct search *s, uint32_t at)
 {
     struct graph *g = s->g;
@@ -99,11 +98,11 @@ static void place(struct search *s, uint32_t at)
     graph_place(g);
 }
 
-// All that lose no choice by it.
+// Places every transaction whose placement rules out no order.
 static void place_safe(struct search *s)
 {
     struct graph *g = s->g;
-    for (uint32_t at = g->done; at < g->ready;) { // ends: each place is one
+    for (uint32_t at = g->done; at < g->ready;) { // ends: each is placed once
         bool safe = turn_of(s, g->order[at]) == TURN_YES;
         if (safe)
             place(s, at);
@@ -111,7 +110,7 @@ static void place_safe(struct search *s)
     }
 }
 
-// Its pieces have to end soon: the first return of one of their members.
+// The earliest return of a member of any of the transaction's pieces.
 static int64_t deadline_of(const struct graph *g, uint32_t txn)
 {
     const struct linear_op *op = graph_op(g, txn);
@@ -123,7 +122,7 @@ static int64_t deadline_of(const struct graph *g, uint32_t txn)
     return first;
 }
 
-// Does `a` come before `b` among the candidates?
+// Whether candidate `a` should be tried before `b`.
 static bool is_sooner(const struct graph *g, uint32_t a, uint32_t b)
 {
     int64_t x = deadline_of(g, a);
@@ -131,8 +130,8 @@ static bool is_sooner(const struct graph *g, uint32_t a, uint32_t b)
     return x != y ? x < y : a < b;
 }
 
-// The place in `order` of the candidate before which `tried` others come; NONE:
-// there are no more.
+// Returns the index in `order` of the next candidate after the first `tried`,
+// or NONE if there are no more.
 static uint32_t candidate(const struct search *s, uint32_t tried)
 {
     const struct graph *g = s->g;
@@ -169,10 +168,10 @@ static void begin_choice(struct search *s)
     s->choices[s->count++] = (struct choice){.undo_count = s->g->undo_count};
 }
 
-// The next candidate of the last choice that has one left. False: none has.
+// Backtracks to an untried candidate and places it. False if none is left.
 static bool choose(struct search *s)
 {
-    while (s->count > 0) { // ends: each turn ends a choice
+    while (s->count > 0) { // ends: each iteration pops a choice
         struct choice *c = &s->choices[s->count - 1];
         uint32_t at = candidate(s, c->tried);
         if (at != NONE) {

@@ -1,8 +1,8 @@
-// sort.c - see graph.h: transactions in an order that fits (Kahn, 1962).
+// sort.c - sorts transactions topologically (Kahn, 1962): see graph.h.
 //
-// Real time needs no edges: a transaction waits for its turn in the order of
-// the calls, which comes when no transaction without a place has returned
-// before.
+// Real time needs no explicit edges. Each transaction has one extra dependency,
+// its *turn*, which is met when no unplaced transaction returned before its
+// call.
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,10 +11,10 @@
 #include "grading/linear/txns/graph.h"
 
 enum {
-    MOVES = 64, // of each moment, on average, before another sort pays
+    MOVES = 64, // average moves per element before switching to qsort
     AHEAD =
-        128, // transactions, which mostly get their places in the file's order
-    ACTS_AHEAD = 4096, // most values are replaced by then
+        128, // transactions to prefetch ahead; most are placed in file order
+    ACTS_AHEAD = 4096, // accesses ahead; most values are replaced by then
 };
 
 void graph_remember(struct graph *g, uint32_t *at)
@@ -45,7 +45,7 @@ static int by_time(const void *a, const void *b)
     return (x->at > y->at) - (x->at < y->at);
 }
 
-// Most are nearly in order: clients call one after the other.
+// Insertion sort, with a fallback: the moments are usually almost in order.
 static void sort_moments(struct moment *at, size_t count)
 {
     size_t moves = 0;
@@ -78,7 +78,7 @@ static void find_moments(struct graph *g)
     sort_moments(g->rets, g->ret_count);
 }
 
-// Those whose turn has come.
+// Releases the transactions whose turn has come.
 static void pass_time(struct graph *g)
 {
     while (g->next_ret < g->ret_count &&
@@ -93,7 +93,7 @@ static void pass_time(struct graph *g)
     }
 }
 
-// --- What they wait for ------------------------------------------------------
+// --- Dependencies ------------------------------------------------------------
 
 static void count_wait(void *arg, uint32_t txn, enum edge_why why, uint32_t key)
 {
@@ -130,7 +130,7 @@ static inline void follow(void *arg, uint32_t txn, enum edge_why why,
     release(arg, txn);
 }
 
-// One member less of the act's piece.
+// Counts the access as placed; the last one releases the piece's waiting heads.
 static void leave_piece(struct graph *g, uint32_t act)
 {
     uint32_t piece = g->piece_of[act];

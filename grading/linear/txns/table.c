@@ -19,7 +19,7 @@ void table_init(struct table *t, const struct linear_act *acts, size_t count)
     t->acts = acts;
     t->mask = (uint32_t)(slots - 1);
     t->slots = big_alloc(slots, sizeof t->slots[0]);
-    memset(t->slots, 0xff, slots * sizeof t->slots[0]); // free
+    memset(t->slots, 0xff, slots * sizeof t->slots[0]); // marks all slots FREE
 }
 
 void table_release(struct table *t)

@@ -1,4 +1,4 @@
-// table.h - written values by key: a table of acts; private.
+// table.h - a hash table of writes, indexed by key and value; private.
 #ifndef GRADING_LINEAR_TXNS_TABLE_H
 #define GRADING_LINEAR_TXNS_TABLE_H
 
@@ -15,17 +15,17 @@ struct table {
     uint32_t mask;
 };
 
-// Room for `count` of these acts.
+// Makes room for `count` entries, which are indices into `acts`.
 void table_init(struct table *t, const struct linear_act *acts, size_t count);
 void table_release(struct table *t);
 
-// The act that has written the value to the key; UINT32_MAX: none is known.
+// Returns the access that wrote the value to the key, or UINT32_MAX.
 uint32_t table_find(const struct table *t, uint32_t key, struct slice value);
-// Adds acts[act]. UINT32_MAX, or the one that has written the same, which
-// stays.
+// Adds acts[act] and returns UINT32_MAX. If the same write is already there,
+// keeps that one and returns its index.
 uint32_t table_add(struct table *t, uint32_t act);
-// The value will be asked for soon: its slot is fetched from memory. Returns
-// the hash, for the next two.
+// Prefetches the slot for a value that will soon be needed. Returns the hash,
+// for the two functions below.
 uint32_t table_expect(const struct table *t, uint32_t key, struct slice value);
 uint32_t table_add_hashed(struct table *t, uint32_t act, uint32_t hash);
 uint32_t table_find_hashed(const struct table *t, uint32_t key,

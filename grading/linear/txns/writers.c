@@ -1,9 +1,9 @@
-// writers.c - who wrote what was found: see graph.h.
+// writers.c - links each read to the write that it saw: see graph.h.
 //
-// A table has what was written, by key and value. What is known to have
-// happened is looked up first; a transaction of unknown outcome has happened if
-// one that has happened found a value of it. One that left no trace can be left
-// out: had anyone been at its keys later, that one would have found its values.
+// A table indexes all writes by key and value. Transactions with a known
+// outcome are traced first. One of unknown outcome took effect if a traced
+// transaction read its write. Otherwise it can be ignored: a later access to
+// its keys would have seen its values.
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,20 +13,20 @@
 #include "grading/linear/txns/table.h"
 
 enum {
-    AHEAD = 16,  // acts: fetched from memory before their turn comes
-    LATER = 256, // acts: by then the writer of what one found is mostly known
+    AHEAD = 16,  // how many accesses ahead to prefetch
+    LATER = 256, // most writers are in the table this many accesses later
 };
 
 struct writers {
     struct graph *g;
-    struct table table;  // of what may have been written
-    struct table failed; // of what certainly was not; made when it is needed
-    size_t queued; // of g->order: those of unknown outcome that have happened
+    struct table table;  // writes that may have happened
+    struct table failed; // writes that certainly did not; built on demand
+    size_t queued; // g->order queues the unknown outcomes that took effect
     size_t traced;
-    // By act that found a value: its writer; NONE: the table has to be asked.
+    // By access: the writer of the value it read; NONE: look it up in `table`.
     uint32_t *sources;
-    // With begins_any, by key: the first act that found what no transaction
-    // wrote, plus 1. The key began with that.
+    // With begins_any, by key: 1 + the first access that read a value that no
+    // transaction wrote. That value is taken as the key's initial value.
     uint32_t *beginnings;
 };
 
@@ -45,7 +45,7 @@ static bool wrong(const struct writers *w, enum flaw_kind kind, uint32_t act,
         flaw->txns[flaw->count++] = w->g->links[other].txn;
     if (!found || kind == FLAW_LOST || !a->in_list || !a->writes)
         return false;
-    // An append finds nothing: a read of the list shows what is before it.
+    // An append reads nothing: cite the list read that showed its predecessor.
     if (kind == FLAW_OWN) {
         flaw->kind = FLAW_SWAPPED;
         flaw->txns[flaw->count++] = flaw->txns[0];
@@ -54,7 +54,7 @@ static bool wrong(const struct writers *w, enum flaw_kind kind, uint32_t act,
     return false;
 }
 
-// --- What was written --------------------------------------------------------
+// --- Writes ------------------------------------------------------------------
 
 static bool is_written(const struct graph *g, uint32_t act)
 {
@@ -62,8 +62,8 @@ static bool is_written(const struct graph *g, uint32_t act)
            graph_op(g, g->links[act].txn)->outcome != LINEAR_FAILED;
 }
 
-// Waiting for memory takes most of the time. So one pass does all that needs
-// the text of an act: it hashes, adds AHEAD acts later, and looks up LATER.
+// Cache misses dominate, so one pipelined pass does all work on an access's
+// text: hash it, insert it AHEAD accesses later, and look it up LATER later.
 static bool add_writes(struct writers *w)
 {
     const struct graph *g = w->g;
@@ -100,9 +100,9 @@ static bool add_writes(struct writers *w)
     return true;
 }
 
-// --- What was found ----------------------------------------------------------
+// --- Reads -------------------------------------------------------------------
 
-// Nobody can have written it: perhaps one that failed was to. Always false.
+// Reports a read of a value that no successful write produced. Returns false.
 static bool miss(struct writers *w, uint32_t act)
 {
     const struct graph *g = w->g;
@@ -123,7 +123,7 @@ static bool miss(struct writers *w, uint32_t act)
     return wrong(w, FLAW_NOWHERE, act, NONE);
 }
 
-// Did the key begin with what the act found, which no transaction wrote?
+// Whether the value read, which no transaction wrote, is the key's initial one.
 static bool is_beginning(struct writers *w, const struct linear_act *act)
 {
     const struct linear_history *h = w->g->h;
@@ -138,7 +138,7 @@ static bool is_beginning(struct writers *w, const struct linear_act *act)
            (absent || slice_equal(act->found, first->found));
 }
 
-// The version that the act found; NONE: there is none.
+// Returns the version that the access read, or NONE.
 static uint32_t version_of(struct writers *w, const struct linear_act *act)
 {
     bool saw = act->seen == LINEAR_SAW_VALUE;
@@ -150,8 +150,8 @@ static uint32_t version_of(struct writers *w, const struct linear_act *act)
                : writer;
 }
 
-// What graph_follow() will say of it, while the memory is at hand: each comes
-// after the writer, and who replaces the version after its readers.
+// Counts the edges of graph_follow() while the data is in cache: an access
+// follows the version's writer, and the replacing write follows its readers.
 static void count_waits(struct graph *g, uint32_t act, uint32_t version)
 {
     const struct link *link = &g->links[version];
@@ -166,7 +166,7 @@ static void count_waits(struct graph *g, uint32_t act, uint32_t version)
         g->waits[txn] += g->links[r].txn != txn;
 }
 
-// The act's transaction has happened; so has the one whose value it found.
+// Links an access that took effect to its version, whose writer then did too.
 static bool trace_act(struct writers *w, uint32_t a)
 {
     struct graph *g = w->g;
@@ -198,7 +198,7 @@ static bool trace_act(struct writers *w, uint32_t a)
     return true;
 }
 
-// The memory that later acts will need.
+// Prefetches the memory that later accesses will need.
 __attribute__((always_inline)) static inline void
 expect(const struct writers *w, uint32_t act)
 {

@@ -1,8 +1,8 @@
 // forget.c - see forget.h.
 //
-// Any beginning of an order that fits can be forgotten, and any operation that
-// the order leaves out (W1). All the rest of this file only makes false
-// suspicions rare: it keeps operations whose order may still be open.
+// It is sound to forget any prefix of a valid order, and any operation that the
+// order omits (W1). The rest of this file only makes false suspicions rare, by
+// keeping operations whose order may still be open.
 #include "grading/linear/watch/forget.h"
 
 #include <stdlib.h>
@@ -13,9 +13,9 @@
 #include "grading/linear/watch/past.h"
 
 enum {
-    OVERLAPS = 2, // what overlaps a kept operation is kept, so many times over
-    OLD = 2,      // operations for each line of a window: a call is old then
-    ORDER_MS = 2000, // of the search for an order
+    OVERLAPS = 2,    // rounds of also keeping operations that overlap kept ones
+    OLD = 2,         // a call is old after OLD * w->lines further operations
+    ORDER_MS = 2000, // time limit for finding an order
 };
 
 struct forgetting {
@@ -25,13 +25,13 @@ struct forgetting {
     bool *in_order; // by operation; owned
 };
 
-// NULL: the operation is of the past.
+// Returns the window's entry for `op`, or NULL if `op` belongs to the past.
 static struct window_op *kept(const struct forgetting *f, size_t op)
 {
     return op < f->w->past.count ? NULL : &f->w->ops[op - f->w->past.count];
 }
 
-// Its client has probably crashed, or its request is lost.
+// An old call's client has probably crashed, or its request was lost.
 static bool is_old(const struct forgetting *f, const struct window_op *op)
 {
     return f->w->counts.ops - op->number > OLD * f->w->lines;
@@ -47,10 +47,10 @@ static bool has_run(const struct linear_op *op)
     return op->outcome == LINEAR_OK || op->outcome == LINEAR_NO;
 }
 
-// --- Up to where -------------------------------------------------------------
+// --- Choosing the limit ------------------------------------------------------
 
-// The last call of an operation that shows or sets the state by `limit`. Until
-// the next one, overlapping writes may have happened in any order.
+// The latest call of an operation that reads or sets the state and returns
+// before `limit`. Later overlapping writes may have happened in any order.
 static int64_t last_settled(const struct key_ops *k, int64_t limit)
 {
     int64_t call = 0;
@@ -64,7 +64,7 @@ static int64_t last_settled(const struct key_ops *k, int64_t limit)
     return call;
 }
 
-// The position from which on the key's operations are kept.
+// Returns the position from which the key's operations are kept.
 static int64_t find_limit(const struct forgetting *f, const struct key_ops *k)
 {
     int64_t limit = f->cut;
@@ -88,7 +88,7 @@ static int64_t find_limit(const struct forgetting *f, const struct key_ops *k)
     return limit;
 }
 
-// How many operations of the order make the next past.
+// Returns how many leading operations of `order` form the next past.
 static size_t count_settled(const struct forgetting *f, const size_t *order,
                             size_t count, int64_t limit)
 {
@@ -96,12 +96,12 @@ static size_t count_settled(const struct forgetting *f, const size_t *order,
     size_t n = 0;
     while (n < count && end_of(&ops[order[n]]) < limit)
         n++;
-    // Only a Dequeue shows the place of an item.
+    // Only a Dequeue reveals an item's position in the queue.
     if (n > 0 && linear_type_of(ops[order[0]].kind) == LINEAR_QUEUE)
         n = past_queue_front(f->h, order, n);
     while (n < count && kept(f, order[n]) == NULL)
         n++;
-    // Readers name the holder of a lock if they see Acquire and Release.
+    // Keep an Acquire with its Release: parsers need both to name the holder.
     return n > 0 && kept(f, order[n - 1]) != NULL &&
                    ops[order[n - 1]].kind == LINEAR_ACQUIRE
                ? n - 1
@@ -120,7 +120,7 @@ static void forget_op(const struct forgetting *f, struct window_op *op)
         f->w->horizon = op->mark;
 }
 
-// Operations that no order needs, and old ones that have had no effect so far.
+// Forgets operations that no order needs, and old ones with no effect so far.
 static void forget_unused(const struct forgetting *f, const struct key_ops *k,
                           int64_t limit)
 {
@@ -137,7 +137,7 @@ static void forget_unused(const struct forgetting *f, const struct key_ops *k,
     }
 }
 
-// An order that fits; or else, and then not *found, that of the past. Owned.
+// Returns a valid order, owned. If !*found, it covers just the past.
 static size_t *find_order(const struct forgetting *f, const struct key_ops *k,
                           size_t *count, bool *found)
 {

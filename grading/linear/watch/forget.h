@@ -4,9 +4,9 @@
 
 #include "grading/linear/watch/window.h"
 
-// *h is w->past joined with the operations w->ops. Marks some of these as
-// forgotten, none of which was under way at the position `cut` or later.
-// *next becomes the past with them.
+// *h is w->past joined with w->ops. Marks some of w->ops as forgotten, but none
+// that was in progress at position `cut` or later. Sets *next to the new past,
+// which includes their effects.
 void forget_before(struct window *w, const struct linear_history *h,
                    int64_t cut, struct linear_history *next);
 

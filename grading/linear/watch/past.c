@@ -7,10 +7,10 @@
 #include "grading/linear/search/models.h"
 #include "grading/linear/txns/acts.h"
 
-// Operations that have happened, in this order.
+// A sequence of operations that took effect in this order.
 struct run {
     struct linear_history *past;
-    struct linear_history h; // of the key
+    struct linear_history h; // with the key's initial value
     uint32_t key;
     const size_t *order;
     size_t count;
@@ -59,7 +59,7 @@ static void add_register(const struct run *r)
     if (kind != LINEAR_GET) {
         add_op(r, kind, buf_slice(&value))->wanted =
             kind == LINEAR_VPUT ? 0 : LINEAR_NO_VERSION;
-    } else if (r->h.begins_any) { // the value that was chosen stays chosen
+    } else if (r->h.begins_any) { // pin the inferred initial value
         struct linear_op *get = add_op(r, kind, slice_of(NULL, 0));
         get->seen = r->h.begins_absent ? LINEAR_SAW_ABSENT : LINEAR_SAW_VALUE;
         get->result = keep(r->past, buf_slice(&value));
@@ -67,7 +67,7 @@ static void add_register(const struct run *r)
     buf_release(&value);
 }
 
-// The first operation that is added fits only the lock's initial state.
+// The first added operation is valid only in the lock's initial state.
 static void add_lock(const struct run *r)
 {
     bool held = !r->h.begins_absent;
@@ -142,8 +142,8 @@ static void add_act(const struct run *r, struct linear_act act, bool writes)
     *acts_add(r->past, op) = act;
 }
 
-// All appends to lists, and of each register the last write. If the initial
-// values are unknown, the first read of each remains, too.
+// Keeps all appends to lists, and the last write of each register. If initial
+// values are unknown, also keeps the first read of each key.
 static void add_txns(const struct run *r)
 {
     struct linear_act *last = xcalloc(r->h.keys.count + 1, sizeof last[0]);

@@ -17,7 +17,7 @@
 enum {
     POLL_MS = 50,
     CHUNK = 64 * 1024,
-    BLIND_IDLES = 10, // times idle_ms, if the system does not tell of writers
+    BLIND_IDLES = 10, // without leases, wait this many times idle_ms
 };
 
 static void fail(struct source *s, const char *why)
@@ -91,14 +91,14 @@ static bool is_finished(const struct source *s)
     int64_t quiet_ms = clock_now_ms() - s->changed_ms;
     if (quiet_ms < s->idle_ms)
         return false;
-    fcntl(s->file, F_SETSIG, SIGURG); // if a writer comes: SIGIO would be fatal
+    fcntl(s->file, F_SETSIG, SIGURG); // a new writer's default SIGIO is fatal
     if (fcntl(s->file, F_SETLEASE, F_RDLCK) != 0)
         return errno != EAGAIN && quiet_ms >= BLIND_IDLES * s->idle_ms;
     fcntl(s->file, F_SETLEASE, F_UNLCK);
     return true;
 }
 
-// FNV-1a, which does not depend on how the bytes are divided.
+// FNV-1a, whose result does not depend on how the input is split into chunks.
 static uint64_t add_to_sum(uint64_t sum, const unsigned char *data, size_t size)
 {
     for (size_t i = 0; i < size; i++)
@@ -106,8 +106,8 @@ static uint64_t add_to_sum(uint64_t sum, const unsigned char *data, size_t size)
     return sum;
 }
 
-// Reads again what has been read. Sizes and times do not tell whether a second
-// run of the test has started the file over.
+// Rereads the file and compares checksums. Sizes and times do not reveal
+// whether a second run of the test has rewritten it.
 static bool is_overwritten(const struct source *s)
 {
     unsigned char chunk[CHUNK];
@@ -124,7 +124,7 @@ static bool is_overwritten(const struct source *s)
     return sum != s->sum;
 }
 
-// The verdict would be taken for that of the file that has the name now.
+// Whether the path now names a file other than the one being checked.
 static bool is_replaced(const struct source *s, const struct stat *file)
 {
     struct stat named;
@@ -135,7 +135,7 @@ static bool is_replaced(const struct source *s, const struct stat *file)
 static void wait_for_growth(struct source *s, int64_t wait_ms)
 {
     struct stat file;
-    bool finished = is_finished(s); // first: a writer writes, and then closes
+    bool finished = is_finished(s); // before fstat, so no last write is missed
     if (fstat(s->file, &file) != 0) {
         fail(s, strerror(errno));
     } else if ((uint64_t)file.st_size < s->size) {
@@ -179,7 +179,7 @@ static int64_t age_ms(const struct stat *file)
     return age > 0 ? age : 0;
 }
 
-// --- Both --------------------------------------------------------------------
+// --- Pipes and files ---------------------------------------------------------
 
 void source_init(struct source *s, const char *path, uint64_t size_max,
                  int64_t idle_ms)
@@ -216,7 +216,7 @@ bool source_read(struct source *s, struct buf *to, size_t most,
     most = most < CHUNK ? most : CHUNK;
     unsigned char *room = buf_reserve(to, most);
     size_t n = 0;
-    while (n == 0 && !s->ended) { // ends: at the deadline, too
+    while (n == 0 && !s->ended) { // ends: at the deadline at the latest
         int64_t left_ms = deadline_ms - clock_now_ms();
         int64_t wait_ms = left_ms < 0         ? 0
                           : left_ms < POLL_MS ? left_ms

@@ -1,5 +1,5 @@
-// window.c - see window.h. Each check reads the whole text again, so the window
-// knows no format: it only cuts events out.
+// window.c - see window.h. Each check parses the whole text again, so the
+// window is independent of the format: it only deletes events from the text.
 #include "grading/linear/watch/window.h"
 
 #include <stdlib.h>
@@ -12,12 +12,12 @@
 #include "grading/linear/watch/past.h"
 
 enum {
-    LINE = 64,              // bytes of an event, about
-    RECENT = 4,             // lines of a window for each operation that stays
-    PREAMBLE_MAX = 4 << 20, // bytes before the first event
+    LINE = 64,  // the approximate bytes per event
+    RECENT = 4, // the latest w->lines / RECENT operations are always kept
+    PREAMBLE_MAX = 4 << 20, // the most bytes before the first event
 };
 
-// The text, as one check has read it.
+// The window's text, as parsed by one check.
 struct view {
     struct linear_history recent;
     struct linear_events events;
@@ -31,7 +31,7 @@ void window_init(struct window *w, struct linear_reading how,
     *w = (struct window){
         .how = how, .options = options, .lines = lines, .full = lines * LINE};
     w->how.threads = 1;
-    if (how.nil == LINEAR_NIL_FORMAT) // what passes so passes either way
+    if (how.nil == LINEAR_NIL_FORMAT) // use the stricter reading of nil
         w->how.nil = LINEAR_NIL_ABSENT;
     buf_init(&w->text, SIZE_MAX / 2);
     linear_history_init(&w->past);
@@ -61,7 +61,7 @@ enum window_finding window_doubt(struct window *w, enum window_finding finding,
 
 // --- Reading -----------------------------------------------------------------
 
-// Too little has come to recognize the format.
+// Whether too little has arrived to recognize the format.
 static bool is_preamble(const struct window *w)
 {
     return w->how.format == LINEAR_ANY && w->text.size < PREAMBLE_MAX &&
@@ -83,7 +83,7 @@ static enum window_finding read_text(struct window *w, struct view *v,
     w->how.events = NULL;
     bool malformed = bad != NULL && (ended || !is_preamble(w));
     if (malformed)
-        window_doubt(w, WINDOW_SUSPECT, strchr(bad, ' ') + 1); // after the line
+        window_doubt(w, WINDOW_SUSPECT, strchr(bad, ' ') + 1); // skips ":LINE:"
     free(bad);
     if (malformed)
         return WINDOW_SUSPECT;
@@ -137,7 +137,7 @@ static enum window_finding note_events(struct window *w, const struct view *v)
 
 // --- The history that is checked ---------------------------------------------
 
-// Readers refuse a key of two types, but have not seen what is forgotten.
+// Parsers reject a key with two types, but cannot see forgotten operations.
 static bool has_one_type(struct window_key *key, const struct linear_op *op)
 {
     unsigned plain = 1U << LINEAR_PUT | 1U << LINEAR_APPEND | 1U << LINEAR_CAS;
@@ -156,7 +156,7 @@ static int32_t lower_version(int32_t version, int32_t by)
                                         : 0;
 }
 
-// Counts versions as the past does. False: a key has two types.
+// Renumbers versions to match the past. Returns false if a key has two types.
 static bool fit_to_past(struct window *w, struct linear_history *h)
 {
     bool fine = true;
@@ -178,8 +178,8 @@ static void hide_outcome(struct linear_op *op, enum linear_outcome outcome)
         op->version = LINEAR_NO_VERSION;
 }
 
-// Where lines are not in the order of time, the latest results do not count
-// yet: the writes that they show may be on lines that are still to come.
+// Joins the past and the recent operations. If lines are not in time order,
+// hides the latest results: the writes that they saw may not have arrived yet.
 static void join(struct window *w, struct view *v, bool ended)
 {
     past_join(&w->past, &v->recent, &v->h);
@@ -233,9 +233,9 @@ static enum window_finding judge(struct window *w, struct view *v)
 
 // --- Making room -------------------------------------------------------------
 
-// Readers learn the style of a file from its first operation, but that of a
-// lock would be an Acquire without a Release. What follows the last event may
-// be the beginning of the next one.
+// The first operation stays, since parsers infer the file's style from it,
+// except for a lock, where it would be an unreleased Acquire. The last event
+// stays, since the text after it may be the start of the next event.
 static bool needs_text(const struct window *w, const struct view *v, size_t op)
 {
     return !w->ops[op].forgotten || w->ops[op].open ||
@@ -243,7 +243,7 @@ static bool needs_text(const struct window *w, const struct view *v, size_t op)
            (op == 0 && linear_type_of(v->recent.ops[0].kind) != LINEAR_LOCK);
 }
 
-// An event goes with all that follows it, up to the next one.
+// Deletes the text of unneeded events, each up to the start of the next event.
 static void cut_text(struct window *w, const struct view *v)
 {
     const struct linear_event *events = v->events.at;
@@ -266,7 +266,7 @@ static void cut_text(struct window *w, const struct view *v)
             w->ops[w->op_count++] = w->ops[i];
 }
 
-// The room is as large as what stays, so checks take linear time in all.
+// Leaves as much free room as text remains, so total checking time is linear.
 static void make_room(struct window *w, const struct view *v)
 {
     if (v->recent.count > 0) {

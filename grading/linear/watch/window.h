@@ -1,13 +1,13 @@
-// window.h - checks a history that goes on, and keeps only its end; private.
+// window.h - checks a growing history, keeping only its tail; private.
 //
-// When the window is full it finds an order that fits, and replaces the first
-// operations of that order by the state that they leave (past.h).
+// When the window is full it finds a valid order, and replaces the first
+// operations of that order with the state that they leave (past.h).
 //
 // W1. If every check finds WINDOW_FINE without a doubt, the whole history is
-//     linearizable: the forgotten pieces and the last order make one order.
-// W2. Any other finding is only a suspicion. Later operations may need another
-//     order than the one that was chosen.
-// W3. A doubt lasts to the end.
+//     linearizable: the forgotten prefixes and the last order form one order.
+// W2. Any other finding is only a suspicion. Later operations may need a
+//     different order from the one chosen.
+// W3. A doubt, once set, is never cleared.
 #ifndef GRADING_LINEAR_WATCH_WINDOW_H
 #define GRADING_LINEAR_WATCH_WINDOW_H
 
@@ -21,39 +21,39 @@ enum window_finding {
 
 // An operation whose text is in the window.
 struct window_op {
-    size_t number;  // in the whole history
-    int64_t mark;   // of its call: see struct linear_event
-    bool open;      // its return can still come
-    bool forgotten; // it counts no more, though its text is needed
+    size_t number;  // its index in the whole history
+    int64_t mark;   // its call's mark: see struct linear_event
+    bool open;      // its return may still arrive
+    bool forgotten; // no longer checked, but its text is still needed
 };
 
 struct window_key {
-    unsigned kinds;  // of its operations: a bit for each enum linear_kind
-    int32_t skipped; // versions: the past has one VPut for all
-    bool undecided;  // it is not checked any more
+    unsigned kinds;  // a bit for each enum linear_kind seen on this key
+    int32_t skipped; // versions omitted because the past has just one VPut
+    bool undecided;  // the key is no longer checked
 };
 
 struct window {
     struct buf text;             // the caller appends to it
     char *doubt;                 // why the history cannot pass; or NULL. Owned
-    struct judged_counts counts; // of the whole history
-    size_t forgotten;            // operations
+    struct judged_counts counts; // for the whole history
+    size_t forgotten;            // operations forgotten so far
     struct linear_reading how;
-    size_t lines; // events that make the window full
+    size_t lines; // the capacity, in events
 
     // Private.
     struct linear_options options;
-    size_t full; // bytes of text
+    size_t full; // the size of `text` at which the window is full
     struct linear_history past;
     struct window_op *ops; // owned
     size_t op_count;
-    struct window_key *keys; // by their numbers in the past; owned
-    size_t event_count;      // in the text, at the last check
-    int64_t last_mark;       // the highest
+    struct window_key *keys; // indexed by the past's key numbers; owned
+    size_t event_count;      // events in `text` at the last check
+    int64_t last_mark;       // the highest mark so far
     int64_t horizon;         // the highest mark of a forgotten call
-    bool unmarked;           // an event has no mark
-    bool unordered;          // a later line can tell of an earlier time
-    bool succeeded;          // an operation has
+    bool unmarked;           // some event has no mark
+    bool unordered;          // a later line may describe an earlier time
+    bool succeeded;          // some operation has succeeded
 };
 
 void window_init(struct window *w, struct linear_reading how,
@@ -62,8 +62,8 @@ void window_release(struct window *w);
 
 // Bytes that can be appended before window_check has to be called.
 size_t window_room(const struct window *w);
-// Checks the text, which can stop anywhere unless the history has `ended`.
-// After any finding but WINDOW_FINE there is a doubt, and no further check.
+// Checks the text, which may stop mid-line unless the history has `ended`. Any
+// finding but WINDOW_FINE sets a doubt; do not call this again after one.
 enum window_finding window_check(struct window *w, bool ended);
 // Sets the doubt to a copy of `why`, and returns `finding`.
 enum window_finding window_doubt(struct window *w, enum window_finding finding,

@@ -1,6 +1,6 @@
 (ns linear-history
-  "A checker for Jepsen that runs the program `linear`: what is wrong is a
-  sentence in the results, and a picture beside them, linear.html.
+  "A checker for Jepsen that runs the program `linear`: it explains a violation
+  in the results, and draws it in linear.html beside them.
 
       :checker (linear-history/checker)
       :checker (linear-history/checker {:args [\"--nil-read\" \"absent\"]})
@@ -13,7 +13,7 @@
             [jepsen.store :as store]))
 
 (defn- write-history!
-  "An operation a line."
+  "Writes one operation per line."
   [file history]
   (with-open [out (io/writer file)]
     (binding [*out* out, *print-length* nil, *print-level* nil]

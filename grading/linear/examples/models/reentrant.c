@@ -1,9 +1,9 @@
-// reentrant.c - a lock that its holder can acquire again, and must release as
-// often. The client that calls is the holder.
+// reentrant.c - a lock that its holder can acquire again, and must release once
+// per acquisition. The holder is identified by the client's name.
 #include "grading/linear/model.h"
 
 struct lock {
-    int64_t times; // that it is held
+    int64_t times; // the nesting depth; 0: free
     char holder[56];
 };
 

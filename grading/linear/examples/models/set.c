@@ -1,5 +1,5 @@
-// set.c - a set of the numbers 0 to 63, whose add and remove may repeat: they
-// always succeed. contains is refused if the number is not in it.
+// set.c - a set of the numbers 0 to 63. add and remove are idempotent and
+// always succeed. contains is refused if the number is not in the set.
 #include "grading/linear/model.h"
 
 static bool step(void *state, const struct linear_call *call)
