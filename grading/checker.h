@@ -1,8 +1,8 @@
-// checker.h - records what clients saw, for a checker of the lab's own.
+// checker.h - records client operations for a lab's own consistency checker.
 //
-// For services that are not linearizable; others use recorder.h. The lab
-// defines an operation, as a struct that begins with a struct recorded, and
-// which histories are legal. The recording adds the times, writes
+// For services that are not linearizable; linearizable ones use recorder.h. The
+// lab defines an operation, as a struct that begins with a struct recorded, and
+// decides which histories are legal. The recording adds the times, writes
 // log/operations, and turns an anomaly into a failure whose page shows the
 // cited operations and their messages.
 //
@@ -14,7 +14,7 @@
 //     recording_judge(r);
 //     recording_free(r);
 //
-// One recording at a time, and one thread.
+// Only one recording may exist at a time. Not thread-safe.
 #ifndef GRADING_CHECKER_H
 #define GRADING_CHECKER_H
 
@@ -37,8 +37,8 @@ struct recorded {
 // Why a history is illegal.
 struct anomaly {
     char sentence[ANOMALY_BYTES];
-    const char *section, *rule;   // of the assignment; NULL: the test's claim
-    int cited[ANOMALY_CITED_MAX]; // operations; the last one is the wrong one
+    const char *section, *rule;   // the violated rule; NULL: the test's claim
+    int cited[ANOMALY_CITED_MAX]; // operation indices; the last one is at fault
     int count;
 };
 
@@ -54,11 +54,11 @@ struct recording *recording_new(struct cluster *c,
                                 const struct checker *checker);
 void recording_free(struct recording *r);
 
-// After client_begin: adds a zeroed operation, and returns its index. `value`
-// is what it writes, or NULL. The texts are copied.
+// Call after client_begin. Adds a zeroed operation and returns its index.
+// `value` is the value written, or NULL. The strings are copied.
 int recording_call(struct recording *r, const char *client, const char *key,
                    const char *value);
-// The operation has ended, and its result is filled in.
+// Call when the operation has ended and its result is filled in.
 void recording_return(struct recording *r, int index);
 // The array of all operations; valid until the next recording_call.
 void *recording_ops(const struct recording *r);

@@ -1,10 +1,9 @@
-// recorder.h - records what clients saw of a service, and judges it.
+// recorder.h - records client operations and checks that they are linearizable.
 //
-// For any service whose operations linear/history.h has: registers, locks, sets
-// and queues. The test says what each client calls and what came back; when
-// that was, the recorder knows from the harness. At the end the history must be
-// linearizable. Other services can be judged as well, if their promise can be
-// said of a register, such as that of locks that expire.
+// Supports the types in linear/history.h: registers, locks, sets and queues.
+// The test reports each call and its result, and the harness supplies the
+// times. Other services can be checked too if their guarantee can be modeled as
+// a register, as for locks that expire.
 //
 //     struct recorder *r = recorder_begin(c, "a read returned an old value");
 //     client_begin(c, "c1", &write, &request.base);
@@ -16,9 +15,9 @@
 //         recorder_return(r, "c1", &(struct linear_op){.outcome = LINEAR_OK});
 //     recorder_end(r);
 //
-// All operations are in log/history, for the command `linear`; of a history
-// that is not linearizable, log/history.html has a picture. So a test has one
-// recorder at a time. One thread.
+// All operations are written to log/history, for the command `linear`. If they
+// are not linearizable, log/history.html shows a picture. So a test can have
+// only one recorder at a time. Not thread-safe.
 #ifndef GRADING_RECORDER_H
 #define GRADING_RECORDER_H
 
@@ -28,28 +27,28 @@
 
 struct recorder;
 
-// Owned by the test until recorder_end. `wrong` begins the message of a
-// failure; it is borrowed. NULL: "what clients saw is not linearizable".
+// The test owns the recorder until recorder_end. `wrong` (borrowed) begins the
+// failure message; NULL means "what clients saw is not linearizable".
 struct recorder *recorder_begin(struct cluster *c, const char *wrong);
 
-// `client` has begun this operation of `key`, by client_begin. Of *what count
-// `kind` and what belongs to it: `argument`, `expected`, `expects_absent`,
-// `wanted`. All texts are copied.
+// Records the operation on `key` that `client` began with client_begin. Uses
+// what->kind and the fields for that kind: `argument`, `expected`,
+// `expects_absent`, `wanted`. All strings are copied.
 void recorder_call(struct recorder *r, const char *client, const char *key,
                    const struct linear_op *what);
 
-// The operation that `client` began last has ended. Of *what count `outcome`,
-// `seen` and `result`; and `version`, where it is above 0 or of a refused VPut.
-// An operation whose outcome is not known is LINEAR_MAYBE; so is one for which
-// this is never called. LINEAR_FAILED is the claim that it did not run and will
+// Records the end of the latest operation of `client`. Uses what->outcome,
+// `seen` and `result`; also `version`, if it is above 0 or a VPut was refused.
+// An unknown outcome is LINEAR_MAYBE, which is also the default if this is
+// never called. LINEAR_FAILED claims that the operation did not run and will
 // not run.
 void recorder_return(struct recorder *r, const char *client,
                      const struct linear_op *what);
 
-// The same for transactions of several keys, by the rules of linear/txns.h: all
-// operations of a history are transactions, or none is. `acts[i].key` is from
-// recorder_key(). Of those that have returned, `seen` and `found` count; NULL:
-// the reply says nothing of them.
+// Record multi-key transactions, by the rules of linear/txns.h. A history
+// cannot mix them with other operations. `acts[i].key` comes from
+// recorder_key(). The return uses only `seen` and `found`; pass NULL for `acts`
+// if the reply has no values.
 uint32_t recorder_key(struct recorder *r, const char *key);
 void recorder_call_txn(struct recorder *r, const char *client,
                        const struct linear_act *acts, size_t count);
@@ -57,7 +56,7 @@ void recorder_return_txn(struct recorder *r, const char *client,
                          enum linear_outcome outcome,
                          const struct linear_act *acts);
 
-// So many operations have an outcome that is known.
+// Returns the number of operations with a known outcome.
 size_t recorder_answered(const struct recorder *r);
 
 // Judges the history and frees `r`. If it is not linearizable, or that cannot

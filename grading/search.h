@@ -1,7 +1,7 @@
-// search.h - small worlds, of which all runs with few faults are tried.
+// search.h - systematic search: tries every run of a test that has few faults.
 //
-// A world is a test whose clients do a handful of operations, always the same.
-// Its entry in the table of tests says how many faults a run may have:
+// A *world* is a test whose clients perform a few fixed operations. Its entry
+// in the table of tests says how many faults a run may have:
 //
 //     static void one_append(struct cluster *c)
 //     {
@@ -11,21 +11,19 @@
 //                                     12});
 //         kv_append(c, "c1", "k", "1");     // here any fault may occur
 //         cluster_search_end(c);
-//         kv_expect(c, "c1", "k", "1");     // whatever has happened
+//         kv_expect(c, "c1", "k", "1");     // must hold after any fault
 //     }
 //
-// A fault is one of these, at any one place: a request or a reply is lost, or a
-// request comes late; a message is overtaken by others; a node crashes, also
-// for a moment, or pauses, before or after a handler, a reply or a write to its
-// disk; a thread that has unlocked a mutex stalls. One node of a run may crash
-// or pause, and one thread stall. Nodes suffer what their role allows
-// (cluster_role.allows).
+// The faults are: a request or a reply is lost; a request is delayed; a message
+// is overtaken by others; a node crashes (and perhaps restarts) or pauses,
+// before or after a handler, a reply or a disk write; a thread stalls after
+// unlocking a mutex. In each run at most one node crashes or pauses, and one
+// thread stalls. A node's role limits its faults (cluster_role.allows).
 //
-// In simulation `make test` tries all runs with the faults of the entry, and
-// so does the grading script; `make search LAB=2 K=2` tries those with two.
-// Under seeds the test runs once, and nothing of this occurs. The file of a
-// world is called *search_cluster_test.c: there is no such test between
-// processes.
+// In simulation, `make test` and the grader try all runs with the entry's
+// number of faults; `make search LAB=2 K=2` tries all with two. In seeded runs
+// the test runs once, without these faults. A world's file is named
+// *search_cluster_test.c, and is never run with real processes.
 #ifndef GRADING_SEARCH_H
 #define GRADING_SEARCH_H
 
@@ -35,26 +33,26 @@ enum cluster_crashes {
     CRASHES_ANY,      // a node stays down until the search ends, or restarts at
                       // once
     CRASHES_RESTARTS, // it restarts at once: the world needs all nodes
-    CRASHES_NONE,     // the world has a crash of its own
+    CRASHES_NONE,     // the test crashes a node itself
 };
 
 struct cluster_search {
-    // How long a fault lasts decides what it can show: offer one pause that is
-    // a little longer than a server may be silent, and one that is longer than
-    // a client waits. 0: none.
+    // A fault's duration decides which bugs it can expose. Offer one pause
+    // slightly longer than a server may be silent, and one longer than a client
+    // waits. 0: no pause.
     int pause_ticks[2];
     enum cluster_crashes crashes;
-    int late_ticks;  // of a late request
-    int stall_ticks; // of a thread
-    // Nodes that suffer no fault, nor do their messages: names between blanks.
-    // The search is shorter without a service that another world covers.
+    int late_ticks;  // the delay of a late request
+    int stall_ticks; // the duration of a thread's stall
+    // Space-separated names of nodes that get no faults, nor do their messages.
+    // Sparing a service that another world covers shortens the search.
     const char *spared;
 };
 
 void cluster_search_begin(struct cluster *c, const struct cluster_search *s);
 
-// No more faults: paused nodes go on, and those that have crashed are restarted
-// if their role allows it. Returns when all late requests have arrived.
+// Stops injecting faults: paused nodes resume, and crashed nodes restart if
+// their role allows it. Returns when all late requests have arrived.
 void cluster_search_end(struct cluster *c);
 
 #ifndef CLUSTER_NO_PLACES

@@ -1,1 +1,1 @@
-"""What all tools share: records of results, test runs and work trees."""
+"""Code shared by all tools: result records, test runs and work trees."""

@@ -15,7 +15,7 @@ ROOT = Path("/")
 
 
 def groups() -> Iterator[Path]:
-    """Our cgroups of the cpu controller, and those above them."""
+    """Yields this process's cpu cgroups and their ancestors."""
     with contextlib.suppress(OSError):
         for line in (ROOT / "proc/self/cgroup").read_text().splitlines():
             _, controllers, path = line.split(":", 2)
@@ -34,10 +34,10 @@ def words(path: Path) -> list[str]:
 
 @functools.cache
 def quota() -> tuple[float, Path]:
-    """The lowest quota, in processors, and its group; infinity: none."""
+    """The lowest quota in processors (infinity if none), and its cgroup."""
     found = [(math.inf, ROOT)]
     for group in groups():
-        limit = words(group / "cpu.max") or [  # version 2, or else 1
+        limit = words(group / "cpu.max") or [  # cgroup v2, or else v1
             *words(group / "cpu.cfs_quota_us"),
             *words(group / "cpu.cfs_period_us")]
         if len(limit) == 2 and limit[0].isdigit():
@@ -50,7 +50,7 @@ def count() -> int:
 
 
 def of_mask() -> tuple[float, float]:
-    """Seconds of the processors in our affinity mask: in all, and busy."""
+    """Total and busy seconds of the processors in our affinity mask."""
     ours = {f"cpu{number}" for number in os.sched_getaffinity(0)}
     with open(ROOT / "proc/stat", encoding="ascii") as file:
         rows = {name: ticks for name, *ticks in map(str.split, file)}
@@ -63,8 +63,8 @@ def of_mask() -> tuple[float, float]:
 
 
 def of_quota() -> tuple[float, float]:
-    """Seconds that the quota has granted, and that its group has used. If the
-    group does not count its use, all of the quota seems used."""
+    """Processor seconds that the quota has granted, and that its cgroup has
+    used. Without usage accounting, the whole quota counts as used."""
     most, group = quota()
     if most >= len(os.sched_getaffinity(0)):
         return 0, 0
