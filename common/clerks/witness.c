@@ -63,7 +63,7 @@ char *witness_explain(const struct node *n, const char *cause,
 char *witness_text(const struct witness *w)
 {
     char *cause = xstrdup(w->n_silent > 0 ? "no answer from"
-                                          : "no server served it in time");
+                                          : "no server completed it in time");
     for (size_t i = 0; i < w->n_silent; i++) {
         char *longer =
             xasprintf("%s%s %s", cause, i > 0 ? "," : "", w->silent[i]);

@@ -210,7 +210,7 @@ static int load(struct journal *j, struct reader *r)
     if (err != ERR_OK)
         return err;
     if (end < size)
-        log_info("journal", "%s: a crash has left %zu bytes of a flush",
+        log_info("journal", "%s: dropped %zu bytes of an unfinished flush",
                  j->name, size - end);
     return write_again(j);
 }

@@ -112,17 +112,17 @@ void judged_decide(struct judged *j)
     if (right && !has_ended(&j->h))
         j->doubt = "no operation has succeeded";
     else if (j->how.skipped > 0 && j->report.verdict != LINEAR_UNKNOWN)
-        j->doubt = right ? "what was read is linearizable"
-                         : "what was read is not linearizable, but a skipped "
-                           "line may be the reason";
+        j->doubt = right ? "the parsed lines are linearizable"
+                         : "the parsed lines are not linearizable, but a "
+                           "skipped line may be the reason";
     else if (right && j->how.nils > 0 && depends_on(j, absent))
         j->doubt = "it is linearizable if a read of nil says nothing "
                    "(--nil-read unknown), but not if there was no value "
                    "(--nil-read absent)";
     else if (j->wrong > 0 && j->how.unended && can_be_cut_off(&j->h) &&
              depends_on(j, whole))
-        j->doubt = "it is linearizable without the last line, which has no end "
-                   "and may be cut off";
+        j->doubt = "it is linearizable without the last line, which has no "
+                   "newline and may be cut off";
 }
 
 bool judged_is_final(const struct judged *j)
@@ -194,7 +194,7 @@ static void print_wrong_keys(FILE *out, const struct judged *j)
         }
     if (shown < j->wrong)
         fprintf(out, " and %zu more", j->wrong - shown);
-    fputs(". What was certain first:\n", out);
+    fputs(". The earliest violation:\n", out);
 }
 
 // Builds the explanation, and looks up its operations' positions in the file.
@@ -226,7 +226,7 @@ void judged_print_why(FILE *out, const struct judged *j,
     print_wrong_keys(out, j);
     linear_explanation_print(out, &j->h, e);
     if (j->h.begins != NULL && !j->h.begins[e->report.key].absent) {
-        fputs("The key is taken to begin with ", out);
+        fputs("The key is assumed to begin with ", out);
         linear_print_value(out, j->h.begins[e->report.key].value);
         fputs(".\n", out);
     }

@@ -81,7 +81,7 @@ static inline bool linear_returned(const struct linear_call *call,
 // Exits on a history that the model cannot judge, as when its state overflows.
 static inline void linear_give_up(const char *why)
 {
-    fprintf(stderr, "linear: the model gives up: %s\n", why);
+    fprintf(stderr, "linear: the model cannot judge this history: %s\n", why);
     exit(2);
 }
 
@@ -89,7 +89,7 @@ static inline void linear_give_up(const char *why)
 static inline void linear_unknown_call(const struct linear_call *call)
 {
     char why[100];
-    snprintf(why, sizeof why, "it has no operation '%.60s'", call->name);
+    snprintf(why, sizeof why, "unknown operation '%.60s'", call->name);
     linear_give_up(why);
 }
 

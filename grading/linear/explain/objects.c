@@ -218,8 +218,8 @@ static void add_lane(const struct linear_history *h,
         .begin = op->ret,
         .end = end,
         .solid = true,
-        .meaning = op->kind == LINEAR_ACQUIRE ? "must hold it all this time"
-                                              : "must be in it all this time"};
+        .meaning = op->kind == LINEAR_ACQUIRE ? "holds the lock throughout"
+                                              : "must be present throughout"};
 }
 
 void find_object_lanes(const struct linear_history *h,

@@ -114,22 +114,22 @@ static const char *tell_value(struct telling *t)
                          "%0 found %v in %k, and %1 found another value there "
                          "that no transaction wrote"},
         [FLAW_ABORTED] = {"failed operation took effect",
-                          "%0 found %v in %k, and %1, which was to write it, "
+                          "%0 found %v in %k, and %1, which tried to write it, "
                           "was reported as failed"},
         [FLAW_OWN] = {"read from the future",
                       "%0 found %v in %k, which it wrote itself"},
         [FLAW_LOST] = {"lost update", "%0 and %1 both replaced %v in %k"},
         [FLAW_INSIDE] = {"contradicts itself",
-                         "%0 found %v in %k, which contradicts its own reads "
-                         "and writes before"},
+                         "%0 found %v in %k, which contradicts its own earlier "
+                         "reads and writes"},
         [FLAW_TWICE] = {"duplicated effect",
                         "%0 found a list in %k that has %v twice"},
         [FLAW_LISTS] = {"incompatible order",
-                        "%0 and %1 found lists in %k that do not begin alike"},
+                        "%0 and %1 found lists in %k that diverge"},
         [FLAW_SWAPPED] = {"order inside a value",
-                          "%0 found a list in %k in which %v stands before a "
+                          "%0 found a list in %k in which %v comes before a "
                           "value that %1 had appended first"},
-        [FLAW_INITIAL] = {"unknown", "%0 wrote %v to %k, which began with it: "
+        [FLAW_INITIAL] = {"unknown", "%0 wrote %v to %k, its initial value: "
                                      "the values of a key must be distinct"},
         [FLAW_REPEATED] = {"unknown",
                            "%0 and %1 both wrote %v to %k: the values that are "
@@ -225,13 +225,13 @@ static const char *tell_flaw(struct telling *t)
         return tell_cycle(t);
     case FLAW_NO_ORDER:
         fprintf(t->out,
-                "%zu transactions cannot be put in an order, whatever their "
-                "writes have replaced",
+                "%zu transactions have no valid order, whichever values their "
+                "writes replaced",
                 t->e->minimal.count);
         return "no order fits";
     case FLAW_LIMIT:
-        fputs("the search for an order of writes that do not say what they "
-              "replaced has reached its limit (--max-configs, --max-ms)",
+        fputs("the search for an order of the writes without an old value "
+              "reached its limit (--max-configs, --max-ms)",
               t->out);
         return "unknown";
     default:

@@ -226,9 +226,9 @@ static char *read_arguments(const struct linear_arguments *a, struct gen *g)
                         "read-skew, write-skew, lost-update, stale",
                         a->plant);
     if (bad == NULL && a->mix != NULL)
-        bad = xasprintf("--mix is not for transactions (--acts)");
+        bad = xasprintf("--mix cannot be combined with --acts");
     if (bad == NULL && a->keys <= a->acts)
-        bad = xasprintf("--acts %" PRIu64 " needs more --keys than that",
+        bad = xasprintf("--keys must be greater than --acts (%" PRIu64 ")",
                         a->acts);
     return bad;
 }

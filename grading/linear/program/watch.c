@@ -44,8 +44,8 @@ static enum window_finding follow(struct watch *w)
                                 unchecked ? next_ms : INT64_MAX);
         if (window->text.size > w->source.size_max)
             return window_doubt(window, WINDOW_LOST,
-                                "too little of the history can be forgotten "
-                                "with this --window");
+                                "with this --window, the operations that must "
+                                "be kept exceed --max-mem");
         unchecked = more && window_room(window) > 0;
         if (unchecked)
             continue;
@@ -63,7 +63,7 @@ static int tell_unknown(const struct watch *w)
         xasprintf("%s; a check of the whole history would decide, but %s%s",
                   w->window.doubt,
                   error != 0 ? "it could not be copied to TMPDIR: "
-                             : "needs more than --max-mem",
+                             : "it needs more than --max-mem",
                   error != 0 ? strerror(error) : "");
     judged_print_line(stdout, w->source.name, LINEAR_UNKNOWN, doubt,
                       &w->window.counts);
@@ -120,7 +120,7 @@ static int watch_once(struct watch *w)
     bool waits = finding == WINDOW_LOST || w->restarts == RESTARTS_MAX;
     source_skip(s, clock_now_ms() + SETTLE_MS);
     if (waits && !s->ended && source_is_whole(s)) {
-        fprintf(stderr, "linear: %s: %s; the verdict has to wait for the end\n",
+        fprintf(stderr, "linear: %s: %s; waiting for the end of the history\n",
                 s->name, w->window.doubt);
         source_skip(s, INT64_MAX);
     }

@@ -70,7 +70,7 @@ bool lines_acts_read(struct lines_acts *a, const struct fields *line)
     if (!fields_has(line, FIELD_ACTS) || acts->type != JSON_ARRAY)
         return input_unclear(
             a->f.in, line->line.data,
-            "no \"acts\": a list of what the transaction does");
+            "a transaction needs \"acts\", a list of its accesses");
     struct json j = {.at = acts->text.data,
                      .end = acts->text.data + acts->text.size};
     json_space(&j);
@@ -123,10 +123,10 @@ bool lines_acts_fit(struct lines_acts *a, const struct linear_op *op,
         if (!repeats(&a->at[i].act, &h->acts[op->first_act + i],
                      op->outcome == LINEAR_OK))
             return input_unclear(a->f.in, line->line.data,
-                                 "the transaction returns with another value "
-                                 "than it was called with");
+                                 "the transaction returns with a value that "
+                                 "differs from its call's");
     return same || input_unclear(a->f.in, line->line.data,
-                                 "the transaction returns with other keys");
+                                 "the return's keys differ from the call's");
 }
 
 void lines_acts_return(struct lines_acts *a, const struct linear_op *op)

@@ -76,7 +76,7 @@ static bool set_found(const struct event *e, const struct registers *r,
     else if (act->in_list)
         return spell_list(e, r, &act->found);
     return value->type != VALUE_OTHER ||
-           input_wrong(r->in, e->at, "a read of a collection that is no list");
+           input_wrong(r->in, e->at, "the collection read is not a list");
 }
 
 // Parses [f key value]. A read may omit the value in its call.
@@ -105,7 +105,7 @@ static bool read_act(const struct registers *r, const struct event *e,
     act->written = act->in_list ? spelling_of_item(r->in, &parts[2])
                                 : spelling_of_value(r->in, &parts[2]);
     return parts[2].type == VALUE_TEXT ||
-           input_wrong(r->in, e->at, "a write of what is not a simple value");
+           input_wrong(r->in, e->at, "the value written is not a simple one");
 }
 
 // A key holds lists or single values, never both: 1 is not [1].
@@ -132,7 +132,8 @@ bool registers_call_txn(struct registers *r, const struct event *e,
     acts_begin(h, op);
     h->elle = true;
     if (e->value.type != VALUE_LIST)
-        return input_wrong(r->in, e->at, "a transaction without a list");
+        return input_wrong(r->in, e->at,
+                           "a transaction's value must be a list");
     while (r->style.take(r->in, &rest, &one)) { // ends: at the list's end
         struct slice key = slice_of(NULL, 0);
         struct linear_act act;

@@ -68,7 +68,8 @@ void expect(const char *call, int status, const char *says)
     snprintf(words, sizeof words, "%s", call);
     int ended = run(words, said);
     ck_assert_msg(ended == status, "%s: ended with %d: %s", call, ended, said);
-    ck_assert_msg(strstr(said, says) != NULL, "%s: it says %s", call, said);
+    ck_assert_msg(strstr(said, says) != NULL, "%s: unexpected output: %s", call,
+                  said);
 }
 
 void expect_of(const char *text, const char *call, int status, const char *says)

@@ -79,7 +79,7 @@ START_TEST(what_was_skipped_decides_nothing)
     setup(LOG "0 :invoke :write 1\n" LOG "0 :ok :write 1\n" LOG "1 :ok\n");
     expect("check FILE", 2, "not a line of a Jepsen log");
     expect("check --lenient yes FILE", 3,
-           "unknown: what was read is linearizable (1 operation, 1 key; "
+           "unknown: the parsed lines are linearizable (1 operation, 1 key; "
            "skipped: 1 line)");
     expect("explain --lenient yes FILE", 3, "skipped 1 line that could not");
     expect("shrink --lenient yes FILE", 3, "skipped 1 line that could not");
@@ -122,7 +122,7 @@ START_TEST(a_log_may_be_cut_off)
 {
     setup(LOG "0 :invoke :write 12\n" LOG "0 :ok :write 12\n" LOG
               "1 :invoke :read nil\n" LOG "1 :ok :read 1");
-    expect("check FILE", 3, "the last line, which has no end and may be cut");
+    expect("check FILE", 3, "last line, which has no newline and may be cut");
     expect_of(LOG "0 :invoke :write 12\n" LOG "0 :ok :write 12\n" LOG
                   "1 :invoke :read nil\n" LOG "1 :ok :read 2",
               "check FILE", 1, "value from nowhere");
@@ -268,7 +268,7 @@ START_TEST(values_may_have_been_there_before)
     expect("check FILE", 1, "this one is linearizable: --init unknown, or");
     expect("check --init unknown FILE", 0, "linearizable");
     write_file(KEY_READ(a, 7) KEY_READ(b, 8) KEY_READ(b, 9));
-    expect("check --init unknown FILE", 1, "is taken to begin with '8'");
+    expect("check --init unknown FILE", 1, "is assumed to begin with '8'");
     write_file("[2 :invoke :append 7][2 :ok :append 7]" READ(2, 577));
     expect("check --init unknown FILE", 0, "linearizable");
     write_file(KEY_READ(1, 7) KEY_READ("1", 8));

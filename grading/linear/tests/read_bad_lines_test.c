@@ -79,7 +79,7 @@ static const struct bad bad_lines[] = {
      "f:1: not supported: puthash"},
     {"{\"c\":\"c1\",\"op\":\"txn\",\"k\":\"k\",\"t0\":1,\"t1\":2,\"r\":\"ok\""
      "}",
-     "f:1: no \"acts\": a list of what the transaction does"},
+     "f:1: a transaction needs \"acts\", a list of its accesses"},
     {"{\"c\":\"c1\",\"op\":\"txn\",\"acts\":[{\"k\":\"x\"},{\"k\":\"x\"}],"
      "\"t0\":1,\"t1\":2,\"r\":\"ok\"}",
      "f:1: a transaction names key \"x\" twice"},

@@ -46,7 +46,7 @@ static const struct bad bad_jepsen[] = {
      "INFO  jepsen.util -\u00a00 :ok :read 1", // a blank that does not break
      "f:2: not a line of a Jepsen log"},
     {"INFO  jepsen.util - 0 :invoke :txn nil",
-     "f:1: a transaction without a list"},
+     "f:1: a transaction's value must be a list"},
     {"0 :invoke :write 1\nwhat", "f:2: not a line of a Jepsen log"},
     {"0 :invoke :write 1\rwhat\r", "f:2: not a line of a Jepsen log"},
     {"INFO  jepsen.util - 0 :invoke :write nil", "f:1: a write of nil"},
@@ -78,7 +78,7 @@ static const struct bad bad_edn[] = {
     {"{:process 0 :type :invoke :f :txn :value [[:inc 1 2]]}",
      "f:1: not supported: inc in a transaction"},
     {"{:process 0 :type :invoke :value [[:append 1 [2]]]}",
-     "f:1: a write of what is not a simple value"},
+     "f:1: the value written is not a simple one"},
     {"{:process 0 :type :invoke :value [[:r 1 nil]]}\n"
      "{:process 0 :type :ok :value [[:r 2 nil]]}",
      "f:2: the transaction returns with other operations"},

@@ -604,7 +604,7 @@ START_TEST(registers_may_begin_with_a_value)
                                       "lost update", NULL};
     static const struct named again = {OK("0", "[:r :x 0]")
                                            OK("0", "[:w :x 0]"),
-                                       "unknown", "which began with it"};
+                                       "unknown", "its initial value"};
     expect_named_from("unknown", &lost);
     expect_named_from("0", &again);
 }

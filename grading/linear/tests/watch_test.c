@@ -237,7 +237,7 @@ START_TEST(a_doubt_lasts_to_the_end)
     write_long(WRITE(1) WRITE(2) WRITE(1) READ(1), "");
     expect(BOUNDED "--engine blocks FILE", 3, "unknown");
     write_long("[4 :invoke :write 1]" READ(1), "[4 :fail :write 1]");
-    expect(BOUNDED "FILE", 3, "a call has returned after it was forgotten");
+    expect(BOUNDED "FILE", 3, "a call returned after leaving the window");
     expect_of("1 :invoke :write 1\nx\n1 :ok :write 1\n",
               WATCH "--lenient yes FILE", 3, "skipped: 1 line");
     unlink(path);

@@ -115,14 +115,14 @@ static enum window_finding note_event(struct window *w, const struct view *v,
         w->unordered || interval || (e->mark >= 0 && e->mark < w->last_mark);
     w->last_mark = e->mark > w->last_mark ? e->mark : w->last_mark;
     if (op->call > INT64_MAX / 2 || op->ret > INT64_MAX / 2)
-        return window_doubt(w, WINDOW_LOST, "a time is above 2^62");
+        return window_doubt(w, WINDOW_LOST, "a timestamp exceeds 2^62");
     if ((e->mark >= 0 && e->mark < w->horizon) ||
         (w->unordered && w->unmarked)) // W1
         return window_doubt(w, WINDOW_LOST,
                             "the lines are not in the order of their times");
     if (w->ops[e->op].forgotten && op->outcome != LINEAR_MAYBE)
         return window_doubt(w, WINDOW_SUSPECT,
-                            "a call has returned after it was forgotten");
+                            "a call returned after leaving the window");
     return WINDOW_FINE;
 }
 
@@ -209,7 +209,7 @@ static enum window_finding judge(struct window *w, struct view *v)
     enum window_finding wrong = w->unordered ? WINDOW_LOST : WINDOW_SUSPECT;
     if (!fit_to_past(w, h))
         return window_doubt(w, wrong,
-                            "the operations of a key do not fit together");
+                            "a key has operations of different types");
     if (h->begins_any && !is_txns(h) && h->model == NULL)
         linear_find_begins(h, &w->options);
     struct linear_report *reports = linear_check_keys(h, &w->options);
