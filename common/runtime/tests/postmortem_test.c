@@ -100,7 +100,7 @@ int main(int argc, char **argv)
 #ifndef WITH_SANITIZER
         {"runtime", "a crash writes what printf has buffered", a_crash_flushes,
          0},
-        {"runtime", "a stack overflow is called that", an_overflow_is_named, 0},
+        {"runtime", "a stack overflow is identified", an_overflow_is_named, 0},
 #endif
     };
     return unit_main(argc, argv, "postmortem", tests,

@@ -142,9 +142,9 @@ int main(int argc, char **argv)
          a_node_ends_and_says_where, 0},
         {"runtime", "a thread without a mutex may wait for other nodes",
          a_thread_without_a_mutex_may_wait, 0},
-        {"runtime", "a test that waits with a mutex is told once",
+        {"runtime", "a test that waits with a mutex is warned once",
          a_test_is_told_once_and_goes_on, 0},
-        {"runtime", "a call of a core without a lock ends the program",
+        {"runtime", "calling a protocol core without a lock aborts",
          a_call_of_a_core_needs_a_lock, 0},
     };
     return unit_main(argc, argv, "unlocked", tests,

@@ -187,11 +187,11 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"linear", "models of one's own say what a search of all orders says",
+        {"linear", "custom models agree with an exhaustive search",
          examples_say_what_all_orders_say, 120},
         {"linear", "a model gives up on a name that it does not know",
          an_unknown_name_is_no_violation, 60},
-        {"linear", "a result is a number only as a whole", a_text_is_no_number,
+        {"linear", "a numeric result must match exactly", a_text_is_no_number,
          0},
     };
     return unit_main(argc, argv, "linear models", tests,

@@ -113,7 +113,7 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"linear", "Porcupine's own histories get its verdicts", porcupine, 0},
+        {"linear", "verdicts match Porcupine's on its test data", porcupine, 0},
     };
     return unit_main(argc, argv, "linear published", tests,
                      sizeof tests / sizeof tests[0]);

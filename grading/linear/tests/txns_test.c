@@ -613,19 +613,19 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"linear", "transactions: verdicts are those of a search",
+        {"linear", "transactions: verdicts match an exhaustive search",
          verdicts_are_those_of_a_search, 120},
-        {"linear", "transactions: verdicts of Elle's are those of a search",
+        {"linear", "transactions: verdicts on Elle histories match a search",
          verdicts_of_elles_histories_are_those_of_a_search, 120},
         {"linear", "transactions: a search agrees on random histories",
          files_are_judged_and_explained_as_by_a_search, 600},
         {"linear", "transactions: Elle's registers may begin with a value",
          registers_may_begin_with_a_value, 0},
-        {"linear", "transactions: what is wrong has its name",
+        {"linear", "transactions: anomalies are named correctly",
          what_is_wrong_has_its_name, 0},
         {"linear", "transactions: a key may begin with any one value",
          a_key_may_begin_with_any_one_value, 0},
-        {"linear", "transactions: anomalies of Elle's are found",
+        {"linear", "transactions: anomalies in Elle histories are found",
          anomalies_of_elle_are_found, 0},
     };
     return unit_main(argc, argv, "linear transactions", tests,

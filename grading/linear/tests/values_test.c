@@ -277,7 +277,7 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"linear", "values are equal or not, whatever their spelling",
+        {"linear", "equality of values ignores their spelling",
          values_are_equal_whatever_their_spelling, 60},
         {"linear", "a string keeps its quotes only where they matter",
          quotes_are_kept_only_where_they_matter, 0},
@@ -286,7 +286,7 @@ int main(int argc, char **argv)
          a_return_must_agree_with_its_call, 0},
         {"linear", "the library ignores the reply to a put",
          a_recorded_put_may_have_a_reply, 0},
-        {"linear", "a :fail or :info may have an error, but no other argument",
+        {"linear", "a :fail or :info may report an error, not a new argument",
          an_error_is_not_a_contradiction, 0},
     };
     return unit_main(argc, argv, "linear values", tests,

@@ -356,13 +356,13 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"linear", "watch says what check says of random histories",
+        {"linear", "watch agrees with check on random histories",
          watch_says_what_check_says, 600},
         {"linear", "old operations of every type are forgotten",
          every_type_is_forgotten, 60},
         {"linear", "long histories need little memory",
          long_histories_need_little_memory, 60},
-        {"linear", "a doubt lasts to the end", a_doubt_lasts_to_the_end, 60},
+        {"linear", "a doubt is never cleared", a_doubt_lasts_to_the_end, 60},
         {"linear", "bad input is refused", bad_input_is_refused, 0},
         {"linear", "a growing file is followed", a_growing_file_is_followed,
          30},
