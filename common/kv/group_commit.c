@@ -22,7 +22,7 @@ enum {
     GATHER_MS = 2,
     GATHERS = 3,
     // After an unsuccessful wait for clients, this many batches skip the wait.
-    HASTY_BATCHES = 32,
+    SKIP_BATCHES = 32,
     WAITING = 1, // an outcome that differs from every error code
 };
 
@@ -50,11 +50,11 @@ struct group_commit {
     struct cond arrived; // signaled when `expected` operations are queued
     // Operations of group_commit_post_locked. While there are any, one thread
     // is in commit_posts_locked.
-    size_t posts;                   // posts whose `ended` has not returned
-    int64_t latest_ms;              // the latest of their deadlines
-    struct group_commit_post *over; // posts whose `ended` is due
-    struct cond free;               // signaled when `committing` turns false
-    unsigned hasty; // batches that will still skip gather_locked's wait
+    size_t posts;                       // posts whose `ended` has not returned
+    int64_t latest_ms;                  // the latest of their deadlines
+    struct group_commit_post *finished; // posts whose `ended` is due
+    struct cond free;    // signaled when `committing` turns false
+    unsigned skip_waits; // batches that will still skip gather_locked's wait
     struct group_commit_status status;
 };
 
@@ -131,8 +131,8 @@ static void pack_batch_locked(struct group_commit *g)
 static void gather_locked(struct group_commit *g)
 {
     mutex_assert_held(g->spec.lock);
-    if (g->hasty > 0) {
-        g->hasty--;
+    if (g->skip_waits > 0) {
+        g->skip_waits--;
         return;
     }
     size_t before = g->queued;
@@ -145,12 +145,12 @@ static void gather_locked(struct group_commit *g)
             continue;
     }
     if (2 * g->queued < before + g->expected)
-        g->hasty = HASTY_BATCHES;
+        g->skip_waits = SKIP_BATCHES;
 }
 
 // B5: if no thread is committing, wakes one to retry the current batch (B2) or
 // start the next. All submitters of the current batch may have timed out.
-static void hand_on_locked(struct group_commit *g)
+static void wake_committer_locked(struct group_commit *g)
 {
     mutex_assert_held(g->spec.lock);
     if (g->committing)
@@ -176,7 +176,7 @@ static void commit_once_locked(struct group_commit *g, int64_t deadline_ms,
         g->spec.commit(g->spec.owner, buf_slice(&g->packed), deadline_ms);
     mutex_assert_held(g->spec.lock);
     g->committing = false;
-    hand_on_locked(g);
+    wake_committer_locked(g);
 }
 
 bool group_commit_run_locked(struct group_commit *g, int64_t deadline_ms)
@@ -219,8 +219,8 @@ static void end_locked(struct group_commit *g, struct group_commit_post *p,
     g->status.waiting--;
     if (p->ended == NULL)
         return; // the submitting thread polls `outcome`
-    p->next = g->over;
-    g->over = p;
+    p->next = g->finished;
+    g->finished = p;
 }
 
 static void add_locked(struct group_commit *g, struct group_commit_post *p)
@@ -268,7 +268,7 @@ int group_commit_submit_locked(struct group_commit *g, struct slice operation,
         leave_locked(g, &w);
         end_locked(g, &w, ERR_TIMEOUT);
     }
-    hand_on_locked(g); // B5: this thread may have been the one to commit
+    wake_committer_locked(g); // B5: this thread may have been the one to commit
     return w.outcome;
 }
 
@@ -332,20 +332,20 @@ static void end_late_locked(struct group_commit *g)
 }
 
 // Calls `ended` for every finished post.
-static void tell_posts_locked(struct group_commit *g)
+static void notify_posts_locked(struct group_commit *g)
 {
     mutex_assert_held(g->spec.lock);
-    struct group_commit_post *list = g->over;
-    g->over = NULL;
-    size_t told = 0;
+    struct group_commit_post *list = g->finished;
+    g->finished = NULL;
+    size_t notified = 0;
     mutex_unlock(g->spec.lock);
-    for (; list != NULL; told++) {
+    for (; list != NULL; notified++) {
         struct group_commit_post *p = list;
         list = p->next;
         p->ended(p); // may free p
     }
     mutex_lock(g->spec.lock);
-    g->posts -= told;
+    g->posts -= notified;
 }
 
 // Commits until all posts have finished.
@@ -354,8 +354,8 @@ static void commit_posts_locked(struct group_commit *g)
     mutex_assert_held(g->spec.lock);
     while (g->posts > 0) { // ends: each post has a deadline
         end_late_locked(g);
-        if (g->over != NULL)
-            tell_posts_locked(g);
+        if (g->finished != NULL)
+            notify_posts_locked(g);
         else if (g->committing)
             cond_wait(&g->free, g->spec.lock, g->latest_ms);
         else

@@ -19,7 +19,7 @@
 #include "common/runtime/self.h"
 
 enum {
-    PART = 1 << 20, // bytes that a restart collects before it writes them
+    CHUNK = 1 << 20, // bytes that a restart collects before it writes them
 };
 
 struct journal {
@@ -74,7 +74,7 @@ unsigned char *journal_add(struct journal *j, size_t size)
 {
     assert(size <= JOURNAL_RECORD_MAX);
     finish_last(j);
-    if (j->restarts && j->added.size >= PART)
+    if (j->restarts && j->added.size >= CHUNK)
         write_added(j);
     unsigned char *head = buf_reserve(&j->added, JOURNAL_HEAD + size);
     assert(head != NULL);

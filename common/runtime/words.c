@@ -11,7 +11,7 @@ enum {
 };
 
 // One character of a text, or one byte that is not valid UTF-8.
-struct sign {
+struct glyph {
     size_t size; // bytes
     size_t columns;
     bool plain; // needs no escaping
@@ -40,23 +40,23 @@ static size_t columns_of(uint32_t code)
                : 1;
 }
 
-static struct sign sign_at(struct slice text, size_t at, bool ascii)
+static struct glyph glyph_at(struct slice text, size_t at, bool ascii)
 {
     size_t size;
     uint32_t code = utf8_get(text.data + at, text.size - at, &size);
     if (size == 0)
-        return (struct sign){1, 4, false};
+        return (struct glyph){1, 4, false};
     if (!is_shown(code) || (ascii && code >= 0x80))
-        return (struct sign){size, 4 * size, false};
-    return (struct sign){size, columns_of(code), true};
+        return (struct glyph){size, 4 * size, false};
+    return (struct glyph){size, columns_of(code), true};
 }
 
-static void write_sign(FILE *out, const unsigned char *s, struct sign sign)
+static void write_glyph(FILE *out, const unsigned char *s, struct glyph glyph)
 {
-    if (sign.plain)
-        fwrite(s, 1, sign.size, out);
+    if (glyph.plain)
+        fwrite(s, 1, glyph.size, out);
     else
-        for (size_t i = 0; i < sign.size; i++)
+        for (size_t i = 0; i < glyph.size; i++)
             fprintf(out, "\\x%02x", s[i]);
 }
 
@@ -64,9 +64,9 @@ static size_t all_columns(struct slice text, bool ascii)
 {
     size_t columns = 0;
     for (size_t at = 0; at < text.size;) {
-        struct sign sign = sign_at(text, at, ascii);
-        columns += sign.columns;
-        at += sign.size;
+        struct glyph glyph = glyph_at(text, at, ascii);
+        columns += glyph.columns;
+        at += glyph.size;
     }
     return columns;
 }
@@ -91,15 +91,15 @@ char *words_fit(struct slice text, size_t columns, bool ascii)
     bool cut = false;
     size_t column = 0;
     for (size_t at = 0; at < text.size;) {
-        struct sign sign = sign_at(text, at, ascii);
-        if (column + sign.columns <= head || column >= all - tail)
-            write_sign(out, text.data + at, sign);
+        struct glyph glyph = glyph_at(text, at, ascii);
+        if (column + glyph.columns <= head || column >= all - tail)
+            write_glyph(out, text.data + at, glyph);
         else if (!cut) {
             fputs(gap, out);
             cut = true;
         }
-        column += sign.columns;
-        at += sign.size;
+        column += glyph.columns;
+        at += glyph.size;
     }
     fclose(out);
     return fit;

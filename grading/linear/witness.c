@@ -80,8 +80,8 @@ size_t *key_witness(const struct key_ops *whole, const struct linear_options *o,
         struct elements e;
         elements_init(&e, &k);
         for (size_t i = 0; i < e.count && found; i++) {
-            struct key_ops part = elements_ops(&e, &k, i);
-            found = add_timed(&part, o, all, count);
+            struct key_ops element = elements_ops(&e, &k, i);
+            found = add_timed(&element, o, all, count);
         }
         elements_release(&e);
         qsort(all, *count, sizeof all[0], compare_timed);

@@ -30,7 +30,7 @@ struct disk_file {
     off_t padded; // the file's size with its padding of zeros
 };
 
-static int lock_folder(int fd)
+static int lock_directory(int fd)
 {
     int failed = -1;
     do
@@ -48,7 +48,7 @@ int disk_open_folder(const char *path, struct disk **out)
     if (fd < 0)
         return err_from_errno(errno);
 
-    int err = lock_folder(fd);
+    int err = lock_directory(fd);
     // Sync even if the directory existed: its creator may have crashed first.
     if (err == ERR_OK)
         err = file_sync_folder(fd, "..");

@@ -141,26 +141,26 @@ static void forget_before(struct disk *d, struct names *n)
 // --- Durable state ----------------------------------------------------------
 
 // Chooses the file's durable size after an interrupted flush.
-static size_t draw_size(const struct disk_file *f, uint64_t die)
+static size_t draw_size(const struct disk_file *f, uint64_t roll)
 {
     size_t more = f->bytes.size - f->stored.size;
-    if (random_mix(die, 0) % 2 != 0)
+    if (random_mix(roll, 0) % 2 != 0)
         return f->bytes.size;
-    return f->stored.size + random_mix(die, 1) % (more + 1);
+    return f->stored.size + random_mix(roll, 1) % (more + 1);
 }
 
 // Writes the dirty pages: all if `die` is 0, else a subset chosen by that seed.
 // A skipped page keeps its old contents, or zeros if the file was shorter.
-static void write_pages(struct disk_file *f, uint64_t die)
+static void write_pages(struct disk_file *f, uint64_t roll)
 {
-    size_t size = die != 0 ? draw_size(f, die) : f->bytes.size;
+    size_t size = roll != 0 ? draw_size(f, roll) : f->bytes.size;
     size_t more = size - f->stored.size;
     if (more > 0)
         memset(buf_reserve(&f->stored, more), 0, more);
     f->stored.size = size;
     for (size_t at = f->clean / PAGE * PAGE; at < size; at += PAGE) {
         size_t rest = size - at;
-        if (die == 0 || random_mix(die, 2 + at / PAGE) % 2 != 0)
+        if (roll == 0 || random_mix(roll, 2 + at / PAGE) % 2 != 0)
             memcpy(f->stored.data + at, f->bytes.data + at,
                    rest < PAGE ? rest : PAGE);
     }
@@ -186,15 +186,15 @@ void world_power_fails(bool fails)
     power_fails = fails;
 }
 
-static int64_t draw_loss(uint64_t die)
+static int64_t draw_loss(uint64_t roll)
 {
-    bool only_killed = die % 3 == 0 && !power_fails;
-    return only_killed ? 0 : 1 + (int64_t)(die / 3 % 1000000);
+    bool only_killed = roll % 3 == 0 && !power_fails;
+    return only_killed ? 0 : 1 + (int64_t)(roll / 3 % 1000000);
 }
 
-static int64_t draw_undo(uint64_t die)
+static int64_t draw_undo(uint64_t roll)
 {
-    return die % 2 == 0 ? 0 : 1 + (int64_t)(die / 2 % 4);
+    return roll % 2 == 0 ? 0 : 1 + (int64_t)(roll / 2 % 4);
 }
 
 static void lose_power(struct disk *d, struct plan_who who)
@@ -211,11 +211,11 @@ static void lose_power(struct disk *d, struct plan_who who)
                          : plan_draw(PLAN_UNDO, who, failures, draw_undo);
     if (loss == 0 && undone == 0)
         return; // only the process was killed
-    uint64_t die = (uint64_t)loss;
+    uint64_t roll = (uint64_t)loss;
     for (struct disk_file *f = d->files; f != NULL; f = f->next) {
         if (is_stored(f))
             continue;
-        write_pages(f, loss != 0 ? die++ : 0);
+        write_pages(f, loss != 0 ? roll++ : 0);
         forget_pages(f);
     }
     for (; undone > 0 && d->names->before != NULL; undone--) {
@@ -474,10 +474,10 @@ void files_may_fail(bool may)
     may_fail = may;
 }
 
-static int64_t draw_failure(uint64_t die)
+static int64_t draw_failure(uint64_t roll)
 {
-    bool fails = die % 16 == 0 || self_disk_state() == DISK_FAILS;
-    return fails ? 1 + (int64_t)(die / 16 % 1000000) : 0;
+    bool fails = roll % 16 == 0 || self_disk_state() == DISK_FAILS;
+    return fails ? 1 + (int64_t)(roll / 16 % 1000000) : 0;
 }
 
 int disk_file_sync(struct disk_file *f)

@@ -67,9 +67,9 @@ static struct linear_op *same_op(size_t op, struct linear_history *prefix)
     return &prefix->ops[i];
 }
 
-static bool would_do(struct linear_history *prefix, struct linear_op *op,
-                     const struct linear_options *o, enum linear_seen seen,
-                     struct slice value)
+static bool would_pass(struct linear_history *prefix, struct linear_op *op,
+                       const struct linear_options *o, enum linear_seen seen,
+                       struct slice value)
 {
     struct linear_report r;
     op->seen = (uint8_t)seen;
@@ -92,11 +92,11 @@ void find_allowed(const struct linear_history *h,
     e->allowed = xcalloc(ALLOWED_MAX, sizeof e->allowed[0]);
     e->allowed_op = reader;
     e->allowed_absent =
-        would_do(&prefix, op, o, LINEAR_SAW_ABSENT, (struct slice){0});
+        would_pass(&prefix, op, o, LINEAR_SAW_ABSENT, (struct slice){0});
     for (size_t i = 0; i < count && e->allowed_count < ALLOWED_MAX &&
                        clock_now_ms() < deadline_ms;
          i++)
-        if (would_do(&prefix, op, o, LINEAR_SAW_VALUE, candidates[i]))
+        if (would_pass(&prefix, op, o, LINEAR_SAW_VALUE, candidates[i]))
             e->allowed[e->allowed_count++] = linear_history_keep(
                 &e->minimal, candidates[i].data, candidates[i].size);
     linear_history_release(&prefix);

@@ -52,7 +52,7 @@ static struct slice before_appends(const struct linear_history *h,
     return value;
 }
 
-static bool leaves_nothing(const struct linear_op *op)
+static bool overwrites(const struct linear_op *op)
 {
     return op->outcome == LINEAR_OK &&
            (op->kind == LINEAR_PUT || op->kind == LINEAR_CAS ||
@@ -64,7 +64,7 @@ static void find_begins(const struct linear_history *h, struct begins *b)
 {
     int64_t replaced = INT64_MAX;
     for (size_t i = 0; i < h->count; i++)
-        if (leaves_nothing(&h->ops[i]) && h->ops[i].ret < replaced)
+        if (overwrites(&h->ops[i]) && h->ops[i].ret < replaced)
             replaced = h->ops[i].ret;
     for (size_t i = 0; i < h->count; i++) {
         const struct linear_op *op = &h->ops[i];
@@ -108,16 +108,16 @@ bool linear_find_begin(const struct linear_history *h,
     history_prefix(h, key, INT64_MAX, &its);
     find_begins(&its, &b);
     size_t i = 0;
-    size_t otherwise = 0; // the fallback: a candidate with an unknown verdict
+    size_t fallback = 0; // the fallback: a candidate with an unknown verdict
     for (; i < b.count; i++) {
         its.begins_absent = b.at[i].absent;
         its.init = b.at[i].value;
         if (linear_check(&its, options, &r) == LINEAR_YES)
             break;
-        otherwise = r.verdict == LINEAR_UNKNOWN ? i : otherwise;
+        fallback = r.verdict == LINEAR_UNKNOWN ? i : fallback;
     }
     linear_history_release(&its);
-    const struct found *found = &b.at[i < b.count ? i : otherwise];
+    const struct found *found = &b.at[i < b.count ? i : fallback];
     *out = (struct linear_begin){found->absent, found->value};
     return i < b.count;
 }

@@ -7,7 +7,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/linear/explain/txns.h"
 
-struct telling {
+struct printer {
     const struct linear_history *h;
     const struct linear_explanation *e;
     const struct flaw *f;
@@ -65,7 +65,7 @@ static void find_txn_edges(const struct flaw *f, struct linear_explanation *e)
 
 // --- Sentences ---------------------------------------------------------------
 
-static void say_name(struct telling *t, size_t letter, const char *ending)
+static void print_name(struct printer *t, size_t letter, const char *ending)
 {
     const struct linear_op *op = &t->h->ops[t->e->ops[letter]];
     fprintf(t->out, "%c%s", (char)('A' + letter), ending);
@@ -79,8 +79,8 @@ static void say_name(struct telling *t, size_t letter, const char *ending)
 
 // Prints `format`, in which %0 and %1 name the two transactions, %a and %b are
 // their possessives, %k is the key, and %v is the value.
-static void tell(struct telling *t, const char *format, uint32_t first,
-                 uint32_t second, uint32_t key)
+static void describe(struct printer *t, const char *format, uint32_t first,
+                     uint32_t second, uint32_t key)
 {
     for (const char *at = format; *at != '\0'; at++) {
         if (*at != '%') {
@@ -89,9 +89,9 @@ static void tell(struct telling *t, const char *format, uint32_t first,
         }
         at++;
         if (*at == '0' || *at == 'a')
-            say_name(t, letter_of(t->e, first), *at == 'a' ? "'s" : "");
+            print_name(t, letter_of(t->e, first), *at == 'a' ? "'s" : "");
         else if (*at == '1' || *at == 'b')
-            say_name(t, letter_of(t->e, second), *at == 'b' ? "'s" : "");
+            print_name(t, letter_of(t->e, second), *at == 'b' ? "'s" : "");
         else if (*at == 'k')
             linear_print_value(t->out, t->h->keys.at[key]);
         else if (t->f->absent)
@@ -102,7 +102,7 @@ static void tell(struct telling *t, const char *format, uint32_t first,
 }
 
 // Describes a flaw that involves a single value.
-static const char *tell_value(struct telling *t)
+static const char *describe_value(struct printer *t)
 {
     static const struct {
         const char *kind;
@@ -141,8 +141,8 @@ static const char *tell_value(struct telling *t)
         both && letter_of(t->e, f->txns[1]) < letter_of(t->e, f->txns[0]) ? 1
                                                                           : 0;
     assert(stories[f->kind].format != NULL);
-    tell(t, stories[f->kind].format, f->txns[first],
-         f->txns[f->count > 1 ? 1 - first : 0], f->key);
+    describe(t, stories[f->kind].format, f->txns[first],
+             f->txns[f->count > 1 ? 1 - first : 0], f->key);
     return stories[f->kind].kind;
 }
 
@@ -169,35 +169,35 @@ static const char *kind_of(const struct flaw *f)
 }
 
 // Describes two transactions of which one sees only some of the other's writes.
-static bool tell_half(struct telling *t)
+static bool describe_partial(struct printer *t)
 {
     const struct flaw *f = t->f;
     size_t i = f->edges[0].why == EDGE_MISSED ? 1 : 0;
     if (f->count != 2 || f->edges[1 - i].why != EDGE_MISSED ||
         f->edges[i].why > EDGE_REPLACED)
         return false;
-    tell(t,
-         f->edges[i].why == EDGE_SAW ? "%1 saw %a write of %k"
-                                     : "%1 replaced %a write of %k",
-         f->txns[i], f->txns[1 - i], f->edges[i].key);
-    tell(t, ", and not its write of %k", 0, 0, f->edges[1 - i].key);
+    describe(t,
+             f->edges[i].why == EDGE_SAW ? "%1 saw %a write of %k"
+                                         : "%1 replaced %a write of %k",
+             f->txns[i], f->txns[1 - i], f->edges[i].key);
+    describe(t, ", and not its write of %k", 0, 0, f->edges[1 - i].key);
     return true;
 }
 
 // Explains edges inferred from real time: if writes do not report the values
 // they replaced, a value that was read later must be the newer one.
-static void tell_since(struct telling *t)
+static void describe_since(struct printer *t)
 {
     const struct flaw *f = t->f;
     for (size_t i = 0; i < f->count; i++) {
         const uint32_t *since = f->edges[i].since;
         if (since[0] != UINT32_MAX && since[1] != f->txns[(i + 1) % f->count])
-            tell(t, "; %1 found it later, after %0 had returned", since[0],
-                 since[1], f->edges[i].key);
+            describe(t, "; %1 found it later, after %0 had returned", since[0],
+                     since[1], f->edges[i].key);
     }
 }
 
-static const char *tell_cycle(struct telling *t)
+static const char *describe_cycle(struct printer *t)
 {
     static const char *const formats[] = {
         [EDGE_SAW] = "%1 saw %a write of %k",
@@ -205,24 +205,24 @@ static const char *tell_cycle(struct telling *t)
         [EDGE_MISSED] = "%0 did not see %b write of %k",
         [EDGE_TIME] = "%0 had returned before %1 was called"};
     const struct flaw *f = t->f;
-    bool half = tell_half(t);
+    bool half = describe_partial(t);
     for (size_t i = 0; i < f->count && !half; i++) {
         fputs(i == 0 ? "" : i + 1 < f->count ? ", " : ", and ", t->out);
-        tell(t, formats[f->edges[i].why], f->txns[i],
-             f->txns[(i + 1) % f->count], f->edges[i].key);
+        describe(t, formats[f->edges[i].why], f->txns[i],
+                 f->txns[(i + 1) % f->count], f->edges[i].key);
     }
-    tell_since(t);
+    describe_since(t);
     return kind_of(f);
 }
 
-static const char *tell_flaw(struct telling *t)
+static const char *describe_flaw(struct printer *t)
 {
     switch (t->f->kind) {
     case FLAW_NONE:
         fputs("the history is strictly serializable", t->out);
         return "strictly serializable";
     case FLAW_CYCLE:
-        return tell_cycle(t);
+        return describe_cycle(t);
     case FLAW_NO_ORDER:
         fprintf(t->out,
                 "%zu transactions have no valid order, whichever values their "
@@ -235,18 +235,18 @@ static const char *tell_flaw(struct telling *t)
               t->out);
         return "unknown";
     default:
-        return tell_value(t);
+        return describe_value(t);
     }
 }
 
 // Names the listed transactions that the sentence has not mentioned.
-static void tell_evidence(struct telling *t)
+static void list_evidence(struct printer *t)
 {
     const char *before = "; the evidence includes ";
     for (size_t i = 0; i < t->e->op_count && t->named != 0; i++)
         if ((t->named >> i & 1) == 0) {
             fputs(before, t->out);
-            say_name(t, i, "");
+            print_name(t, i, "");
             before = " and ";
         }
 }
@@ -265,9 +265,9 @@ void explain_txns(const struct linear_history *h,
             e->ops[e->op_count++] = flaw.txns[i];
     qsort_r(e->ops, e->op_count, sizeof e->ops[0], by_call, (void *)h);
     find_txn_edges(&flaw, e);
-    struct telling t = {.h = h, .e = e, .f = &flaw};
+    struct printer t = {.h = h, .e = e, .f = &flaw};
     t.out = open_memstream(&e->sentence, &size);
-    e->kind = tell_flaw(&t);
-    tell_evidence(&t);
+    e->kind = describe_flaw(&t);
+    list_evidence(&t);
     fclose(t.out);
 }

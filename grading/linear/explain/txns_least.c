@@ -16,7 +16,7 @@ enum {
     SHRINK_MS = 3000,
 };
 
-struct parts {
+struct subset {
     const struct linear_history *h;
     struct linear_options options;
     struct table writes; // by value; failed writes have the lower priority
@@ -26,7 +26,7 @@ struct parts {
 
 // --- Subhistories ------------------------------------------------------------
 
-static void add_writes(struct parts *p, bool possible)
+static void add_writes(struct subset *p, bool possible)
 {
     const struct linear_history *h = p->h;
     for (const struct linear_op *op = h->ops; op < h->ops + h->count; op++)
@@ -35,12 +35,12 @@ static void add_writes(struct parts *p, bool possible)
                 table_add(&p->writes, a);
 }
 
-static void parts_init(struct parts *p, const struct linear_history *h,
-                       const struct linear_options *o)
+static void subset_init(struct subset *p, const struct linear_history *h,
+                        const struct linear_options *o)
 {
-    *p = (struct parts){.h = h,
-                        .chosen = xcalloc(h->count + 1, sizeof(bool)),
-                        .found = xcalloc(h->act_count + 1, sizeof(bool))};
+    *p = (struct subset){.h = h,
+                         .chosen = xcalloc(h->count + 1, sizeof(bool)),
+                         .found = xcalloc(h->act_count + 1, sizeof(bool))};
     if (o != NULL)
         p->options = *o;
     if (p->options.max_ms == 0 || p->options.max_ms > SHRINK_MS)
@@ -50,7 +50,7 @@ static void parts_init(struct parts *p, const struct linear_history *h,
     add_writes(p, false);
 }
 
-static void parts_release(struct parts *p)
+static void subset_release(struct subset *p)
 {
     table_release(&p->writes);
     free(p->chosen);
@@ -58,7 +58,7 @@ static void parts_release(struct parts *p)
 }
 
 // Whether the flaw involves the key. A NULL flaw involves every key.
-static bool speaks_of(const struct flaw *f, uint32_t key)
+static bool involves(const struct flaw *f, uint32_t key)
 {
     if (f == NULL || f->kind != FLAW_CYCLE)
         return f == NULL || f->key == key;
@@ -68,14 +68,14 @@ static bool speaks_of(const struct flaw *f, uint32_t key)
     return false;
 }
 
-static void mark_write(struct parts *p, uint32_t key, struct slice value)
+static void mark_write(struct subset *p, uint32_t key, struct slice value)
 {
     uint32_t act = table_find(&p->writes, key, value);
     if (act != UINT32_MAX)
         p->found[act] = true;
 }
 
-static void mark_found(struct parts *p, const struct linear_act *act)
+static void mark_found(struct subset *p, const struct linear_act *act)
 {
     struct slice list = act->found;
     struct slice item;
@@ -85,7 +85,7 @@ static void mark_found(struct parts *p, const struct linear_act *act)
         mark_write(p, act->key, item);
 }
 
-static void copy_txn(const struct parts *p, size_t txn,
+static void copy_txn(const struct subset *p, size_t txn,
                      const struct flaw *about, struct linear_history *to)
 {
     const struct linear_history *h = p->h;
@@ -98,7 +98,7 @@ static void copy_txn(const struct parts *p, size_t txn,
     copy->origin = (uint32_t)txn;
     acts_begin(to, copy);
     for (uint32_t a = op->first_act; a < op->first_act + op->act_count; a++) {
-        if (chosen ? !speaks_of(about, h->acts[a].key) : !p->found[a])
+        if (chosen ? !involves(about, h->acts[a].key) : !p->found[a])
             continue;
         struct linear_act *act = acts_add(to, copy);
         *act = h->acts[a];
@@ -109,15 +109,15 @@ static void copy_txn(const struct parts *p, size_t txn,
 }
 
 // Copies the subhistory, restricted to the keys that the flaw `about` involves.
-static void copy_part(struct parts *p, const struct flaw *about,
-                      struct linear_history *to)
+static void copy_subhistory(struct subset *p, const struct flaw *about,
+                            struct linear_history *to)
 {
     const struct linear_history *h = p->h;
     memset(p->found, 0, h->act_count * sizeof p->found[0]);
     for (size_t t = 0; t < h->count; t++)
         for (uint32_t i = 0; p->chosen[t] && i < h->ops[t].act_count; i++) {
             const struct linear_act *act = &h->acts[h->ops[t].first_act + i];
-            if (act->seen == LINEAR_SAW_VALUE && speaks_of(about, act->key))
+            if (act->seen == LINEAR_SAW_VALUE && involves(about, act->key))
                 mark_found(p, act);
         }
     linear_history_init_like(to, h);
@@ -126,54 +126,54 @@ static void copy_part(struct parts *p, const struct flaw *about,
 }
 
 // Translates a subhistory's flaw to the indices of the whole history.
-static void renumber(const struct linear_history *part,
+static void renumber(const struct linear_history *sub,
                      const struct linear_history *h, struct flaw *f)
 {
-    f->key = texts_find(&h->keys, part->keys.at[f->key]);
+    f->key = texts_find(&h->keys, sub->keys.at[f->key]);
     for (size_t i = 0; i < f->shown; i++)
-        f->txns[i] = part->ops[f->txns[i]].origin;
+        f->txns[i] = sub->ops[f->txns[i]].origin;
     for (size_t i = 0; i < f->count && f->kind == FLAW_CYCLE; i++) {
         uint32_t *since = f->edges[i].since;
-        f->edges[i].key = texts_find(&h->keys, part->keys.at[f->edges[i].key]);
+        f->edges[i].key = texts_find(&h->keys, sub->keys.at[f->edges[i].key]);
         for (size_t k = 0; k < 2 && since[k] != UINT32_MAX; k++)
-            since[k] = part->ops[since[k]].origin;
+            since[k] = sub->ops[since[k]].origin;
     }
 }
 
 // Whether the chosen transactions are a violation regardless of when the other
 // writes happened. If so, fills in *flaw.
-static bool is_wrong(struct parts *p, const struct flaw *about,
+static bool is_wrong(struct subset *p, const struct flaw *about,
                      struct flaw *flaw)
 {
-    struct linear_history part;
+    struct linear_history sub;
     struct flaw its;
-    copy_part(p, about, &part);
-    for (size_t i = 0; i < part.count; i++)
-        if (!p->chosen[part.ops[i].origin] && linear_op_writes(&part.ops[i])) {
-            part.ops[i].outcome = LINEAR_MAYBE;
-            part.ops[i].call = 0;
-            part.ops[i].ret = LINEAR_PENDING;
+    copy_subhistory(p, about, &sub);
+    for (size_t i = 0; i < sub.count; i++)
+        if (!p->chosen[sub.ops[i].origin] && linear_op_writes(&sub.ops[i])) {
+            sub.ops[i].outcome = LINEAR_MAYBE;
+            sub.ops[i].call = 0;
+            sub.ops[i].ret = LINEAR_PENDING;
         }
-    bool wrong =
-        part.act_count > 0 &&
-        txns_check(&part, &p->options, &its, NULL, NULL) == LINEAR_NO_ORDER;
+    bool wrong = sub.act_count > 0 && txns_check(&sub, &p->options, &its, NULL,
+                                                 NULL) == LINEAR_NO_ORDER;
     if (wrong) {
-        renumber(&part, p->h, &its);
+        renumber(&sub, p->h, &its);
         *flaw = its;
     }
-    linear_history_release(&part);
+    linear_history_release(&sub);
     return wrong;
 }
 
 // --- Shrinking ---------------------------------------------------------------
 
-static void choose(struct parts *p, const uint32_t *txns, size_t count, bool in)
+static void choose(struct subset *p, const uint32_t *txns, size_t count,
+                   bool in)
 {
     for (size_t i = 0; i < count; i++)
         p->chosen[txns[i]] = in;
 }
 
-static void choose_story(struct parts *p, const struct flaw *f)
+static void choose_story(struct subset *p, const struct flaw *f)
 {
     choose(p, f->txns, f->shown, true);
     for (size_t i = 0; i < f->count && f->kind == FLAW_CYCLE; i++)
@@ -182,7 +182,7 @@ static void choose_story(struct parts *p, const struct flaw *f)
 }
 
 // Drops chosen transactions, latest first, as long as the rest is a violation.
-static void shrink_part(struct parts *p, struct flaw *flaw)
+static void shrink_subset(struct subset *p, struct flaw *flaw)
 {
     int64_t deadline_ms = clock_now_ms() + SHRINK_MS;
     size_t count = 0;
@@ -207,7 +207,7 @@ static void shrink_part(struct parts *p, struct flaw *flaw)
 }
 
 // Lists the chosen transactions in *e. Returns false if not all of them fit.
-static bool list_chosen(const struct parts *p, struct linear_explanation *e)
+static bool list_chosen(const struct subset *p, struct linear_explanation *e)
 {
     size_t count = 0;
     for (size_t t = 0; t < p->h->count; t++) {
@@ -225,22 +225,22 @@ static bool list_chosen(const struct parts *p, struct linear_explanation *e)
 void find_least(const struct linear_history *h, struct flaw *f,
                 const struct linear_options *o, struct linear_explanation *e)
 {
-    struct parts p;
+    struct subset p;
     struct flaw ignored;
-    parts_init(&p, h, o);
+    subset_init(&p, h, o);
     choose_story(&p, f);
     // Recompute the flaw: the subhistory may lack the read that showed *f.
     if (!is_wrong(&p, f, f)) {
         if (!is_wrong(&p, NULL, f))
             memset(p.chosen, true, h->count * sizeof p.chosen[0]);
-        shrink_part(&p, f);
+        shrink_subset(&p, f);
     }
     choose_story(&p, f);
-    copy_part(&p, is_wrong(&p, f, &ignored) ? f : NULL, &e->minimal);
+    copy_subhistory(&p, is_wrong(&p, f, &ignored) ? f : NULL, &e->minimal);
     if (!list_chosen(&p, e)) {
         e->op_count = 0;
         e->excerpt = true;
         *f = (struct flaw){.kind = FLAW_NO_ORDER};
     }
-    parts_release(&p);
+    subset_release(&p);
 }

@@ -84,27 +84,27 @@ static bool read_act(const struct registers *r, const struct event *e,
                      const struct value *list, struct slice *key,
                      struct linear_act *act)
 {
-    struct value parts[3] = {{.type = VALUE_NIL}};
+    struct value fields[3] = {{.type = VALUE_NIL}};
     char shown[INPUT_SHOWN_MAX];
     *act = (struct linear_act){.writes = false};
     if (list->type != VALUE_LIST ||
-        (!registers_split(r, list->text, parts, 3) &&
-         !registers_split(r, list->text, parts, 2)) ||
-        parts[0].type != VALUE_TEXT || parts[1].type != VALUE_TEXT)
+        (!registers_split(r, list->text, fields, 3) &&
+         !registers_split(r, list->text, fields, 2)) ||
+        fields[0].type != VALUE_TEXT || fields[1].type != VALUE_TEXT)
         return input_wrong(r->in, e->at,
                            "the value of a transaction is not [[f key value] "
                            "...]");
-    *key = spelling_of_key(r->in, &parts[1]);
-    struct slice f = word_of(&parts[0]);
-    if (!registers_is_act(&parts[0], &act->writes))
+    *key = spelling_of_key(r->in, &fields[1]);
+    struct slice f = word_of(&fields[0]);
+    if (!registers_is_act(&fields[0], &act->writes))
         return input_wrong(r->in, e->at, "not supported: %s in a transaction",
                            input_show(shown, f));
     if (!act->writes)
-        return set_found(e, r, &parts[2], act);
+        return set_found(e, r, &fields[2], act);
     act->in_list = slice_equal(f, slice_text("append"));
-    act->written = act->in_list ? spelling_of_item(r->in, &parts[2])
-                                : spelling_of_value(r->in, &parts[2]);
-    return parts[2].type == VALUE_TEXT ||
+    act->written = act->in_list ? spelling_of_item(r->in, &fields[2])
+                                : spelling_of_value(r->in, &fields[2]);
+    return fields[2].type == VALUE_TEXT ||
            input_wrong(r->in, e->at, "the value written is not a simple one");
 }
 

@@ -46,14 +46,14 @@ static bool has_other_acts(const struct registers *r, const struct value *list,
     for (uint32_t i = 0; i < op->act_count && list->type == VALUE_LIST; i++) {
         const struct linear_act *called = &h->acts[op->first_act + i];
         struct value act;
-        struct value parts[3];
+        struct value fields[3];
         bool writes;
-        if (!r->style.take(r->in, &rest, &act) || !split(r, &act, parts, 3) ||
-            !registers_is_act(&parts[0], &writes))
+        if (!r->style.take(r->in, &rest, &act) || !split(r, &act, fields, 3) ||
+            !registers_is_act(&fields[0], &writes))
             return false;
         other = other || writes != called->writes ||
-                is_other_text(&parts[1], h->keys.at[called->key]) ||
-                (writes && is_other_text(&parts[2], called->written));
+                is_other_text(&fields[1], h->keys.at[called->key]) ||
+                (writes && is_other_text(&fields[2], called->written));
     }
     return other;
 }

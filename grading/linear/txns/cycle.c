@@ -34,7 +34,7 @@ struct cycles {
     size_t length;
 };
 
-static bool is_left(const struct graph *g, uint32_t txn)
+static bool is_unplaced(const struct graph *g, uint32_t txn)
 {
     return g->waits[txn] != IS_OUT;
 }
@@ -43,65 +43,66 @@ static bool is_left(const struct graph *g, uint32_t txn)
 
 // Finds another unplaced transaction that wrote the version that `act` read, or
 // read the version that `act` replaced.
-static uint32_t left_at(const struct graph *g, uint32_t version, uint32_t act)
+static uint32_t blocker_at(const struct graph *g, uint32_t version,
+                           uint32_t act)
 {
     uint32_t own = g->links[act].txn;
     uint32_t writer = graph_is_first(g, version) ? own : g->links[version].txn;
-    if (writer != own && is_left(g, writer))
+    if (writer != own && is_unplaced(g, writer))
         return writer;
     if (g->links[version].after != act)
         return NONE;
     for (uint32_t r = g->links[version].readers; r != NONE;
          r = g->links[r].next)
-        if (g->links[r].txn != own && is_left(g, g->links[r].txn))
+        if (g->links[r].txn != own && is_unplaced(g, g->links[r].txn))
             return g->links[r].txn;
     return NONE;
 }
 
-static uint32_t left_in_piece(const struct graph *g, uint32_t piece)
+static uint32_t blocker_in_piece(const struct graph *g, uint32_t piece)
 {
     for (uint32_t m = g->pieces[piece].members; m != NONE;
          m = g->member_next[m])
-        if (is_left(g, g->links[m].txn))
+        if (is_unplaced(g, g->links[m].txn))
             return g->links[m].txn;
     return NONE;
 }
 
 // Finds an unplaced member of a piece that the transaction waits for.
-static uint32_t left_before_head(const struct graph *g, uint32_t txn)
+static uint32_t blocker_of_head(const struct graph *g, uint32_t txn)
 {
     for (uint32_t p = 0; p < g->piece_count; p++)
         for (uint32_t w = g->pieces[p].waiting;
              w != NONE && g->pieces[p].left > 0; w = g->waiting[w].next)
             if (g->waiting[w].txn == txn)
-                return left_in_piece(g, p);
+                return blocker_in_piece(g, p);
     return NONE;
 }
 
 // Finds an unplaced transaction that `txn` waits for.
-static uint32_t left_before(const struct graph *g, uint32_t txn)
+static uint32_t blocker_of(const struct graph *g, uint32_t txn)
 {
     const struct linear_op *op = graph_op(g, txn);
     if (g->next_ret < g->ret_count && g->rets[g->next_ret].at < op->call)
         return g->rets[g->next_ret].txn;
     for (uint32_t a = op->first_act; a < op->first_act + op->act_count; a++) {
         uint32_t found = g->links[a].found;
-        uint32_t other = found != NONE ? left_at(g, found, a) : NONE;
+        uint32_t other = found != NONE ? blocker_at(g, found, a) : NONE;
         if (other != NONE)
             return other;
     }
-    return left_before_head(g, txn);
+    return blocker_of_head(g, txn);
 }
 
 // Finds a transaction that lies on a cycle.
 static uint32_t find_start(const struct graph *g)
 {
     uint32_t i = 0;
-    while (!is_left(g, g->calls[i].txn)) // ends: some are unplaced
+    while (!is_unplaced(g, g->calls[i].txn)) // ends: some are unplaced
         i++;
     bool *seen = xcalloc(g->h->count, sizeof seen[0]);
     uint32_t txn = g->calls[i].txn;
-    for (; !seen[txn]; txn = left_before(g, txn)) // ends: each is seen once
+    for (; !seen[txn]; txn = blocker_of(g, txn)) // ends: each is seen once
         seen[txn] = true;
     free(seen);
     return txn;
@@ -111,7 +112,7 @@ static uint32_t find_start(const struct graph *g)
 
 static void reach(struct cycles *c, uint32_t txn, struct step step)
 {
-    if (!is_left(c->g, txn) || c->steps[txn].from != NONE)
+    if (!is_unplaced(c->g, txn) || c->steps[txn].from != NONE)
         return;
     step.from = c->at;
     c->steps[txn] = step;
@@ -212,7 +213,7 @@ void graph_find_cycle(struct graph *g)
         }
         if (best <= 2)
             break;
-        c.start = left_before(g, c.start);
+        c.start = blocker_of(g, c.start);
     }
     if (best == SIZE_MAX)
         g->flaw->kind = FLAW_NO_ORDER;

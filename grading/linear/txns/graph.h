@@ -97,7 +97,7 @@ struct graph {
     size_t waiting_count;
     size_t waiting_room;
 
-    bool going_back; // changes are recorded in `undo`
+    bool logs_undo; // changes are recorded in `undo`
     struct undo *undo;
     size_t undo_count;
     size_t undo_room;
@@ -117,7 +117,7 @@ static inline const struct linear_op *graph_op(const struct graph *g,
 // Prefetches a transaction and an access, if they exist. Always inline: gcc
 // drops calls to a function that does nothing else.
 __attribute__((always_inline)) static inline void
-graph_expect(const struct graph *g, size_t txn, size_t act)
+graph_prefetch(const struct graph *g, size_t txn, size_t act)
 {
     if (txn < g->h->count)
         __builtin_prefetch(&g->h->ops[txn].first_act);
@@ -138,7 +138,7 @@ static inline bool graph_writes(const struct graph *g, uint32_t act)
 void graph_remember(struct graph *g, uint32_t *at);
 static inline void graph_set(struct graph *g, uint32_t *at, uint32_t value)
 {
-    if (g->going_back)
+    if (g->logs_undo)
         graph_remember(g, at);
     *at = value;
 }

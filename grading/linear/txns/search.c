@@ -164,7 +164,7 @@ static void begin_choice(struct search *s)
         s->room = 2 * s->room + 64;
         s->choices = xrealloc(s->choices, s->room * sizeof s->choices[0]);
     }
-    s->g->going_back = true;
+    s->g->logs_undo = true;
     s->choices[s->count++] = (struct choice){.undo_count = s->g->undo_count};
 }
 
@@ -249,7 +249,7 @@ bool graph_search(struct graph *g, const struct linear_options *o, bool once)
     options.max_configs = once ? 0 : options.max_configs;
     enum flaw_kind kind = search(&s, &options);
     g->flaw->kind = once ? FLAW_NONE : kind;
-    g->going_back = false;
+    g->logs_undo = false;
     g->undo_count = 0;
     free(s.choices);
     free(s.sorted);

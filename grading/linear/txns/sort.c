@@ -152,7 +152,7 @@ void graph_place(struct graph *g)
     graph_follow(g, txn, follow, g);
     const struct linear_op *op = graph_op(g, txn);
     for (uint32_t i = 0; i < op->act_count; i++)
-        graph_expect(g, txn + AHEAD, op->first_act + i + ACTS_AHEAD);
+        graph_prefetch(g, txn + AHEAD, op->first_act + i + ACTS_AHEAD);
     for (uint32_t i = 0; i < op->act_count && g->piece_of != NULL; i++)
         leave_piece(g, op->first_act + i);
     pass_time(g);

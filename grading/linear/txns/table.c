@@ -67,7 +67,7 @@ uint32_t table_add(struct table *t, uint32_t act)
                             hash_of(t->acts[act].key, t->acts[act].written));
 }
 
-uint32_t table_expect(const struct table *t, uint32_t key, struct slice value)
+uint32_t table_prefetch(const struct table *t, uint32_t key, struct slice value)
 {
     uint32_t hash = hash_of(key, value);
     __builtin_prefetch(&t->slots[hash & t->mask]);

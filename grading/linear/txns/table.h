@@ -26,7 +26,8 @@ uint32_t table_find(const struct table *t, uint32_t key, struct slice value);
 uint32_t table_add(struct table *t, uint32_t act);
 // Prefetches the slot for a value that will soon be needed. Returns the hash,
 // for the two functions below.
-uint32_t table_expect(const struct table *t, uint32_t key, struct slice value);
+uint32_t table_prefetch(const struct table *t, uint32_t key,
+                        struct slice value);
 uint32_t table_add_hashed(struct table *t, uint32_t act, uint32_t hash);
 uint32_t table_find_hashed(const struct table *t, uint32_t key,
                            struct slice value, uint32_t hash);

@@ -92,10 +92,10 @@ static bool add_writes(struct writers *w)
         }
         if (a < count && acts[a].writes)
             written[a % AHEAD] =
-                table_expect(&w->table, acts[a].key, acts[a].written);
+                table_prefetch(&w->table, acts[a].key, acts[a].written);
         if (a < count && acts[a].seen == LINEAR_SAW_VALUE)
             found[a % LATER] =
-                table_expect(&w->table, acts[a].key, acts[a].found);
+                table_prefetch(&w->table, acts[a].key, acts[a].found);
     }
     return true;
 }
@@ -200,11 +200,11 @@ static bool trace_act(struct writers *w, uint32_t a)
 
 // Prefetches the memory that later accesses will need.
 __attribute__((always_inline)) static inline void
-expect(const struct writers *w, uint32_t act)
+prefetch(const struct writers *w, uint32_t act)
 {
     const struct graph *g = w->g;
     uint32_t soon = act + AHEAD;
-    graph_expect(g, g->links[act].txn + 2 * AHEAD, act + 4 * AHEAD);
+    graph_prefetch(g, g->links[act].txn + 2 * AHEAD, act + 4 * AHEAD);
     if (soon < g->act_count && g->acts[soon].seen == LINEAR_SAW_VALUE &&
         w->sources[soon] != NONE)
         __builtin_prefetch(&g->links[w->sources[soon]], 1);
@@ -216,7 +216,7 @@ static bool trace_txn(struct writers *w, uint32_t txn)
     w->g->txn_count++;
     bool fine = true;
     for (uint32_t i = 0; i < op->act_count && fine; i++) {
-        expect(w, op->first_act + i);
+        prefetch(w, op->first_act + i);
         fine = trace_act(w, op->first_act + i);
     }
     return fine;
