@@ -54,6 +54,7 @@ struct linear_model {
     // it, in any order.
     bool (*step)(void *state, const struct linear_call *call);
     const char *reads; // space-separated names of read-only calls, or NULL;
+                       // listing them speeds up the check
     bool by_client;    // `step` depends on which client calls
 };
 
