@@ -28,20 +28,40 @@ static const Echo__ClerkSaid *say_until_ok(struct cluster *c,
     return end_say(c, client);
 }
 
+#define expect_total(c, name, wanted)                                          \
+    cluster_expect_eq(c, status_of(c, name).total, wanted, "Says run by " name)
+
+static const char *outcome_name(Echo__ClerkSaid__Outcome outcome)
+{
+    const ProtobufCEnumValue *value = protobuf_c_enum_descriptor_get_value(
+        &echo__clerk_said__outcome__descriptor, (int)outcome);
+    return value != NULL ? value->name : "an invalid outcome";
+}
+
+static void expect_outcome(const Echo__ClerkSaid *said,
+                           Echo__ClerkSaid__Outcome wanted)
+{
+    ck_assert_msg(said->outcome == wanted, "Say of %s: expected %s; got %s",
+                  last_client, outcome_name(wanted),
+                  outcome_name(said->outcome));
+}
+
 static void expect_ok(const Echo__ClerkSaid *said, const char *text)
 {
-    ck_assert_int_eq(said->outcome, ECHO__CLERK_SAID__OUTCOME__OK);
-    ck_assert_str_eq(said->text, text);
+    expect_outcome(said, ECHO__CLERK_SAID__OUTCOME__OK);
+    ck_assert_msg(strcmp(said->text, text) == 0,
+                  "Say of %s: expected the text '%s'; got '%s'", last_client,
+                  text, said->text);
 }
 
 static void expect_refused(const Echo__ClerkSaid *said)
 {
-    ck_assert_int_eq(said->outcome, ECHO__CLERK_SAID__OUTCOME__REFUSED);
+    expect_outcome(said, ECHO__CLERK_SAID__OUTCOME__REFUSED);
 }
 
 static void expect_unknown(const Echo__ClerkSaid *said)
 {
-    ck_assert_int_eq(said->outcome, ECHO__CLERK_SAID__OUTCOME__UNKNOWN);
+    expect_outcome(said, ECHO__CLERK_SAID__OUTCOME__UNKNOWN);
 }
 
 static void begin(struct cluster *c)
@@ -57,9 +77,9 @@ static void a_call_is_answered(struct cluster *c)
     begin(c);
     const Echo__ClerkSaid *said = say(c, "c1", "hello", LONG_MS);
     expect_ok(said, "hello");
-    ck_assert_uint_eq(said->executed, 1);
+    cluster_expect_eq(c, said->executed, 1, "`executed` in the reply to c1");
     expect_ok(say(c, "c2", "", LONG_MS), "");
-    ck_assert_uint_eq(status_of(c, "s1").total, 2);
+    expect_total(c, "s1", 2);
 }
 
 static void lost_messages_are_retried(struct cluster *c)
@@ -79,10 +99,10 @@ static void lost_messages_are_retried(struct cluster *c)
     // At least once: that is more than once, for some. (Each runs exactly once
     // with probability 0.6: all of them, never.)
     Echo__StatusReply status = status_of(c, "s1");
-    ck_assert_uint_eq(status.distinct, REQUESTS);
-    ck_assert_uint_gt(status.total, REQUESTS);
-    ck_assert_uint_gt(status.most, 1);
-    ck_assert_uint_ge(attempts, status.total);
+    cluster_expect_eq(c, status.distinct, REQUESTS, "distinct Says run by s1");
+    cluster_expect_ge(c, status.total, REQUESTS + 1, "Says run by s1");
+    cluster_expect_ge(c, status.most, 2, "runs of s1's most repeated Say");
+    cluster_expect_le(c, status.total, attempts, "Says run by s1");
 }
 
 static void a_lost_request_did_not_run(struct cluster *c)
@@ -92,7 +112,7 @@ static void a_lost_request_did_not_run(struct cluster *c)
                                              .method = "Echo.Say",
                                              .lose_request_percent = 100});
     expect_unknown(say(c, "c1", "lost", SHORT_MS));
-    ck_assert_uint_eq(status_of(c, "s1").total, 0);
+    expect_total(c, "s1", 0);
     cluster_clear(c);
     expect_ok(say(c, "c1", "found", LONG_MS), "found");
 }
@@ -105,7 +125,7 @@ static void a_lost_reply_hides_that_it_ran(struct cluster *c)
                                              .method = "Echo.Say",
                                              .lose_reply_percent = 100});
     expect_unknown(say(c, "c1", "lost", SHORT_MS));
-    ck_assert_uint_eq(status_of(c, "s1").total, 1);
+    expect_total(c, "s1", 1);
     expect_ok(say(c, "c2", "not mine", LONG_MS), "not mine");
 }
 
@@ -117,7 +137,7 @@ static void a_late_request_runs_after_its_deadline(struct cluster *c)
                                              .late_percent = 100,
                                              .late_ticks = 20});
     expect_unknown(say(c, "c1", "late", SHORT_MS));
-    ck_assert_uint_eq(status_of(c, "s1").total, 0);
+    expect_total(c, "s1", 0);
     eventually(c, status_of(c, "s1").total == 1, SOON,
                "s1 has executed one request");
 }
@@ -156,10 +176,10 @@ static void crash_before_the_reply(struct cluster *c, enum cluster_disk disk,
     expect_unknown(say(c, "c1", "two", LONG_MS));
     cluster_expect_crash(c, "s1", SOON);
     cluster_restart(c, "s1", disk);
-    ck_assert_uint_eq(status_of(c, "s1").total, remembered);
+    expect_total(c, "s1", remembered);
     const Echo__ClerkSaid *said = say(c, "c1", "three", LONG_MS);
     expect_ok(said, "three");
-    ck_assert_uint_eq(said->total, remembered + 1);
+    cluster_expect_eq(c, said->total, remembered + 1, "`total` in s1's reply");
 }
 
 static void a_disk_survives_its_server(struct cluster *c)
@@ -180,7 +200,7 @@ static void a_crash_before_a_put_loses_its_value(struct cluster *c)
     expect_unknown(say(c, "c1", "two", LONG_MS));
     cluster_expect_crash(c, "s1", SOON);
     cluster_restart(c, "s1", DISK_KEPT);
-    ck_assert_uint_eq(status_of(c, "s1").total, 1);
+    expect_total(c, "s1", 1);
 }
 
 static void a_held_reply_comes_after_its_release(struct cluster *c)
@@ -190,9 +210,10 @@ static void a_held_reply_comes_after_its_release(struct cluster *c)
     begin_say(c, "c1", "held", LONG_MS, false);
     eventually(c, cluster_is_held(c, "s1"), SOON,
                "s1 comes to the point where the test holds it");
-    ck_assert_uint_eq(status_of(c, "s1").total, 1); // it has run
+    expect_total(c, "s1", 1); // it has run
     expect_ok(say(c, "c2", "passes", LONG_MS), "passes");
-    ck_assert_int_eq(client_result(c, "c1", NULL), CLIENT_RUNNING);
+    ck_assert_msg(client_result(c, "c1", NULL) == CLIENT_RUNNING,
+                  "the Say of c1 ended before s1 replied");
     cluster_release(c, "s1");
     expect_ok(end_say(c, "c1"), "held");
 }
@@ -203,7 +224,7 @@ static void a_silent_partition_leaves_it_unknown(struct cluster *c)
     cluster_partition(c, "c1", "s1", CUT_SILENT);
     expect_unknown(say(c, "c1", "cut off", SHORT_MS));
     expect_ok(say(c, "c2", "not cut off", LONG_MS), "not cut off");
-    ck_assert_uint_eq(status_of(c, "s1").total, 1);
+    expect_total(c, "s1", 1);
     cluster_heal(c);
     expect_ok(say(c, "c1", "healed", LONG_MS), "healed");
 }
@@ -233,7 +254,7 @@ static void a_deleted_socket_refuses(struct cluster *c)
     expect_ok(say(c, "c1", "found", LONG_MS), "found");
     cluster_delete_socket(c, "s1");
     expect_refused(say(c, "c1", "gone", LONG_MS));
-    ck_assert_uint_eq(status_of(c, "s1").total, 1); // it lives
+    expect_total(c, "s1", 1); // it lives
 }
 
 static void a_hidden_socket_refuses_until_shown(struct cluster *c)
@@ -261,8 +282,8 @@ static void a_call_goes_to_the_named_server(struct cluster *c)
     cluster_start(c, "s2", "server");
     cluster_start_clerks(c, "c3", "--server s2");
     expect_ok(say(c, "c3", "to s2", LONG_MS), "to s2");
-    ck_assert_uint_eq(status_of(c, "s1").total, 0);
-    ck_assert_uint_eq(status_of(c, "s2").total, 1);
+    expect_total(c, "s1", 0);
+    expect_total(c, "s2", 1);
 }
 
 static void a_dead_server_may_be_silent(struct cluster *c)
@@ -279,10 +300,12 @@ static void a_call_is_one_request(struct cluster *c)
     for (int i = 0; i < 10; i++)
         expect_ok(say(c, "c1", "count me", LONG_MS), "count me");
     struct cluster_count sent = cluster_sent(c, "c1", "s1", "Echo.Say");
-    ck_assert_uint_eq(sent.calls, 10);
-    ck_assert_uint_lt(sent.bytes, 10 * 200);
-    ck_assert_uint_eq(cluster_ran(c, "c1", "s1", "Echo.Say"), 10);
-    ck_assert_uint_eq(cluster_sent(c, NULL, NULL, NULL).calls, 10);
+    cluster_expect_eq(c, sent.calls, 10, "Say calls from c1 to s1");
+    cluster_expect_le(c, sent.bytes, 10 * 200 - 1, "bytes of c1's Say calls");
+    cluster_expect_eq(c, cluster_ran(c, "c1", "s1", "Echo.Say"), 10,
+                      "Say handlers that s1 ran for c1");
+    cluster_expect_eq(c, cluster_sent(c, NULL, NULL, NULL).calls, 10,
+                      "calls of all nodes");
 }
 
 static void a_dead_client_leaves_it_unknown(struct cluster *c)
@@ -293,7 +316,8 @@ static void a_dead_client_leaves_it_unknown(struct cluster *c)
     eventually(c, cluster_is_held(c, "s1"), SOON,
                "s1 comes to the point where the test holds it");
     cluster_kill(c, "c1");
-    ck_assert_int_eq(client_wait(c, "c1", SOON), CLIENT_UNKNOWN);
+    ck_assert_msg(client_wait(c, "c1", SOON) == CLIENT_UNKNOWN,
+                  "c1 was killed, but the outcome of its Say is not unknown");
     cluster_release(c, "s1");
     eventually(c, status_of(c, "s1").total == 1, SOON,
                "s1 has executed one request");

@@ -19,6 +19,7 @@ void begin_with_disk(struct cluster *c);
 void begin_say(struct cluster *c, const char *client, const char *text,
                uint32_t timeout_ms, bool again);
 const Echo__ClerkSaid *end_say(struct cluster *c, const char *client);
+extern const char *last_client; // passed to end_say, for failure messages
 
 // What the server has counted, asked at its control server.
 Echo__StatusReply status_of(struct cluster *c, const char *name);

@@ -13,6 +13,8 @@ static const struct cluster_role roles[] = {
 const struct cluster_lab lab0 = {"lab0", "lab0", roles,
                                  "anything may happen to an echo server"};
 
+const char *last_client;
+
 void begin_with_disk(struct cluster *c)
 {
     cluster_start(c, "s1", "server --disk disk/s1");
@@ -33,7 +35,9 @@ void begin_say(struct cluster *c, const char *client, const char *text,
 const Echo__ClerkSaid *end_say(struct cluster *c, const char *client)
 {
     const ProtobufCMessage *reply = NULL;
-    ck_assert_int_eq(client_wait(c, client, 2 * SOON), CLIENT_OK);
+    last_client = client;
+    if (client_wait(c, client, 2 * SOON) != CLIENT_OK)
+        cluster_fail_waiting(c, "the Say of %s does not return", client);
     client_result(c, client, &reply);
     return (const Echo__ClerkSaid *)reply;
 }
@@ -46,7 +50,7 @@ Echo__StatusReply status_of(struct cluster *c, const char *name)
     struct rpc_answer answer;
     enum rpc_outcome outcome =
         cluster_ask(c, name, &method, &request.base, &answer);
-    ck_assert_int_eq(outcome, RPC_OK);
+    ck_assert_msg(outcome == RPC_OK, "%s does not answer Status", name);
     Echo__StatusReply status = *(const Echo__StatusReply *)answer.reply;
     rpc_answer_release(&answer);
     return status;

@@ -97,7 +97,7 @@ static Mr__StatusReply status(struct cluster *c)
     struct rpc_answer answer;
     enum rpc_outcome outcome =
         cluster_ask(c, "master", &method, &request.base, &answer);
-    ck_assert_int_eq(outcome, RPC_OK);
+    ck_assert_msg(outcome == RPC_OK, "the master does not answer Status");
     Mr__StatusReply s = *(const Mr__StatusReply *)answer.reply;
     s.failure = (ProtobufCBinaryData){0};
     rpc_answer_release(&answer);
@@ -156,13 +156,13 @@ static void add_long_lines(const char *name)
 {
     static const int times[] = {38, 7, 120, 38};
     FILE *file = fopen(name, "ae");
-    ck_assert_ptr_nonnull(file);
+    ck_assert_msg(file != NULL, "the test cannot open %s", name);
     for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
         for (int left = times[i]; left > 0; left--)
             fputs("often ", file);
         fputc('\n', file);
     }
-    ck_assert_int_eq(fclose(file), 0);
+    ck_assert_msg(fclose(file) == 0, "the test cannot write %s", name);
 }
 
 static void words_are_counted_over_all_splits(struct cluster *c)
@@ -348,8 +348,9 @@ static void expect_task_at_once(struct cluster *c)
     cluster_clear(c);
     uint64_t before = cluster_ran(c, "w1", "master", "Master.RequestTask");
     await_held(c, "w1");
-    ck_assert_uint_le(cluster_ran(c, "w1", "master", "Master.RequestTask"),
-                      before + 2);
+    cluster_expect_le(
+        c, cluster_ran(c, "w1", "master", "Master.RequestTask") - before, 2,
+        "RequestTask calls of w1 until it gets a task");
     cluster_pause(c, "w1"); // until the test has set its next hold
     cluster_release(c, "w1");
 }
@@ -425,7 +426,8 @@ static void each_task_is_done_once(struct cluster *c)
     cluster_release(c, "w1");
     eventually(c, reports(c, "w1") > 0, SOON, "w1 reports its task");
     expect_done(c);
-    ck_assert_uint_eq(reports(c, NULL), maps + REDUCES);
+    cluster_expect_eq(c, reports(c, NULL), maps + REDUCES,
+                      "task reports of all workers");
 }
 
 // Why the job has failed, copied into `text`; "": it has not.
@@ -435,8 +437,9 @@ static void read_failure(struct cluster *c, char *text, size_t size)
                                              "Status"};
     Mr__StatusRequest request = MR__STATUS_REQUEST__INIT;
     struct rpc_answer answer;
-    ck_assert_int_eq(cluster_ask(c, "master", &method, &request.base, &answer),
-                     RPC_OK);
+    ck_assert_msg(cluster_ask(c, "master", &method, &request.base, &answer) ==
+                      RPC_OK,
+                  "the master does not answer Status");
     const Mr__StatusReply *s = (const Mr__StatusReply *)answer.reply;
     snprintf(text, size, "%.*s", (int)s->failure.len,
              (const char *)s->failure.data);
@@ -456,7 +459,7 @@ static void a_job_that_cannot_be_done_fails(struct cluster *c)
     cluster_hold_at(c, "w2", CRASH_OUTFILE_BEGIN, "map-00000", 1);
     start_workers(c, "w2");
     await_held(c, "w2");
-    ck_assert_int_eq(remove(inputs[1]), 0);
+    ck_assert_msg(remove(inputs[1]) == 0, "the test cannot remove %s", name);
     start_workers(c, "w1");
     eventually(c, has_failed(c) || maps_left(c) == 1, SOON,
                "w1 has tried all map tasks but one");
@@ -468,7 +471,9 @@ static void a_job_that_cannot_be_done_fails(struct cluster *c)
     snprintf(wanted, sizeof wanted, "w1: cannot read input file %s: not found",
              name);
     const char *at = strstr(why, "w1: ");
-    ck_assert_str_eq(at == NULL ? why : at, wanted);
+    ck_assert_msg(at != NULL && strcmp(at, wanted) == 0,
+                  "the failure in the master's Status: expected '%s'; got '%s'",
+                  wanted, why);
     cluster_release(c, "w2");
     cluster_expect_exit(c, "master", FAILED, SOON);
     cluster_expect_exit(c, "w1", 0, SOON);
@@ -491,7 +496,9 @@ static void expect_answers_while_idle(struct cluster *c)
         int64_t took_ms = clock_now_ms() - begun_ms;
         fastest_ms = took_ms < fastest_ms ? took_ms : fastest_ms;
     }
-    ck_assert_int_lt(fastest_ms, LONG_MS);
+    cluster_expect_le(
+        c, fastest_ms, LONG_MS - 1,
+        "ms of the master's fastest Status while a worker is idle");
 }
 
 // Several wait, and the end of one's request must not end the wait of another.
@@ -719,7 +726,8 @@ static void a_slow_worker_does_not_delay_the_job(struct cluster *c)
     uint64_t before = reports(c, "w1");
     cluster_release(c, "w1");
     expect_done(c);
-    ck_assert_uint_eq(reports(c, "w1"), before);
+    cluster_expect_eq(c, reports(c, "w1") - before, 0,
+                      "reports of w1 for a task that is no longer wanted");
     cluster_expect_exit(c, "w2", 0, SOON);
 }
 
@@ -739,7 +747,8 @@ static void a_living_worker_keeps_its_task(struct cluster *c)
     cluster_expect_crash(c, "w1", SOON); // it lives no more, and loses its task
     start_workers(c, "w2");
     expect_done(c);
-    ck_assert_uint_eq(reports(c, NULL), maps + REDUCES);
+    cluster_expect_eq(c, reports(c, NULL), maps + REDUCES,
+                      "task reports of all workers");
 }
 
 // Returns when a request of w2 has waited at the master for most of HOLD_MS.

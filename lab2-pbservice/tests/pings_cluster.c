@@ -7,7 +7,7 @@
 
 static struct seen seen_of(const Pb__View *view)
 {
-    ck_assert_ptr_nonnull(view);
+    ck_assert_msg(view != NULL, "the view service's reply to Ping has no view");
     struct seen seen = {.number = view->number};
     strncpy(seen.primary, view->primary, sizeof seen.primary - 1);
     strncpy(seen.backup, view->backup, sizeof seen.backup - 1);

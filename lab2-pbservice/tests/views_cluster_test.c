@@ -148,8 +148,10 @@ static void a_restarted_primary_is_replaced_at_once(struct cluster *c)
     begin_with_two(c);
     ping(c, "k1", 0); // it restarts within a tick
     struct seen now = get_view(c, "watch");
-    ck_assert_uint_eq(now.number, 3);
-    ck_assert_str_eq(now.primary, "k2");
+    cluster_expect_eq(c, now.number, 3, "the view number after k1 pings 0");
+    ck_assert_msg(strcmp(now.primary, "k2") == 0,
+                  "after k1 pings 0: expected primary k2; got '%s'",
+                  now.primary);
 }
 
 static void a_restarted_backup_loses_its_role(struct cluster *c)
@@ -170,7 +172,8 @@ static void a_late_ping_0_is_ignored(struct cluster *c)
                                              .late_percent = 100,
                                              .late_ticks = 2 * DEAD});
     begin_ping(c, "k1", 0);
-    ck_assert_int_eq(client_wait(c, "k1", SOON), CLIENT_UNKNOWN);
+    ck_assert_msg(client_wait(c, "k1", SOON) == CLIENT_UNKNOWN,
+                  "the Ping of k1 was delayed, but did not time out");
     cluster_clear(c);
     ping(c, "k1", 0);
     never(c, !comes(c, PINGS({"k1", 1}), 1, "k1", ""), 3 * DEAD,
@@ -219,7 +222,9 @@ static void an_empty_server_never_becomes_primary(struct cluster *c)
     begin_ping(c, "k1", 0);
     end_ping(c, "k1");
     struct seen now = get_view(c, "watch");
-    ck_assert_str_eq(now.primary, "k2");
+    ck_assert_msg(strcmp(now.primary, "k2") == 0,
+                  "after k1 pings 0: expected primary k2; got '%s'",
+                  now.primary);
     ping(c, "k2", 0); // before it acknowledges view 3
     never(c, strcmp(ping(c, "k3", now.number).primary, "k2") != 0, LONG,
           "k3, which has no data, becomes primary");

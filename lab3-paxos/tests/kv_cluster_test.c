@@ -151,7 +151,8 @@ static void sixteen_clients_with_large_values(struct cluster *c)
     for (size_t k = 0; k < CLIENTS; k++) {
         kv_begin_get(c, "c2", sixteen[k]);
         const Kv__Answer *answer = kv_done(c, "c2");
-        ck_assert_uint_eq(answer->value.len, SIZE - k);
+        cluster_expect_eq(c, answer->value.len, SIZE - k,
+                          "bytes in c2's Get of '%s'", sixteen[k]);
     }
     free(value);
 }
@@ -744,13 +745,13 @@ static void one_answer_is_kept_for_each_client(struct cluster *c)
     begin(c);
     for (int i = 0; i < 4 * MANY; i++)
         kv_append(c, i % 2 == 0 ? "c1" : "c2", "a", "x");
-    ck_assert_uint_le(server_status(c, "s1").sessions, 3);
-    ck_assert_uint_le(server_status(c, "s2").sessions, 3);
-    ck_assert_uint_le(server_status(c, "s3").sessions, 3);
-    ck_assert_uint_ge(server_status(c, "s1").sessions, 2);
+    cluster_expect_le(c, server_status(c, "s1").sessions, 3, "sessions at s1");
+    cluster_expect_le(c, server_status(c, "s2").sessions, 3, "sessions at s2");
+    cluster_expect_le(c, server_status(c, "s3").sessions, 3, "sessions at s3");
+    cluster_expect_ge(c, server_status(c, "s1").sessions, 2, "sessions at s1");
     cluster_kill(c, "s1");
     kv_append(c, "c1", "a", "y"); // its session is at the others as well
-    ck_assert_uint_le(server_status(c, "s2").sessions, 3);
+    cluster_expect_le(c, server_status(c, "s2").sessions, 3, "sessions at s2");
 }
 
 // --- What it costs ---------------------------------------------------------
@@ -787,10 +788,14 @@ static void a_put_takes_two_rounds_of_messages(struct cluster *c)
     for (int i = 0; i < MANY; i++)
         kv_put(c, "c1", "a", "1");
     await_decisions(c, MANY + 1);
-    ck_assert_uint_eq(calls_of(c, "KeyValue.Put") - puts, MANY);
-    ck_assert_uint_le(calls_of(c, "Paxos.Prepare") - prepares, 2 * MANY);
-    ck_assert_uint_le(calls_of(c, "Paxos.Accept") - accepts, 2 * MANY);
-    ck_assert_uint_le(calls_of(c, "Paxos.Decide"), 2 * (MANY + 1));
+    cluster_expect_eq(c, calls_of(c, "KeyValue.Put") - puts, MANY,
+                      "Put calls of c1 for %d Puts", MANY);
+    cluster_expect_le(c, calls_of(c, "Paxos.Prepare") - prepares, 2 * MANY,
+                      "Prepare calls of all servers for %d Puts", MANY);
+    cluster_expect_le(c, calls_of(c, "Paxos.Accept") - accepts, 2 * MANY,
+                      "Accept calls of all servers for %d Puts", MANY);
+    cluster_expect_le(c, calls_of(c, "Paxos.Decide"), 2 * (MANY + 1),
+                      "Decide calls of all servers for %d Puts", MANY + 1);
     expect_without_s1(c, "a", "1");
 }
 
@@ -830,8 +835,9 @@ static void many_operations_share_a_slot(struct cluster *c)
     }
     // Each slot takes two Accepts, whichever server proposes for it.
     uint64_t slots = (calls_of(c, "Paxos.Accept") - before) / 2;
-    ck_assert_uint_gt(slots, 0);
-    ck_assert_uint_le(4 * slots, CLIENTS * MANY); // 0.25 an operation
+    cluster_expect_ge(c, slots, 1, "log slots, at two Accept calls each");
+    cluster_expect_le(c, slots, CLIENTS * MANY / 4,
+                      "log slots for %d concurrent Puts", CLIENTS * MANY);
 }
 
 // Each other server gets a value at most twice, in Accept and in Decide, and
@@ -852,11 +858,13 @@ static void a_value_is_sent_twice(struct cluster *c)
     }
     free(value);
     uint64_t bytes = cluster_sent(c, NULL, NULL, NULL).bytes - before;
-    ck_assert_uint_le(bytes, VALUES * (5 * SIZE + 5000)); // 1 from the client
+    cluster_expect_le(c, bytes, VALUES * (5 * SIZE + 5000),
+                      "bytes of all calls for %d Puts of %d bytes", VALUES,
+                      SIZE);
     cluster_kill(c, "s1");
     kv_begin_get(c, "c2", "a");
     const Kv__Answer *answer = kv_done(c, "c2");
-    ck_assert_uint_eq(answer->value.len, SIZE);
+    cluster_expect_eq(c, answer->value.len, SIZE, "bytes in c2's Get of 'a'");
 }
 
 static void idle_servers_send_nothing(struct cluster *c)
@@ -871,7 +879,8 @@ static void idle_servers_send_nothing(struct cluster *c)
     never(c, false, WHILE / 2); // messages under way arrive
     uint64_t before = cluster_sent(c, NULL, NULL, NULL).calls;
     never(c, false, 2 * WHILE);
-    ck_assert_uint_eq(cluster_sent(c, NULL, NULL, NULL).calls, before);
+    cluster_expect_eq(c, cluster_sent(c, NULL, NULL, NULL).calls - before, 0,
+                      "calls of idle servers");
     expect_without_s1(c, "a", "2");
 }
 

@@ -57,7 +57,7 @@ static void all_propose_different_values(struct cluster *c)
 static void instances_start_in_any_order(struct cluster *c)
 {
     struct peers *p = peers_begin(c, 3);
-    ck_assert_int_eq(peers_max(p, "s1"), -1);
+    cluster_expect_eq(c, peers_max(p, "s1"), -1, "Max at s1");
     peers_start(p, "s1", 7, "7");
     peers_start(p, "s1", 6, "6");
     peers_start(p, "s2", 5, "5");
@@ -69,7 +69,8 @@ static void instances_start_in_any_order(struct cluster *c)
     peers_expect_fate(p, "s1", 2, FATE_PENDING);
     peers_expect_fate(p, "s1 s2 s3", 100, FATE_PENDING); // a mere question
     for (unsigned k = 0; k < 3; k++)
-        ck_assert_int_eq(peers_max(p, peer_name(k)), 7);
+        cluster_expect_eq(c, peers_max(p, peer_name(k)), 7, "Max at s%u",
+                          k + 1);
     peers_end(p);
 }
 
@@ -118,7 +119,7 @@ static void start_returns_at_once(struct cluster *c)
     for (int64_t i = 0; i < 2 * MANY; i++)
         peers_start(p, "s1", i, i == 1 ? "" : "first"); // each returns at once
     peers_expect_fate(p, "s1", 0, FATE_PENDING);
-    ck_assert_int_eq(peers_max(p, "s1"), 2 * MANY - 1);
+    cluster_expect_eq(c, peers_max(p, "s1"), 2 * MANY - 1, "Max at s1");
     peers_start(p, "s1", 0, "second"); // these change nothing
     peers_start(p, "s1", 1, "second");
     cluster_heal(c);
@@ -159,7 +160,8 @@ static void expect_a_wait_to_go_on(struct cluster *c, struct peers *p)
                                              .delay_max_ticks = 3});
     peers_start(p, "s2", 7, "another");
     int64_t begun_ms = clock_now_ms();
-    ck_assert_int_eq(peers_wait(p, "s2", 8, WHILE / 2), FATE_PENDING);
+    ck_assert_msg(peers_wait(p, "s2", 8, WHILE / 2) == FATE_PENDING,
+                  "Wait at s2 for the unstarted instance 8 is not PENDING");
     if (clock_now_ms() - begun_ms < (WHILE / 2 - 1) * cluster_tick_ms())
         cluster_fail(c, "s2 waits for instance 8 and learns the value of "
                         "instance 7: paxos_wait returns before its deadline");
@@ -178,10 +180,13 @@ static void propose_waits_for_the_decision(struct cluster *c)
     peers_decide(p, "s3", 1, "d", SOON); // both at the same peer
 
     uint64_t before = cluster_sent(c, "s2", NULL, NULL).calls;
-    ck_assert_int_eq(peers_wait(p, "s2", 2, 4), FATE_PENDING);
-    ck_assert_uint_eq(cluster_sent(c, "s2", NULL, NULL).calls, before);
+    ck_assert_msg(peers_wait(p, "s2", 2, 4) == FATE_PENDING,
+                  "Wait at s2 for the unstarted instance 2 is not PENDING");
+    cluster_expect_eq(c, cluster_sent(c, "s2", NULL, NULL).calls - before, 0,
+                      "calls of s2 during a Wait");
     peers_start(p, "s1", 2, "e");
-    ck_assert_int_eq(peers_wait(p, "s2", 2, SOON), FATE_DECIDED);
+    ck_assert_msg(peers_wait(p, "s2", 2, SOON) == FATE_DECIDED,
+                  "s1 started instance 2, but Wait at s2 is not DECIDED");
     expect_others_to_take_over(c, p, 3);
     expect_a_wait_to_go_on(c, p);
     peers_begin_wait(p, "s2", 9, 100 * SOON); // until s2 is stopped
@@ -239,8 +244,9 @@ static void propose_ends_at_its_deadline(struct cluster *c)
     int64_t begun_ms = clock_now_ms();
     peers_fail_to_decide(p, "s1", 0, "a", WHILE / 4);
     peers_fail_to_decide(p, "s1", 0, "b", WHILE / 4);
-    ck_assert_int_lt(clock_now_ms() - begun_ms,
-                     3 * WHILE / 2 * cluster_tick_ms());
+    cluster_expect_le(c, clock_now_ms() - begun_ms,
+                      3 * WHILE / 2 * cluster_tick_ms() - 1,
+                      "ms until two Proposes at s1 time out");
     peers_expect_fate(p, "s1", 0, FATE_PENDING);
     cluster_heal(c);
     peers_decide(p, "s1", 0, "c", SOON); // and nothing is stuck
@@ -255,7 +261,8 @@ static void propose_ends_at_its_deadline(struct cluster *c)
     cluster_clear(c);
     uint64_t before = cluster_sent(c, NULL, NULL, NULL).calls;
     peers_expect_none(p, "s1 s2 s3", 1, WHILE / 2);
-    ck_assert_uint_eq(cluster_sent(c, NULL, NULL, NULL).calls, before);
+    cluster_expect_eq(c, cluster_sent(c, NULL, NULL, NULL).calls - before, 0,
+                      "calls after the Propose at s1 has timed out");
     peers_end(p);
 }
 

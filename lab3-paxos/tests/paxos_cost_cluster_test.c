@@ -29,6 +29,11 @@ static uint64_t bytes(struct cluster *c, const char *method)
     return cluster_sent(c, NULL, NULL, method).bytes;
 }
 
+#define expect_calls(c, method, most)                                          \
+    cluster_expect_le(c, calls(c, method), most, method " calls of all peers")
+#define expect_bytes(c, method, most)                                          \
+    cluster_expect_le(c, bytes(c, method), most, method " bytes of all peers")
+
 // Two threads of a peer propose for the same instance. On a busy machine a
 // round may end before the second thread begins, so this is tried many times.
 static void expect_one_round_at_a_time(struct cluster *c, struct peers *p)
@@ -84,13 +89,15 @@ static void three_small_messages_to_each_peer(struct cluster *c)
         bytes_of[i] = bytes(c, NULL) - before;
         before += bytes_of[i];
     }
-    ck_assert_uint_le(calls(c, "Paxos.Prepare"), MANY * PEERS);
-    ck_assert_uint_le(calls(c, "Paxos.Accept"), MANY * PEERS);
-    ck_assert_uint_le(calls(c, "Paxos.Decide"), MANY * PEERS);
-    ck_assert_uint_le(calls(c, NULL), 3 * MANY * PEERS);
+    expect_calls(c, "Paxos.Prepare", MANY * PEERS);
+    expect_calls(c, "Paxos.Accept", MANY * PEERS);
+    expect_calls(c, "Paxos.Decide", MANY * PEERS);
+    cluster_expect_le(c, calls(c, NULL), 3 * MANY * PEERS,
+                      "calls of all peers");
     for (unsigned k = 0; k < PEERS; k++) // a peer calls its acceptor directly
-        ck_assert_uint_eq(
-            cluster_sent(c, peer_name(k), peer_name(k), NULL).calls, 0);
+        cluster_expect_eq(
+            c, cluster_sent(c, peer_name(k), peer_name(k), NULL).calls, 0,
+            "calls from s%u to itself", k + 1);
     expect_no_growth(bytes_of);
     expect_one_round_at_a_time(c, p);
     peers_end(p);
@@ -106,10 +113,10 @@ static void no_messages_when_all_is_decided(struct cluster *c)
     never(c, false, WHILE / 4); // the last messages arrive
     uint64_t before = calls(c, NULL);
     never(c, false, WHILE);
-    ck_assert_uint_eq(calls(c, NULL), before);
+    cluster_expect_eq(c, calls(c, NULL) - before, 0, "calls of idle peers");
     peers_done(p, "s1 s2 s3", SERIAL - 1);
     never(c, false, WHILE / 4);
-    ck_assert_uint_eq(calls(c, NULL), before);
+    cluster_expect_eq(c, calls(c, NULL) - before, 0, "calls caused by Done");
     peers_end(p);
 }
 
@@ -133,8 +140,10 @@ static void expect_time_for_large(struct cluster *c, struct peers *p)
     peers_start_value(p, "s1", SERIAL, slice_of(value, LARGE));
     peers_await(p, "s1", SERIAL, SOON);
     free(value);
-    ck_assert_uint_eq(calls(c, "Paxos.Accept"), before + 2);
-    ck_assert_uint_eq(calls(c, "Paxos.Prepare"), prepares + 2);
+    cluster_expect_eq(c, calls(c, "Paxos.Accept") - before, 2,
+                      "Accept calls of s1 for a large value");
+    cluster_expect_eq(c, calls(c, "Paxos.Prepare") - prepares, 2,
+                      "Prepare calls of s1 for a large value");
 }
 
 // The same for an adopted value: s1 has crashed and left a large one at s2,
@@ -157,8 +166,10 @@ static void expect_time_for_inherited(struct cluster *c, struct peers *p)
     delay(c, "Paxos.Accept");
     peers_start(p, "s2", INSTANCE, "small");
     peers_await(p, "s2", INSTANCE, SOON);
-    ck_assert_uint_eq(calls(c, "Paxos.Prepare"), prepares + 1);
-    ck_assert_uint_eq(calls(c, "Paxos.Accept"), accepts + 1);
+    cluster_expect_eq(c, calls(c, "Paxos.Prepare") - prepares, 1,
+                      "Prepare calls of s2 for an adopted large value");
+    cluster_expect_eq(c, calls(c, "Paxos.Accept") - accepts, 1,
+                      "Accept calls of s2 for an adopted large value");
 }
 
 static void a_value_is_sent_to_each_peer_twice(struct cluster *c)
@@ -171,9 +182,9 @@ static void a_value_is_sent_to_each_peer_twice(struct cluster *c)
         peers_await(p, "s1 s2 s3", i, SOON);
     }
     free(value);
-    ck_assert_uint_le(bytes(c, "Paxos.Prepare"), SERIAL * 2 * HEAD);
-    ck_assert_uint_le(bytes(c, "Paxos.Accept"), SERIAL * 2 * (SIZE + HEAD));
-    ck_assert_uint_le(bytes(c, "Paxos.Decide"), SERIAL * 2 * (SIZE + HEAD));
+    expect_bytes(c, "Paxos.Prepare", SERIAL * 2 * HEAD);
+    expect_bytes(c, "Paxos.Accept", SERIAL * 2 * (SIZE + HEAD));
+    expect_bytes(c, "Paxos.Decide", SERIAL * 2 * (SIZE + HEAD));
     expect_time_for_large(c, p);
     expect_time_for_inherited(c, p);
     peers_end(p);

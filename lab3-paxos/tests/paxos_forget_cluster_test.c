@@ -43,7 +43,8 @@ static void min_waits_for_all_peers(struct cluster *c)
 {
     struct peers *p = peers_begin(c, 3);
     for (unsigned k = 0; k < 3; k++)
-        ck_assert_int_eq(peers_min(p, peer_name(k)), 0);
+        cluster_expect_eq(c, peers_min(p, peer_name(k)), 0, "Min at s%u",
+                          k + 1);
     for (int64_t i = 0; i < 3; i++)
         agree(c, p, "s1", i);
     peers_done(p, "s1 s2", 1);
@@ -195,8 +196,9 @@ static void forgotten_instances_stay_forgotten(struct cluster *c)
         peers_expect_fate(p, all, i, FATE_FORGOTTEN);
     peers_expect_fate(p, all, 5, FATE_DECIDED);
     for (unsigned k = 0; k < 3; k++)
-        ck_assert(
-            !peers_start_bytes(p, peer_name(k), 2, slice_text("revived")));
+        ck_assert_msg(
+            !peers_start_bytes(p, peer_name(k), 2, slice_text("revived")),
+            "Start at s%u accepts the forgotten instance 2", k + 1);
     expect_no_wait(c, p, 2);
     peers_expect_fate(p, all, 2, FATE_FORGOTTEN);
 
@@ -204,9 +206,11 @@ static void forgotten_instances_stay_forgotten(struct cluster *c)
     uint64_t before = peers_status(p, "s1").instances;
     probe_expect(p, probe_prepare(p, "s1", 3, ballot), FORGOTTEN);
     probe_expect(p, probe_accept(p, "s1", 3, ballot, "late"), FORGOTTEN);
-    ck_assert_ptr_nonnull(probe_decide(p, "s1", 3, "late"));
-    ck_assert_uint_eq(peers_status(p, "s1").instances, before);
-    ck_assert_int_eq(peers_max(p, "s1"), 6);
+    ck_assert_msg(probe_decide(p, "s1", 3, "late") != NULL,
+                  "s1 does not answer a Decide of the forgotten instance 3");
+    cluster_expect_eq(c, peers_status(p, "s1").instances, before,
+                      "instances at s1 after calls for a forgotten one");
+    cluster_expect_eq(c, peers_max(p, "s1"), 6, "Max at s1");
     never(c, peers_know(p, all, 2) + peers_know(p, all, 3) != 0, WHILE / 4,
           "a peer knows a value of a forgotten instance");
     expect_a_wait_to_end(c, p);
@@ -232,7 +236,8 @@ static void max_never_falls(struct cluster *c)
     eventually(c, min_is(p, "s1", "s2", "s3", 21), SOON,
                "Min is %d at s1, s2 and s3", 21);
     for (unsigned k = 0; k < 3; k++)
-        ck_assert_int_eq(peers_max(p, peer_name(k)), 20);
+        cluster_expect_eq(c, peers_max(p, peer_name(k)), 20, "Max at s%u",
+                          k + 1);
     peers_end(p);
 }
 
@@ -250,7 +255,7 @@ static void a_late_proposer_forgets_as_well(struct cluster *c)
     peers_await(p, "s1 s2", 2, SOON);
     eventually(c, peers_min(p, "s1") == 1 && peers_min(p, "s2") == 1, SOON,
                "Min is 1 at s1 and s2");
-    ck_assert_int_eq(peers_min(p, "s3"), 0);
+    cluster_expect_eq(c, peers_min(p, "s3"), 0, "Min at s3");
     if (peers_propose_fate(p, "s3", 0, "late", SOON) != FATE_FORGOTTEN)
         cluster_fail(c, "s3 proposes for instance 0, which the others have "
                         "forgotten: the result is not ERR_NOT_FOUND");
@@ -294,7 +299,8 @@ static void expect_few_instances(struct cluster *c, struct peers *p,
         peers_await(p, all, next, SOON);
         peers_done(p, all, next);
         for (unsigned k = 0; k < 3; k++)
-            ck_assert_uint_le(peers_status(p, peer_name(k)).instances, 10);
+            cluster_expect_le(c, peers_status(p, peer_name(k)).instances, 10,
+                              "instances kept by s%u", k + 1);
     }
 }
 
@@ -315,7 +321,8 @@ static void every_peer_frees_its_memory(struct cluster *c)
     }
     free(bytes);
     for (unsigned k = 0; k < 3; k++)
-        ck_assert_uint_ge(peers_status(p, peer_name(k)).bytes, LARGE * MIB);
+        cluster_expect_ge(c, peers_status(p, peer_name(k)).bytes, LARGE * MIB,
+                          "bytes kept by s%u before Done", k + 1);
     peers_done(p, all, LARGE - 1);
     for (int64_t i = LARGE; i < LARGE + 3; i++)
         agree(c, p, peer_name((unsigned)i % 3), i);
@@ -324,7 +331,8 @@ static void every_peer_frees_its_memory(struct cluster *c)
                    "Min is %d at %s", LARGE, peer_name(k));
         eventually(c, peers_status(p, peer_name(k)).bytes < MIB / 4, SOON,
                    "%s has freed the forgotten values", peer_name(k));
-        ck_assert_uint_le(peers_status(p, peer_name(k)).instances, 3);
+        cluster_expect_le(c, peers_status(p, peer_name(k)).instances, 3,
+                          "instances kept by s%u after Done", k + 1);
     }
     expect_few_instances(c, p, LARGE + 3);
     peers_end(p);

@@ -38,16 +38,19 @@ static struct peers *begin(struct cluster *c, unsigned count)
 // --- Acceptors -------------------------------------------------------------
 
 // An Accept arrives, although no ballot was prepared.
-static void expect_accept_promises(struct peers *p, int64_t instance)
+static void expect_accept_promises(struct cluster *c, struct peers *p,
+                                   int64_t instance)
 {
     probe_expect(p, probe_accept(p, "s1", instance, ballot(5), "a"), OK);
     const Px__ProbeReply *r = probe_prepare(p, "s1", instance, ballot(4));
     probe_expect(p, r, REJECTED);
-    ck_assert_uint_eq(r->promised, ballot(5));
+    cluster_expect_eq(c, r->promised, ballot(5),
+                      "s1's Prepare reply: promised");
     probe_expect(p, probe_accept(p, "s1", instance, ballot(3), "b"), REJECTED);
     r = probe_prepare(p, "s1", instance, ballot(9));
     probe_expect(p, r, OK);
-    ck_assert_uint_eq(r->accepted, ballot(5));
+    cluster_expect_eq(c, r->accepted, ballot(5),
+                      "s1's Prepare reply: accepted");
     probe_expect_value(p, r, "a");
 }
 
@@ -57,17 +60,19 @@ static void a_promise_is_kept(struct cluster *c)
     probe_expect(p, probe_prepare(p, "s1", 0, ballot(5)), OK);
     const Px__ProbeReply *r = probe_prepare(p, "s1", 0, ballot(3));
     probe_expect(p, r, REJECTED);
-    ck_assert_uint_eq(r->promised, ballot(5));
+    cluster_expect_eq(c, r->promised, ballot(5),
+                      "s1's Prepare reply: promised");
     probe_expect(p, probe_prepare(p, "s1", 0, ballot(5)), REJECTED); // again
     r = probe_accept(p, "s1", 0, ballot(4), "old");
     probe_expect(p, r, REJECTED);
-    ck_assert_uint_eq(r->promised, ballot(5));
+    cluster_expect_eq(c, r->promised, ballot(5), "s1's Accept reply: promised");
     probe_expect(p, probe_accept(p, "s1", 0, ballot(5), "new"), OK);
     r = probe_prepare(p, "s1", 0, ballot(6));
     probe_expect(p, r, OK);
-    ck_assert_uint_eq(r->accepted, ballot(5));
+    cluster_expect_eq(c, r->accepted, ballot(5),
+                      "s1's Prepare reply: accepted");
     probe_expect_value(p, r, "new");
-    expect_accept_promises(p, 1);
+    expect_accept_promises(c, p, 1);
     peers_end(p);
 }
 
@@ -221,7 +226,8 @@ static void votes_of_two_rounds_do_not_add_up(struct cluster *c)
     before = cluster_ran(c, "s1", "s3", NULL);
     eventually(c, cluster_ran(c, "s1", "s3", NULL) > before + 1, SOON,
                "a new round of s1 comes to s3");
-    ck_assert_uint_eq(cluster_ran(c, NULL, "s3", "Paxos.Accept"), accepts);
+    cluster_expect_eq(c, cluster_ran(c, NULL, "s3", "Paxos.Accept") - accepts,
+                      0, "Accept calls to s3 without a quorum of promises");
     peers_expect_fate(p, "s1", 0, FATE_PENDING);
     cluster_heal(c);
     peers_await(p, "s1 s2 s3 s4 s5", 0, SOON);
@@ -307,8 +313,8 @@ static void competing_proposers_decide(struct cluster *c)
             peers_start(p, peer_name(k), i, peer_name(k));
     for (int64_t i = 0; i < INSTANCES; i++)
         peers_await(p, "s1 s2 s3 s4 s5", i, SOON);
-    ck_assert_uint_le(cluster_sent(c, NULL, NULL, NULL).calls,
-                      INSTANCES * PEERS * MOST);
+    cluster_expect_le(c, cluster_sent(c, NULL, NULL, NULL).calls,
+                      INSTANCES * PEERS * MOST, "calls of competing peers");
     unit_rule("1.9", "A proposer decides even if all votes are slow: it waits "
                      "longer where rounds take longer.");
     expect_a_decision_of_slow_peers(c, p, INSTANCES);
@@ -357,7 +363,8 @@ static void no_decision_without_a_quorum(struct cluster *c)
     cluster_partition(c, "s1 s5", "s2 s3 s4", CUT_SILENT);
     cluster_resume(c, "s2");
     peers_await(p, "s2 s3 s4", 1, SOON);
-    ck_assert_uint_eq(peers_know(p, "s1 s5", 1), 0);
+    ck_assert_msg(peers_know(p, "s1 s5", 1) == 0,
+                  "s1 or s5 has decided instance 1 in a minority");
     peers_start(p, "s1", 1, "1000");
     peers_start(p, "s5", 1, "1001");
     peers_expect_none(p, "s1 s5", 1, WHILE / 2);
@@ -379,7 +386,8 @@ static void the_next_quorum_decides_the_same(struct cluster *c)
         for (unsigned k = 0; k < 5; k++)
             peers_start(p, peer_name(k), i, peer_name(k));
         peers_await(p, "s1 s2 s3", i, SOON);
-        ck_assert_uint_eq(peers_know(p, "s4 s5", i), 0);
+        ck_assert_msg(peers_know(p, "s4 s5", i) == 0,
+                      "s4 or s5 has decided instance %d in a minority", (int)i);
         cluster_clear(c);
         cluster_heal(c);
         cluster_partition(c, "s1 s2", "s3 s4 s5", CUT_SILENT);

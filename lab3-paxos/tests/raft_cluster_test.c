@@ -185,8 +185,9 @@ static void a_put_takes_one_round_of_messages(struct cluster *c)
         kv_put(c, "d1", "a", "1");
     uint64_t calls =
         cluster_sent(c, NULL, NULL, "Raft.AppendEntries").calls - before;
-    ck_assert_uint_ge(calls, PUTS);
-    ck_assert_uint_le(calls, UINT64_C(3) * PUTS);
+    cluster_expect_ge(c, calls, PUTS, "AppendEntries calls for %d Puts", PUTS);
+    cluster_expect_le(c, calls, 3 * PUTS, "AppendEntries calls for %d Puts",
+                      PUTS);
 }
 
 static bool have_committed(struct cluster *c, uint64_t index)
@@ -209,8 +210,9 @@ static void a_value_is_sent_once_to_each_server(struct cluster *c)
     }
     free(value);
     uint64_t bytes = cluster_sent(c, NULL, NULL, NULL).bytes - before;
-    ck_assert_uint_le(bytes, UINT64_C(1) * VALUES *
-                                 (3 * SIZE + EXTRA)); // 1 from the client
+    cluster_expect_le(c, bytes, VALUES * (3 * SIZE + EXTRA),
+                      "bytes of all calls for %d Puts of %d bytes", VALUES,
+                      SIZE);
 }
 
 // --- The registry ----------------------------------------------------------

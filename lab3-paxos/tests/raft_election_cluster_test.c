@@ -34,7 +34,7 @@ static void one_leader_is_elected(struct cluster *c)
 {
     start_on_raft(c, 5);
     struct raft_view v = await_leader(c, NULL);
-    ck_assert_uint_ge(v.term, 1);
+    cluster_expect_ge(c, v.term, 1, "term of the leader %s", v.leader);
     never(c, !is_led_by(c, "s1", v.leader, v.term), WHILE,
           "s1 no longer follows %s, the leader of term %" PRIu64, v.leader,
           v.term);
@@ -51,10 +51,12 @@ static void a_new_leader_follows_a_crash(struct cluster *c)
     struct raft_view first = await_leader(c, NULL);
     cluster_kill(c, first.leader);
     struct raft_view second = await_leader(c, NULL);
-    ck_assert_uint_gt(second.term, first.term);
+    cluster_expect_ge(c, second.term, first.term + 1,
+                      "term of the new leader %s", second.leader);
     cluster_kill(c, second.leader);
     struct raft_view third = await_leader(c, NULL);
-    ck_assert_uint_gt(third.term, second.term);
+    cluster_expect_ge(c, third.term, second.term + 1,
+                      "term of the new leader %s", third.leader);
     cluster_restart(c, first.leader, DISK_KEPT); // it follows the new one
     eventually(c, is_led_by(c, first.leader, third.leader, third.term), SOON,
                "%s follows %s, the leader of term %" PRIu64, first.leader,
@@ -83,7 +85,8 @@ static void an_old_leader_returns(struct cluster *c)
     struct raft_view old = await_leader(c, NULL);
     cluster_partition(c, old.leader, others(old.leader, 3), CUT_SILENT);
     struct raft_view now = await_leader(c, old.leader);
-    ck_assert_uint_gt(now.term, old.term);
+    cluster_expect_ge(c, now.term, old.term + 1, "term of the new leader %s",
+                      now.leader);
     eventually(c, knows_no_leader(c, old.leader), SOON,
                "%s, which was cut off, no longer leads",
                old.leader); // it has resigned
@@ -177,7 +180,7 @@ static void each_term_has_one_leader(struct cluster *c)
         let_all_compete(&terms, false);
     await_leader(c, NULL);
     watch_terms(&terms);
-    ck_assert_uint_ge(terms.seen, 1);
+    cluster_expect_ge(c, terms.seen, 1, "terms in which a server was leader");
 }
 
 static uint64_t calls_of(struct cluster *c, const char *method)
@@ -191,18 +194,21 @@ static void elections_take_few_messages(struct cluster *c)
 {
     start_on_raft(c, 3);
     struct raft_view v = await_leader(c, NULL);
-    ck_assert_uint_le(calls_of(c, "Raft.RequestVote"), UINT64_C(12) * ATTEMPTS);
+    cluster_expect_le(c, calls_of(c, "Raft.RequestVote"), 12 * ATTEMPTS,
+                      "RequestVote calls until %s leads", v.leader);
     uint64_t votes = calls_of(c, "Raft.RequestVote");
     int64_t begun_ms = clock_now_ms();
     uint64_t beats = calls_of(c, "Raft.AppendEntries");
     never(c, !is_led_by(c, "s1", v.leader, v.term), 2 * WHILE,
           "s1 no longer follows %s, the leader of term %" PRIu64, v.leader,
           v.term);
-    ck_assert_uint_eq(calls_of(c, "Raft.RequestVote"), votes);
+    cluster_expect_eq(c, calls_of(c, "Raft.RequestVote") - votes, 0,
+                      "RequestVote calls while %s leads", v.leader);
     beats = calls_of(c, "Raft.AppendEntries") - beats;
     uint64_t ticks =
         (uint64_t)((clock_now_ms() - begun_ms) / cluster_tick_ms());
-    ck_assert_uint_le(beats, 2 * (ticks / HEARTBEAT) + LATE_BEATS);
+    cluster_expect_le(c, beats, 2 * (ticks / HEARTBEAT) + LATE_BEATS,
+                      "heartbeats of %s in %" PRIu64 " ticks", v.leader, ticks);
 }
 
 // --- The registry ----------------------------------------------------------

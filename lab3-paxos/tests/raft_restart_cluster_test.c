@@ -62,7 +62,8 @@ static void a_term_survives_a_crash(struct cluster *c)
         cluster_kill(c, v.leader);
         cluster_partition(c, v.leader, rest, CUT_SILENT);
         cluster_restart(c, v.leader, DISK_KEPT);
-        ck_assert_uint_ge(raft_view(c, v.leader).term, v.term);
+        cluster_expect_ge(c, raft_view(c, v.leader).term, v.term,
+                          "term of %s after its restart", v.leader);
         cluster_heal(c);
         v = await_leader(c, NULL);
     }
@@ -185,15 +186,16 @@ static void the_log_stays_short(struct cluster *c)
     for (int i = 0; i < 3; i++) {
         write_big_values(c, "c1");
         struct raft_view v = raft_view(c, "s1");
-        ck_assert_uint_le(v.log_bytes, LOG_MAX);
-        ck_assert_uint_gt(v.snapshot_index, 2);
+        cluster_expect_le(c, v.log_bytes, LOG_MAX, "bytes in the log of s1");
+        cluster_expect_ge(c, v.snapshot_index, 3, "snapshot_index of s1");
     }
     kv_put(c, "c1", "a", "1");
     kill_all(c, 3);
     restart_all(c, 3); // from their snapshots
     kv_expect_awkward(c, "c2");
     kv_expect(c, "c2", "a", "1");
-    ck_assert_uint_gt(raft_view(c, "s3").snapshot_index, 2);
+    cluster_expect_ge(c, raft_view(c, "s3").snapshot_index, 3,
+                      "snapshot_index of s3 after its restart");
 }
 
 // s2 misses a write, and s1 crashes. So s3 is the only possible leader, and
@@ -217,7 +219,8 @@ static void a_server_that_was_down_catches_up(struct cluster *c)
     cluster_kill(c, "s3");
     kv_put_awkward(c, "c1");
     write_big_values(c, "c1");
-    ck_assert_uint_gt(raft_view(c, "s1").snapshot_index, 2);
+    cluster_expect_ge(c, raft_view(c, "s1").snapshot_index, 3,
+                      "snapshot_index of s1");
     kv_put(c, "c1", "a", "2");
     kv_begin_largest(c, &largest);
     cluster_restart(c, "s3", DISK_KEPT);

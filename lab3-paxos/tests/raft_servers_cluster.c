@@ -135,7 +135,8 @@ void watch_terms(void *terms)
             !ask(t->cluster, names[i], &v, true) ||
             strcmp(v.leader, names[i]) != 0)
             continue;
-        ck_assert_uint_lt(v.term, TERMS_MAX);
+        cluster_expect_le(t->cluster, v.term, TERMS_MAX - 1,
+                          "term of the leader %s", names[i]);
         char *known = t->leaders[v.term];
         if (known[0] != '\0' && strcmp(known, names[i]) != 0)
             cluster_fail(t->cluster,

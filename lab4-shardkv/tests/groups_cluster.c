@@ -222,7 +222,7 @@ void begin_join(struct cluster *c, const char *groups)
     op.groups = pointers;
     for (const char *g = groups; *g != '\0'; g++) {
         size_t i = op.n_groups++;
-        ck_assert_uint_lt(i, GROUPS_MAX);
+        ck_assert_msg(i < GROUPS_MAX, "the test joins too many groups");
         for (int k = 0; k < REPLICAS; k++) {
             server_name(*g, k + 1, names[i][k], sizeof names[i][k]);
             servers[i][k] = names[i][k];

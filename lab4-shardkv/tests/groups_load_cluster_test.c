@@ -38,7 +38,8 @@ static void expect_several_shards(void)
         count += !hit[shard];
         hit[shard] = true;
     }
-    ck_assert_uint_ge(count, 4);
+    ck_assert_msg(count >= 4, "the test's keys cover only %d shards",
+                  (int)count);
 }
 
 static struct load *begin(struct cluster *c, struct fleet *f)

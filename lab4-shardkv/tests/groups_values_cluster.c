@@ -78,7 +78,7 @@ void put_large(struct cluster *c, const char *client, const char *key,
                char fill, size_t size)
 {
     char *value = malloc(size);
-    ck_assert_ptr_nonnull(value);
+    ck_assert_msg(value != NULL, "the test is out of memory");
     memset(value, fill, size);
     kv_begin(c, client, KV__KIND__PUT, key, slice_of(value, size), KV_SOON);
     kv_done(c, client);

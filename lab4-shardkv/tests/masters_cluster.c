@@ -105,7 +105,7 @@ static void begin(struct cluster *c, const char *client, uint64_t session,
 {
     char text[TEXT_MAX];
     int size = vsnprintf(text, sizeof text, format, arguments);
-    ck_assert_int_lt(size, TEXT_MAX);
+    ck_assert_msg(size < TEXT_MAX, "the test's command is too long");
     cluster_log(c, "%s: %.60s", client, text);
     char *request = xstrdup(text);
     Shard__MasterOperation *op = read_operation(c, text);

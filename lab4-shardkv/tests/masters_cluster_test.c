@@ -132,7 +132,8 @@ static void expect_agreement(struct cluster *c, const char *const *clients,
                              size_t count, Shard__Config **seen,
                              uint64_t newest)
 {
-    ck_assert_uint_lt(newest, SEEN_MAX);
+    cluster_expect_le(c, newest, SEEN_MAX - 1,
+                      "the masters' newest configuration");
     for (uint64_t n = 0; n <= newest; n++) {
         for (size_t i = 0; i < count; i++)
             ask_begin(c, clients[i], "query %" PRIu64, n);

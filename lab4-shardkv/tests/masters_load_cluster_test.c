@@ -85,7 +85,7 @@ static void draw(struct load *l, struct operation *op)
 
 static void begin_one(struct load *l, int client)
 {
-    ck_assert_uint_lt(l->count, OPERATIONS);
+    ck_assert_msg(l->count < OPERATIONS, "the test begins too many operations");
     struct operation *op = &l->operations[l->count++];
     op->client = client;
     draw(l, op);
@@ -155,7 +155,8 @@ static bool rests(struct load *l)
 
 static const Shard__Config *config_at(const struct load *l, uint64_t number)
 {
-    ck_assert_uint_le(number, l->known);
+    cluster_expect_le(l->c, number, l->known,
+                      "the configuration number in a master's answer");
     return l->configs[number];
 }
 
@@ -172,7 +173,8 @@ static void read_all(struct load *l)
         cluster_fail(l->c,
                      "the newest is %" PRIu64 "; another client got %" PRIu64,
                      newest, l->known);
-    ck_assert_uint_lt(newest, CONFIGS);
+    cluster_expect_le(l->c, newest, CONFIGS - 1,
+                      "the configuration number in the Query of k1");
     for (uint64_t n = 0; n <= newest; n++)
         l->configs[n] = config_copy(ask(l->c, "k1", "query %" PRIu64, n));
     for (size_t i = 0; i < l->count; i++) {

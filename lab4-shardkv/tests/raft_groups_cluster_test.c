@@ -77,8 +77,10 @@ static void configurations_survive_a_restart(struct cluster *c)
     kill_all(c, "m");
     restart_all(c);
     struct owners after = newest(c);
-    ck_assert_uint_eq(after.number, before.number);
-    ck_assert_int_eq(memcmp(after.gids, before.gids, sizeof after.gids), 0);
+    cluster_expect_eq(c, after.number, before.number,
+                      "the newest configuration after the masters restart");
+    ck_assert_msg(memcmp(after.gids, before.gids, sizeof after.gids) == 0,
+                  "shards have other owners after the masters restart");
     leave(c, "a");
     await_settled(c, "b");
 }

@@ -73,8 +73,8 @@ static void an_unsent_transaction_did_not_run(struct cluster *c)
     start_txn_clients(c, "k1");
     cluster_cut(c, "k1", MASTERS, CUT_SILENT);
     begin_write(c, "k1", "new", SHORT);
-    ck_assert_ptr_null(txn_end(c, "k1"));
-    ck_assert(txn_did_not_run(c, "k1"));
+    ck_assert_msg(txn_end(c, "k1") == NULL && txn_did_not_run(c, "k1"),
+                  "k1 reached no group, but does not report 'did not run'");
 }
 
 // a1 and its client pause while a vote is missing, and a2 commits.
@@ -220,7 +220,7 @@ static double measure(const struct hot_keys *h, int deadline_ticks)
             if (client_result(c, name, NULL) == CLIENT_RUNNING)
                 continue;
             if (runs[i])
-                ck_assert_int_eq(txn_answer(c, name)->status, TXN__STATUS__OK);
+                txn_expect(c, name, TXN__STATUS__OK);
             committed += runs[i];
             runs[i] = begun < TRANSACTIONS;
             begun += runs[i];

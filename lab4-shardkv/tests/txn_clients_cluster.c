@@ -62,7 +62,7 @@ void txn_begin_for(struct cluster *c, const char *client,
     struct txn_op sorted[OPS];
     Txn__Operation messages[OPS];
     Txn__Operation *list[OPS];
-    ck_assert_uint_le(count, OPS);
+    ck_assert_msg(count <= OPS, "the test's transaction is too large");
     memcpy(sorted, ops, count * sizeof *ops);
     sort_ops(sorted, count);
     for (size_t i = 0; i < count; i++) {
@@ -237,9 +237,15 @@ static const Txn__Answer *returned(struct bank *b, struct customer *who)
     for (size_t i = 0; i < who->count; i++)
         who->acts[i].seen = LINEAR_SAW_UNKNOWN;
     bool is_ok = answer->status == TXN__STATUS__OK;
-    ck_assert(is_ok || answer->status == TXN__STATUS__FAILED);
-    ck_assert_uint_eq(answer->n_found, is_ok ? who->count : 1);
-    ck_assert(is_ok || (who->moves && answer->refused < who->count));
+    if (!is_ok && !(who->moves && answer->status == TXN__STATUS__FAILED))
+        cluster_fail(b->cluster, "the transaction of %s: expected OK%s; got %s",
+                     who->name, who->moves ? " or FAILED" : "",
+                     status_name(answer->status));
+    cluster_expect_eq(b->cluster, answer->n_found, is_ok ? who->count : 1,
+                      "values in the answer to %s", who->name);
+    if (!is_ok)
+        cluster_expect_le(b->cluster, answer->refused, who->count - 1,
+                          "`refused` in the answer to %s", who->name);
     for (size_t i = 0; i < answer->n_found; i++)
         note_found(&who->acts[is_ok ? i : answer->refused], answer->found[i]);
     if (who->moves)
@@ -254,10 +260,12 @@ static void write_value(struct customer *who, int balance, char *text)
     snprintf(text, VALUE_SIZE, "%d #%s.%u", balance, who->name, ++who->written);
 }
 
-static void keep_value(const Txn__Found *found, char text[VALUE_SIZE])
+static void keep_value(const struct customer *who, const Txn__Found *found,
+                       char text[VALUE_SIZE])
 {
-    ck_assert(found->found);
-    ck_assert_uint_lt(found->value.len, VALUE_SIZE);
+    ck_assert_msg(found->found && found->value.len < VALUE_SIZE,
+                  "%s read an account that is missing or that no client wrote",
+                  who->name);
     memcpy(text, found->value.data, found->value.len);
     text[found->value.len] = '\0';
 }
@@ -285,7 +293,7 @@ static void check_audit(struct bank *b, const Txn__Answer *answer)
     int sum = 0;
     for (size_t i = 0; i < answer->n_found; i++) {
         char value[VALUE_SIZE];
-        keep_value(answer->found[i], value);
+        keep_value(&b->customers[b->count], answer->found[i], value);
         sum += atoi(value);
         size_t used = strlen(all);
         snprintf(all + used, sizeof all - used, " %s=%d",
@@ -321,7 +329,7 @@ static void begin_moving(struct bank *b, struct customer *who,
     char next[2][VALUE_SIZE];
     int sum = (int)cluster_random(b->cluster, 11) - 5;
     for (int i = 0; i < 2; i++) {
-        keep_value(read->found[i], who->old[i]);
+        keep_value(who, read->found[i], who->old[i]);
         write_value(who, atoi(who->old[i]) + (i == 0 ? sum : -sum), next[i]);
         ops[i] = (struct txn_op){who->keys[i], who->old[i], next[i]};
     }
@@ -381,7 +389,10 @@ static void open_accounts(struct bank *b, struct customer *auditor)
     call(b, auditor, ops, b->accounts);
     txn_end(b->cluster, auditor->name);
     const Txn__Answer *answer = returned(b, auditor);
-    ck_assert(answer != NULL && answer->status == TXN__STATUS__OK);
+    ck_assert_msg(
+        answer != NULL && answer->status == TXN__STATUS__OK,
+        "the transaction of %s that opens the accounts does not commit",
+        auditor->name);
 }
 
 struct bank *bank_open(struct cluster *c, const char *clients,
@@ -395,7 +406,7 @@ struct bank *bank_open(struct cluster *c, const char *clients,
     b->names = xstrdup(clients);
     char *rest = b->names;
     while (rest != NULL) {
-        ck_assert_uint_lt(b->count, CLIENTS);
+        ck_assert_msg(b->count < CLIENTS, "the test has too many clients");
         b->customers[b->count++].name = strsep(&rest, " ");
     }
     b->customers[b->count].name = auditor;
@@ -405,7 +416,7 @@ struct bank *bank_open(struct cluster *c, const char *clients,
 
 void bank_shorten_deadlines(struct bank *b, size_t count)
 {
-    ck_assert_uint_le(count, b->count);
+    ck_assert_msg(count <= b->count, "the test has too few clients");
     for (size_t i = 0; i < count; i++)
         b->customers[i].has_short_deadlines = true;
 }
@@ -440,7 +451,8 @@ void bank_close(struct bank *b)
     begin_audit(b, auditor);
     txn_end(b->cluster, auditor->name);
     const Txn__Answer *answer = returned(b, auditor);
-    ck_assert_ptr_nonnull(answer);
+    ck_assert_msg(answer != NULL, "%s's last audit has no answer",
+                  auditor->name);
     check_audit(b, answer);
     recorder_end(b->recorder);
     free(b->names);

@@ -168,9 +168,19 @@ static void a_get_sees_no_half(struct cluster *c)
     cluster_clear(c);
     kv_done(c, "k5");
     const Kv__Answer *read = kv_done(c, "k4");
-    ck_assert_uint_eq(read->value.len, 1);
-    ck_assert(read->value.data[0] == '2' || read->value.data[0] == '3');
+    ck_assert_msg(read->value.len == 1 && (read->value.data[0] == '2' ||
+                                           read->value.data[0] == '3'),
+                  "the Get of k4: expected '2' or '3'; got '%.*s'",
+                  (int)read->value.len,
+                  read->value.len > 0 ? (char *)read->value.data : "");
     kv_expect(c, "k4", key.b, "3");
+}
+
+static void expect_prompt_end(struct cluster *c, const char *client)
+{
+    if (client_wait(c, client, PROMPT) != CLIENT_OK)
+        cluster_fail_waiting(c, "%s's transaction has no answer after %d ticks",
+                             client, PROMPT);
 }
 
 // Two groups, each the coordinator group of a transaction that needs a key
@@ -194,14 +204,15 @@ static void a_deadlock_is_broken(struct cluster *c)
                "a1 and b1 receive the transactions' requests");
     cluster_release(c, "a1");
     cluster_release(c, "b1");
-    ck_assert_int_eq(client_wait(c, "k1", PROMPT), CLIENT_OK);
-    ck_assert_int_eq(client_wait(c, "k2", PROMPT), CLIENT_OK);
+    expect_prompt_end(c, "k1");
+    expect_prompt_end(c, "k2");
     txn_expect(c, "k1", TXN__STATUS__OK);
     txn_expect(c, "k2", TXN__STATUS__OK);
     const Txn__Answer *read =
         RUN(c, "k3", OK, {key_in(1), NULL, NULL}, {key_in(2), NULL, NULL});
-    ck_assert_int_eq(read->found[0]->value.data[0],
-                     read->found[1]->value.data[0]);
+    ck_assert_msg(read->found[0]->value.data[0] ==
+                      read->found[1]->value.data[0],
+                  "k3 read one value of k1's transaction and one of k2's");
 }
 
 // b aborts its younger transaction, though a has voted for it. So the client's
@@ -228,10 +239,10 @@ static void a_wounded_transaction_begins_again(struct cluster *c)
     eventually(c, cluster_is_held(c, "a1"), SOON,
                "a1 receives the transaction's request");
     cluster_release(c, held);
-    ck_assert_int_eq(client_wait(c, "k1", PROMPT), CLIENT_OK);
+    expect_prompt_end(c, "k1");
     txn_expect(c, "k1", TXN__STATUS__OK);
     cluster_release(c, "a1");
-    ck_assert_int_eq(txn_answer(c, "k2")->status, TXN__STATUS__FAILED);
+    txn_expect(c, "k2", TXN__STATUS__FAILED);
 }
 
 // Ticks until the client's operation has ended.
@@ -349,7 +360,7 @@ static void a_large_transaction_is_not_starved(struct cluster *c)
                              "%d keys",
                              FAIR, HOT);
         }
-        ck_assert_int_eq(txn_answer(c, "k6")->status, TXN__STATUS__OK);
+        txn_expect(c, "k6", TXN__STATUS__OK);
         cluster_log(c, "%d transactions before one of %d keys", younger, HOT);
     }
 }
@@ -459,7 +470,7 @@ static void slow_transactions_recover_from_a_pause(struct cluster *c)
     resume_group(c, 'b');
     int ticks = ticks_of(c, "k1");
     cluster_log(c, "the transaction has ended after %d ticks", ticks);
-    ck_assert_int_eq(txn_answer(c, "k1")->status, TXN__STATUS__OK);
+    txn_expect(c, "k1", TXN__STATUS__OK);
     eventually(c, count_ends(c, "ab") == 0, PAUSE,
                "all transactions have ended, and their ends are confirmed");
 }
@@ -499,7 +510,7 @@ static void a_locked_shard_stays(struct cluster *c)
           "b1 adopts a configuration that takes a locked shard away");
     cluster_clear(c);
     await_settled(c, "ab");
-    ck_assert(serves(c, "a1", shard));
+    ck_assert_msg(serves(c, "a1", shard), "a1 does not serve shard %u", shard);
     RUN(c, "k1", OK, {key.a, "1", "2"}, {key.b, "1", "2"});
 }
 
@@ -516,7 +527,8 @@ static void a_group_that_has_left_may_be_shut_down(struct cluster *c)
     (void)key;
     leave(c, "b");
     await_settled(c, "ab");
-    ck_assert_uint_gt(count_ends(c, "a"), 0);
+    cluster_expect_ge(c, count_ends(c, "a"), 1,
+                      "transactions that group a keeps until b confirms them");
     kill_group(c, 'b');
     eventually(c, count_ends(c, "a") == 0, SOON,
                "all transactions have ended, and their ends are confirmed");

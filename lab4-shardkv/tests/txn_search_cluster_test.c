@@ -34,10 +34,11 @@ static char read_both(const struct world *w, const char *client)
 {
     begin_swap(w, client, NULL, NULL, SOON);
     const Txn__Answer *answer = txn_expect(w->c, client, TXN__STATUS__OK);
-    ck_assert_uint_eq(answer->n_found, 2);
+    cluster_expect_eq(w->c, answer->n_found, 2, "values read by %s", client);
     char values[2];
     for (int i = 0; i < 2; i++) {
-        ck_assert_uint_eq(answer->found[i]->value.len, 1);
+        cluster_expect_eq(w->c, answer->found[i]->value.len, 1,
+                          "bytes of a value read by %s", client);
         values[i] = (char)answer->found[i]->value.data[0];
     }
     if (values[0] != values[1])

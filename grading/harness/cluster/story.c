@@ -115,6 +115,23 @@ void cluster_fail(struct cluster *c, const char *format, ...)
     end_test(c, text, "");
 }
 
+void cluster_compare(struct cluster *c, const char *file, int line,
+                     long double got, char sign, long double wanted,
+                     const char *format, ...)
+{
+    if (got == wanted || sign == (got < wanted ? '<' : '>'))
+        return;
+    char what[MESSAGE_BYTES];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(what, sizeof what, format, args);
+    va_end(args);
+    const char *bound = sign == '<' ? "at most " : "at least ";
+    cluster_here(file, line);
+    cluster_fail(c, "%s: expected %s%.0Lf; got %.0Lf", what,
+                 sign == '=' ? "" : bound, wanted, got);
+}
+
 void cluster_mark(struct cluster *c, const char *mark)
 {
     cluster_log(c, "mark: %s", mark);

@@ -65,18 +65,22 @@ static uint64_t snapshot_digest(const struct raft_log *log)
 
 static void check_matching(uint64_t index, uint64_t term, uint64_t digest)
 {
-    ck_assert_uint_lt(index, INDEX_MAX);
+    ck_assert_msg(index < INDEX_MAX, "a log has grown to %d entries",
+                  INDEX_MAX);
     size_t i = 0;
     while (i < TERMS && known[index].seen[i].term != 0 &&
            known[index].seen[i].term != term)
         i++;
-    ck_assert_uint_lt(i, TERMS);
+    ck_assert_msg(i < TERMS, "entry %d has had too many terms", (int)index);
     if (known[index].seen[i].term == 0) {
         had.conflicts += i > 0;
         known[index].seen[i].term = term;
         known[index].seen[i].digest = digest;
     }
-    ck_assert_uint_eq(known[index].seen[i].digest, digest); // Log Matching
+    ck_assert_msg(
+        known[index].seen[i].digest == digest,
+        "Log Matching: two logs have entry %d of term %d, but differ up to it",
+        (int)index, (int)term);
 }
 
 static void check_committed(uint64_t index, uint64_t term, uint64_t digest)
@@ -84,7 +88,10 @@ static void check_committed(uint64_t index, uint64_t term, uint64_t digest)
     struct known *k = &known[index];
     if (k->digest == 0)
         *k = (struct known){.digest = digest, .committed_term = term};
-    ck_assert_uint_eq(k->digest, digest); // State Machine Safety
+    ck_assert_msg(k->digest == digest,
+                  "State Machine Safety: two servers commit different logs up "
+                  "to entry %d",
+                  (int)index);
     if (term < k->committed_term)
         k->committed_term = term;
     if (index > highest)
@@ -95,7 +102,10 @@ static void check_append_only(const struct life *life, uint64_t index,
                               uint64_t digest)
 {
     if (index == life->led_index)
-        ck_assert_uint_eq(digest, life->led_digest);
+        ck_assert_msg(
+            digest == life->led_digest,
+            "Leader Append-Only: server %d changed its log up to entry %d",
+            (int)(life - lives), (int)index);
 }
 
 // Checks each entry, and returns the digest of the whole log.
@@ -125,20 +135,27 @@ static void check_completeness(unsigned i)
     while (index > r->log.snapshot_index &&
            known[index].committed_term >= r->current_term)
         index--;
-    ck_assert_uint_ge(raft_log_last_index(&r->log), index);
+    ck_assert_msg(raft_log_last_index(&r->log) >= index,
+                  "Leader Completeness: leader %u lacks committed entry %d", i,
+                  (int)index);
     uint64_t digest = snapshot_digest(&r->log);
     for (uint64_t k = r->log.snapshot_index + 1; k <= index; k++)
         digest = extend(digest, raft_log_at(&r->log, k));
     if (index > r->log.snapshot_index)
-        ck_assert_uint_eq(digest, known[index].digest);
+        ck_assert_msg(digest == known[index].digest,
+                      "Leader Completeness: leader %u differs from the "
+                      "committed log up to entry %d",
+                      i, (int)index);
 }
 
 static void check_leader(unsigned i, uint64_t digest)
 {
     const struct raft *r = &servers[i].raft;
-    ck_assert_uint_lt(r->current_term, TERM_MAX);
+    ck_assert_msg(r->current_term < TERM_MAX, "elections do not end");
     int *leader = &leader_of[r->current_term];
-    ck_assert(*leader == 0 || *leader == (int)i + 1); // Election Safety
+    ck_assert_msg(*leader == 0 || *leader == (int)i + 1,
+                  "Election Safety: servers %d and %u both lead term %d",
+                  *leader - 1, i, (int)r->current_term);
     if (*leader == 0) {
         *leader = (int)i + 1;
         had.leaders++;
@@ -147,7 +164,8 @@ static void check_leader(unsigned i, uint64_t digest)
     struct life *life = &lives[i];
     uint64_t last_index = raft_log_last_index(&r->log);
     if (life->led_term == r->current_term) // Leader Append-Only
-        ck_assert_uint_ge(last_index, life->led_index);
+        ck_assert_msg(last_index >= life->led_index,
+                      "Leader Append-Only: server %u shortened its log", i);
     life->led_term = r->current_term;
     life->led_index = last_index;
     life->led_digest = digest;
@@ -196,7 +214,10 @@ static void read_and_write(unsigned i)
         return;
     enum read_state state = read_check(r, &life->read);
     if (state == READ_CONFIRMED)
-        ck_assert_uint_ge(life->read.index, life->read_highest);
+        ck_assert_msg(
+            life->read.index >= life->read_highest,
+            "server %u confirms a read that misses committed entry %d", i,
+            (int)life->read_highest);
     had.reads += state == READ_CONFIRMED;
     if (state != READ_WAITS)
         life->read.term = 0;
@@ -258,8 +279,9 @@ void figure3_run(uint64_t seed)
     uint64_t before = highest;
     for (int i = 0; i < CALM_MS; i++)
         step(false);
-    ck_assert_uint_gt(highest, before);
+    ck_assert_msg(highest > before, "nothing commits after the faults end");
     for (unsigned i = 0; i < count; i++) // all have caught up
-        ck_assert_uint_gt(lives[i].applied, before);
+        ck_assert_msg(lives[i].applied > before, "server %u never catches up",
+                      i);
     faulty_end();
 }
