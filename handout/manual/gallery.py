@@ -46,7 +46,8 @@ SCENES = (
           "The old group has frozen the shard, and no group serves it until "
           "the new one has installed it through its log."),
     Scene("A coordinator crashes", "4-transactions",
-          "lab4 txn sim: a forgotten lock is freed", "^kill a",
+          "lab4 txn sim: an abandoned transaction releases its locks",
+          "^kill a",
           "a1 crashes while keys are locked, and its client is cut off. "
           "Another server of its group finishes the transaction."))
 

@@ -114,7 +114,7 @@ static void resume_server(struct world *w, int i)
     w->servers[i].pauses = false;
 }
 
-static void views_change_in_each_way(struct cluster *c)
+static void every_kind_of_view_change(struct cluster *c)
 {
     static struct world w;
     begin(&w, c);
@@ -139,7 +139,7 @@ static void views_change_in_each_way(struct cluster *c)
 
 static const struct cluster_test tests[] = {
     CLUSTER_TEST("2a", 120, "views k1 k2 k3", "1.2", 0, GRADED_SAFETY,
-                 "views change in each way", views_change_in_each_way,
+                 "every kind of view change", every_kind_of_view_change,
                  "Each view follows from the last one, whatever message is "
                  "lost or late.",
                  .faults = 1, .marks = "lose-reply ViewService.Ping"),

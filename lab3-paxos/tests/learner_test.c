@@ -36,7 +36,7 @@ static void expect_min_of_all(void)
     ck_assert_int_eq(learner_min(&l), 40);
 }
 
-static void done_never_falls(void *arg)
+static void min_never_decreases(void *arg)
 {
     expect_min_of_all();
     begin();
@@ -47,7 +47,7 @@ static void done_never_falls(void *arg)
     ck_assert_int_eq(learner_min(&l), 10);
 }
 
-static void only_a_peer_itself_knows_how_far_it_is(void *arg)
+static void a_peer_ignores_what_others_report_of_its_done(void *arg)
 {
     begin();
     ck_assert(!merge(10, 10, 10));
@@ -68,13 +68,14 @@ static void only_a_peer_itself_knows_how_far_it_is(void *arg)
     .evidence = GRADED_SAME_PROCESS
 
 static const struct graded_test tests[] = {
-    {ABOUT, .points = 1, .name = "Done never falls",
+    {ABOUT, .points = 1, .name = "Min never decreases",
      .claim = "Min is the lowest instance that some peer needs, as far as is "
               "known, and what is known only rises.",
-     .run = done_never_falls},
-    {ABOUT, .points = 1, .name = "only a peer itself knows how far it is",
+     .run = min_never_decreases},
+    {ABOUT, .points = 1,
+     .name = "a peer ignores what others report of its Done",
      .claim = "A peer ignores what others say about its own Done.",
-     .run = only_a_peer_itself_knows_how_far_it_is},
+     .run = a_peer_ignores_what_others_report_of_its_done},
 };
 
 int main(int argc, char **argv)

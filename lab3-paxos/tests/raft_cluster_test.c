@@ -25,7 +25,7 @@ static bool has_committed(struct cluster *c, const char *name, uint64_t index)
 
 // --- One client at a time --------------------------------------------------
 
-static void every_server_serves(struct cluster *c)
+static void any_server_answers_clients(struct cluster *c)
 {
     begin_raft(c);
     start_direct(c, "d1", "s1");
@@ -223,7 +223,8 @@ static void a_value_is_sent_once_to_each_server(struct cluster *c)
                  __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
-    TEST("2.1", 4, GRADED_SAFETY, "every server serves", every_server_serves,
+    TEST("2.1", 4, GRADED_SAFETY, "any server answers clients",
+         any_server_answers_clients,
          "Any server answers, and each sees what the others have written."),
     TEST("2.4", 3, GRADED_SAFETY, "a minority gives no answers",
          a_minority_gives_no_answers,

@@ -70,7 +70,7 @@ static void a_term_survives_a_crash(struct cluster *c)
 }
 
 // A crash in the midst of a write, before it, and after the flush.
-static void a_flush_is_cut_short(struct cluster *c)
+static void a_server_restarts_after_a_crash_during_a_write(struct cluster *c)
 {
     static const enum crash_kind kinds[] = {CRASH_OUTFILE_APPEND,
                                             CRASH_BEFORE_PUT, CRASH_AFTER_PUT};
@@ -139,7 +139,7 @@ static void all_servers_crash_under_load(struct cluster *c)
     load_end(l);
 }
 
-static void anything_happens(struct cluster *c)
+static void the_service_is_linearizable_under_random_faults(struct cluster *c)
 {
     static struct terms terms;
     terms = (struct terms){.cluster = c};
@@ -291,8 +291,9 @@ static const struct cluster_test tests[] = {
     TEST("R3", "3.1", 1, GRADED_SAFETY, "a term survives a crash",
          a_term_survives_a_crash,
          "A restarted server has the term that it had before."),
-    TEST("R3", "3.2", 2, GRADED_SAFETY, "a flush is cut short",
-         a_flush_is_cut_short,
+    TEST("R3", "3.2", 2, GRADED_SAFETY,
+         "a server restarts after a crash during a write",
+         a_server_restarts_after_a_crash_during_a_write,
          "A server restarts whatever a crash has left of a write."),
     TEST("R3", "3.3", 2, GRADED_SAFETY, "sessions survive a restart",
          sessions_survive_a_restart,
@@ -301,7 +302,9 @@ static const struct cluster_test tests[] = {
     TEST("R3", "3.3", 3, GRADED_SAFETY, "all servers crash under load",
          all_servers_crash_under_load,
          "The history is linearizable although all servers crash at once."),
-    TEST("R3", "3.3", 2, GRADED_SAFETY, "anything happens", anything_happens,
+    TEST("R3", "3.3", 2, GRADED_SAFETY,
+         "the service is linearizable under random faults",
+         the_service_is_linearizable_under_random_faults,
          "The history is linearizable under random faults, and no term has "
          "two leaders."),
     TEST("R3", "3.4", 1, GRADED_LIMIT, "a Put takes one flush",

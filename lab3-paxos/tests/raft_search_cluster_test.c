@@ -53,7 +53,7 @@ static void expect_same_state(struct cluster *c)
 
 // Their election timeouts are over when they go on, and messages take so long
 // that each asks for votes before it hears of the other.
-static void two_servers_stand_at_once(struct cluster *c)
+static void two_servers_are_candidates_at_once(struct cluster *c)
 {
     static const char *const names[] = {"s1", "s2", "s3"};
     static struct terms terms;
@@ -200,7 +200,8 @@ static void two_clients_at_once(struct cluster *c)
                  .marks = (reached))
 
 static const struct cluster_test tests[] = {
-    WORLD("R1", "1.3", "two servers stand at once", two_servers_stand_at_once,
+    WORLD("R1", "1.3", "two servers are candidates at once",
+          two_servers_are_candidates_at_once,
           "No term has two leaders, whatever fault occurs.", "a new term"),
     WORLD("R3", "1.3", "the leader restarts", the_leader_restarts,
           "A server that restarts votes once in a term, and keeps its log.",

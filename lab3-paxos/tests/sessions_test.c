@@ -116,7 +116,7 @@ static bool append(const char *steps)
     return answer != NULL;
 }
 
-static void what_may_have_run_is_not_started_again(void *arg)
+static void an_operation_that_may_have_run_is_not_restarted(void *arg)
 {
     begin();
     ck_assert(append(""));
@@ -225,10 +225,10 @@ static void late_duplicates_do_not_run(void *arg)
     .evidence = GRADED_SAME_PROCESS, .limit_s = 30
 
 static const struct graded_test tests[] = {
-    {ABOUT, .name = "what may have run is not started again",
+    {ABOUT, .name = "an operation that may have run is not restarted",
      .claim = "When a session has expired, a clerk does not start an operation "
               "again that an earlier try may have run.",
-     .run = what_may_have_run_is_not_started_again},
+     .run = an_operation_that_may_have_run_is_not_restarted},
     {ABOUT, .name = "a clerk stays with the server that answers",
      .claim =
          "A clerk tries the next server if one does not answer, stays with "

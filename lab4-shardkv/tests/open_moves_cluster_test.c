@@ -197,7 +197,7 @@ static void a_shard_has_one_owner_at_a_time(struct cluster *c)
 
 // Only one server of b is in touch with a, and not with its own group. Whatever
 // it has received is lost when it crashes.
-static void one_server_cannot_accept_a_shard(struct cluster *c)
+static void a_shard_survives_the_crash_of_its_first_receiver(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
     write_values(c, shard, 'x', 1);
@@ -238,7 +238,7 @@ static void repeat_during_a_move(struct cluster *c, unsigned shard)
 // A server completes its step after others have finished the move, and clients
 // have written. The first time the shard is empty. The second time the server
 // reaches the other group long before its own.
-static void a_repeated_step_changes_nothing(struct cluster *c)
+static void a_repeated_step_of_a_move_changes_nothing(struct cluster *c)
 {
     begin_groups(c, "ab", "ab");
     start_clerks(c, "k1 k2");
@@ -372,15 +372,15 @@ static const struct cluster_test tests[] = {
          a_shard_has_one_owner_at_a_time,
          "Clients of the old and of the new owner see one history, whichever "
          "group learns of the move first."),
-    TEST("2.4", 2, "one server cannot accept a shard",
-         one_server_cannot_accept_a_shard,
+    TEST("2.4", 2, "a shard survives the crash of its first receiver",
+         a_shard_survives_the_crash_of_its_first_receiver,
          "A shard is not lost with the only server of its new group that has "
          "received it."),
     TEST("2.4", 1, "a move outlasts lost replies", a_move_outlasts_lost_replies,
          "A shard arrives, though for a while all replies between the groups "
          "are lost."),
-    TEST("2.4", 2, "a repeated step changes nothing",
-         a_repeated_step_changes_nothing,
+    TEST("2.4", 2, "a repeated step of a move changes nothing",
+         a_repeated_step_of_a_move_changes_nothing,
          "A server that goes on with a move that others have finished undoes "
          "no write, and blocks no later move."),
     TEST("2.4", 2, "requests of an old move change nothing",

@@ -151,7 +151,7 @@ static void lose_at_b(struct cluster *c, const char *method, bool replies)
 }
 
 // b has voted, and does not receive the decision, which the client has.
-static void a_get_sees_no_half(struct cluster *c)
+static void a_get_never_sees_a_partial_transaction(struct cluster *c)
 {
     struct pair key = begin(c);
     start_clerks(c, "k4 k5");
@@ -405,7 +405,7 @@ static void disjoint_transactions_do_not_wait(struct cluster *c)
 
 // --- Crashes ---------------------------------------------------------------
 
-static void a_lost_decision_is_found(struct cluster *c)
+static void a_retry_gets_the_decision_after_a_crash(struct cluster *c)
 {
     struct pair key = begin(c);
     const char *coordinator = coordinator_of(c);
@@ -419,7 +419,7 @@ static void a_lost_decision_is_found(struct cluster *c)
 
 // The coordinator dies when a participant has locked its key, and the client
 // cannot call again.
-static void a_forgotten_lock_is_freed(struct cluster *c)
+static void an_abandoned_transaction_releases_its_locks(struct cluster *c)
 {
     struct pair key = begin(c);
     start_clerks(c, "k4");
@@ -498,7 +498,7 @@ static void a_key_is_free_after_a_late_prepare(struct cluster *c)
 // --- Moves -----------------------------------------------------------------
 
 // b has locked a key of a shard that is to move to a.
-static void a_locked_shard_stays(struct cluster *c)
+static void a_shard_with_a_locked_key_does_not_move(struct cluster *c)
 {
     struct pair key = begin(c);
     struct owners o = newest(c);
@@ -662,7 +662,7 @@ static void step(void *changing)
     begin_any_change(c, &ch->fleet);
 }
 
-static void transfers_whatever_fails(struct cluster *c)
+static void transfers_under_random_faults(struct cluster *c)
 {
     struct changing ch = {.cluster = c, .left = 2 * CHANGES};
     ch.bank = open_bank(c, &ch.fleet);
@@ -702,7 +702,8 @@ static const struct cluster_test tests[] = {
     TEST("T2", "2.1", 4, SAFETY, "write skew does not happen",
          write_skew_does_not_happen,
          "Of two transactions that read what the other one writes, one fails."),
-    TEST("T2", "2.1", 3, SAFETY, "a Get sees no half", a_get_sees_no_half,
+    TEST("T2", "2.1", 3, SAFETY, "a Get never sees a partial transaction",
+         a_get_never_sees_a_partial_transaction,
          "A Get or Put of a locked key waits for the end of the transaction."),
     TEST("T2", "2.2", 2, SAFETY, "all or nothing", all_or_nothing,
          "A transaction of two groups writes all its values, or none."),
@@ -712,8 +713,8 @@ static const struct cluster_test tests[] = {
          a_wounded_transaction_begins_again,
          "A client gets the decision in the log, which may differ from the "
          "votes."),
-    TEST("T2", "2.3", 2, SAFETY, "a lost decision is found",
-         a_lost_decision_is_found,
+    TEST("T2", "2.3", 2, SAFETY, "a retry gets the decision after a crash",
+         a_retry_gets_the_decision_after_a_crash,
          "A retry gets the answer that was decided before the crash."),
     TEST("T2", "2.3", 2, SAFETY, "transfers while servers crash",
          transfers_while_servers_crash,
@@ -739,8 +740,9 @@ static const struct cluster_test tests[] = {
          disjoint_transactions_do_not_wait,
          "Six transactions without a common key take no longer than two that "
          "wait for each other."),
-    TEST("T3", "3.1", 5, PROGRESS, "a forgotten lock is freed",
-         a_forgotten_lock_is_freed,
+    TEST("T3", "3.1", 5, PROGRESS,
+         "an abandoned transaction releases its locks",
+         an_abandoned_transaction_releases_its_locks,
          "A transaction ends without its coordinator and its client."),
     TEST("T3", "3.2", 3, PROGRESS, "a key is free after a late Prepare",
          a_key_is_free_after_a_late_prepare,
@@ -753,14 +755,15 @@ static const struct cluster_test tests[] = {
          transfers_while_messages_are_lost,
          "Transactions happen one after the other, while messages are lost and "
          "late."),
-    TEST("T3", "3.3", 5, SAFETY, "a locked shard stays", a_locked_shard_stays,
+    TEST("T3", "3.3", 5, SAFETY, "a shard with a locked key does not move",
+         a_shard_with_a_locked_key_does_not_move,
          "A shard moves when its last locked key is free."),
     TEST("T3", "3.3", 7, SAFETY, "transfers while shards move",
          transfers_while_shards_move,
          "The same, while groups join and leave and shards move."),
     {.about = {.part = "T3",
                .section = "3.4",
-               .name = "transfers, whatever fails",
+               .name = "transfers under random faults",
                .claim = "Transactions happen one after the other, whatever "
                         "fails, and all of them end.",
                .kind = GRADED_SAFETY,
@@ -770,7 +773,7 @@ static const struct cluster_test tests[] = {
                .limit_s = 60},
      .nodes = NODES,
      .simulated = 4,
-     .run = transfers_whatever_fails},
+     .run = transfers_under_random_faults},
 };
 
 int main(int argc, char **argv)

@@ -28,8 +28,8 @@ static void question_and_answer(struct cluster *c)
 int main(int argc, char **argv)
 {
     const struct cluster_test world = CLUSTER_TEST(
-        "5c", 120, NODES, "3.1", 0, GRADED_SAFETY, "a question and its answer",
-        question_and_answer, "No fault shows an effect without its cause.",
-        .faults = 1);
+        "5c", 120, NODES, "3.1", 0, GRADED_SAFETY,
+        "a write depends on an earlier write", question_and_answer,
+        "No fault shows an effect without its cause.", .faults = 1);
     return cluster_main(argc, argv, "lab5 search", &lab5, &world, 1);
 }

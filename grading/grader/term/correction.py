@@ -46,8 +46,8 @@ def outdated(deadline: Deadline, edition: Edition) -> list[Result]:
 def maximum(result: Result, line: overrides.Line) -> float:
     """Of the tests that an override sets."""
     return sum(test.points for test in result.tests if overrides.plain(
-        line.test) in map(overrides.plain, ("", f"part {test.part}", test.name,
-                                            test.title)))
+        line.test) in map(overrides.plain, ("", f"part {test.part}",
+                                            *overrides.names_of_test(test))))
 
 
 def check_overrides(term: Term, edition: Edition) -> list[str]:

@@ -3,7 +3,7 @@ from typing import Any
 
 from grading.grader.formats.term_settings import (
     Assignment, Section, Term, nearest)
-from grading.grader.scoring import overrides
+from grading.grader.scoring import overrides, renamed_tests
 
 Row = dict[str, Any]  # the fields of a runs.Test
 DROPPED = -1  # in the place of points; as in grading/harness/check/term.c
@@ -22,7 +22,8 @@ def shares(total: int, weights: list[int]) -> list[int]:
 def title_of(table: Section, key: str, name: str, tests: list[Row],
              others: list[str]) -> str:
     """The test that a setting names. others: further valid names."""
-    found = overrides.find(name, tests, lambda t: [t["name"], t["title"]])
+    found = overrides.find(name, tests,
+                           lambda t: renamed_tests.names(t["title"]))
     if len(found) > 1:
         table.refuse(key, f"\"{name}\" may be " + " or ".join(
             f"\"{test['title']}\"" for test in found) + ": write one of these")

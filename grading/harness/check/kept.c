@@ -18,6 +18,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/folder.h"
+#include "grading/harness/check/renamed.h"
 
 enum {
     KEPT_MAX = 64 << 20, // bytes of a test's files
@@ -264,7 +265,7 @@ char *kept_find(const char *base, const char *text,
             stat(all.gl_pathv[i], &s) != 0)
             continue;
         each(arg, title);
-        if (strstr(title, text) == NULL || !is_later(s.st_mtim, latest))
+        if (!test_title_has(title, text) || !is_later(s.st_mtim, latest))
             continue;
         latest = s.st_mtim;
         found = all.gl_pathv[i];

@@ -25,6 +25,7 @@
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/orphans.h"
+#include "grading/harness/check/renamed.h"
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/scratch.h"
 #include "grading/harness/check/setting.h"
@@ -106,7 +107,7 @@ static bool part_matches(const char *part, const char *wanted)
 static bool name_matches(const char *suite, const char *name, const char *text)
 {
     char *full = xasprintf("%s: %s", suite, name);
-    bool found = strstr(full, text) != NULL;
+    bool found = test_title_has(full, text);
     free(full);
     return found;
 }

@@ -12,6 +12,7 @@
 #include "common/runtime/err.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/orphans.h"
+#include "grading/harness/check/renamed.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/judge.h"
 #include "grading/harness/runner/pool.h"
@@ -21,7 +22,7 @@
 static bool is_named(const struct test *test, const char *name)
 {
     char *full = xasprintf("%s: %s", test->about.suite, test->about.name);
-    bool same = strcmp(test->about.name, name) == 0 || strcmp(full, name) == 0;
+    bool same = test_title_is(full, name);
     free(full);
     return same;
 }

@@ -14,6 +14,7 @@
 #include "common/runtime/sim/heap.h"
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/kept.h"
+#include "grading/harness/check/renamed.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
 #include "grading/harness/seeds/search.h"
@@ -213,7 +214,7 @@ static bool is_picked(const char *suite, const struct graded_test *test)
     const char *wanted = setting("T");
     char *title = xasprintf("%s: %s", suite, test->name);
     bool picked = test->faults > 0 && !term_drops(suite, test) &&
-                  (wanted == NULL || strstr(title, wanted) != NULL);
+                  (wanted == NULL || test_title_has(title, wanted));
     free(title);
     return picked;
 }

@@ -96,7 +96,7 @@ static void a_server_votes_once_in_a_term(void *arg)
     servers_end();
 }
 
-static void a_voter_waits_for_the_new_leader(void *arg)
+static void granting_a_vote_resets_the_election_timeout(void *arg)
 {
     servers_begin(3, 1);
     load(0, "1 1");
@@ -260,7 +260,7 @@ static void a_vote_survives_a_crash(void *arg)
     servers_end();
 }
 
-static void a_candidate_asks_when_its_own_vote_is_durable(void *arg)
+static void a_candidate_saves_its_vote_before_it_requests_votes(void *arg)
 {
     servers_begin(3, 1);
     raft_tick(raft(0), pass(2 * ELECTION_TICKS));
@@ -392,7 +392,7 @@ static void expect_a_late_refusal_to_count(void)
     servers_end();
 }
 
-static void a_higher_term_makes_a_follower(void *arg)
+static void a_leader_that_sees_a_higher_term_steps_down(void *arg)
 {
     servers_begin(3, 1);
     ck_assert(elect(0, "12"));
@@ -432,8 +432,8 @@ static const struct graded_test tests[] = {
               "A server votes for one candidate in each term, and for none of "
               "an earlier term."),
     CORE_TEST(
-        "R1", "1.3", 1, "a voter waits for the new leader",
-        a_voter_waits_for_the_new_leader,
+        "R1", "1.3", 1, "granting a vote resets the election timeout",
+        granting_a_vote_resets_the_election_timeout,
         "A server that has voted begins a new election timeout, and keeps "
         "its vote for the term. One that refuses, or promises its vote, "
         "does not."),
@@ -448,8 +448,9 @@ static const struct graded_test tests[] = {
               a_vote_survives_a_crash,
               "A server answers when its vote is durable, and knows it after a "
               "restart, whether the vote's term was new or not."),
-    CORE_TEST("R3", "3.1", 1, "a candidate asks when its own vote is durable",
-              a_candidate_asks_when_its_own_vote_is_durable,
+    CORE_TEST("R3", "3.1", 1,
+              "a candidate saves its vote before it requests votes",
+              a_candidate_saves_its_vote_before_it_requests_votes,
               "A candidate votes for itself, durably, before it asks others."),
     CORE_TEST("R1", "1.3", 1, "a candidate needs an up-to-date log",
               a_candidate_needs_an_up_to_date_log,
@@ -464,8 +465,8 @@ static const struct graded_test tests[] = {
               a_leader_without_a_majority_resigns,
               "A leader that no majority has answered for an election timeout "
               "resigns."),
-    CORE_TEST("R1", "1.1", 1, "a higher term makes a follower",
-              a_higher_term_makes_a_follower,
+    CORE_TEST("R1", "1.1", 1, "a leader that sees a higher term steps down",
+              a_leader_that_sees_a_higher_term_steps_down,
               "A leader that sees a higher term, in a reply as well, becomes a "
               "follower."),
     CORE_TEST("R1", "1.3", 0, "late votes do not count",

@@ -58,7 +58,7 @@ static void expect_commit_without_the_leaders_disk(void)
     servers_end();
 }
 
-static void the_leader_counts_when_its_disk_has_the_entry(void *arg)
+static void the_leader_counts_itself_only_for_durable_entries(void *arg)
 {
     servers_begin(3, 1);
     ck_assert(elect(0, "12"));
@@ -209,7 +209,7 @@ static void a_deposed_leader_changes_nothing(void *arg)
 }
 
 // A heartbeat shows no more than what the leader knows to be the same.
-static void a_follower_commits_what_it_shares_with_the_leader(void *arg)
+static void a_follower_commits_only_matching_entries(void *arg)
 {
     servers_begin(5, 1);
     for (unsigned i = 0; i < 5; i++)
@@ -361,7 +361,7 @@ static void expect_few_requests_in_flight(void)
 }
 
 // The leader appends another entry before it has the answer, and may send it.
-static void only_what_was_acknowledged_counts(void *arg)
+static void only_acknowledged_entries_count_as_replicated(void *arg)
 {
     expect_lost_entries_again();
     expect_no_entry_twice();
@@ -458,8 +458,9 @@ static const struct graded_test tests[] = {
     CORE_TEST("R2", "2.4", 1, "a majority commits", a_majority_commits,
               "An entry is committed when a majority has it, and the followers "
               "learn of that."),
-    CORE_TEST("R3", "3.2", 1, "the leader counts when its disk has the entry",
-              the_leader_counts_when_its_disk_has_the_entry,
+    CORE_TEST("R3", "3.2", 1,
+              "the leader counts itself only for durable entries",
+              the_leader_counts_itself_only_for_durable_entries,
               "The leader's own log counts when its disk has the entry. A "
               "majority need not include the leader."),
     CORE_TEST("R2", "2.3", 1, "figure 7: all logs become the leader's",
@@ -484,16 +485,15 @@ static const struct graded_test tests[] = {
     CORE_TEST("R2", "2.2", 1, "a deposed leader changes nothing",
               a_deposed_leader_changes_nothing,
               "A follower refuses the entries of an earlier term."),
-    CORE_TEST("R2", "2.2", 1,
-              "a follower commits what it shares with the leader",
-              a_follower_commits_what_it_shares_with_the_leader,
+    CORE_TEST("R2", "2.2", 1, "a follower commits only matching entries",
+              a_follower_commits_only_matching_entries,
               "A follower commits no entry that the request has not shown to "
               "be the leader's."),
     CORE_TEST("R2", "2.3", 1, "a request has a limited size",
               a_request_has_a_limited_size,
               "Many entries, and large ones, are sent in several requests."),
-    CORE_TEST("R2", "2.3", 1, "only what was acknowledged counts",
-              only_what_was_acknowledged_counts,
+    CORE_TEST("R2", "2.3", 1, "only acknowledged entries count as replicated",
+              only_acknowledged_entries_count_as_replicated,
               "A server has the entries of the requests that it has accepted, "
               "and not all that the leader has appended or sent since. The "
               "leader sends an entry again if the request was lost, and not "

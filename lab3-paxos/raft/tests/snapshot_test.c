@@ -159,7 +159,7 @@ static void expect_one_piece_again(unsigned number, bool arrives)
 
 // Q3: the piece was sent before the second read arrived, so its answer says
 // nothing about who leads now.
-static void a_piece_confirms_only_earlier_reads(void *arg)
+static void a_snapshot_reply_confirms_only_earlier_reads(void *arg)
 {
     begin();
     struct raft_read first, second;
@@ -276,7 +276,7 @@ static void expect_pieces_of_one_snapshot(void)
     servers_end();
 }
 
-static void pieces_may_be_lost_and_are_not_mixed(void *arg)
+static void snapshot_pieces_may_be_lost_and_are_never_mixed(void *arg)
 {
     expect_lost_pieces_again();
     expect_pieces_of_one_leader();
@@ -292,7 +292,7 @@ static void pieces_may_be_lost_and_are_not_mixed(void *arg)
     }
 }
 
-static void entries_that_follow_stay_if_the_logs_agree(void *arg)
+static void a_matching_log_keeps_its_entries_after_a_snapshot(void *arg)
 {
     servers_begin(3, 1);
     load(0, "1 1 2 2 3");
@@ -372,7 +372,7 @@ static void expect_entries_after_snapshot(const char *terms)
     servers_end();
 }
 
-static void entries_may_come_again_after_a_snapshot(void *arg)
+static void a_follower_accepts_entries_that_its_snapshot_covers(void *arg)
 {
     expect_entries_after_snapshot("1 1 1 2");
     expect_entries_after_snapshot("1 1 1"); // the last one is new
@@ -389,13 +389,14 @@ static const struct graded_test tests[] = {
         "R4", "4.1", 1, "a snapshot survives a crash",
         a_snapshot_survives_a_crash,
         "A server restarts with its snapshot and the entries that follow."),
-    CORE_TEST("R4", "4.2", 1, "pieces may be lost, and are not mixed",
-              pieces_may_be_lost_and_are_not_mixed,
+    CORE_TEST("R4", "4.2", 1,
+              "snapshot pieces may be lost, and are never mixed",
+              snapshot_pieces_may_be_lost_and_are_never_mixed,
               "Pieces of a snapshot may be lost, and may arrive twice. A new "
               "leader begins with the first one; a transfer ends with the "
               "snapshot that it began with."),
-    CORE_TEST("R4", "4.2", 0, "a piece confirms only earlier reads",
-              a_piece_confirms_only_earlier_reads,
+    CORE_TEST("R4", "4.2", 0, "a snapshot reply confirms only earlier reads",
+              a_snapshot_reply_confirms_only_earlier_reads,
               "An answer to a piece confirms the reads that arrived before it "
               "was sent."),
     CORE_TEST("R4", "4.2", 0, "a newer snapshot does not disturb a transfer",
@@ -404,16 +405,18 @@ static const struct graded_test tests[] = {
     CORE_TEST("R4", "4.2", 0, "a deposed leader ends its transfers",
               a_deposed_leader_ends_its_transfers,
               "A server keeps no old snapshot for others after it has led."),
-    CORE_TEST("R4", "4.3", 1, "entries that follow stay if the logs agree",
-              entries_that_follow_stay_if_the_logs_agree,
+    CORE_TEST("R4", "4.3", 1,
+              "a matching log keeps its entries after a snapshot",
+              a_matching_log_keeps_its_entries_after_a_snapshot,
               "Entries after the snapshot stay if the log has the last one "
               "that it covers."),
     CORE_TEST("R4", "4.3", 1, "a snapshot that is not needed changes nothing",
               a_snapshot_that_is_not_needed_changes_nothing,
               "A server that has committed all of the entries keeps its log, "
               "and so does one that is in a later term than the sender."),
-    CORE_TEST("R4", "4.1", 1, "entries may come again after a snapshot",
-              entries_may_come_again_after_a_snapshot,
+    CORE_TEST("R4", "4.1", 1,
+              "a follower accepts entries that its snapshot covers",
+              a_follower_accepts_entries_that_its_snapshot_covers,
               "A follower accepts entries that its snapshot has replaced, and "
               "those that follow."),
 };

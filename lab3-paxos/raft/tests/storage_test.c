@@ -231,7 +231,7 @@ static void empty_the_log(void)
     free(path);
 }
 
-static void a_refusal_says_what_is_wrong(void *arg)
+static void a_damaged_disk_is_reported_with_its_cause(void *arg)
 {
     start();
     lead();
@@ -249,7 +249,7 @@ static void a_refusal_says_what_is_wrong(void *arg)
                    "again");
 }
 
-static void a_directory_has_one_server(void *arg)
+static void two_servers_cannot_share_a_directory(void *arg)
 {
     start();
     struct storage *first = storage;
@@ -276,11 +276,11 @@ static const struct graded_test tests[] = {
     CORE_TEST("R4", "4.1", 0, "a disk of another list of servers is refused",
               a_disk_of_another_list_of_servers_is_refused,
               "A server refuses a disk that is not its own."),
-    CORE_TEST("R3", "3.3", 0, "a refusal says what is wrong",
-              a_refusal_says_what_is_wrong,
+    CORE_TEST("R3", "3.3", 0, "a damaged disk is reported with its cause",
+              a_damaged_disk_is_reported_with_its_cause,
               "A message names the function, the entry and the terms."),
-    CORE_TEST("R3", "3.3", 0, "a directory has one server",
-              a_directory_has_one_server,
+    CORE_TEST("R3", "3.3", 0, "two servers cannot share a directory",
+              two_servers_cannot_share_a_directory,
               "Two servers cannot use one directory."),
 };
 

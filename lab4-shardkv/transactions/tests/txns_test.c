@@ -58,7 +58,7 @@ static void an_empty_value_is_not_absent(void *arg)
     scenes_end();
 }
 
-static void readers_share_writers_do_not(void *arg)
+static void readers_share_locks_writers_do_not(void *arg)
 {
     scenes_begin();
     expect(begin(ANN, 1, "1 2=a 3"), YES);
@@ -68,7 +68,7 @@ static void readers_share_writers_do_not(void *arg)
     scenes_end();
 }
 
-static void a_lock_is_handed_on(void *arg)
+static void a_freed_lock_passes_to_waiting_transactions(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -88,7 +88,7 @@ static void a_lock_is_handed_on(void *arg)
 }
 
 // Bob's transaction is older than Eve's, and begins again after it has come.
-static void the_oldest_goes_first(void *arg)
+static void the_oldest_waiting_transaction_goes_first(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -102,7 +102,7 @@ static void the_oldest_goes_first(void *arg)
     scenes_end();
 }
 
-static void an_older_one_is_not_overtaken(void *arg)
+static void an_older_transaction_is_not_overtaken(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -139,7 +139,7 @@ static void a_single_operation_waits_its_turn(void *arg)
 
 // --- Sessions --------------------------------------------------------------
 
-static void a_refusal_uses_up_its_number(void *arg)
+static void a_failed_transaction_uses_up_its_sequence_number(void *arg)
 {
     scenes_begin();
     expect(begin(ANN, 1, "1:x=a"), FAILED);
@@ -173,7 +173,7 @@ static void a_retry_gets_the_first_answer(void *arg)
     scenes_end();
 }
 
-static void a_retry_joins(void *arg)
+static void a_retry_joins_the_pending_transaction(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -188,7 +188,7 @@ static void a_retry_joins(void *arg)
     scenes_end();
 }
 
-static void a_lost_decision_is_found(void *arg)
+static void a_retry_gets_the_decision_after_a_crash(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -221,7 +221,7 @@ static Txn__Status check_many(size_t ops, size_t value)
     return status;
 }
 
-static void what_is_too_much_is_refused(void *arg)
+static void oversized_and_malformed_transactions_are_refused(void *arg)
 {
     scenes_begin();
     ck_assert_int_eq(check_many(OPS_MAX, 1), TXN__STATUS__OK);
@@ -241,7 +241,7 @@ static void what_is_too_much_is_refused(void *arg)
 }
 
 // Two values of more than half of the limit, in one group and in two.
-static void too_much_is_found(void *arg)
+static void an_oversized_answer_fails_the_transaction(void *arg)
 {
     unit_rule("2.2", "A transaction that finds more than an answer holds "
                      "writes nothing, and ends with TOO_LARGE.");
@@ -338,7 +338,7 @@ static void a_vote_is_repeated_not_cast_again(void *arg)
     scenes_end();
 }
 
-static void a_waiting_vote_is_answered(void *arg)
+static void an_abort_answers_a_waiting_prepare(void *arg)
 {
     scenes_begin();
     unsigned bob = begin(BOB, 1, "1=b 3=b");
@@ -403,7 +403,7 @@ static void all_votes_or_no_commit(void *arg)
     unit_rule_end();
     expect(commit(ann, prepare(2, ann)), OK);
     scenes_end();
-    too_much_is_found(arg);
+    an_oversized_answer_fails_the_transaction(arg);
 }
 
 static void the_first_decision_counts(void *arg)
@@ -435,7 +435,7 @@ static void the_first_decision_counts(void *arg)
     scenes_end();
 }
 
-static void a_decision_hands_the_lock_on(void *arg)
+static void a_decision_frees_the_transactions_locks(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -450,7 +450,7 @@ static void a_decision_hands_the_lock_on(void *arg)
     scenes_end();
 }
 
-static void a_refusal_elsewhere_frees_all(void *arg)
+static void a_participants_failed_condition_frees_all_locks(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3:x=a");
@@ -549,7 +549,7 @@ static void only_the_coordinator_aborts(void *arg)
     scenes_end();
 }
 
-static void the_loser_keeps_its_timestamp(void *arg)
+static void an_aborted_transaction_keeps_its_timestamp(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -580,7 +580,7 @@ static void the_loser_keeps_its_timestamp(void *arg)
     scenes_end();
 }
 
-static void a_read_is_held_until_the_end(void *arg)
+static void read_locks_are_held_until_the_transaction_ends(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a 7");
@@ -630,7 +630,7 @@ static size_t due_after(uint64_t gid, int64_t ticks)
     return count;
 }
 
-static void what_is_forgotten_is_found(void *arg)
+static void abandoned_transactions_are_detected(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a");
@@ -720,7 +720,7 @@ static void a_late_finish_writes_nothing(void *arg)
     scenes_end();
 }
 
-static void what_is_over_is_forgotten(void *arg)
+static void finished_transactions_are_forgotten(void *arg)
 {
     scenes_begin();
     unit_rule("3.2", "A Prepare of a transaction that is over gets OVER.");
@@ -817,7 +817,7 @@ static void a_part_below_the_mark_goes(void *arg)
     all_late_parts_go();
 }
 
-static void a_silent_participant_delays_only_its_own(void *arg)
+static void a_silent_participant_delays_only_its_transactions(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -863,7 +863,7 @@ static void expect_each_lock_to_count(unsigned place)
     scenes_end();
 }
 
-static void a_locked_shard_stays(void *arg)
+static void a_shard_with_a_locked_key_does_not_move(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
@@ -948,11 +948,13 @@ static const struct graded_test tests[] = {
          "The answer has the values from before the transaction."),
     TEST("T1", "1.1", 0, SAFETY, "an empty value is not absent",
          an_empty_value_is_not_absent, "A key with an empty value is there."),
-    TEST("T1", "1.1", 0, LIMIT, "what is too much is refused",
-         what_is_too_much_is_refused,
+    TEST("T1", "1.1", 0, LIMIT,
+         "oversized and malformed transactions are refused",
+         oversized_and_malformed_transactions_are_refused,
          "Each limit is checked, and each key is named once."),
-    TEST("T1", "1.2", 1, SAFETY, "a refusal uses up its number",
-         a_refusal_uses_up_its_number,
+    TEST("T1", "1.2", 1, SAFETY,
+         "a failed transaction uses up its sequence number",
+         a_failed_transaction_uses_up_its_sequence_number,
          "A failed transaction is recorded in the session."),
     TEST("T1", "1.2", 0, SAFETY, "a retry gets the first answer",
          a_retry_gets_the_first_answer,
@@ -963,18 +965,21 @@ static const struct graded_test tests[] = {
     TEST("T1", "1.3", 1, SAFETY, "the lowest shard coordinates",
          the_lowest_shard_coordinates,
          "A transaction begins at the group of its lowest shard."),
-    TEST("T1", "1.3", 0, SAFETY, "a retry joins", a_retry_joins,
+    TEST("T1", "1.3", 0, SAFETY, "a retry joins the pending transaction",
+         a_retry_joins_the_pending_transaction,
          "A retry of a transaction that has not ended is the same one."),
-    TEST("T1", "1.4", 1, SAFETY, "readers share, writers do not",
-         readers_share_writers_do_not,
+    TEST("T1", "1.4", 1, SAFETY, "readers share locks, writers do not",
+         readers_share_locks_writers_do_not,
          "Two transactions may read a key at once, unless one writes it."),
-    TEST("T1", "1.4", 1, SAFETY, "an older one is not overtaken",
-         an_older_one_is_not_overtaken,
+    TEST("T1", "1.4", 1, SAFETY, "an older transaction is not overtaken",
+         an_older_transaction_is_not_overtaken,
          "A younger transaction takes no key that an older one waits for."),
-    TEST("T1", "1.5", 1, PROGRESS, "a lock is handed on", a_lock_is_handed_on,
+    TEST("T1", "1.5", 1, PROGRESS,
+         "a freed lock passes to waiting transactions",
+         a_freed_lock_passes_to_waiting_transactions,
          "All that wait for a key go on when it is free."),
-    TEST("T1", "1.5", 1, PROGRESS, "the oldest goes first",
-         the_oldest_goes_first,
+    TEST("T1", "1.5", 1, PROGRESS, "the oldest waiting transaction goes first",
+         the_oldest_waiting_transaction_goes_first,
          "Waiting transactions go on by timestamp, until none can."),
     TEST("T1", "1.5", 0, SAFETY, "a single operation waits its turn",
          a_single_operation_waits_its_turn,
@@ -985,34 +990,39 @@ static const struct graded_test tests[] = {
     TEST("T2", "2.1", 1, SAFETY, "a vote is repeated, not cast again",
          a_vote_is_repeated_not_cast_again,
          "A second Prepare gets the same answer."),
-    TEST("T2", "2.1", 1, SAFETY, "a read is held until the end",
-         a_read_is_held_until_the_end,
+    TEST("T2", "2.1", 1, SAFETY,
+         "read locks are held until the transaction ends",
+         read_locks_are_held_until_the_transaction_ends,
          "What a transaction has read or promised to write does not change "
          "before it has ended."),
-    TEST("T2", "2.1", 1, PROGRESS, "a waiting vote is answered",
-         a_waiting_vote_is_answered,
+    TEST("T2", "2.1", 1, PROGRESS, "an abort answers a waiting Prepare",
+         an_abort_answers_a_waiting_prepare,
          "No thread waits for the vote of a transaction that has ended."),
-    TEST("T2", "2.2", 1, SAFETY, "a refusal elsewhere frees all",
-         a_refusal_elsewhere_frees_all,
+    TEST("T2", "2.2", 1, SAFETY,
+         "a participant's failed condition frees all locks",
+         a_participants_failed_condition_frees_all_locks,
          "A condition that fails at a participant frees the keys at the "
          "coordinator group."),
     TEST("T2", "2.2", 1, SAFETY, "all votes, or no commit",
          all_votes_or_no_commit,
          "A transaction is committed when each group has voted for it."),
-    TEST("T2", "2.2", 0, LIMIT, "too much is found", too_much_is_found,
+    TEST("T2", "2.2", 0, LIMIT, "an oversized answer fails the transaction",
+         an_oversized_answer_fails_the_transaction,
          "A transaction that finds more than an answer holds writes nothing."),
     TEST("T2", "2.3", 1, SAFETY, "the first decision counts",
          the_first_decision_counts, "A late decision changes nothing."),
-    TEST("T2", "2.3", 1, PROGRESS, "a decision hands the lock on",
-         a_decision_hands_the_lock_on,
+    TEST("T2", "2.3", 1, PROGRESS, "a decision frees the transaction's locks",
+         a_decision_frees_the_transactions_locks,
          "A transaction that waits goes on when the one before it is decided."),
-    TEST("T2", "2.3", 0, SAFETY, "a lost decision is found",
-         a_lost_decision_is_found, "A retry gets the answer that was decided."),
+    TEST("T2", "2.3", 0, SAFETY, "a retry gets the decision after a crash",
+         a_retry_gets_the_decision_after_a_crash,
+         "A retry gets the answer that was decided."),
     TEST("T2", "2.3", 0, SAFETY, "a late Finish writes nothing",
          a_late_finish_writes_nothing,
          "A Finish that arrives again changes nothing."),
-    TEST("T2", "2.3", 0, PROGRESS, "a silent participant delays only its own",
-         a_silent_participant_delays_only_its_own,
+    TEST("T2", "2.3", 0, PROGRESS,
+         "a silent participant delays only its transactions",
+         a_silent_participant_delays_only_its_transactions,
          "Other transactions begin while a participant confirms nothing."),
     TEST("T2", "2.4", 1, PROGRESS, "a deadlock is broken", a_deadlock_is_broken,
          "Of two transactions that need each other's keys, the older one goes "
@@ -1021,11 +1031,11 @@ static const struct graded_test tests[] = {
          only_the_coordinator_aborts,
          "A participant that has voted keeps its locks, even from an older "
          "one."),
-    TEST("T2", "2.4", 1, PROGRESS, "the loser keeps its timestamp",
-         the_loser_keeps_its_timestamp,
+    TEST("T2", "2.4", 1, PROGRESS, "an aborted transaction keeps its timestamp",
+         an_aborted_transaction_keeps_its_timestamp,
          "An aborted transaction is older than those that have begun since."),
-    TEST("T3", "3.1", 1, PROGRESS, "what is forgotten is found",
-         what_is_forgotten_is_found,
+    TEST("T3", "3.1", 1, PROGRESS, "abandoned transactions are detected",
+         abandoned_transactions_are_detected,
          "A server notices transactions that no coordinator ends."),
     TEST("T3", "3.2", 1, SAFETY, "a late Prepare locks nothing",
          a_late_prepare_locks_nothing,
@@ -1033,13 +1043,15 @@ static const struct graded_test tests[] = {
     TEST("T3", "3.2", 1, SAFETY, "an unfinished transaction is not over",
          an_unfinished_transaction_is_not_over,
          "A participant keeps its promise, whatever later transactions do."),
-    TEST("T3", "3.2", 1, LIMIT, "what is over is forgotten",
-         what_is_over_is_forgotten,
+    TEST("T3", "3.2", 1, LIMIT, "finished transactions are forgotten",
+         finished_transactions_are_forgotten,
          "Memory does not grow with the number of transactions."),
-    TEST("T3", "3.2", 1, PROGRESS, "a part below the low-water mark goes",
+    TEST("T3", "3.2", 1, PROGRESS,
+         "the low-water mark removes late subtransactions",
          a_part_below_the_mark_goes,
          "A late Prepare that has locked keys does not keep them."),
-    TEST("T3", "3.3", 1, SAFETY, "a locked shard stays", a_locked_shard_stays,
+    TEST("T3", "3.3", 1, SAFETY, "a shard with a locked key does not move",
+         a_shard_with_a_locked_key_does_not_move,
          "A shard moves when its last locked key is free."),
     TEST("T3", "3.3", 2, PROGRESS, "a move is not starved",
          a_move_is_not_starved,

@@ -20,6 +20,7 @@
 #include "common/runtime/unsolved.h"
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/renamed.h"
 #include "grading/harness/check/trial.h"
 #include "grading/harness/check/unit.h"
 
@@ -548,6 +549,17 @@ START_TEST(left_process_fails_the_test)
 }
 END_TEST
 
+START_TEST(old_names_pick_renamed_tests)
+{
+    const char *title = "lab4 txn sim: a Get never sees a partial transaction";
+    ck_assert(test_title_has(title, "txn sim: a Get sees no"));
+    ck_assert(test_title_is(title, "a Get sees no half"));
+    ck_assert(!test_title_is(title, "a Get sees no"));
+    ck_assert(!test_title_has("lab4: a Get never sees a partial transaction",
+                              "no half"));
+}
+END_TEST
+
 START_TEST(part_picks_whole_words)
 {
     struct outcome ran = run("PART", "bad");
@@ -890,6 +902,8 @@ int main(int argc, char **argv)
          what_is_not_written_is_named, 0},
         {"check", "what does nothing yet is named if a test fails",
          what_does_nothing_yet_is_named_if_a_test_fails, 0},
+        {"check", "old names pick renamed tests", old_names_pick_renamed_tests,
+         0},
         {"check", "a failure tells its story", block_tells_the_story, 0},
         {"check", "the files of a failure are kept",
          files_of_a_failure_are_kept, 0},
