@@ -1,4 +1,4 @@
-// lab0.h - what the tests of the echo share.
+// lab0.h - helpers for the tests of the echo service.
 #ifndef LAB0_TESTS_LAB0_H
 #define LAB0_TESTS_LAB0_H
 
@@ -6,12 +6,12 @@
 #include "lab0-echo/api.pb-c.h"
 
 enum {
-    SOON = 200, // ticks, for what must happen in the end
+    SOON = 200, // ticks: the timeout for expected events
 };
 
 extern const struct cluster_lab lab0;
 
-// The server s1, and its clients c1 and c2.
+// Starts the server s1 and its clients c1 and c2.
 void begin_with_disk(struct cluster *c);
 
 // A client sends `text`: once, or with `again` until it is answered. The result
@@ -21,7 +21,7 @@ void begin_say(struct cluster *c, const char *client, const char *text,
 const Echo__ClerkSaid *end_say(struct cluster *c, const char *client);
 extern const char *last_client; // passed to end_say, for failure messages
 
-// What the server has counted, asked at its control server.
+// Reads a server's counters through its control server.
 Echo__StatusReply status_of(struct cluster *c, const char *name);
 
 #endif

@@ -1,5 +1,4 @@
-// One request to a server that may fail, and all its runs with one fault
-// (grading/search.h).
+// Searches all runs of one request with one fault (grading/search.h).
 #include "grading/search.h"
 #include "lab0-echo/tests/lab0.h"
 

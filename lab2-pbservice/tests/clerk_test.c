@@ -1,5 +1,5 @@
-// The clerk at "me". The test plays the view service, at "views", and the
-// primary, at "s1".
+// Tests the clerk, at node "me", against a mock view service ("views") and a
+// mock primary ("s1").
 #include <stdlib.h>
 
 #include "common/kv/service.h"
@@ -15,8 +15,8 @@
 
 enum {
     TICK_MS = 5,
-    BRIEF_MS = 100, // for what cannot end
-    SOON_MS = 4000, // for what takes some ten
+    BRIEF_MS = 100, // for a call that must time out
+    SOON_MS = 4000, // for a call that must succeed
 };
 
 // What the primary does with the next calls: 'w' answers WRONG_SERVER, 'e'
@@ -25,7 +25,7 @@ enum {
 static struct mutex lock; // guards the script and what the primary has seen
 static const char *script;
 static int runs;
-static int questions;     // that the view service has got
+static int questions;     // Get calls at the view service
 static uint64_t client;   // of the last call
 static uint64_t sequence; // of the last call
 static uint64_t put_client, put_sequence;
@@ -130,7 +130,7 @@ static bool append(const char *next)
     return answer != NULL;
 }
 
-// The primary does not answer, or refuses: there may be another one.
+// After a timeout or a refusal, the clerk must fetch the current view.
 static void expect_question(const char *next)
 {
     int before = questions;
@@ -141,7 +141,7 @@ static void expect_question(const char *next)
                   next[0] == 'x' ? "has not answered" : "answers WRONG_SERVER");
 }
 
-// A try has run, and its reply is lost; `then` says what the next tries get.
+// An attempt runs, but its reply is lost; `then` describes the later replies.
 // The clerk cannot know the outcome.
 static void expect_no_new_start(const char *next, const char *then)
 {
@@ -154,7 +154,7 @@ static void expect_no_new_start(const char *next, const char *then)
                            : "returns an answer that it cannot have");
 }
 
-// A Put that the clerk has given up may have run, and so keeps its number.
+// A Put that timed out may have run, so its number must not be reused.
 static void expect_next_number(void)
 {
     Kv__Operation op = KV__OPERATION__INIT;
@@ -180,9 +180,9 @@ static void an_operation_that_may_have_run_is_not_started_again(void *arg)
     expect_no_new_start("xwe", "the next server refuses it, and then its "
                                "session has expired");
 
-    ck_assert(append("")); // the next operation is another one
+    ck_assert(append("")); // a new operation is not affected
     uint64_t before = client;
-    ck_assert(append("we")); // no try of this one has run
+    ck_assert(append("we")); // no attempt has run yet
     ck_assert_int_eq(runs, 1);
     ck_assert_uint_ne(client, before);
     ck_assert_uint_eq(sequence, 1);

@@ -6,12 +6,12 @@
 #include <string.h>
 
 enum {
-    SERVERS_MAX = 8, // that a failure describes
+    SERVERS_MAX = 8, // in a failure message
 };
 
-// --- What a failure says of the nodes --------------------------------------
+// --- Node states for failure messages --------------------------------------
 
-static const char *servers[SERVERS_MAX]; // that the test has started
+static const char *servers[SERVERS_MAX]; // started by the test
 static size_t server_count;
 
 static void describe_view(struct cluster *c, FILE *out)
@@ -118,8 +118,8 @@ static bool is_stable(const Pb__ViewStatusReply *r)
            is_well(r, r->view->backup);
 }
 
-// A paused server answers a query when it resumes: the view that the query was
-// about may be over by then.
+// A paused server answers a query only when it resumes, and the view may have
+// changed by then.
 static bool is_still_stable(struct cluster *c, uint64_t view)
 {
     struct rpc_answer answer;
@@ -141,9 +141,9 @@ bool server_is(struct cluster *c, const char *name, uint64_t view,
 }
 
 // The primary has acknowledged its view, its backup is up to date, and neither
-// is about to be replaced. Then any single server may fail. (Seed 1000441 of
-// `one thing after the other`: the primary had restarted, and the view service
-// had not noticed it.)
+// is about to be replaced. Then any single server may fail. An acknowledged
+// view is not enough: its primary may have restarted without the view service
+// noticing.
 bool service_is_settled(struct cluster *c)
 {
     struct rpc_answer answer;

@@ -1,5 +1,5 @@
-// pings.h - clients that ping the view service in the place of servers, with
-// the numbers that a test says. They have --role pinger.
+// pings.h - clients (--role pinger) that stand in for servers, and ping the
+// view service with view numbers that the test chooses.
 #ifndef LAB2_TESTS_PINGS_H
 #define LAB2_TESTS_PINGS_H
 
@@ -13,13 +13,14 @@ struct seen {
 
 void begin_ping(struct cluster *c, const char *name, uint64_t number);
 
-// Waits for the reply. False: the ping or its reply was lost; *seen stays.
+// Waits for the reply. False: the ping or its reply was lost; seen is
+// unchanged.
 bool ping_ends(struct cluster *c, const char *name, struct seen *seen);
 
-// The view in the reply, which must come.
+// Returns the view in the reply. Fails the test if no reply arrives.
 struct seen end_ping(struct cluster *c, const char *name);
 
-// The view, asked for without a ping.
+// Fetches the view with Get instead of Ping.
 struct seen get_view(struct cluster *c, const char *name);
 
 bool is_view(struct seen seen, uint64_t number, const char *primary,

@@ -23,7 +23,7 @@ void begin_ping(struct cluster *c, const char *name, uint64_t number)
     client_describe(c, name, "ping with number %u", (unsigned)number);
 }
 
-// What the view service has replied to the client; NULL: nothing.
+// Waits for the view service's reply to the client. NULL: there is no reply.
 static const ProtobufCMessage *reply_to(struct cluster *c, const char *name)
 {
     const ProtobufCMessage *reply = NULL;

@@ -18,7 +18,7 @@ static enum sessions_verdict find(uint64_t client, uint64_t sequence)
     return sessions_find(table, client, sequence, &answer);
 }
 
-// The client's operations up to `last` run.
+// Runs the client's operations 1 to `last`.
 static void run(uint64_t client, uint64_t last, const char *answer)
 {
     for (uint64_t i = 1; i <= last; i++) {
@@ -61,7 +61,7 @@ static void a_closed_session_stays_closed(void *arg)
 {
     table = sessions_new();
     run(ANN, 1, "answer");
-    sessions_close(table, ANN, 1); // a duplicate: the session has gone on
+    sessions_close(table, ANN, 1); // ignored: number 1 is already used
     ck_assert_int_eq(find(ANN, 1), SESSIONS_RETRY);
     sessions_close(table, ANN, 2);
     ck_assert_int_eq(find(ANN, 1), SESSIONS_OLD); // it must not run again
@@ -114,12 +114,12 @@ static void expect_oldest_answers_removed(void)
     ck_assert_int_eq(find(1, 2), SESSIONS_NEW);
     ck_assert_int_eq(find(4, 1), SESSIONS_RETRY); // there is room for this one
     ck_assert_int_eq(find(6, 1), SESSIONS_RETRY);
-    sessions_record(table, 1, 2, slice_text("small")); // the session goes on
+    sessions_record(table, 1, 2, slice_text("small")); // still open
     ck_assert_int_eq(find(1, 2), SESSIONS_RETRY);
     sessions_free(table);
 }
 
-// A large answer takes the room of several smaller ones.
+// A large answer evicts several smaller ones.
 static void expect_several_answers_removed(void)
 {
     enum { SMALL = SESSIONS_BYTES_MAX / 16, LARGE = 4 * SMALL };

@@ -1,5 +1,5 @@
-// Part 2a: servers that only ping, and each kind of change that a view can
-// have: all runs with few faults (grading/search.h).
+// Part 2a: searches all runs with few faults (grading/search.h) of every kind
+// of view change. The servers only ping.
 #include <inttypes.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "lab2-pbservice/tests/pings.h"
 
 enum {
-    DEAD = 10, // ticks without a ping: section 1.2 of the text
+    DEAD = 10, // ticks without a ping: section 1.2 of the assignment
     // Ticks between two rounds of pings, or of a stall. Two faults silence a
     // server for three times as long, and the pings take time as well: together
     // that must be less than DEAD - 1, or the server is rightly replaced.
@@ -17,7 +17,7 @@ enum {
     SERVERS = 3,
 };
 
-// A late ping comes before its server can be dead.
+// A late ping arrives before its server is declared dead.
 static const struct cluster_search faults = {
     .late_ticks = DEAD / 2,
     .stall_ticks = REST,
@@ -46,7 +46,7 @@ static void begin(struct world *w, struct cluster *c)
     cluster_flags(c, FAULT_FAST_LOSS); // no server waits for a lost reply
 }
 
-// A new view follows the one before, and only if that was acknowledged.
+// View numbers must rise by one, and only after an acknowledgment.
 static void notice(struct world *w, struct seen seen)
 {
     if (seen.number <= w->view.number)
@@ -62,7 +62,7 @@ static void notice(struct world *w, struct seen seen)
     w->confirmed = false;
 }
 
-// Each server that does not pause pings once.
+// Each server that is not paused pings once.
 static void ping_all(struct world *w)
 {
     for (struct pinging *s = w->servers; s < w->servers + SERVERS; s++) {
@@ -81,8 +81,8 @@ static void ping_all(struct world *w)
     }
 }
 
-// Servers ping until there is this view, which must be as said, and until its
-// primary has acknowledged it, however many pings are lost.
+// Pings until view `number` exists, checks its servers, and then pings until
+// its primary has acknowledged it, however many pings are lost.
 static void expect_view(struct world *w, uint64_t number, const char *primary,
                         const char *backup)
 {
@@ -122,7 +122,7 @@ static void every_kind_of_view_change(struct cluster *c)
     cluster_search_begin(c, &faults);
     pause_server(&w, 0);
     expect_view(&w, 3, "k2",
-                "k3"); // the backup is promoted, and gets a new one
+                "k3"); // promotion, and a new backup
     resume_server(&w, 0);
     pause_server(&w, 2);
     expect_view(&w, 4, "k2", "k1"); // the backup is replaced

@@ -1,4 +1,4 @@
-// The core of a learner: how far each peer is, and what may be forgotten.
+// The learner: each peer's Done, and the instances that may be forgotten.
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/learner.h"
 
@@ -15,7 +15,7 @@ static bool merge(uint64_t n0, uint64_t n1, uint64_t n2)
     return learner_merge(&l, needs, 3);
 }
 
-// The lowest of all peers, as far as is known.
+// Min is the lowest instance that any peer is known to need.
 static void expect_min_of_all(void)
 {
     begin();

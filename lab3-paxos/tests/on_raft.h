@@ -1,4 +1,4 @@
-// on_raft.h - the tests of part 3b once more, with a Raft log.
+// on_raft.h - runs the tests of part 3b on a Raft log.
 //
 // An on_raft_*_test.c includes this header and then the source of a test
 // program of part 3b, whose servers now start on Raft. So the tests stay the
@@ -8,7 +8,7 @@
 //     make test LAB=3 SIM=1 T='on raft'                # all, simulated
 //     make test LAB=3 LAB_ENGINE=raft T='on raft'      # between processes too
 //
-// Without LAB_ENGINE only those in `processes` run between processes.
+// Without LAB_ENGINE only the tests in `processes` run with real processes.
 #ifndef LAB3_TESTS_ON_RAFT_H
 #define LAB3_TESTS_ON_RAFT_H
 
@@ -21,8 +21,8 @@ int main_on_paxos(int argc, char **argv);
 
 struct on_raft {
     const char *suite;
-    const char *const *of_paxos;  // names of tests; NULL ends the list
-    const char *const *processes; // the same
+    const char *const *of_paxos;  // tests to skip; NULL ends the list
+    const char *const *processes; // also ends with NULL
 };
 
 // The main() of such a program.

@@ -31,7 +31,7 @@ int on_raft_main(int argc, char **argv, const struct on_raft *how,
         test->about.part = "raft";
         test->about.points = 0;
         test->about.hidden = true;
-        test->about.marks = NULL; // they are of Paxos
+        test->about.marks = NULL; // marks name Paxos events
         test->about.repetitions = test->simulated = 1;
     }
     int status = cluster_main(argc, argv, how->suite, &lab3_on_raft, chosen, n);

@@ -1,5 +1,5 @@
-// The tests of rsm.h once more, on a Raft log. What a gap is depends on the
-// engine, and Raft has none.
+// Runs the tests of rsm.h on a Raft log, except the one about gaps: a Raft log
+// has no gaps.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,7 +43,7 @@ int main_on_paxos(int argc, char **argv);
 #include "lab3-paxos/tests/rsm_test.c"
 #undef main
 
-// With such short ticks a busy machine holds up a leader for an election
+// Ticks are short here, so on a busy machine a leader may stall for an election
 // timeout, and then an operation may run twice.
 static bool is_chosen(const char *name)
 {

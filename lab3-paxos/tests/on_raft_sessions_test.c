@@ -1,4 +1,4 @@
-// The test of late duplicates once more, with servers on a Raft log.
+// Runs the test of late duplicates with servers on a Raft log.
 #include <stdlib.h>
 
 #include "common/rpc/node.h"

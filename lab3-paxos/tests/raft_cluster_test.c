@@ -11,11 +11,11 @@ enum {
     SOME = 60,        // operations that must be answered in a phase
     MANY = 40,        // entries that a server has missed
     SHORT = 20,       // ticks of a fault
-    WHILE = 30,       // ticks: for what must not happen
-    PUTS = 20,        // that are counted
-    VALUES = 10,      // that are measured,
-    SIZE = 20 * 1000, // too few for a snapshot
-    EXTRA = 5000,     // bytes of messages for each of them
+    WHILE = 30,       // ticks to watch for a forbidden event
+    PUTS = 20,        // Puts whose messages are counted
+    VALUES = 10,      // values whose traffic is measured
+    SIZE = 20 * 1000, // bytes each: too small for a snapshot
+    EXTRA = 5000,     // bytes of overhead allowed per value
 };
 
 static bool has_committed(struct cluster *c, const char *name, uint64_t index)
@@ -123,7 +123,7 @@ static void messages_are_lost_and_late(struct cluster *c)
 }
 
 // A client's Put reaches a leader that is cut off with one other server, while
-// the rest elects another leader. The Put is answered when the network has
+// the rest elect another leader. The Put is answered when the network has
 // healed.
 static void cut_off_two(struct cluster *c, struct load *l)
 {
@@ -164,9 +164,9 @@ static void servers_pause_and_are_partitioned(struct cluster *c)
     load_end(l);
 }
 
-// --- What it costs ---------------------------------------------------------
+// --- Costs -----------------------------------------------------------------
 
-// A client that sends its requests to the leader, which has answered one.
+// Starts d1, which calls the leader directly, and completes one Put.
 static struct raft_view begin_at_leader(struct cluster *c)
 {
     start_on_raft(c, 3);
@@ -176,7 +176,7 @@ static struct raft_view begin_at_leader(struct cluster *c)
     return v;
 }
 
-// Entries, and a heartbeat now and then.
+// The limit allows two calls per Put, plus occasional heartbeats.
 static void a_put_takes_one_round_of_messages(struct cluster *c)
 {
     begin_at_leader(c);

@@ -11,7 +11,7 @@
 #include "lab3-paxos/tests/raft_servers.h"
 
 enum {
-    FAILURES = 5, // of power, in one run
+    FAILURES = 5, // power failures in one run
     SIMULATED_FAILURES = 20,
     SOME = 60,  // operations that must be answered in a phase
     SHORT = 8,  // ticks between two failures, at most
@@ -23,8 +23,8 @@ static const char *const names[RAFT_SERVERS] = {"s1", "s2", "s3", "s4", "s5"};
 
 // --- Power failures --------------------------------------------------------
 
-// A thread of the server will stand still before a write to its disk, in it, or
-// after it, until the server is killed.
+// Holds a thread of the server before, during or after a disk write, until the
+// server is killed.
 static void hold_disk(struct cluster *c, const char *name, struct random *dice)
 {
     static const enum crash_kind kinds[] = {
@@ -40,7 +40,7 @@ static void restart(struct cluster *c, const char *name)
     cluster_restart(c, name, DISK_KEPT);
 }
 
-// The clients work until the server has ended because of its disk.
+// Runs the load until the server exits because of its disk.
 static void await_failure(struct cluster *c, struct load *l, const char *name)
 {
     for (int i = 0; i < KV_SOON && !cluster_has_ended(c, name); i++)
@@ -48,8 +48,8 @@ static void await_failure(struct cluster *c, struct load *l, const char *name)
     cluster_expect_exit(c, name, 1, 1);
 }
 
-// The process ends, and another one reads what may not be on the disk: the
-// first one was killed before its flush, or the flush has failed.
+// Restarts the server with unflushed writes, which the new process can read:
+// the old one is killed before its flush, or its flush fails.
 static void restart_before_flush(struct cluster *c, struct load *l,
                                  const char *name, struct random *dice)
 {
@@ -78,9 +78,9 @@ static void fail_power(struct cluster *c, struct load *l, struct random *dice,
         restart(c, names[i]);
 }
 
-// One client appends to a key of its own. Each answer is what it has appended
-// before: all of it, and nothing twice. The others share keys, and their
-// history is checked.
+// One client appends to a key of its own. Each answer must contain all of its
+// earlier Appends, once each. The other clients share keys, and their history
+// is checked.
 static void power_fails(struct cluster *c, bool at_all)
 {
     int failures = world_is_simulated() ? SIMULATED_FAILURES : FAILURES;
@@ -121,7 +121,7 @@ static void power_fails_at_one_server(struct cluster *c)
 
 // --- Full disks ------------------------------------------------------------
 
-// The server ends, the others go on, and it returns when there is room.
+// The server exits, the others continue, and it restarts once there is space.
 static void a_disk_is_full_for_a_while(struct cluster *c)
 {
     struct load *l = begin_raft_load(c, 3);
@@ -139,7 +139,7 @@ static void a_disk_is_full_for_a_while(struct cluster *c)
     load_end(l);
 }
 
-// --- Disks -----------------------------------------------------------------
+// --- Lost disks ------------------------------------------------------------
 
 static void replace_disk(struct cluster *c, struct load *l, const char *name,
                          int count, int number)

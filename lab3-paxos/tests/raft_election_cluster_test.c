@@ -8,14 +8,14 @@
 #include "lab3-paxos/tests/raft_servers.h"
 
 enum {
-    WHILE = 40,      // ticks: for what must not happen, and more than two
+    WHILE = 40,      // ticks to watch for a forbidden event: over two
                      // election timeouts
-    HEARTBEAT = 2,   // ticks from one to the next
+    HEARTBEAT = 2,   // ticks between heartbeats
     ELECTION = 24,   // ticks: an election timeout, or an election
     IN_FLIGHT = 4,   // ticks: the last heartbeats of a leader arrive
     CONTESTS = 3,    // elections in which all are candidates
     ATTEMPTS = 3,    // elections that may fail before one succeeds
-    LATE_BEATS = 10, // that are under way when the counting begins or ends
+    LATE_BEATS = 10, // heartbeats in flight when counting starts or ends
 };
 
 static bool is_led_by(struct cluster *c, const char *name, const char *leader,
@@ -130,9 +130,9 @@ static void each_but(struct cluster *c, const char *one,
             change(c, names[i]);
 }
 
-// All but the leader wake up when their election timeouts have passed. Messages
-// take so long that each asks for pre-votes before it hears of a candidate. The
-// first candidate may still reject the others with its higher term. With
+// All followers resume after their election timeouts have expired. Messages are
+// so slow that each starts a pre-vote before another's request arrives. The
+// first candidate may still stop the others with its higher term. With
 // `two_rivals`, no call reaches two of the servers: both become candidates of
 // the same term, and ask the same voters.
 static void let_all_compete(struct terms *terms, bool two_rivals)

@@ -11,13 +11,13 @@
 enum {
     SOME = 60,   // operations that must be answered in a phase
     SHORT = 20,  // ticks of a fault
-    PUTS = 20,   // whose flushes are counted
-    CHANGES = 5, // flushes that are for something else
+    PUTS = 20,   // Puts whose flushes are counted
+    CHANGES = 5, // extra flushes allowed
 
     BIG = 200 << 10,
-    KEYS = 4,                 // that have a big value: a snapshot has pieces
-    MANY = 3 * KEYS,          // more than a log keeps without a snapshot
-    LOG_MAX = 2 * KEYS * BIG, // bytes that it has at most
+    KEYS = 4,                 // big values: a snapshot needs several pieces
+    MANY = 3 * KEYS,          // enough Puts to force a snapshot
+    LOG_MAX = 2 * KEYS * BIG, // the limit on a log's bytes
 };
 
 // --- Part R3: one client at a time -----------------------------------------
@@ -52,7 +52,7 @@ static void sessions_survive_a_restart(struct cluster *c)
     kv_expect(c, "c2", "a", "01");
 }
 
-// No other server can tell it the term.
+// The restarted server is partitioned, so its term must come from its disk.
 static void a_term_survives_a_crash(struct cluster *c)
 {
     start_on_raft(c, 3);
@@ -69,7 +69,7 @@ static void a_term_survives_a_crash(struct cluster *c)
     }
 }
 
-// A crash in the midst of a write, before it, and after the flush.
+// Servers crash during a write, before it, and after the flush.
 static void a_server_restarts_after_a_crash_during_a_write(struct cluster *c)
 {
     static const enum crash_kind kinds[] = {CRASH_OUTFILE_APPEND,
@@ -93,7 +93,7 @@ static void a_server_restarts_after_a_crash_during_a_write(struct cluster *c)
     }
 }
 
-// A server that flushes more often crashes.
+// A crash point kills a server that flushes too often.
 static void a_put_takes_one_flush(struct cluster *c)
 {
     start_on_raft(c, 3);
@@ -109,15 +109,15 @@ static void a_put_takes_one_flush(struct cluster *c)
           2 * SHORT, "s1 or s2 has ended");
     cluster_disarm(c, "s1");
     cluster_disarm(c, "s2");
-    kill_all(c, 3); // that flush was not left out
+    kill_all(c, 3); // checks that the Puts were flushed
     restart_all(c, 3);
     kv_expect(c, "d1", "a", "1");
 }
 
 // --- Part R3: many clients -------------------------------------------------
 
-// All disks stand still, before or after a write that is not flushed, while the
-// clients go on. What is answered now is lost.
+// Stalls all disks, before a write or before its flush, while clients continue.
+// A write that is acknowledged now would be lost.
 static void hold_all_disks(struct cluster *c, enum crash_kind where)
 {
     cluster_hold_at(c, "s1", where, "raft.log", 1);
@@ -209,7 +209,7 @@ static void leave_s3_to_lead(struct cluster *c)
     cluster_heal(c);
 }
 
-// While s3 is down, the others replace what it lacks by a snapshot.
+// While s3 is down, the others compact the entries that it lacks.
 static void a_server_that_was_down_catches_up(struct cluster *c)
 {
     struct kv_largest largest = {
@@ -234,7 +234,7 @@ static void a_server_that_was_down_catches_up(struct cluster *c)
     kv_end_largest(c, &largest);
 }
 
-// s3 crashes when it has the first piece, and as it writes the whole.
+// s3 crashes after the first piece, and again while it saves the snapshot.
 static void a_server_crashes_while_it_gets_a_snapshot(struct cluster *c)
 {
     begin_raft(c);

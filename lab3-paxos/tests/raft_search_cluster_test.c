@@ -1,5 +1,5 @@
-// Parts R1 to R3: small worlds on Raft, and all their runs with few faults
-// (grading/search.h). `make search LAB=3 K=2 T=raft` tries those with two.
+// Parts R1 to R3: searches all runs with one fault of small worlds on Raft
+// (grading/search.h). `make search LAB=3 K=2 T=raft` allows two faults.
 #include <string.h>
 
 #include "grading/search.h"
@@ -17,7 +17,7 @@ static const struct cluster_search faults = {
     .stall_ticks = 2,
 };
 
-// Waits for a leader whom all follow. No term may have two meanwhile.
+// Waits until all servers follow one leader. Fails if a term has two leaders.
 static void watch_for_leader(struct terms *terms)
 {
     char leader[NAME_SIZE];
@@ -30,8 +30,8 @@ static void watch_for_leader(struct terms *terms)
     watch_terms(terms);
 }
 
-// What one server has applied and another has not shows only when that one
-// leads: so all must come to the same state.
+// Clients would notice a diverged follower only once it leads, so the test
+// compares the servers' states directly.
 static bool have_same_state(struct cluster *c)
 {
     Px__ServerStatusReply first = server_status(c, "s1");
@@ -51,8 +51,8 @@ static void expect_same_state(struct cluster *c)
 
 // --- Elections -------------------------------------------------------------
 
-// Their election timeouts are over when they go on, and messages take so long
-// that each asks for votes before it hears of the other.
+// Both followers resume after their election timeouts have expired. Messages
+// are so slow that each requests votes before the other's request arrives.
 static void two_servers_are_candidates_at_once(struct cluster *c)
 {
     static const char *const names[] = {"s1", "s2", "s3"};
@@ -68,7 +68,7 @@ static void two_servers_are_candidates_at_once(struct cluster *c)
                                              .delay_min_ticks = 4,
                                              .delay_max_ticks = 4});
     struct cluster_search restarts = faults;
-    restarts.crashes = CRASHES_RESTARTS; // a majority is both of them
+    restarts.crashes = CRASHES_RESTARTS; // a quorum needs both
     cluster_search_begin(c, &restarts);
     for (size_t i = 0; i < 3; i++)
         if (strcmp(names[i], before.leader) != 0)
@@ -104,12 +104,12 @@ static void the_leader_restarts(struct cluster *c)
         cluster_mark(c, "a new term");
 }
 
-// It cannot know yet that the others have another leader: it must not answer,
-// and what it has added to its log is replaced.
+// The old leader does not know that it has been replaced. It must not answer,
+// and its new entries must be overwritten.
 static void the_leader_is_cut_off(struct cluster *c)
 {
     struct cluster_search restarts = faults;
-    restarts.crashes = CRASHES_RESTARTS; // the others must be two
+    restarts.crashes = CRASHES_RESTARTS; // a quorum needs both others
     begin_raft(c);
     struct raft_view before = await_leader(c, NULL);
     start_direct(c, "d1", before.leader);
@@ -129,9 +129,9 @@ static void the_leader_is_cut_off(struct cluster *c)
         cluster_mark(c, "a new term");
 }
 
-// s2 or s3 has missed an entry that is committed. The others with it have it on
-// their disks, and its leader comes back last. Messages take so long that a new
-// leader is asked before it has committed anything.
+// One follower misses a committed entry, which the other two servers have on
+// disk. The old leader restarts last. Messages are so slow that a Get reaches
+// the new leader before it has committed anything.
 static void the_power_fails(struct cluster *c)
 {
     struct cluster_search no_crashes = faults;
@@ -159,7 +159,7 @@ static void the_power_fails(struct cluster *c)
             cluster_restart(c, name, DISK_KEPT);
     }
     kv_expect(c, "c2", "k", "12");
-    cluster_search_end(c); // restarts the one that led
+    cluster_search_end(c); // restarts the old leader
     watch_for_leader(&terms);
     kv_append(c, "c1", "k", "3");
     cluster_clear(c);

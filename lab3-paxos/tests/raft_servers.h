@@ -1,4 +1,4 @@
-// raft_servers.h - what the tests of the key/value service on Raft share.
+// raft_servers.h - helpers for the tests of the key/value service on Raft.
 #ifndef LAB3_TESTS_RAFT_SERVERS_H
 #define LAB3_TESTS_RAFT_SERVERS_H
 
@@ -13,33 +13,33 @@ enum {
 // Any number of servers crash, and restart with their disks.
 extern const struct cluster_lab lab3_on_raft;
 
-// Servers s1 to s3, or to s5, all of them ready.
+// Starts servers s1 to s3, or to s5, and waits until they are ready.
 void start_on_raft(struct cluster *c, int count);
 
-// A server that has ended gets a new disk, the `number`-th one, and says so.
+// Starts a stopped server with `--start again` on its `number`-th new disk.
 void start_without_disk(struct cluster *c, const char *name, int count,
                         int number);
 
-// Servers s1 to s3, and the clients c1, which tries s1 first, and c2, which
-// tries s2 first.
+// Starts servers s1 to s3, and the clients c1, which tries s1 first, and c2,
+// which tries s2 first.
 void begin_raft(struct cluster *c);
 
-// Servers, and clients that share keys (workload.h).
+// Starts servers, and clients that share keys (workload.h).
 #define RAFT_CLIENTS "c1 c2 c3 c4 c5 c6"
 #define RAFT_READER "c7"
 struct load *begin_raft_load(struct cluster *c, int count);
 
-// Their power fails.
+// Cuts power to all servers at once.
 void kill_all(struct cluster *c, int count);
 void restart_all(struct cluster *c, int count);
 
 // Whether two servers have applied the same entries.
 bool has_caught_up(struct cluster *c, const char *name, const char *other);
 
-// What a server says of its log.
+// A server's reply to RaftInspect.Status.
 struct raft_view {
     uint64_t term;
-    char leader[NAME_SIZE]; // "": it does not know of one
+    char leader[NAME_SIZE]; // "": unknown
     uint64_t snapshot_index;
     uint64_t commit_index;
     uint64_t log_bytes;
@@ -48,18 +48,18 @@ struct raft_view {
 struct raft_view raft_view(struct cluster *c, const char *name);
 
 // Whether all servers that are up follow one leader, in one term: then its name
-// is in `leader`. Those in `without` do not count ("s1 s2"; NULL: all do).
+// is in `leader`. Ignores the servers in `without` ("s1 s2", or NULL).
 bool have_leader(struct cluster *c, const char *without,
                  char leader[NAME_SIZE]);
 
-// Waits until have_leader, and returns what the leader says.
+// Waits until have_leader, and returns the leader's status.
 struct raft_view await_leader(struct cluster *c, const char *without);
 
-// The servers but one: "s1 s3". Borrowed until the next call.
+// All servers except `name`: "s1 s3". Borrowed until the next call.
 const char *others(const char *name, int count);
 
-// Which server has led in each term, as far as it was seen. If there were two
-// in one term the test fails.
+// The observed leader of each term. watch_terms fails the test if a term has
+// two leaders.
 enum {
     TERMS_MAX = 1000,
 };

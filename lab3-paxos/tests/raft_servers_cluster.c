@@ -25,7 +25,7 @@ const struct cluster_lab lab3_on_raft = {
 
 static const char *const names[RAFT_SERVERS] = {"s1", "s2", "s3", "s4", "s5"};
 
-// --- What servers say ------------------------------------------------------
+// --- Server status ---------------------------------------------------------
 
 static bool ask(struct cluster *c, const char *name, struct raft_view *out,
                 bool peek)

@@ -26,11 +26,11 @@ struct replica {
 // at the moment when the replica under test has waited for it until its
 // deadline, the second when that replica has filled the first.
 static struct {
-    struct mutex lock; // guards the rest
+    struct mutex lock; // guards the other fields
     bool is_stopping;
-    int64_t done; // the replica is done with so many slots
+    int64_t done;                        // slots that the replica is done with
     int64_t started_ms[2], filled_ms[2]; // 0: not yet
-    int64_t heal_ms;                     // of cut_propose
+    int64_t heal_ms;                     // when cut_propose gets a quorum
 } slow;
 
 static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
@@ -106,7 +106,7 @@ static const struct engine slow_log = {.propose = slow_propose,
                                        .highest = slow_highest,
                                        .lowest = slow_lowest};
 
-// A replica without a node, on r->log: slow_log, or one that differs from it.
+// Starts a replica without a node on r->log, which is slow_log or a variant.
 static void start_slow_replica(struct replica *r)
 {
     memset(&slow, 0, sizeof slow);
@@ -172,7 +172,7 @@ void expect_no_gap_after_a_late_decision(void)
     r.log.highest = first_is_highest;
     start_slow_replica(&r);
     await_done(&r, 1);
-    clock_sleep_ms(2L * TICK_MS); // for what must not happen
+    clock_sleep_ms(2L * TICK_MS); // time for a wrong proposal
     stop_slow_replica(&r);
     ck_assert_msg(slow.filled_ms[1] == 0,
                   "slot 0 was decided just after the wait for it had timed "
@@ -214,7 +214,7 @@ void expect_a_gap_to_be_tried_again(void)
 // A log that decides nothing. Guarded by slow.lock.
 static struct {
     int calls;         // of propose
-    int threads, most; // in propose: now, and at any time
+    int threads, most; // in propose: now, and the maximum
     int64_t until_ms;  // the deadline of the first call
 } stuck;
 

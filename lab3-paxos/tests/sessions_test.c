@@ -1,5 +1,5 @@
-// At most once: the clerk at "me", whose servers are the test's; and real
-// servers, which get requests that were sent long ago.
+// At-most-once execution: first the clerk at "me" against mock servers, then
+// real servers that receive delayed requests.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +19,7 @@
 
 enum {
     TICK_MS = 25,
-    BRIEF_MS = 100, // for what cannot end
+    BRIEF_MS = 100, // for a call that must time out
     SOON_MS = 8000,
 };
 
@@ -32,11 +32,11 @@ static struct node *open_node(const char *name)
 
 // --- A clerk, and servers that follow a script -----------------------------
 
-static struct mutex lock;  // guards the rest: servers have threads of their own
-static const char *script; // what they do with the next calls: see serve
-static int appends;        // that have run
-static Kv__Operation put;  // the last one: only its number is valid
-static bool is_reused;     // an Append has come with that number
+static struct mutex lock;  // guards the variables below from server threads
+static const char *script; // a letter for each call: see serve
+static int appends;        // Appends that have run
+static Kv__Operation put;  // the last Put: only its number is valid
+static bool is_reused;     // an Append has reused that number
 
 static struct mock {
     struct kv_service service;
@@ -100,8 +100,7 @@ static void end(void)
     mutex_destroy(&lock);
 }
 
-// An Append of the clerk while its servers follow `steps`. True: it was
-// answered.
+// Appends while the servers follow `steps`. True: the clerk has an answer.
 static bool append(const char *steps)
 {
     mutex_lock(&lock);
@@ -155,8 +154,8 @@ static void a_clerk_stays_with_the_server_that_answers(void *arg)
 
 // --- Real servers, and late requests ---------------------------------------
 
-// One request to one server, as a clerk would have sent it. The value that was
-// there, or "-": the server gives no answer.
+// Sends one request to one server, as a clerk would. Returns the previous
+// value, or "-" if the server does not answer.
 static const char *call(const char *to, Kv__Kind kind, uint64_t client,
                         uint64_t sequence, const char *value)
 {
@@ -181,7 +180,7 @@ static const char *call(const char *to, Kv__Kind kind, uint64_t client,
 #define APPEND KV__KIND__APPEND
 #define CLOSE KV__KIND__CLOSE
 
-// An Append of client 7, which waits no more. The open form allows any answer.
+// Sends a stale Append of client 7. The open form allows any answer.
 static void send_late(const char *to, uint64_t sequence, const char *value)
 {
     const char *found = call(to, APPEND, 7, sequence, value);

@@ -1,5 +1,4 @@
-// The mover of "a1", a group's only server. The test decides what the master
-// "m1" answers.
+// Tests the mover of "a1", a group's only server, against a mock master, "m1".
 #include <stdlib.h>
 
 #include "common/rpc/node.h"

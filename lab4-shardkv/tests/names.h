@@ -1,4 +1,4 @@
-// names.h - what the tests of the cores share: failures as sentences.
+// names.h - readable failure messages for lab 4's unit tests.
 #ifndef LAB4_TESTS_NAMES_H
 #define LAB4_TESTS_NAMES_H
 
@@ -12,7 +12,7 @@ const char *master_status_name(Shard__MasterStatus status);
 const char *kv_status_name(Kv__Status status);
 const char *master_kind_name(Shard__MasterKind kind); // "JOIN"
 
-// There must be so many of `what`: "keys of the shard".
+// Fails the test unless `got` is `wanted`. `what`: "keys of the shard".
 void expect_count_at(const char *file, int line, const char *what,
                      uint64_t wanted, uint64_t got);
 #define expect_count(what, wanted, got)                                        \

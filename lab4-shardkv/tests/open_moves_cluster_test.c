@@ -1,5 +1,5 @@
-// Part 4b: a move is interrupted at one of its calls, whichever group makes it
-// and whatever it means. The same source for processes and for the simulation.
+// Part 4b: interrupts a shard move at one of its calls between groups, without
+// assuming a protocol. Runs with processes and in the simulation.
 #include "common/rpc/faults.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/config.h"
@@ -7,8 +7,8 @@
 
 enum {
     FLIGHT = 3, // ticks of a call between groups: time to interrupt it
-    WHILE = 40, // for what a server does soon, if at all
-    LONG = 150, // for a server to give up a wait, and to try again
+    WHILE = 40, // ticks for a server's next step, if any
+    LONG = 150, // ticks for a server to time out and retry
     STEPS = 2,  // calls of a move at which it is interrupted
     SERVERS = 2 * REPLICAS,
     VALUES = 3,
@@ -29,8 +29,8 @@ static const struct server {
 
 struct calls {
     uint64_t sent[SERVERS][SERVERS];
-    const struct server *caller; // of the last one
-    const struct server *at_b;   // its caller or its receiver
+    const struct server *caller; // of the last call
+    const struct server *at_b;   // that call's end in group b
 };
 
 static bool has_new_call(struct cluster *c, struct calls *calls)
@@ -54,8 +54,8 @@ static bool has_new_call(struct cluster *c, struct calls *calls)
     return found;
 }
 
-// Waits until `count` more calls were sent, or no other one follows. Calls in
-// the same tick count as one.
+// Waits until `count` more calls were sent, or calls cease. Calls in the same
+// tick count as one.
 static struct calls await_calls(struct cluster *c, int count)
 {
     struct calls calls = {.caller = &servers[0], .at_b = &servers[REPLICAS]};
@@ -70,11 +70,11 @@ static struct calls await_calls(struct cluster *c, int count)
     return calls;
 }
 
-// Assigns the shard to b while the groups cannot reach each other. Returns that
-// partition.
+// Assigns the shard to b while the groups cannot reach each other. Returns the
+// partition's fault number.
 static unsigned prepare_move(struct cluster *c, unsigned shard)
 {
-    never(c, false, 2 * FLIGHT); // for the last calls of the move before
+    never(c, false, 2 * FLIGHT); // the previous move's calls end
     cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
     unsigned partition = cluster_last_fault(c);
     move(c, shard, 'b');
@@ -93,7 +93,8 @@ static struct calls move_until(struct cluster *c, unsigned shard, int step)
     return calls;
 }
 
-// A server that the others have left behind, and the partitions that hold it.
+// A server that the others have left behind, and the partitions that isolate
+// it.
 struct straggler {
     const struct server *server;
     unsigned from_peers;
@@ -166,7 +167,7 @@ static void expect_values(struct cluster *c, unsigned shard, char fill,
 // --- Tests -----------------------------------------------------------------
 
 // The shard of the load moves from a to b, and some calls fail. k1 can call
-// only a, and k2 only b: each uses its group whenever that serves.
+// only a, and k2 only b: each succeeds whenever its group serves the shard.
 static void a_shard_has_one_owner_at_a_time(struct cluster *c)
 {
     static const char *const cuts[][2] = {{GROUP_A, MASTERS},
@@ -195,8 +196,8 @@ static void a_shard_has_one_owner_at_a_time(struct cluster *c)
     load_end(l);
 }
 
-// Only one server of b is in touch with a, and not with its own group. Whatever
-// it has received is lost when it crashes.
+// Only one server of b can reach a, and it is partitioned from its own group.
+// Whatever it has received is lost when it crashes.
 static void a_shard_survives_the_crash_of_its_first_receiver(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
@@ -209,7 +210,7 @@ static void a_shard_survives_the_crash_of_its_first_receiver(struct cluster *c)
     expect_values(c, shard, 'x', 1);
 }
 
-// For a while every call runs, and no caller learns that.
+// For a while every call runs, but every reply is lost.
 static void a_move_outlasts_lost_replies(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
@@ -259,7 +260,7 @@ static void a_repeated_step_of_a_move_changes_nothing(struct cluster *c)
     repeat_during_a_move(c, shard);
 }
 
-// The shard has been at b and back, and is about to move again. Then a server
+// The shard has moved to b and back, and is about to move again. Then a server
 // that is still in the first move reaches the other group.
 static void requests_of_an_old_move_change_nothing(struct cluster *c)
 {
@@ -277,8 +278,8 @@ static void requests_of_an_old_move_change_nothing(struct cluster *c)
     }
 }
 
-// b3 misses a whole move and the way back. In the next move it reaches a before
-// it has caught up with its own group.
+// b3 misses a whole move to b and back. In the next move it reaches a before it
+// has caught up with its own group.
 static void fall_behind_by_a_move(struct cluster *c, unsigned shard)
 {
     unsigned partition = prepare_move(c, shard);

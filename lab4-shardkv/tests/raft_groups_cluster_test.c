@@ -1,6 +1,6 @@
 // Masters and groups on Raft logs: any number of them crash, all at once too,
-// and restart with their disks, while shards move and clients write. The same
-// source for processes and for the simulation.
+// and restart with their disks, while shards move and clients write. Runs with
+// processes and in the simulation.
 #include <stdio.h>
 #include <string.h>
 
@@ -42,13 +42,13 @@ static const struct cluster_lab lab4_on_raft = {
 static const char *const servers[SERVERS] = {"m1", "m2", "m3", "a1", "a2",
                                              "a3", "b1", "b2", "b3"};
 
-// Group a has joined.
+// Starts the cluster, in which only group a has joined.
 static void begin(struct cluster *c)
 {
     begin_raft_groups(c, "a");
 }
 
-// The power of those fails whose names begin with one of these letters.
+// Cuts power to the servers whose names begin with one of these letters.
 static void kill_all(struct cluster *c, const char *letters)
 {
     char names[3 * SERVERS + 1] = ""; // "a1 a2 a3 "
@@ -103,9 +103,9 @@ static void values_and_sessions_survive_a_restart(struct cluster *c)
     append_all(c, "k1", "y");
 }
 
-// All servers crash while shards with many pieces are on their way. The logs
-// hold a few pieces at most: the rest is in snapshots, with frozen shards and
-// with those that have arrived in part.
+// All servers crash while shards with many pieces are in transit. The logs hold
+// a few pieces at most: the rest is in snapshots, which include frozen and
+// partly received shards.
 static void all_crash_while_shards_move(struct cluster *c)
 {
     begin(c);
@@ -133,12 +133,12 @@ static void all_crash_while_shards_move(struct cluster *c)
 static void change(struct cluster *c, struct load *l, struct fleet *f)
 {
     begin_any_change(c, f);
-    while (change_runs(c)) // ends: end_change says what is wrong if not
+    while (change_runs(c)) // ends: by the change's deadline
         load_drift(l, 1);
     end_change(c);
 }
 
-// Each of the servers, or all of them at once.
+// Kills a random subset of the servers, or cuts power to all.
 static void kill_some(struct cluster *c)
 {
     if (cluster_random(c, 3) == 0) {

@@ -1,4 +1,4 @@
-// Snapshots of masters and groups: what is loaded is what was saved, and
+// Snapshots of masters and groups: loading restores the saved state, and
 // malformed bytes change nothing.
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +26,7 @@ static struct buf save(const struct snapshots *s)
     return bytes;
 }
 
-// `to` is in another state than `from`, until it loads that one.
+// `to` must differ from `from` at first, and equal it after a load.
 static void expect_copy(const struct snapshots *from,
                         const struct snapshots *to)
 {
@@ -41,8 +41,8 @@ static void expect_copy(const struct snapshots *from,
     buf_release(&found);
 }
 
-// Damaged bytes are refused, and then the state is the same as before; or they
-// are another state, which can be saved.
+// A damaged snapshot is either refused, leaving the state unchanged, or loads
+// as another state that can be saved.
 static void expect_strict(const struct snapshots *s)
 {
     struct buf good = save(s);

@@ -1,7 +1,7 @@
 // The given code of transactions on both engines, Paxos and Raft: what a
 // refusal promises, and the rate of transactions with a hung server or a slow
-// network. All tests but the first need exact times, so only the simulation has
-// them.
+// network. All tests but the first need exact times, so they run only in the
+// simulation.
 #include <stdio.h>
 
 #include "common/runtime/clock.h"
@@ -15,7 +15,7 @@ enum {
     TRANSACTIONS = 5 * CLIENT_COUNT, // of one measurement
     LONG = 150,                      // ticks: longer than each timeout
     SHORT = 30,                      // ticks: time for one refusal
-    FOREVER = 20000,                 // ticks: in the place of no deadline
+    FOREVER = 20000,                 // ticks: effectively no deadline
 };
 
 #define CLIENTS "k1 k2 k3 k4 k5 k6 k7 k8 k9 k10 k11 k12"
@@ -50,7 +50,7 @@ static void begin_write(struct cluster *c, const char *client,
 }
 
 // k1 runs transactions, k2 single operations. After a refusal, k1 waits for the
-// masters in place of a retry.
+// masters instead of retrying.
 static void begin_clients(struct cluster *c)
 {
     start_txn_clients(c, "k1");
@@ -203,7 +203,8 @@ static struct hot_keys begin_hot_keys(struct cluster *c)
     return h;
 }
 
-// Transactions in 100 round trips. Each must commit within `deadline_ticks`.
+// Returns the commits per 100 round trips. Each transaction must commit within
+// `deadline_ticks`.
 static double measure(const struct hot_keys *h, int deadline_ticks)
 {
     struct cluster *c = h->c;
@@ -242,8 +243,8 @@ static void expect_half(const struct hot_keys *h, double rate, double healthy)
                      healthy, rate);
 }
 
-// The time to notice the hung server is part of the measurement.
-// It is the server of `group` that has served most calls of `method`.
+// Pauses the server of `group` that has served the most calls of `method`. The
+// measurement includes the time to detect that.
 static void hang_a_server(struct cluster *c, char group, const char *method)
 {
     struct hot_keys h = begin_hot_keys(c);
@@ -257,7 +258,7 @@ static void hang_a_server(struct cluster *c, char group, const char *method)
     expect_half(&h, measure(&h, SOON), healthy);
 }
 
-// So is the time to adapt to each change.
+// The measurement includes the time to adapt to each new delay.
 static void slow_the_network(struct cluster *c)
 {
     static const double ticks[] = {8, 1, 4, 2};

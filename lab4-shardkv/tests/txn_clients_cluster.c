@@ -12,8 +12,8 @@ enum {
     OPS = 16,
     CLIENTS = 16,
     SHORT_DEADLINES = 7, // 1, 2, 4, ... ticks
-    FUNDS = 100,         // of each account, to begin with
-    VALUE_SIZE = 32,     // "90 #k1.7": the balance, and who has written it
+    FUNDS = 100,         // each account's initial balance
+    VALUE_SIZE = 32,     // "90 #k1.7": the balance, and its writer
 };
 
 const char absent[] = "absent";
@@ -146,23 +146,23 @@ unsigned count_ends(struct cluster *c, const char *groups)
 
 // --- The bank --------------------------------------------------------------
 
-// A client, and its transaction: what it does with the accounts, by their keys.
+// A client of the bank, and its current transaction.
 struct customer {
     const char *name;
     bool runs;
-    bool moves; // money; else it only reads
+    bool moves; // the transaction is a transfer, not a read
     struct linear_act acts[SHARDS];
     size_t count;
     const char *keys[2];     // of the accounts that it has read
     char old[2][VALUE_SIZE]; // their values: the conditions of its transfer
     bool has_short_deadlines;
-    unsigned written; // values
+    unsigned written; // values written so far
 };
 
 struct bank {
     struct cluster *cluster;
     struct recorder *recorder;
-    char *names;                            // of the clients, cut at their ends
+    char *names; // the clients' names, split in place
     struct customer customers[CLIENTS + 1]; // the last one is the auditor
     size_t count;                           // without the auditor
     unsigned accounts;
@@ -171,7 +171,7 @@ struct bank {
     bool is_closing;
 };
 
-// Begins a transaction, and records its call. Its operations become sorted.
+// Begins a transaction, and records its call. Sorts `ops`.
 static void call(struct bank *b, struct customer *who, struct txn_op *ops,
                  size_t count)
 {
@@ -218,7 +218,7 @@ static void check_conditions(struct bank *b, const struct customer *who,
     }
 }
 
-// Records what has come of a transaction. The answer; NULL: there is none.
+// Records a transaction's outcome. Returns its answer, or NULL.
 static const Txn__Answer *returned(struct bank *b, struct customer *who)
 {
     const ProtobufCMessage *reply = NULL;
@@ -270,7 +270,7 @@ static void keep_value(const struct customer *who, const Txn__Found *found,
     text[found->value.len] = '\0';
 }
 
-// In the order of an audit's answer.
+// Lists the accounts in the order of an audit's answer.
 static void list_accounts(const struct bank *b, struct txn_op ops[SHARDS])
 {
     for (unsigned i = 0; i < b->accounts; i++)
@@ -308,7 +308,7 @@ static void check_audit(struct bank *b, const Txn__Answer *answer)
     b->audits++;
 }
 
-// Two accounts: to be read, and then to be changed if both are as they were.
+// Reads two random accounts. begin_moving then updates them if unchanged.
 static void begin_reading(struct bank *b, struct customer *who)
 {
     unsigned one = (unsigned)cluster_random(b->cluster, b->accounts);

@@ -1,6 +1,5 @@
 // Transactions across groups: clients run them while servers crash, groups are
-// cut off and shards move. The same source for processes and for the
-// simulation.
+// cut off and shards move. Runs with processes and in the simulation.
 #include <stdio.h>
 #include <string.h>
 
@@ -16,12 +15,12 @@ enum {
     LATE = 5,     // ticks: less than the caller of a Prepare waits
     PROMPT = 30,  // ticks: less than a coordinator waits for votes
     PAUSE = 100,  // ticks: all servers of another group notice it
-    ORPHAN = 120, // ticks: then another server has gone on
+    ORPHAN = 120, // ticks: by then another server has taken over
     HOT = 6,      // keys that many transactions need
-    FAIR = 30,    // younger transactions that may go before one of all of these
+    FAIR = 30,    // younger transactions that may overtake a large one
     CHANGES = 4,
     ROUNDS = 10,
-    COSTS = 4, // how often ticks are counted
+    COSTS = 4, // repetitions of a measurement
 };
 
 #define CLIENTS "k1 k2 k3 k4 k5 k6"
@@ -50,7 +49,7 @@ static struct pair begin(struct cluster *c)
     return (struct pair){key_in(first_of(&o, 'a')), key_in(first_of(&o, 'b'))};
 }
 
-// The first server of the group that has the lower shard of both.
+// The first server of the group that owns the lower of the two shards.
 static const char *coordinator_of(struct cluster *c)
 {
     struct owners o = newest(c);
@@ -104,7 +103,7 @@ static void all_or_nothing(struct cluster *c)
     RUN(c, "k1", FAILED, {key.a, NULL, "5"}, {key.b, "3", "5"});
 }
 
-// Two doctors are on duty. Each may go if the other one stays. In the first
+// Two doctors are on duty. Each may leave if the other one stays. In the first
 // round, the second transaction overtakes the first on its way from the
 // coordinator group to the participant, if no lock stops it: so at each key the
 // writer comes second. In the next round the reader does, and then they race.
@@ -144,7 +143,7 @@ static void write_skew_does_not_happen(struct cluster *c)
     }
 }
 
-// The servers of b answer no message of this kind, or their answers are lost.
+// Loses all requests of `method` to group b, or all of their replies.
 static void lose_at_b(struct cluster *c, const char *method, bool replies)
 {
     cluster_lose(c, GROUP_B, method, replies ? 0 : 100, replies ? 100 : 0);
@@ -254,7 +253,7 @@ static int ticks_of(struct cluster *c, const char *client)
     return ticks;
 }
 
-// Ticks that a transaction of these two keys takes.
+// Returns the ticks that a transaction on these two keys takes.
 static int cost(struct cluster *c, const char *key, const char *other)
 {
     const struct txn_op ops[] = {{key, NULL, "2"}, {other, NULL, "2"}};
@@ -265,7 +264,7 @@ static int cost(struct cluster *c, const char *key, const char *other)
     return ticks;
 }
 
-// From now on, each call takes so many ticks.
+// From now on, each call takes `ticks`.
 static void slow_down(struct cluster *c, int ticks)
 {
     cluster_inject(c, &(struct cluster_rule){.at = ALL,
@@ -275,14 +274,14 @@ static void slow_down(struct cluster *c, int ticks)
 }
 
 // In ticks. If calls take more than two, votes begin to miss their timeout.
-// Between processes, one of the two is left for the machine's load.
+// With processes, one tick is reserved for the machine's load.
 static int longest_delay(void)
 {
     return world_is_simulated() ? 2 : 1;
 }
 
-// Each call is delayed. So this measures how many calls there are one after the
-// other: 3 for a Put, and 8 for a transaction.
+// Each call is delayed. So this measures the number of sequential calls: 3 for
+// a Put, and 8 for a transaction.
 static void a_transaction_costs_three_puts(struct cluster *c)
 {
     struct pair key = begin(c);
@@ -294,7 +293,7 @@ static void a_transaction_costs_three_puts(struct cluster *c)
     cost(c, key.a, key.b); // the clients have a configuration
     slow_down(c, longest_delay());
     int put = 0;
-    // First, so that what a transaction leaves to do does not slow them down.
+    // Puts go first, so that a transaction's cleanup does not slow them down.
     for (int i = 0; i < COSTS; i++) {
         kv_begin_put(c, "k4", key.a, "1");
         put += ticks_of(c, "k4");
@@ -315,7 +314,7 @@ static void a_transaction_costs_three_puts(struct cluster *c)
                      COSTS, put, within, across);
 }
 
-// Begins a transaction of two of the hot keys. False: the client has one.
+// Begins a transaction on two hot keys. False: the client is still busy.
 static bool keep_busy(struct cluster *c, const char *client)
 {
     const ProtobufCMessage *reply;
@@ -330,10 +329,10 @@ static bool keep_busy(struct cluster *c, const char *client)
 }
 
 // One client needs all hot keys, and the others two of them, again and again.
-// On a busy machine calls time out, which lets any number of younger ones pass
-// whatever their timestamp. So only the simulation limits their number and
-// delays calls: if load adds a second tick to each call, votes miss their
-// timeout.
+// On a busy machine calls time out, which lets any number of younger
+// transactions pass whatever their timestamp. So only the simulation limits
+// their number and delays calls: if load adds a second tick to each call, votes
+// miss their timeout.
 static void a_large_transaction_is_not_starved(struct cluster *c)
 {
     static const char *const small[] = {"k1", "k2", "k3", "k4", "k5"};
@@ -514,8 +513,7 @@ static void a_shard_with_a_locked_key_does_not_move(struct cluster *c)
     RUN(c, "k1", OK, {key.a, "1", "2"}, {key.b, "1", "2"});
 }
 
-// b has received the end, but its answer to a was lost, and then b is shut
-// down.
+// b has received Finish, but its answer to a was lost, and then b is shut down.
 static void a_group_that_has_left_may_be_shut_down(struct cluster *c)
 {
     struct pair key = begin(c);
@@ -548,7 +546,7 @@ static struct bank *open_bank(struct cluster *c, struct fleet *f)
 static void change(struct cluster *c, struct bank *b, struct fleet *f)
 {
     begin_any_change(c, f);
-    while (change_runs(c)) // ends: end_change says what is wrong if not
+    while (change_runs(c)) // ends: by the change's deadline
         bank_drift(b, 1);
     end_change(c);
 }
@@ -563,7 +561,7 @@ static void transfers_keep_the_sum(struct cluster *c)
                "all transactions have ended, and their ends are confirmed");
 }
 
-// The same with one group: no vote is needed.
+// With a single group, no vote is needed.
 static void transfers_within_a_group(struct cluster *c)
 {
     begin_groups(c, "a", "a");

@@ -1,12 +1,12 @@
-// Transactions in small worlds: all their runs with few faults
-// (grading/search.h). Faults between groups need the recovery of part T3.
+// Searches all runs of a few transactions with few faults (grading/search.h).
+// Faults between groups need the recovery of part T3.
 #include "grading/search.h"
 #include "lab4-shardkv/tests/txn_clients.h"
 
 enum {
     // In ticks.
     LATE = 12,    // a coordinator has called another server by then
-    PAUSE = 70,   // so has a client, or another server has taken over
+    PAUSE = 70,   // a client has retried, or another server has taken over
     DEADLINE = 8, // too short to replace a server
 };
 

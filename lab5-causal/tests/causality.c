@@ -11,8 +11,9 @@ struct judge {
     const struct op *ops;
     int count;
     int words;       // of a row
-    uint64_t *knows; // its least view
-    uint64_t *shows; // what it writes or returns, and all that this replaces
+    uint64_t *knows; // its smallest possible view
+    uint64_t
+        *shows; // what it writes or returns, and the Puts that those replace
     struct anomaly *why;
 };
 
@@ -87,7 +88,7 @@ static int learned(const struct judge *j, int at, int put)
     return at;
 }
 
-// Cites the operations by which `put` has come into the row of `at`.
+// Cites the chain of operations that brought `put` into the row of `at`.
 static bool chain(const struct judge *j, const uint64_t *sets, int put, int at)
 {
     const struct op *o = &j->ops[at];
@@ -125,7 +126,7 @@ static bool judge_put(struct judge *j, int p)
     return true;
 }
 
-// Can the values of Get `g` stand in one answer?
+// Whether the values of Get `g` may appear together in one answer.
 static bool judge_values(struct judge *j, int g)
 {
     const struct op *o = &j->ops[g];
@@ -172,7 +173,7 @@ static void say_missing(struct judge *j, enum rule rule, const char *name,
            name, g, put);
 }
 
-// Does Get `g` show all that its server has shown, or any, if it is settled?
+// Whether Get `g` shows all that its server (if settled: any server) has shown.
 static bool judge_server(struct judge *j, int g)
 {
     const struct op *o = &j->ops[g];
@@ -211,7 +212,7 @@ static bool judge_session(struct judge *j, int g)
     return true;
 }
 
-// Puts by their call, Gets by their return: causes come before their effects.
+// Orders Puts by call time and Gets by return time, so causes precede effects.
 static int by_moment(const void *left, const void *right)
 {
     const struct op *a = *(const struct op *const *)left;

@@ -1,8 +1,9 @@
-// causality.h - decides whether what clients saw of the store is legal.
+// causality.h - checks a history of client operations for causal consistency.
 //
-// It reads no token. Each Put has a value of its own, so a Get's answer names
-// Puts. The history is legal if each answered Get can be given a view, a set of
-// Puts that were not refused and began before the Get ended, such that:
+// The checker ignores tokens. Each Put writes a unique value, so a Get's answer
+// identifies Puts. The history is legal if each answered Get can be given a
+// view, a set of Puts that were not refused and began before the Get ended,
+// such that:
 //
 // - The Get returns those Puts of its key in the view that none in the view
 //   replaces. A Put replaces those of its key in the view of its context.
@@ -13,8 +14,9 @@
 //   when the Get began; if the Get is `settled`, what any server ever had so.
 // - An acknowledged Put has a later stamp than those in its past.
 //
-// The answer fixes a view's Puts of that key, and the rest only says what a
-// view has at least. So the least views decide, and nothing is searched.
+// A Get's answer determines the view's Puts of that key, and the other rules
+// only give lower bounds. So the checker tests the smallest views, without a
+// search.
 #ifndef LAB5_TESTS_CAUSALITY_H
 #define LAB5_TESTS_CAUSALITY_H
 
@@ -25,14 +27,14 @@ enum {
 };
 
 enum outcome {
-    UNKNOWN, // such a Put has a past, but is in none until a Get returns it
+    UNKNOWN, // such a Put joins no past until a Get returns it
     DONE,
     BEHIND,
 };
 
 // Operations are named by their index, and Put number 7 writes the value v7.
 struct op {
-    struct recorded at; // first
+    struct recorded at; // must be the first field
     bool put;
     bool settled; // a Get after the servers have had time to converge
     enum outcome outcome;
@@ -40,7 +42,7 @@ struct op {
     int previous; // the last operation of its session that was DONE, or NONE
     int context;  // of a Put: a Get of its key that was DONE, or NONE
     int count;    // of a Get's values
-    int *values;  // NONE: one that no client wrote
+    int *values;  // indexes of Puts; NONE: a value that no client wrote
     int64_t stamp_ms;
     uint64_t stamp_count;
 };

@@ -65,8 +65,8 @@ void run_reboot(struct run *r, int server)
     cluster_restart(r->c, server_names[server], DISK_KEPT);
 }
 
-// The padding is drawn from the index, so that it does not compress. It begins
-// with characters that careless formats damage. Owned.
+// The padding is pseudorandom, seeded by the index, so that it does not
+// compress. It begins with characters that careless formats damage. Owned.
 static char *value_of(const struct run *r, int index)
 {
     static const char awkward[] = "\n%s \"\xc3\xa9";
@@ -235,7 +235,7 @@ void run_await(struct run *r, int client, int server, int put)
                          put, r->ops[put].server, server, SOON);
 }
 
-// Reads `key` at all servers. At the `last` try they must have converged.
+// Reads `key` at all servers. If `last`, a difference fails the test.
 static bool has_converged(struct run *r, int key, bool last)
 {
     for (int s = 1; s <= r->servers; s++)

@@ -13,8 +13,8 @@ enum {
     KEYS = 64,
     LONG_KEY = KEYS - 2,   // this key and the next differ in their 256th byte
     EMPTY = -1,            // a padding: the value is "", once in a test
-    SOON = 200,            // ticks, for what must happen in the end
-    HOUR_MS = 3600 * 1000, // s1's wall clock is so far ahead of s2's, and so on
+    SOON = 200,            // ticks: the timeout for expected events
+    HOUR_MS = 3600 * 1000, // skew between neighboring servers' clocks
 };
 
 struct token {
@@ -24,7 +24,7 @@ struct token {
 
 struct user {
     int running, previous; // operations, or NONE
-    unsigned servers;      // that have served its session, as bits
+    unsigned servers;      // a bit for each server that its session has used
     struct token session;
     int read[KEYS]; // its last Get of each key, whose context its Puts carry
     struct token contexts[KEYS];
@@ -56,12 +56,13 @@ void run_end(struct run *r);                // settles, and frees `r`
 void run_isolate(struct run *r);            // no server reaches another
 void run_reboot(struct run *r, int server); // after a power failure
 
-// An operation in the background; run_is_idle records its end.
+// Starts an operation in the background; run_is_idle records its end.
 void run_start(struct run *r, bool put, int client, int server, int key);
 bool run_is_idle(struct run *r, int client);
 
-// One operation, judged at once; they return its index. run_try takes any
-// outcome; run_do needs an answer, and asks again while the server is behind.
+// Both run one operation, check the history, and return the operation's index.
+// run_try accepts any outcome; run_do requires an answer, and retries while the
+// server is behind.
 int run_try(struct run *r, bool put, int client, int server, int key);
 int run_do(struct run *r, bool put, int client, int server, int key);
 // Reads until the value of `put` is returned.

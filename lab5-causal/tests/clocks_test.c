@@ -14,7 +14,7 @@ struct event {
     int node, last, heard;
     int64_t wall_ms; // skewed, and sometimes set back
     uint64_t past;   // the events that happened before it, and itself, as bits
-    struct vector counted; // these, by node
+    struct vector counted; // `past`, counted per node
 };
 
 static struct random dice;

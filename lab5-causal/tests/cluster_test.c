@@ -34,8 +34,8 @@ static void both_sides_are_kept(struct cluster *c)
     END(r);
 }
 
-// Of three values that replace each other s3 has the last, and gets the first.
-// A fourth value, which no Put has replaced, stays beside the last.
+// Three values replace each other; s3 has the last, then receives the first. A
+// fourth value, which no Put has replaced, stays beside the last.
 static void replaced_values_stay_away(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, NO_SESSIONS);
@@ -89,7 +89,7 @@ static void losses_are_made_up(struct cluster *c)
 }
 
 // The power fails at s1 before a Put is on its disk, while its peers can reach
-// it. If they have the Put, s1 must not give its name to the next one.
+// it. If they have the Put, s1 must not reuse its identifier for the next Put.
 static void lose_a_put_that_peers_may_fetch(struct run *r)
 {
     struct cluster *c = r->c;
@@ -278,7 +278,7 @@ static void writes_carry_their_past(struct cluster *c)
     END(r);
 }
 
-// s3 hears from s2 alone, whichever of the two has to call for that.
+// s3 gets writes only from s2: first by s2's calls, then by its own.
 static void no_answer_before_its_question(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, WITH_SESSIONS);
@@ -297,7 +297,7 @@ static void no_answer_before_its_question(struct cluster *c)
     END(r);
 }
 
-// A dialog that needs many messages reaches s3 slowly, while c3 reads there.
+// A long chain of dependent writes reaches s3 slowly, while c3 reads there.
 static void catching_up_is_causal(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, WITH_SESSIONS);
@@ -319,7 +319,7 @@ static void catching_up_is_causal(struct cluster *c)
     END(r);
 }
 
-// s3 receives a question and its answer, and crashes after its first flush.
+// s3 receives two dependent writes, and crashes after its first flush.
 static void crash_while_catching_up(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, WITH_SESSIONS);
@@ -340,7 +340,7 @@ static void crash_while_catching_up(struct cluster *c)
     END(r);
 }
 
-// A Put at a server that has seen no clock ahead of its own.
+// A server that has seen no later clock must stamp a Put with its own.
 static void put_on_time(struct run *r, int server)
 {
     long long before = cluster_wall_ms(r->c, server_names[server]);

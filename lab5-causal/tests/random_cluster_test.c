@@ -3,7 +3,7 @@
 #include "lab5-causal/tests/clients.h"
 
 enum {
-    CHANGE_TICKS = 15, // between two shapes of the network, on average
+    CHANGE_TICKS = 15, // mean time between changes of the partitions
 };
 
 struct storm {
@@ -36,7 +36,7 @@ static void reshape(struct storm *s)
     cluster_drift_clock(r->c, name, draw_below(r, 21) - 10);
 }
 
-// Once in a tick. c1 to c3 stay with their servers, and the others roam.
+// Called once per tick. c1 to c3 stay with their servers, and the others roam.
 static void work(void *storm)
 {
     struct run *r = ((struct storm *)storm)->r;

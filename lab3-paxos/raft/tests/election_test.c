@@ -1,4 +1,4 @@
-// Who is elected, and who is not: F1 to F2, C1 to C4, V1, V2, E1 to E3.
+// Leader election: rules F1, F2, C1 to C4, V1, V2, E1 to E3.
 #include <stdlib.h>
 
 #include "lab3-paxos/raft/election.h"
@@ -20,7 +20,7 @@ static Raft__VoteRequest vote_request(unsigned candidate, uint64_t term,
     return request;
 }
 
-// Answers a request for a vote as server `to`.
+// Whether server `to` grants this RequestVote.
 static bool votes(unsigned to, unsigned candidate, uint64_t term,
                   uint64_t last_index, uint64_t last_term)
 {
@@ -29,7 +29,7 @@ static bool votes(unsigned to, unsigned candidate, uint64_t term,
     return election_on_request(raft(to), &request, now_ms).vote_granted;
 }
 
-// The same for a pre-vote.
+// Whether server `to` grants this pre-vote.
 static bool promises(unsigned to, unsigned candidate, uint64_t term,
                      uint64_t last_index, uint64_t last_term)
 {
@@ -40,7 +40,7 @@ static bool promises(unsigned to, unsigned candidate, uint64_t term,
 }
 
 // Does a follower's timeout begin a pre-vote? Only the tests of section 1.5
-// insist on that; the others check pre-votes if there are any.
+// require that; the others check pre-votes if there are any.
 static bool has_pre_votes(void)
 {
     struct raft r;
@@ -109,10 +109,10 @@ static void granting_a_vote_resets_the_election_timeout(void *arg)
     ck_assert_int_eq(raft(0)->voted_for, NO_SERVER); // E1
     ck_assert(votes(0, 2, 5, 2, 1));
     ck_assert_int_ge(raft(0)->election_ms, now_ms + TIMEOUT_MS); // F2
-    ck_assert(promises(0, 1, 5, 2, 1)); // E2: a promise is no vote
+    ck_assert(promises(0, 1, 5, 2, 1)); // E2: a pre-vote is not a vote
     before = raft(0)->election_ms;
     pass(2 * ELECTION_TICKS);
-    ck_assert(!votes(0, 1, 5, 2, 1)); // refused for another's sake
+    ck_assert(!votes(0, 1, 5, 2, 1)); // it has voted for server 2
     ck_assert_int_eq(raft(0)->election_ms, before);
 
     Raft__AppendRequest heartbeat = RAFT__APPEND_REQUEST__INIT;
@@ -121,7 +121,7 @@ static void granting_a_vote_resets_the_election_timeout(void *arg)
     replication_on_request(raft(0), &heartbeat, now_ms);
     ck_assert(!votes(0, 1, 5, 2, 1)); // V2: its vote stays,
     ck_assert(!elect(0, ""));
-    ck_assert(!votes(0, 1, 5, 2, 1)); // also when it asks for others
+    ck_assert(!votes(0, 1, 5, 2, 1)); // even during its own pre-vote
     if (has_pre_votes())              // else it has left term 5
         ck_assert(votes(0, 2, 5, 2, 1));
     servers_end();
@@ -161,7 +161,7 @@ static void expect_each_server_to_count_once(void)
         election_on_reply(raft(0), 1, &request, &yes, now_ms);
     ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
     raft_tick(raft(0), pass(2 * ELECTION_TICKS));
-    send_one(0, 2); // one promise; server 1's vote is not one
+    send_one(0, 2); // one pre-vote; server 1's vote does not count
     ck_assert_int_eq(raft(0)->role, role_after_timeout());
     servers_end();
 }
@@ -175,7 +175,7 @@ static void a_split_vote_has_a_second_round(void *arg)
         raft_tick(raft(i), now_ms);
         if (has_pre_votes()) {
             pass(ELECTION_TICKS + 1);
-            send_one(i, 2); // server 2 promises its vote to both
+            send_one(i, 2); // server 2 grants both pre-votes
         }
         ck_assert_int_eq(raft(i)->role, RAFT_CANDIDATE);
         ck_assert_int_ge(raft(i)->election_ms, now_ms + TIMEOUT_MS); // C1
@@ -184,8 +184,8 @@ static void a_split_vote_has_a_second_round(void *arg)
     ck_assert(!votes(1, 0, 1, 0, 0));
     ck_assert(promises(0, 1, 1, 0, 0)); // E2: a candidate has no leader
     raft_tick(raft(0), pass(2 * ELECTION_TICKS)); // C4
-    // A vote of the first round arrives now. It is not a promise in the
-    // pre-vote, and does not count in the second round.
+    // A vote of the first round arrives now. It counts neither in the pre-vote
+    // nor in the second round.
     Raft__VoteRequest first = RAFT__VOTE_REQUEST__INIT;
     first.term = 1;
     Raft__VoteReply late = RAFT__VOTE_REPLY__INIT;
@@ -201,7 +201,7 @@ static void a_split_vote_has_a_second_round(void *arg)
         continue;
     ck_assert_int_eq(raft(0)->role, RAFT_LEADER);
     ck_assert_uint_eq(raft(0)->current_term, 2);
-    // Nor does a vote that the leader no longer needs: its term has begun.
+    // A vote that arrives after the election must not start the term again.
     first.term = 2;
     late.term = 2;
     election_on_reply(raft(0), 1, &first, &late, now_ms);
@@ -309,14 +309,14 @@ static void a_server_that_was_cut_off_does_not_depose_the_leader(void *arg)
     pass(2 * ELECTION_TICKS);
     send_all(0, 1);
     raft_tick(raft(2), raft(2)->election_ms);
-    while (send_one(2, 1) || send_one(2, 0)) // E2: nor do others vote for it
+    while (send_one(2, 1) || send_one(2, 0)) // E2: both refuse the pre-vote
         continue;
     ck_assert_int_eq(raft(2)->role, RAFT_PRE_CANDIDATE);
     ck_assert_int_eq(raft(2)->leader, NO_SERVER);
     ck_assert_int_eq(raft(0)->role, RAFT_LEADER);
     send_all(0, 2);
     ck_assert_int_eq(raft(2)->role, RAFT_FOLLOWER);
-    pass(ELECTION_TICKS); // now they no longer hear from it
+    pass(ELECTION_TICKS); // the leader has now been silent too long
     ck_assert(promises(1, 2, 1, 1, 1));
     servers_end();
 }
@@ -353,7 +353,7 @@ static void a_leader_without_a_majority_resigns(void *arg)
         ck_assert_int_eq(raft(0)->role, RAFT_LEADER);
         ck_assert_int_gt(raft(0)->election_ms, now_ms);
     }
-    // It may have heard from one since it last looked.
+    // Two rounds, since a reply may have arrived after its last quorum check.
     for (int i = 0; i < 2 && raft(0)->role == RAFT_LEADER; i++) {
         pass(2 * ELECTION_TICKS);
         send_all(0, 1);
@@ -403,7 +403,7 @@ static void a_leader_that_sees_a_higher_term_steps_down(void *arg)
     ck_assert_int_eq(raft(0)->role, RAFT_FOLLOWER); // S2, in a reply
     ck_assert_uint_eq(raft(0)->current_term, 2);
     ck_assert_int_ge(raft(0)->election_ms, now_ms + TIMEOUT_MS);
-    // In a request, whose reply then has this term as well.
+    // A request's higher term counts too, and the reply carries it.
     Raft__VoteRequest vote = RAFT__VOTE_REQUEST__INIT;
     vote.term = 3;
     ck_assert_uint_eq(election_on_request(raft(1), &vote, now_ms).term, 3);

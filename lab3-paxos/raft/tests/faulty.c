@@ -9,8 +9,8 @@
 #include "lab3-paxos/raft/tests/servers.h"
 
 enum {
-    CALLS = 3,      // at the same time, from one server to another
-    TIMEOUT = 60,   // ms: then a caller gives up
+    CALLS = 3,      // concurrent calls from one server to another
+    TIMEOUT = 60,   // ms until a call times out
     LATE = 400,     // ms that a message may be late
     USUAL = 8,      // ms
     WRITE_MAX = 20, // ms
@@ -54,7 +54,7 @@ static int64_t later(unsigned most_ms)
     return now_ms + 1 + (int64_t)random_below(&chance, most_ms);
 }
 
-// A failure says after which step the code under test has crashed.
+// Records the step, so that a crash report can name it.
 static void note_step(const char *what, unsigned server)
 {
     unit_step("run %" PRIu64 " with %u servers, after %" PRId64
@@ -76,7 +76,7 @@ static void drop_reply(struct call *c)
     c->reply_ms = 0;
 }
 
-// The caller has an outcome.
+// Delivers the reply to the caller, or a timeout if `reply` is NULL.
 static void finish(struct call *c, unsigned from, unsigned to,
                    const ProtobufCMessage *reply)
 {
@@ -108,7 +108,7 @@ static void send_request(struct call *c, unsigned from)
         c->arrivals_ms[1] = arrival_ms();
 }
 
-// As handlers.c does it.
+// The changes that must be durable before the reply, as in handlers.c.
 static uint64_t before_reply(const struct raft *r,
                              const struct raft_request *request)
 {
@@ -199,7 +199,7 @@ static void step_disk(unsigned i)
 static void crash(unsigned i)
 {
     if (writes[i].until_ms != 0) {
-        if (happens(500)) // some of it is there
+        if (happens(500)) // a partial write
             write_put(i, &writes[i].write, random_below(&chance, 4));
         end_write(i);
     }
@@ -213,8 +213,8 @@ static void crash(unsigned i)
     server_crash(i);
 }
 
-// What is on the disks counts: a server that has just rejoined may crash, and
-// not know it.
+// Counts by the disks' contents: a server may crash before it has saved that it
+// has rejoined.
 static bool may_lose_disk(unsigned i)
 {
     unsigned lost = 1;
@@ -241,9 +241,9 @@ static void step_server(unsigned i, bool faults)
         crash(i);
 }
 
-// --- All of it -------------------------------------------------------------
+// --- The run ---------------------------------------------------------------
 
-// Now and then the weather changes.
+// Occasionally draws a new loss rate, new partitions, or a power failure.
 static void draw_faults(bool faults)
 {
     if (faults && !happens(8))

@@ -2,7 +2,7 @@
 //
 // Requests and replies are lost, late and repeated; links fail, also in one
 // direction alone; writes to disks take a while; and servers crash at any time,
-// in the midst of a write as well. All of it is drawn from one seed.
+// even during a write. All faults are drawn from one seed.
 #ifndef LAB3_RAFT_TESTS_FAULTY_H
 #define LAB3_RAFT_TESTS_FAULTY_H
 
@@ -11,19 +11,19 @@
 
 #include "common/runtime/random.h"
 
-extern struct random chance; // for the test as well
+extern struct random chance; // the test draws from it too
 
 void faulty_begin(unsigned count, uint64_t seed);
 void faulty_end(void);
 
-// Lets a millisecond pass at all servers. `faults`: new ones may occur; else
-// all links work, and servers that are down restart.
+// Advances all servers by 1 ms. With `faults`, new faults may occur; otherwise
+// all links work, and crashed servers restart.
 void faulty_step(bool faults);
 
 bool happens(unsigned per_mille);
 
-// How many restarts, per mille, are without the disk. Fewer than half of the
-// servers are without their disks at a time, until they have rejoined.
+// The share of restarts, per mille, that lose the disk. At any time, fewer than
+// half of the servers have lost a disk and not yet rejoined.
 extern unsigned disk_losses;
 
 // Called when a server has restarted.

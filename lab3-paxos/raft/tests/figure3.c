@@ -9,21 +9,21 @@
 #include "lab3-paxos/raft/tests/servers.h"
 
 enum {
-    FAULTS_MS = 8000,      // of each run
-    CALM_MS = 2000,        // then: enough for an election and a snapshot
-    SNAPSHOT_ENTRIES = 30, // that a server keeps without a snapshot
+    FAULTS_MS = 8000, // with faults, in each run
+    CALM_MS = 2000,   // without faults: enough for an election and a snapshot
+    SNAPSHOT_ENTRIES = 30, // log entries before a snapshot is due
     BIG_STATE = SNAPSHOT_PIECE + 1000,
     INDEX_MAX = 8000,
     TERM_MAX = 1000,
-    TERMS = 16, // that an index may have had in some log
+    TERMS = 16, // different terms at one index, at most
 };
 
 static unsigned count; // servers
 
-// --- What is known ---------------------------------------------------------
+// --- Observed history ------------------------------------------------------
 
-// All logs have the same digest up to an index if they are the same up to
-// there. It is the state of the state machines as well.
+// A digest is a hash of a log's prefix, so equal prefixes have equal digests.
+// It also serves as the state machine's state.
 static struct known {
     struct {
         uint64_t term, digest;
@@ -31,17 +31,17 @@ static struct known {
     uint64_t digest;         // of the committed log; 0: not committed
     uint64_t committed_term; // the lowest term in which it was committed
 } known[INDEX_MAX];
-static uint64_t highest; // index that is committed
+static uint64_t highest; // committed index
 
 static int leader_of[TERM_MAX]; // its number + 1; 0: none so far
 
-static struct life { // of a server, since its last start
+static struct life { // a server's state since its last start
     bool rejoins;    // it has lost its disk
     uint64_t applied, state;
     struct raft_read read;                    // term 0: none
-    uint64_t read_highest;                    // when it began
-    uint64_t led_term, led_index, led_digest; // as it was last seen as a leader
-    uint64_t changes, commit_index;           // when its log was last looked at
+    uint64_t read_highest;                    // `highest` when the read began
+    uint64_t led_term, led_index, led_digest; // when last seen as leader
+    uint64_t changes, commit_index;           // at the last check of its log
 } lives[RAFT_SERVERS_MAX];
 
 struct figure3_had had;
@@ -126,8 +126,8 @@ static uint64_t check_log(unsigned i)
     return digest;
 }
 
-// Leader Completeness: it has the last entry that was committed in an earlier
-// term, and by Log Matching those before.
+// Leader Completeness: a new leader has the last entry committed in an earlier
+// term, and so, by Log Matching, all entries before it.
 static void check_completeness(unsigned i)
 {
     const struct raft *r = &servers[i].raft;
@@ -235,7 +235,7 @@ static void forget_life(unsigned i)
     lives[i] = (struct life){0};
 }
 
-// Looks at a server if anything has changed there.
+// Checks a server whose state has changed.
 static void check_server(unsigned i)
 {
     const struct raft *r = &servers[i].raft;

@@ -1,4 +1,4 @@
-// figure3.h - the paper's Figure 3, while everything goes wrong (faulty.h).
+// figure3.h - checks the paper's Figure 3 under random faults (faulty.h).
 //
 // After each millisecond of a run:
 //
@@ -9,16 +9,16 @@
 //   Leader Completeness   a leader has all that was committed in earlier terms
 //   State Machine Safety  no two servers apply different commands at an index
 //
-// And a read that a leader confirms sees all that was committed when it began.
+// Also, a confirmed read sees every entry committed before the read began.
 #ifndef LAB3_RAFT_TESTS_FIGURE3_H
 #define LAB3_RAFT_TESTS_FIGURE3_H
 
 #include <stdint.h>
 
-// Ten seconds of three or five servers. At the end all have caught up.
+// Runs three or five servers for ten seconds. All must catch up in the end.
 void figure3_run(uint64_t seed);
 
-// What the runs have had: a test that sees none of it shows nothing.
+// Event counts over all runs. Tests check them, so as not to pass vacuously.
 extern struct figure3_had {
     unsigned leaders, conflicts, installed, reads;
     unsigned rejoined; // after the loss of their disks

@@ -67,8 +67,9 @@ static int load_counter(void *state, struct slice bytes)
 
 // --- Servers ---------------------------------------------------------------
 
-// A leader that a busy machine holds up for an election timeout is replaced,
-// and then an operation may run twice (N2), which a counter does not detect.
+// On a busy machine a leader may stall for an election timeout and be replaced.
+// An operation may then run twice (N2), and the counter does not detect
+// duplicates.
 static int64_t tick_ms(void)
 {
     return world_is_simulated() ? 25 : 100;
@@ -157,7 +158,7 @@ static void copy_counter(void *counter, void *out)
     *(struct counter *)out = *(struct counter *)counter;
 }
 
-// Waits until each server that is up has applied so many operations, and
+// Waits until each server that is up has applied `count` operations, and
 // expects them in the same order everywhere.
 static void expect_equal_states(uint64_t count)
 {
@@ -226,7 +227,7 @@ START_TEST(options_that_contradict_each_other_are_refused)
     ck_assert_ptr_null(raft_engine_options("paxos", NULL, "first", &spec));
     ck_assert_ptr_null(spec.disk);
     expect_refused("raft", NULL, "first");
-    expect_refused("paxos", "d", "first"); // else it would lose all, silently
+    expect_refused("paxos", "d", "first"); // Paxos ignores a disk
     expect_refused("raft", "d", "never");
     expect_refused("log", "d", "first");
 }
@@ -253,7 +254,7 @@ static uint64_t last_index(void)
     return last;
 }
 
-// Each server sees what was answered before, and the log does not grow.
+// A read at any server sees all completed writes, and the log does not grow.
 START_TEST(a_read_needs_no_entry)
 {
     start_all();
@@ -315,7 +316,7 @@ START_TEST(operations_run_once_in_one_order)
     for (size_t i = 0; i < THREADS; i++)
         thread_join(workers[i].thread);
     for (size_t i = 0; i < THREADS; i++)
-        for (size_t k = 1; k < EACH; k++) // a thread's own keep their order
+        for (size_t k = 1; k < EACH; k++) // each thread's order is kept
             ck_assert_uint_gt(workers[i].numbers[k], workers[i].numbers[k - 1]);
     expect_equal_states((uint64_t)THREADS * EACH);
     stop_all();
@@ -374,7 +375,7 @@ START_TEST(a_server_that_was_down_gets_a_snapshot)
 }
 END_TEST
 
-// The leader, alone for a moment, proposes once, and commits that later.
+// A leader without a quorum proposes once, and commits the entry later.
 START_TEST(without_a_majority_the_deadline_ends_the_wait)
 {
     uint64_t number;
@@ -406,7 +407,7 @@ static void read_soon(void *server)
     buf_release(&reply);
 }
 
-// The others go and come back, so that one of them may be the next leader.
+// The followers stop and restart, so that one of them may become the leader.
 START_TEST(a_read_that_outlasts_its_leader_asks_the_next_one)
 {
     start_all();
@@ -430,7 +431,7 @@ END_TEST
 
 static atomic_bool disks_hang;
 static atomic_int handlers;
-static Raft__Raft_Service ready; // what a server does otherwise
+static Raft__Raft_Service ready; // the server's original handlers
 
 static void write_slowly(void *arg, enum crash_kind kind, const char *what)
 {
@@ -438,7 +439,7 @@ static void write_slowly(void *arg, enum crash_kind kind, const char *what)
         clock_sleep_ms(1);
 }
 
-// As while they write a large snapshot, all at the same time.
+// All disks stall at once, as when all servers write a large snapshot.
 START_TEST(slow_disks_do_not_depose_the_leader)
 {
     self_get()->on_crash_point = write_slowly;
@@ -459,7 +460,7 @@ START_TEST(slow_disks_do_not_depose_the_leader)
 }
 END_TEST
 
-// Whether a follower says that it has the leader's last entry.
+// Whether a follower acknowledges the leader's last entry.
 static bool acknowledges_last(size_t leader)
 {
     Raft__RaftStatusReply status = raft_status(leader);
@@ -486,7 +487,7 @@ START_TEST(a_heartbeat_acknowledges_only_durable_entries)
     size_t leader = find_leader();
     size_t follower = (leader + 1) % SERVERS;
     uint64_t number;
-    while (!acknowledges_last(leader)) // ends: it gets what it lacks
+    while (!acknowledges_last(leader)) // ends: the follower catches up
         clock_sleep_ms(1);
     disks_hang = true;
     ck_assert_int_eq(submit(leader, slice_text("add"), 5 * tick_ms(), &number),
@@ -570,7 +571,7 @@ END_TEST
 
 static atomic_int proposals;
 
-// As a leader that crashes with each request.
+// Never replies, like a leader that crashes on each request.
 static void lose_proposal(Raft__Raft_Service *service,
                           const Raft__ProposeRequest *request,
                           Raft__ProposeReply_Closure reply, void *call)

@@ -5,7 +5,7 @@
 
 enum {
     RUNS = 12,
-    LEADERS = 5 * RUNS, // that they have at least, together
+    LEADERS = 5 * RUNS, // the minimum over all runs
     READS = 20 * RUNS,
 };
 

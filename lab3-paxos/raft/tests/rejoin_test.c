@@ -56,7 +56,7 @@ START_TEST(a_committed_entry_outlives_a_disk)
 }
 END_TEST
 
-// Server 0 asks for votes, and has that of server 1 alone so far.
+// Server 0 becomes a candidate, and so far only server 1 has voted for it.
 static void stand_with_one_vote(void)
 {
     pass(2 * ELECTION_TICKS + 1);
@@ -98,9 +98,9 @@ START_TEST(a_server_without_its_disk_does_not_commit)
     heartbeat(3, 4);
     heartbeat(3, 1);
     ck_assert_str_eq(log_text(1), "1- 1x 1-");
-    ck_assert_uint_lt(raft(3)->commit_index, index);          // J2
-    heartbeat(3, 4);                                          // it counts again
-    ck_assert_uint_lt(raft(3)->commit_index, index);          // J2
+    ck_assert_uint_lt(raft(3)->commit_index, index); // J2
+    heartbeat(3, 4);                                 // the leader recounts
+    ck_assert_uint_lt(raft(3)->commit_index, index); // J2
     ck_assert_int_eq(read_check(raft(3), &read), READ_WAITS); // J2
     ck_assert(send_one(0, 2));
     ck_assert_int_eq(raft(0)->role, RAFT_LEADER); // and does not have the x
@@ -148,10 +148,11 @@ START_TEST(a_server_does_not_rejoin_before_it_has_the_entries)
     send_all(0, 2);
     lose_disk(2);
     pass(HEARTBEAT_TICKS);
-    ck_assert(send_one(0, 2)); // it says so, and the leader appends the no-op
+    ck_assert(
+        send_one(0, 2)); // it reports the loss; the leader appends a no-op
     send_all(0, 1);
     ck_assert_uint_eq(raft(0)->commit_index, 3);
-    while (raft_log_last_index(&raft(2)->log) < 3) { // ends: it gets them
+    while (raft_log_last_index(&raft(2)->log) < 3) { // ends: it catches up
         ck_assert_uint_ne(raft(2)->new_disk, 0);     // J3
         ck_assert(send_one(0, 2));
     }
@@ -161,7 +162,7 @@ START_TEST(a_server_does_not_rejoin_before_it_has_the_entries)
 }
 END_TEST
 
-// The no-op for which it waits may be in the snapshot that it gets.
+// The no-op that a rejoining server waits for may arrive inside a snapshot.
 START_TEST(a_server_rejoins_by_a_snapshot)
 {
     servers_begin(3, 1);
@@ -180,7 +181,7 @@ START_TEST(a_server_rejoins_by_a_snapshot)
 }
 END_TEST
 
-// Its operator has not said that the disk was lost.
+// The operator restarts the server without declaring the disk lost.
 START_TEST(a_leader_notices_that_a_disk_was_lost)
 {
     servers_begin(3, 1);
@@ -203,7 +204,7 @@ START_TEST(a_leader_notices_that_a_disk_was_lost)
 }
 END_TEST
 
-// It has entries, and its vote, but not the latest.
+// The restored disk has the vote and some entries, but not the latest one.
 START_TEST(an_older_copy_of_a_disk_is_noticed)
 {
     servers_begin(3, 1);
@@ -238,8 +239,8 @@ static void hand_back(struct raft_request *request, ProtobufCMessage *answer)
     free(answer);
 }
 
-// The second request overtakes the first one and is refused, which the leader
-// learns when it has to test next_index again for another reason.
+// The second request overtakes the first and is refused. The refusal arrives
+// while the leader is probing next_index again, after another request was lost.
 START_TEST(a_late_refusal_does_not_look_like_a_lost_disk)
 {
     servers_begin(3, 1);

@@ -1,5 +1,5 @@
-// How the log reaches the others, and what is committed: L1 to L4, A1 to A5,
-// D3; the paper's Figures 7 and 8; reads.
+// Log replication and commitment: rules L1 to L4, A1 to A5, D3; the paper's
+// Figures 7 and 8; reads.
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,7 +36,7 @@ static void three_servers_commit(unsigned count)
 static void a_majority_commits(void *arg)
 {
     three_servers_commit(5);
-    three_servers_commit(4); // half of them are no majority
+    three_servers_commit(4); // half is not a majority
 }
 
 // The two followers are a majority, however slow the leader's disk is.
@@ -76,7 +76,7 @@ static void the_leader_counts_itself_only_for_durable_entries(void *arg)
 }
 
 // The logs of Figure 7, at the servers 1 to 6; server 0 is the leader for term
-// 8. Each of the others ends up with its log, after few messages.
+// 8. Every follower must have the leader's log after a few messages.
 static void figure_7_all_logs_become_the_leaders(void *arg)
 {
     static const char *const logs[] = {
@@ -122,7 +122,7 @@ static void begin_figure_8(void)
     come_back(0);
     ck_assert(elect(0, "12")); // (c): S1 is elected again,
     while (strcmp(log_text(2), "1a") == 0 && send_some(0, 2, 1))
-        continue; // and goes on with entry 2
+        continue; // and replicates entry 2
     ck_assert_str_eq(log_text(2), "1a 2b");
 }
 
@@ -153,7 +153,7 @@ static void figure_8_an_entry_of_its_own_term_commits_the_old_one(void *arg)
     ck_assert(!elect(4, "123"));
     ck_assert(elect(1, "23"));
     ck_assert_ptr_nonnull(strstr(log_text(1), "1a 2b"));
-    send_all(1, 4); // A3: its entry goes, although of a later term than "2b"
+    send_all(1, 4); // A3: "2b" replaces an entry of a later term
     ck_assert_str_eq(log_text(4), log_text(1));
     servers_end();
 }
@@ -208,7 +208,7 @@ static void a_deposed_leader_changes_nothing(void *arg)
     servers_end();
 }
 
-// A heartbeat shows no more than what the leader knows to be the same.
+// A heartbeat commits entries only up to its prev_log_index.
 static void a_follower_commits_only_matching_entries(void *arg)
 {
     servers_begin(5, 1);
@@ -295,7 +295,7 @@ static void expect_lost_entries_again(void)
     servers_end();
 }
 
-// The leader does not know yet what the server has, and waits for its answer.
+// Until a follower first replies, the leader sends it no entry twice.
 static void expect_no_entry_twice(void)
 {
     servers_begin(3, 1);

@@ -89,7 +89,7 @@ void write_put(unsigned i, const struct write *w, uint64_t entries)
     disk->current_term = u->current_term;
     disk->voted_for = u->voted_for;
     disk->new_disk = u->new_disk;
-    if (u->snapshot_index != 0) { // it replaces everything
+    if (u->snapshot_index != 0) { // a snapshot replaces the whole log
         raft_log_release(&disk->log);
         raft_log_replace(&disk->log, u->snapshot_index,
                          entry_hold(w->log.snapshot));
@@ -197,7 +197,8 @@ ProtobufCMessage *server_answer(unsigned to, const struct raft_request *request)
         return xmemdup(&reply, sizeof reply);
     }
     if (request->call == RAFT_APPEND_ENTRIES) {
-        // Or else rejoin.c would repair a wrong match_index, and so hide it.
+        // Without this check, rejoin.c would repair and hide a wrong
+        // match_index.
         ck_assert_msg(!request->append.has_forgotten || servers[to].was_damaged,
                       "server %u has not lost its disk, and lacks entries up "
                       "to the leader's match_index for it",
@@ -286,7 +287,7 @@ static bool is_candidate(unsigned i)
 
 static void stand(unsigned i, const char *voters)
 {
-    now_ms += 2 * TIMEOUT_MS + 1; // no server hears from a leader any more
+    now_ms += 2 * TIMEOUT_MS + 1; // every election timeout expires
     raft_tick(&servers[i].raft, now_ms);
     server_save(i);
     for (int votes = 0; votes < 2; votes++) // the pre-vote, then the votes

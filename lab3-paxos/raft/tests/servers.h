@@ -1,8 +1,8 @@
-// servers.h - servers in one process, with disks that a test looks after.
+// servers.h - servers in one process, with in-memory disks.
 //
-// For scenarios: a message is sent, and answered, when the test says so, and
-// time passes when the test says so. Each server has a disk: what durable.h
-// says was written to it survives a crash, and nothing else.
+// The test decides when each message is delivered and when time passes. Each
+// server has a disk: what durable.h says was written to it survives a crash,
+// and nothing else.
 #ifndef LAB3_RAFT_TESTS_SERVERS_H
 #define LAB3_RAFT_TESTS_SERVERS_H
 
@@ -18,7 +18,7 @@ enum {
     TIMEOUT_MS = ELECTION_TICKS * TICK_MS, // the shortest election timeout
 };
 
-// An entry of the registry: a test of the core, in this process.
+// Registers a test of the protocol core, which runs in this process.
 #define CORE_TEST(part_, section_, points_, name_, run_, claim_, ...)          \
     GRADED_TEST(part_, section_, points_, GRADED_SAFETY, name_, run_, claim_,  \
                 __VA_ARGS__)
@@ -36,14 +36,15 @@ struct server {
 };
 
 extern struct server servers[RAFT_SERVERS_MAX];
-extern int64_t now_ms;   // the same for all
+extern int64_t now_ms;   // one clock for all servers
 int64_t pass(int ticks); // lets time pass, and returns now_ms
 
 void servers_begin(unsigned count, uint64_t seed);
 void servers_end(void);
 
-// A write to the disk of server `i`: what durable_next says, as it was then.
-// write_put: all of it, or with a crash only the first `entries` new entries.
+// A pending disk write of server `i`: a copy of what durable_next returned.
+// write_put applies it; a small `entries` simulates a crash after that many new
+// entries.
 struct write {
     struct unsaved unsaved;
     struct raft_log log; // its entries
@@ -61,30 +62,31 @@ void expect_may_send(const struct raft *r, const struct raft_request *request);
 void server_crash(unsigned i);
 void server_restart(unsigned i);
 
-// A server that is down loses its disk. It says so when it restarts (rejoin.h).
+// A server that is down loses its disk. It knows that when it restarts
+// (rejoin.h).
 void server_lose_disk(unsigned i);
 
-// A copy of its disk, which may be put back later, once, while it is down.
+// Copies a server's disk. The copy can be restored once, while it is down.
 struct image server_copy_disk(unsigned i);
 void server_put_disk(unsigned i, const struct image *copy);
 
-// Delivers a request to server `to`. Returns the answer, which is to be freed.
+// Delivers a request to server `to`. The caller frees the returned reply.
 ProtobufCMessage *server_answer(unsigned to,
                                 const struct raft_request *request);
 
 // Delivers a request of server `from`, and the answer. Releases the request.
 void deliver(unsigned from, unsigned to, struct raft_request *request);
 
-// One request of server `from` to server `to`, if one is due, and its answer;
-// none if server `to` is down. send_all: as long as one is due. All that they
-// change becomes durable.
+// Delivers the next due request from `from` to `to`, and the reply unless `to`
+// is down. send_all repeats that while requests are due. Both servers save
+// their changes.
 bool send_one(unsigned from, unsigned to);
-bool send_some(unsigned from, unsigned to, size_t entries); // these at most
+bool send_some(unsigned from, unsigned to, size_t entries); // at most so many
 void send_all(unsigned from, unsigned to);
 
-// Lets the election timeout of server `i` end, and asks the servers `voters`,
-// as a text: "023". Tries again if it learns of a higher term, or loses an
-// election. Returns whether it is elected.
+// Expires the election timeout of server `i`, and sends its requests to
+// `voters`, such as "023". Retries after a higher term or a lost election.
+// Returns whether the server is elected.
 bool elect(unsigned i, const char *voters);
 
 // Appends a command of one letter at server `i`, durably. Returns its index.

@@ -1,4 +1,4 @@
-// Snapshots: taken, sent in pieces, installed (I1 to I7), durable.
+// Taking, sending, installing (I1 to I7) and saving snapshots.
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,12 +68,12 @@ static void a_snapshot_survives_a_crash(void *arg)
     expect_snapshot(0, 3);
     ck_assert_str_eq(log_text(0), "1c");
     ck_assert_uint_eq(raft(0)->durable.saved_snapshot, 3);
-    struct slice other = slice_text("other"); // a damaged disk has it
+    struct slice other = slice_text("other"); // as on a damaged disk
     ck_assert(!durable_load_snapshot(raft(0), 3, 1, other));
     ck_assert(!durable_load_snapshot(raft(0), 4, 0, other));
     ck_assert(!durable_load_snapshot(raft(0), 4, 2, other));
     ck_assert(!durable_load_entry(raft(0), 3, 1, other));
-    snapshot_take(raft(0), 3, other); // it has one that is as new
+    snapshot_take(raft(0), 3, other); // ignored: not newer
     snapshot_take(raft(0), 2, other);
     expect_snapshot(0, 3);
     ck_assert(!durable_has_next(raft(0)));
@@ -123,7 +123,7 @@ static void expect_lost_pieces_again(void)
     pass(1);
     send_one(0, 2);
     ck_assert_uint_eq(raft(0)->progress[2].offset, 2UL * SNAPSHOT_PIECE);
-    server_crash(2); // and forgets them
+    server_crash(2); // and loses the pieces
     server_restart(2);
     send_all(0, 2);
     expect_snapshot(2, 3);
@@ -157,8 +157,8 @@ static void expect_one_piece_again(unsigned number, bool arrives)
     servers_end();
 }
 
-// Q3: the piece was sent before the second read arrived, so its answer says
-// nothing about who leads now.
+// Q3: the piece was sent before the second read arrived, so its reply does not
+// confirm the leadership for that read.
 static void a_snapshot_reply_confirms_only_earlier_reads(void *arg)
 {
     begin();
@@ -193,7 +193,7 @@ static void a_newer_snapshot_does_not_disturb_a_transfer(void *arg)
     servers_end();
 }
 
-// Else it would keep an old state, until it leads again.
+// Otherwise it would hold an old snapshot in memory until it leads again.
 static void a_deposed_leader_ends_its_transfers(void *arg)
 {
     begin();
@@ -236,7 +236,7 @@ static Raft__SnapshotRequest small_snapshot(uint64_t last_term)
     return request;
 }
 
-// What was being written when the snapshot came does not count as durable.
+// A write in progress when a snapshot arrives does not count as durable.
 static void expect_all_to_be_written_again(void)
 {
     servers_begin(3, 1);
@@ -259,8 +259,8 @@ static void expect_all_to_be_written_again(void)
     servers_end();
 }
 
-// A leader gives up a transfer, since the server has got the entries in another
-// way, and begins with a later snapshot.
+// A leader abandons a transfer, since the follower got the entries another way,
+// and starts to send a later snapshot.
 static void expect_pieces_of_one_snapshot(void)
 {
     servers_begin(3, 1);
@@ -345,10 +345,10 @@ static void a_snapshot_that_is_not_needed_changes_nothing(void *arg)
     servers_end();
 }
 
-// The leader does not know what this server has: an answer was lost. So it
-// sends entries again that the server has replaced by a snapshot.
-// The follower has the entries `terms`, three of them in its snapshot, and gets
-// requests that begin before the snapshot's end, at it, and behind it.
+// After a lost reply, the leader resends entries that the follower has replaced
+// by a snapshot. The follower has the entries `terms`, three of them in its
+// snapshot, and gets requests that begin before the snapshot's end, at it, and
+// after it.
 static void expect_entries_after_snapshot(const char *terms)
 {
     servers_begin(3, 1);

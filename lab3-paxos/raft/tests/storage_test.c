@@ -69,7 +69,8 @@ static void expect_entry(uint64_t index, uint64_t term, const char *command)
     ck_assert(slice_equal(entry_command(e), slice_text(command)));
 }
 
-// Records of a disk. The server is in term 5, and its last entry has term 2.
+// Invalid disk records are refused. The server is in term 5, and its last entry
+// has term 2.
 static void expect_checked_records(void)
 {
     struct slice none = slice_of(NULL, 0);
@@ -155,7 +156,7 @@ static void entries_that_were_replaced_stay_replaced(void *arg)
     expect_entry(1, 1, "a");
     expect_entry(2, 5, "e");
     expect_entry(3, 5, "f");
-    receive(6, 2, (const char *[]){"g", "h"}); // from the last saved one on
+    receive(6, 2, (const char *[]){"g", "h"}); // replaces the last saved entry
     ck_assert_msg(raft.durable.saved_index == 2,
                   "entry 3 was replaced, and still counts as saved");
     stop();
@@ -188,13 +189,13 @@ static void a_snapshot_makes_the_file_small(void *arg)
 
 static void a_disk_of_another_list_of_servers_is_refused(void *arg)
 {
-    ck_assert_int_eq(try_start(""), ERR_OK); // as earlier releases
+    ck_assert_int_eq(try_start(""), ERR_OK); // as earlier releases did
     lead();
     save();
     restart();
     lead();
     save();
-    snapshot_take(&raft, 1, slice_text("state")); // begins the file again
+    snapshot_take(&raft, 1, slice_text("state")); // rewrites the file
     save();
     stop();
     ck_assert_int_eq(try_start("s2 (of s1,s2)"), ERR_PROTO);

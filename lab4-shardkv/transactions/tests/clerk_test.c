@@ -1,5 +1,5 @@
-// The clerk "me" calls a master, "m1", and the only server of a group, "a1".
-// The test decides what this one answers.
+// Tests the clerk "me" against a mock master, "m1", and a mock group whose only
+// server is "a1".
 #include <stdlib.h>
 
 #include "common/rpc/node.h"
@@ -16,7 +16,7 @@
 
 enum {
     TICK_MS = 25,    // a busy machine must not make a call time out
-    SOON_MS = 20000, // for what takes some hundred
+    SOON_MS = 20000, // for a call that must succeed
     CLOCK = 7,       // of the timestamp that comes with AGAIN
 };
 
@@ -24,14 +24,14 @@ static struct node *nodes[3];
 static struct rpc_server *servers[2];
 static void *clerk;
 
-// Of the group's last calls: the clerk makes one at a time, and ends before the
-// test looks.
+// The group's script and its last call. No lock is needed: the clerk makes one
+// call at a time, and returns before the test reads these.
 static const char *script;
 static uint64_t session;
 static uint64_t sequence;
 static uint64_t clock_of_timestamp; // 0: it had no timestamp
 static int runs;
-static int queries; // of the masters, since the test began
+static int queries; // calls to the master
 
 // --- A master and a group --------------------------------------------------
 
@@ -56,8 +56,8 @@ serve_master(void *owner, const Shard__MasterOperation *op, int64_t deadline_ms)
 }
 
 // A letter of the script for each call: 'w' answers WRONG_GROUP, 'a' AGAIN, 'e'
-// SESSION_EXPIRED, and 'x' runs the transaction and loses the reply. After the
-// end of the script, all transactions run and are answered.
+// SESSION_EXPIRED, 't' TOO_LARGE, and 'x' runs the transaction and loses the
+// reply. After the end of the script, all transactions run and are answered.
 static void serve_run(Txn__Transactions_Service *service,
                       const Txn__Transaction *txn, Txn__Answer_Closure reply,
                       void *call)
@@ -114,8 +114,8 @@ static void end(void)
         node_close(nodes[i]);
 }
 
-// Runs a transaction, to which the group does what `next` says. True: there was
-// an answer, which must be OK.
+// Runs a transaction while the group follows the script `next`. True: there was
+// an answer, which must be OK, or TOO_LARGE after 't'.
 static bool run(const char *next, bool *may_have_run)
 {
     Txn__Operation op = TXN__OPERATION__INIT;

@@ -1,6 +1,6 @@
-// Random entries in the logs of three groups, beside a plain map: what a
-// transaction has found must be what the map has when it is decided, and then
-// the map changes. Messages come late and twice, coordinators give up, and
+// Applies random log entries to three groups, with a plain map as the model: a
+// transaction must read the values that the map has at its decision, and then
+// updates the map. Messages come late and twice, coordinators give up, and
 // shards move.
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@ enum {
     ENTRIES = 1 << 16,
     OLD = 64, // transactions whose messages may come late
     REST_STEPS = 20000,
-    // What all runs must have had, together.
+    // Minimum event counts over all runs.
     COMMITS = 50 * RUNS,
     REFUSALS = 2 * RUNS,
     LOSSES = 2 * RUNS,
@@ -44,7 +44,7 @@ static unsigned key_of(const Txn__Operation *op)
     unsigned key = 0;
     while (strlen(key_name(key)) != op->key.len ||
            memcmp(key_name(key), op->key.data, op->key.len) != 0)
-        key++; // ends: it is one of ours
+        key++; // ends: the test chose the key
     return key;
 }
 
@@ -85,7 +85,7 @@ static bool holds(const Txn__Operation *op)
             memcmp(value + 1, op->expected.data, op->expected.len) == 0);
 }
 
-// The transaction has just been decided like this.
+// Checks a new decision against the map, and applies its writes.
 static void check_with_map(const Txn__Transaction *txn,
                            const Txn__Answer *answer)
 {
@@ -134,16 +134,16 @@ struct actor {
     char acts[TEXT]; // "": idle
     uint64_t sequence;
     unsigned keys;   // a bit for each
-    unsigned lowest; // shard, which has the session
-    unsigned first;  // entry of Begin
-    unsigned entry;  // and the last one
-    unsigned begun;  // the last one that was answered YES; 0: none
+    unsigned lowest; // its lowest shard, which holds the session
+    unsigned first;  // its first Begin entry
+    unsigned entry;  // its latest Begin entry
+    unsigned begun;  // its latest Begin answered YES, or 0
     unsigned votes[GROUPS + 1];
     bool is_decided;
 };
 
 static struct actor actors[CLIENTS];
-static unsigned who[ENTRIES]; // has begun by this entry: its index + 1
+static unsigned who[ENTRIES]; // for a Begin entry: its client's index + 1
 static uint64_t sequences[CLIENTS][SHARDS];
 static unsigned old[OLD]; // entries that were answered YES
 static unsigned n_old;
@@ -199,7 +199,7 @@ static void check(const struct actor *a, const Txn__Answer *answer)
     txn__transaction__free_unpacked(txn, NULL);
 }
 
-// `is_vote`: a participant has refused it, and looked at its key some time ago.
+// `is_vote`: votes decided it, so a FAILED reflects an earlier map.
 static void end_transaction(struct actor *a, const Txn__Answer *answer,
                             bool is_vote)
 {
@@ -210,7 +210,7 @@ static void end_transaction(struct actor *a, const Txn__Answer *answer,
     a->is_decided = true;
 }
 
-// An entry has been answered: at once, or when another one was applied.
+// Handles an entry's answer, which came at once or after a later entry.
 static void note(unsigned entry)
 {
     if (who[entry] == 0)
@@ -218,7 +218,7 @@ static void note(unsigned entry)
     struct actor *a = &actors[who[entry] - 1];
     const Txn__Answer *answer = answer_of(entry);
     if (a->acts[0] == '\0' || entry < a->first || answer == NULL)
-        return; // it was of an earlier transaction
+        return; // it belongs to an earlier transaction
     had.waits += answer->status == TXN__STATUS__WAIT;
     if (answer->status == TXN__STATUS__YES) {
         a->begun = entry;
@@ -230,7 +230,7 @@ static void note(unsigned entry)
     }
 }
 
-// All that an entry has brought about, in its order. 0: none of a client.
+// Handles all answers that an entry caused, in order. 0: not a client's entry.
 static void note_all(unsigned entry)
 {
     unsigned later[WOKEN_MAX];
@@ -407,7 +407,7 @@ static bool are_at_rest(void)
     return true;
 }
 
-// Says what each group still has.
+// Fails the test, and lists each group's unfinished transactions.
 _Noreturn static void fail_to_rest(void)
 {
     char *left = xstrdup("");

@@ -52,8 +52,8 @@ static unsigned next_entry(void)
     return ++last;
 }
 
-// The answer of the entry itself; another one may have come to its ticket
-// already. Takes ownership.
+// Stores an entry's immediate answer, unless its ticket already has a later
+// one. Takes ownership.
 static unsigned keep_first(unsigned entry, Txn__Answer *answer)
 {
     if (answers[entry] == NULL)
@@ -313,7 +313,7 @@ unsigned begin(enum client client, uint64_t sequence, const char *ops)
     return begin_again(0, client, sequence, ops);
 }
 
-// The coordinator group that has begun it.
+// The coordinator group of the transaction that the entry `begun` began.
 static struct txns *coordinator_at(unsigned begun)
 {
     return txns_of(answers[begun]->number->gid);

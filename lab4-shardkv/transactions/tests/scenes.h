@@ -1,9 +1,9 @@
-// scenes.h - groups without servers: a test decides what is in the log of each.
+// scenes.h - groups without servers: a test applies each group's log entries.
 //
 // There are two groups and four shards, with keys 0 to 7: key k is in shard
 // k % 4. Group 1 serves shards 1 and 2, group 2 serves 0 and 3. So a
 // transaction of the keys 1 and 3 is coordinated by group 1, and one that also
-// needs 0, at group 2.
+// needs key 0 by group 2.
 //
 // Operations are written as text, with blanks between:
 //
@@ -27,16 +27,15 @@ extern struct shards *groups[GROUPS + 1]; // by gid; group 3 has no shards
 void scenes_begin(void);
 void scenes_end(void);
 
-// Configuration `number` with these owners, a digit for each shard: at one
-// group. Shards do not arrive by themselves: see fetch.
+// Offers one group configuration `number`; `owners` has a gid digit for each
+// shard. Shards move only when the test calls fetch.
 bool adopt(uint64_t gid, uint64_t number, const char *owners);
-void fetch(uint64_t gid); // all shards that are incoming there
-void know(
-    const char *owners); // the configuration of clients; adopt sets it, too
+void fetch(uint64_t gid);      // transfers all of the group's incoming shards
+void know(const char *owners); // sets the clients' view; adopt does too
 
 // --- Entries ---------------------------------------------------------------
-// Each returns the number under which its answer is kept: the last one, if it
-// had to wait.
+// Each returns an entry number, for answer_of. If the entry has to wait, its
+// later answer replaces WAIT.
 
 // The coordinator group follows from the keys.
 unsigned begin(enum client client, uint64_t sequence, const char *ops);
@@ -44,25 +43,26 @@ unsigned
 begin_again(unsigned begun, enum client client, uint64_t sequence,
             const char *ops); // with the timestamp of an earlier attempt
 unsigned prepare(uint64_t gid, unsigned begun);
-// Decides by the vote of the only participant, `voted`; or by those of all
-// groups, by gid (the coordinator group's need not be there; 0: none yet). 0:
-// that is too early.
+// commit decides by the only participant's vote, `voted`. decide_by takes a
+// vote for each gid (0: none yet; the coordinator group's is implied), and
+// returns 0 if votes are missing.
 unsigned commit(unsigned begun, unsigned voted);
 unsigned decide_by(unsigned begun, const unsigned votes[GROUPS + 1]);
 unsigned give_up(unsigned begun); // aborts
 void finish(uint64_t gid, unsigned begun, bool commit);
 void confirm(uint64_t gid, unsigned begun); // gid: the participant
 unsigned wound(unsigned begun);
-void unlock(unsigned begun); // aborts by given code: part T1 needs no more
+void unlock(unsigned begun); // aborts with given code only, for part T1
 // A single operation, which waits if it must.
 unsigned single(enum client client, uint64_t sequence, Kv__Kind kind,
                 unsigned key, const char *value);
 
-// --- What came of it -------------------------------------------------------
+// --- Results ---------------------------------------------------------------
 
 const Txn__Answer *answer_of(unsigned entry); // NULL: none
 const char *status_of(unsigned entry);        // its name, or "nothing"
-// NULL: its answer has this status. Else a sentence, valid until the next call.
+// Returns NULL if the answer has this status; otherwise a message, valid until
+// the next call.
 const char *not_status(unsigned entry, Txn__Status status);
 #define expect(entry, status)                                                  \
     do {                                                                       \
@@ -70,8 +70,8 @@ const char *not_status(unsigned entry, Txn__Status status);
         ck_assert_msg(wrong == NULL, "%s: %s", #entry, wrong);                 \
     } while (0)
 
-// The entries that have got a later answer since the last call, in that order.
-// Returns how many.
+// Lists the waiting entries that were answered since the last call, in order.
+// Returns their count.
 enum { WOKEN_MAX = 64 };
 size_t woken(unsigned entries[WOKEN_MAX]);
 

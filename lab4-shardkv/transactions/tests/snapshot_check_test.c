@@ -1,5 +1,5 @@
-// Transactions in snapshots: what is loaded is what was saved, and goes on as
-// before. Malformed bytes change nothing.
+// Transactions in snapshots: a group that loads one continues from the saved
+// state. Malformed bytes change nothing.
 #include "common/runtime/err.h"
 #include "common/runtime/random.h"
 #include "lab4-shardkv/snapshots/snapshots.h"
@@ -24,10 +24,10 @@ static int load(uint64_t gid, const struct buf *bytes)
     return s.load(s.state, buf_slice(bytes));
 }
 
-// Parts that are held and that wait, a single operation, an end that no
-// participant has confirmed, what is over, and a configuration that waits.
-// Returns the entry of a transaction that group 1 has begun, with the vote of
-// group 2.
+// Fills group 1 with subtransactions that hold locks or wait, a single
+// operation, an unconfirmed end, a finished transaction, and a pending
+// configuration. Returns the entry of a transaction that group 1 has begun,
+// with the vote of group 2.
 static unsigned fill(unsigned *voted)
 {
     unsigned over = begin(JOE, 1, "2=j 3");
@@ -88,7 +88,7 @@ static void a_malformed_snapshot_changes_nothing(void *arg)
                   slice_equal(buf_slice(&now), buf_slice(&good)));
         buf_release(&now);
         refused += err != ERR_OK;
-        // Whatever it is, the group goes on with it.
+        // The group must keep working with whatever state it has loaded.
         txns_finish(shards_txns(groups[1]),
                     &(Txn__FinishRequest)TXN__FINISH_REQUEST__INIT);
         ck_assert_int_eq(load(1, &good), ERR_OK);

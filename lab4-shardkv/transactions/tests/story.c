@@ -9,7 +9,7 @@
 #include "grading/harness/check/unit.h"
 
 enum {
-    STEPS = 1024, // that are kept
+    STEPS = 1024, // the most recent steps are kept
     SHOWN = 12,
     LINE = 160,
 };

@@ -1,4 +1,4 @@
-// story.h - what a random test has done, for the message when it fails.
+// story.h - records a random test's steps for its failure message.
 #ifndef LAB4_TXN_TESTS_STORY_H
 #define LAB4_TXN_TESTS_STORY_H
 
@@ -8,15 +8,15 @@ enum { ALL_KEYS = (1 << KEYS) - 1 };
 
 void story_begin(void); // forgets everything
 
-// A step that concerns these keys (bit k: key k) comes next: if the code under
-// test crashes, the message names this step.
+// Records the next step, which concerns `keys` (bit k: key k). If the code
+// under test crashes, the message names this step.
 void story_step(unsigned keys, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-// It is done, with this result.
+// Adds its result to the last step.
 void story_result(const char *result);
 
-// The last steps that concern a key, a line each, and one for repetitions;
-// owned.
+// Returns the last steps that concern `key`, one per line, without repeats. The
+// caller frees the text.
 char *story_of(unsigned key);
 
 #endif

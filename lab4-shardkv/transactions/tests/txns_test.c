@@ -1,6 +1,6 @@
-// The core of transactions, as stories: what each entry of a group's log does,
-// and what comes of it. Group 1 serves the keys 1 and 2, group 2 the keys 0 and
-// 3 (scenes.h).
+// The core of transactions, as scenarios: each applies log entries to groups
+// and checks the answers. Group 1 serves the keys 1 and 2, group 2 the keys 0
+// and 3 (scenes.h).
 #include <stdlib.h>
 #include <string.h>
 
@@ -63,7 +63,7 @@ static void readers_share_locks_writers_do_not(void *arg)
     scenes_begin();
     expect(begin(ANN, 1, "1 2=a 3"), YES);
     expect(begin(BOB, 1, "1 3"), YES);
-    expect(begin(EVE, 1, "1=e"), WAIT); // or two doctors leave at once
+    expect(begin(EVE, 1, "1=e"), WAIT); // or write skew would be possible
     expect(begin(JOE, 1, "2=j 3"), WAIT);
     scenes_end();
 }
@@ -80,14 +80,14 @@ static void a_freed_lock_passes_to_waiting_transactions(void *arg)
     unlock(ann);
     expect(bob, OK);
     unit_rule("1.5", "A part checks its conditions when it gets its locks.");
-    expect(eve, FAILED); // it looks at its condition now, not when it came: X6
+    expect(eve, FAILED); // X6: checked now, not on arrival
     ck_assert_str_eq(found(eve, 0), "b");
     unit_rule_end();
     expect(joe, OK);
     scenes_end();
 }
 
-// Bob's transaction is older than Eve's, and begins again after it has come.
+// Bob's transaction is older than Eve's, and is retried after Eve's arrives.
 static void the_oldest_waiting_transaction_goes_first(void *arg)
 {
     scenes_begin();
@@ -131,7 +131,7 @@ static void a_single_operation_waits_its_turn(void *arg)
     expect(get, OK);
     ck_assert_int_eq(answer_of(get)->single->status, KV__STATUS__NO_KEY);
     unit_rule("1.3", "A retry takes over the ticket of the waiting part.");
-    expect(put, WAIT); // its client has sent it again, and waits there
+    expect(put, WAIT); // the retry has taken over its ticket
     expect(again, OK);
     ck_assert_str_eq(value_at(1, 1), "e");
     scenes_end();
@@ -234,7 +234,7 @@ static void oversized_and_malformed_transactions_are_refused(void *arg)
     ck_assert_int_eq(ops_check(twice), TXN__STATUS__BAD_TXN);
     txn__transaction__free_unpacked(twice, NULL);
     Txn__Transaction *strange = parse_ops("1=a 3");
-    strange->acts[0]->gid = 7; // which is none of its groups
+    strange->acts[0]->gid = 7; // not one of its groups
     ck_assert_int_eq(ops_check(strange), TXN__STATUS__BAD_TXN);
     txn__transaction__free_unpacked(strange, NULL);
     scenes_end();
@@ -265,7 +265,7 @@ static void an_oversized_answer_fails_the_transaction(void *arg)
 
 // --- Across groups: X1, X5, X7, X8, X10 --------------------------------------
 
-// A retry joins, whether the part holds its locks or waits.
+// A retry joins, whether the subtransaction holds its locks or waits.
 static void expect_retries_to_join(unsigned ann)
 {
     unit_rule("1.3", "A retry joins the part that holds its locks or waits.");
@@ -348,7 +348,7 @@ static void an_abort_answers_a_waiting_prepare(void *arg)
     unit_rule("2.1",
               "A blocked Prepare waits, and its retry joins the same part.");
     expect(vote, WAIT);
-    vote = prepare(2, ann); // the part has this ticket now
+    vote = prepare(2, ann); // the retry takes over the ticket
     ck_assert_uint_eq(txns_state(shards_txns(groups[2]))->n_parts, 2);
     unit_rule_end();
     give_up(ann);
@@ -357,7 +357,7 @@ static void an_abort_answers_a_waiting_prepare(void *arg)
     scenes_end();
 }
 
-// Group 1 is the coordinator group, and the only participant votes like this.
+// Group 1 coordinates. If the participant votes `vote`, the decision is `is`.
 static void expect_decision(unsigned begun, Txn__Status vote, Txn__Status is)
 {
     unit_rule("2.2", "One vote that is not YES decides; WRONG_GROUP becomes "
@@ -603,7 +603,7 @@ static void read_locks_are_held_until_the_transaction_ends(void *arg)
 
 // --- Crashes: X13 ------------------------------------------------------------
 
-// What a server finds whose ticks take no time.
+// Checks which subtransactions are overdue when all timeouts are zero.
 static void expect_due(uint64_t gid, size_t n_orphans, size_t n_strays)
 {
     enum { OFTEN = 100 };
@@ -613,14 +613,14 @@ static void expect_due(uint64_t gid, size_t n_orphans, size_t n_strays)
         due_look(&due, t, false);
         ck_assert_uint_eq(due.n_orphans, n_orphans);
         ck_assert_uint_eq(due.n_strays, n_strays);
-        for (int j = 0; j < OFTEN; j++) // as code does that asks for each row
+        for (int j = 0; j < OFTEN; j++) // repeated calls must be harmless
             ck_assert(due_since(&due, txns_state(t)->parts[0]->number, DUE_HELD,
                                 DUE_STRAY_TICKS));
     }
     due_release(&due);
 }
 
-// How many parts are due for a server that has seen them for so many ticks?
+// Counts the subtransactions that are overdue after `ticks`.
 static size_t due_after(uint64_t gid, int64_t ticks)
 {
     struct due due = {.tick_ms = 1, .delay_ms = -ticks};
@@ -643,7 +643,7 @@ static void abandoned_transactions_are_detected(void *arg)
     ck_assert_uint_eq(due_after(2, DUE_STRAY_TICKS - 1), 0);
     ck_assert_uint_eq(due_after(2, DUE_STRAY_TICKS), 1);
     expect(prepare(2, begin(EVE, 1, "2=e 3=e")), WAIT);
-    expect_due(2, 0, 2); // also about a part that waits
+    expect_due(2, 0, 2); // also for a waiting subtransaction
     scenes_end();
 }
 
@@ -754,8 +754,8 @@ static void finished_transactions_are_forgotten(void *arg)
     scenes_end();
 }
 
-// Group 2 was shut down for a while, and its coordinator group has confirmed in
-// its place. Then it gets the Prepare, which is for key 3.
+// Group 2 was shut down for a while, so the coordinator group confirmed the end
+// for it. Then group 2 receives the Prepare for key 3.
 static void prepare_too_late(enum client client)
 {
     unsigned begun = begin(client, 1, "1=a 3=a");
@@ -764,7 +764,7 @@ static void prepare_too_late(enum client client)
     prepare_late(begun, 1);
 }
 
-// If it stayed, it would lock key 3 as soon as that is free.
+// A late subtransaction that kept waiting would lock key 3 once it is free.
 static void a_late_part_that_waits_goes(void)
 {
     scenes_begin();
@@ -876,7 +876,7 @@ static void a_shard_with_a_locked_key_does_not_move(void *arg)
     unit_rule(
         "3.3",
         "Parts that wait for a leaving shard go, and those behind them wake.");
-    expect(eve, OK); // it has waited only for one that was sent away
+    expect(eve, OK); // only a refused transaction blocked it
     unit_rule("3.3", "A configuration that waits is not accepted again.");
     ck_assert(!adopt(1, 2, "2212")); // offered again
     unit_rule_end();
