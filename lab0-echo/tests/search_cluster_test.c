@@ -17,9 +17,9 @@ static void a_refused_request_has_not_run(struct cluster *c)
     cluster_search_end(c); // a server that has crashed restarts with its disk
     uint64_t total = status_of(c, "s1").total;
     if (said->outcome == ECHO__CLERK_SAID__OUTCOME__REFUSED && total > 0)
-        cluster_fail(c, "c1 has learned REFUSED, and its request has run");
+        cluster_fail(c, "c1 got REFUSED, but its request has run");
     if (said->outcome == ECHO__CLERK_SAID__OUTCOME__OK && total == 0)
-        cluster_fail(c, "c1 has learned OK, and its request has not run");
+        cluster_fail(c, "c1 got OK, but its request has not run");
 }
 
 static const struct cluster_test tests[] = {

@@ -136,8 +136,8 @@ static void expect_question(const char *next)
     int before = questions;
     ck_assert(append(next));
     ck_assert_msg(questions > before,
-                  "the primary %s, and the clerk does not ask the view service "
-                  "for the next one",
+                  "the primary %s, but the clerk does not ask the view service "
+                  "for the current view",
                   next[0] == 'x' ? "has not answered" : "answers WRONG_SERVER");
 }
 
@@ -183,9 +183,9 @@ static void an_operation_that_may_have_run_is_not_started_again(void *arg)
     ck_assert(append("")); // a new operation is not affected
     uint64_t before = client;
     ck_assert(append("we")); // no attempt has run yet
-    ck_assert_int_eq(runs, 1);
-    ck_assert_uint_ne(client, before);
-    ck_assert_uint_eq(sequence, 1);
+    ck_assert_msg(runs == 1, "the clerk's Append ran %d times at s1", runs);
+    ck_assert_msg(client != before && sequence == 1,
+                  "after SESSION_EXPIRED, the clerk starts no new session");
 
     expect_question("x");
     expect_question("w");
@@ -198,7 +198,7 @@ static const struct graded_test tests[] = {
                 "an operation that may have run is not started again",
                 an_operation_that_may_have_run_is_not_started_again,
                 "When its session has expired, the clerk starts an operation "
-                "again, in a new session, only if no try of it can have run."),
+                "again, in a new session, only if no attempt can have run."),
 };
 
 int main(int argc, char **argv)

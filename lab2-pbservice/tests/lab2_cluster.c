@@ -162,6 +162,5 @@ bool service_is_settled(struct cluster *c)
 void await_service(struct cluster *c)
 {
     eventually(c, service_is_settled(c), SOON,
-               "there are a primary and a backup that is up to date, and "
-               "neither misses pings");
+               "a primary and an up-to-date backup both ping regularly");
 }

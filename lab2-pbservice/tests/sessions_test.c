@@ -109,7 +109,7 @@ static void expect_oldest_answers_removed(void)
     free(large);
     ck_assert_uint_le(sessions_bytes(table), SESSIONS_BYTES_MAX);
     ck_assert_msg(find(ANN, 1) == SESSIONS_RETRY,
-                  "an empty answer was removed, although that makes no room");
+                  "an empty answer was removed, although that frees no memory");
     ck_assert_int_eq(find(1, 1), SESSIONS_EXPIRED); // it ran: it is not NEW
     ck_assert_int_eq(find(1, 2), SESSIONS_NEW);
     ck_assert_int_eq(find(4, 1), SESSIONS_RETRY); // there is room for this one
@@ -158,9 +158,8 @@ static const struct graded_test tests[] = {
     GRADED_TEST("2b", "2.6", 1, GRADED_SAFETY,
                 "the memory for sessions is bounded",
                 the_memory_for_sessions_is_bounded,
-                "Of too many sessions, the one that was unused longest is "
-                "removed. Of too many answers, the oldest are, and their "
-                "operations still do not run again."),
+                "A full table evicts the least recently used session, or the "
+                "oldest answers, whose operations still do not run again."),
 };
 
 int main(int argc, char **argv)

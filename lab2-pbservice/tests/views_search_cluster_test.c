@@ -86,25 +86,26 @@ static void ping_all(struct world *w)
 static void expect_view(struct world *w, uint64_t number, const char *primary,
                         const char *backup)
 {
-    struct cluster_wait wait = cluster_wait_begin(
-        w->c, "there is the next view", SOON, __FILE__, __LINE__);
+    struct cluster_wait wait = cluster_wait_begin(w->c, "the next view appears",
+                                                  SOON, __FILE__, __LINE__);
     for (ping_all(w); w->view.number < number; ping_all(w)) {
         cluster_wait_more(&wait);
         never(w->c, false, REST);
     }
     if (!is_view(w->view, number, primary, backup))
         cluster_fail(w->c,
-                     "there is view %" PRIu64 ", '%s' and '%s', and not view "
-                     "%" PRIu64 ", '%s' and '%s'",
-                     w->view.number, w->view.primary, w->view.backup, number,
-                     primary, backup);
+                     "expected view %" PRIu64
+                     " (primary '%s', backup '%s'); got view %" PRIu64
+                     " (primary '%s', backup '%s')",
+                     number, primary, backup, w->view.number, w->view.primary,
+                     w->view.backup);
     for (ping_all(w); !w->confirmed; ping_all(w))
         cluster_wait_more(&wait);
 }
 
 static void pause_server(struct world *w, int i)
 {
-    cluster_log(w->c, "%s pings no more", w->servers[i].name);
+    cluster_log(w->c, "%s stops pinging", w->servers[i].name);
     w->servers[i].pauses = true;
 }
 

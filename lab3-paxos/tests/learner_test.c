@@ -69,8 +69,8 @@ static void a_peer_ignores_what_others_report_of_its_done(void *arg)
 
 static const struct graded_test tests[] = {
     {ABOUT, .points = 1, .name = "Min never decreases",
-     .claim = "Min is the lowest instance that some peer needs, as far as is "
-              "known, and what is known only rises.",
+     .claim = "Min is the lowest instance that any peer is known to need, and "
+              "late messages do not lower it.",
      .run = min_never_decreases},
     {ABOUT, .points = 1,
      .name = "a peer ignores what others report of its Done",

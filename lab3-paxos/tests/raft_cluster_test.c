@@ -237,7 +237,7 @@ static const struct cluster_test tests[] = {
          "A follower gets the entries that it has missed."),
     TEST("2.4", 3, GRADED_SAFETY, "leaders crash under load",
          leaders_crash_under_load,
-         "What is committed is at the next leader: the history is "
+         "The next leader has all committed entries: the history is "
          "linearizable."),
     TEST("2.2", 3, GRADED_SAFETY, "messages are lost and late",
          messages_are_lost_and_late,

@@ -25,13 +25,13 @@ static const char *const names[RAFT_SERVERS] = {"s1", "s2", "s3", "s4", "s5"};
 
 // Holds a thread of the server before, during or after a disk write, until the
 // server is killed.
-static void hold_disk(struct cluster *c, const char *name, struct random *dice)
+static void hold_disk(struct cluster *c, const char *name, struct random *rng)
 {
     static const enum crash_kind kinds[] = {
         CRASH_BEFORE_PUT, CRASH_OUTFILE_APPEND, CRASH_BEFORE_COMMIT,
         CRASH_AFTER_PUT};
-    uint64_t nth = 1 + random_below(dice, WRITES);
-    cluster_hold_at(c, name, kinds[random_below(dice, 4)], "raft.log", nth);
+    uint64_t nth = 1 + random_below(rng, WRITES);
+    cluster_hold_at(c, name, kinds[random_below(rng, 4)], "raft.log", nth);
 }
 
 static void restart(struct cluster *c, const char *name)
@@ -51,11 +51,11 @@ static void await_failure(struct cluster *c, struct load *l, const char *name)
 // Restarts the server with unflushed writes, which the new process can read:
 // the old one is killed before its flush, or its flush fails.
 static void restart_before_flush(struct cluster *c, struct load *l,
-                                 const char *name, struct random *dice)
+                                 const char *name, struct random *rng)
 {
-    if (random_below(dice, 2) == 0) {
-        hold_disk(c, name, dice);
-        load_drift(l, 1 + (int)random_below(dice, SHORT));
+    if (random_below(rng, 2) == 0) {
+        hold_disk(c, name, rng);
+        load_drift(l, 1 + (int)random_below(rng, SHORT));
         cluster_kill(c, name);
     } else {
         cluster_set_disk(c, name, DISK_FAILS);
@@ -66,13 +66,13 @@ static void restart_before_flush(struct cluster *c, struct load *l,
 }
 
 // Servers first, first + 1, ... lose power in the same instant.
-static void fail_power(struct cluster *c, struct load *l, struct random *dice,
+static void fail_power(struct cluster *c, struct load *l, struct random *rng,
                        size_t first, size_t count)
 {
     for (size_t i = first; i < first + count; i++)
-        if (random_below(dice, 4) != 0)
-            hold_disk(c, names[i], dice);
-    load_drift(l, (int)random_below(dice, SHORT));
+        if (random_below(rng, 4) != 0)
+            hold_disk(c, names[i], rng);
+    load_drift(l, (int)random_below(rng, SHORT));
     cluster_fail_power(c, count == 1 ? names[first] : "s1 s2 s3");
     for (size_t i = first; i < first + count; i++)
         restart(c, names[i]);
@@ -86,18 +86,18 @@ static void power_fails(struct cluster *c, bool at_all)
     int failures = world_is_simulated() ? SIMULATED_FAILURES : FAILURES;
     size_t size = 0; // of `all`
     char all[SIMULATED_FAILURES * TOKEN + 1] = "", token[TOKEN + 1];
-    struct random dice;
-    random_init(&dice, random_seed());
+    struct random rng;
+    random_init(&rng, random_seed());
     struct load *l = begin_raft_load(c, 3);
     start_clerks(c, "d1", "s1,s2,s3");
     kv_put(c, "d1", "mine", "");
     for (int i = 0; i < failures; i++) {
         snprintf(token, sizeof token, "%d;", i);
         kv_begin_append(c, "d1", "mine", token);
-        size_t one = random_below(&dice, 3);
-        if (random_below(&dice, 2) == 0)
-            restart_before_flush(c, l, names[one], &dice);
-        fail_power(c, l, &dice, at_all ? 0 : one, at_all ? 3 : 1);
+        size_t one = random_below(&rng, 3);
+        if (random_below(&rng, 2) == 0)
+            restart_before_flush(c, l, names[one], &rng);
+        fail_power(c, l, &rng, at_all ? 0 : one, at_all ? 3 : 1);
         kv_expect_answer(c, kv_end(c, "d1"), all);
         size += (size_t)snprintf(all + size, sizeof all - size, "%s", token);
     }
@@ -168,18 +168,18 @@ static void all_disks_are_lost_one_by_one(struct cluster *c)
 // Two of five lose their disks, at random times, and others crash.
 static void disks_are_lost_under_load(struct cluster *c)
 {
-    struct random dice;
-    random_init(&dice, random_seed());
+    struct random rng;
+    random_init(&rng, random_seed());
     struct load *l = begin_raft_load(c, 5);
     for (int i = 1; i <= 4; i++) {
-        size_t first = random_below(&dice, RAFT_SERVERS);
+        size_t first = random_below(&rng, RAFT_SERVERS);
         const char *some[3];
         for (size_t k = 0; k < 3; k++)
             some[k] = names[(first + k) % RAFT_SERVERS];
         replace_disk(c, l, some[0], 5, i);
-        load_drift(l, (int)random_below(&dice, SHORT));
+        load_drift(l, (int)random_below(&rng, SHORT));
         replace_disk(c, l, some[1], 5, i);
-        load_drift(l, (int)random_below(&dice, SHORT));
+        load_drift(l, (int)random_below(&rng, SHORT));
         cluster_kill(c, some[2]);
         load_drift(l, SHORT);
         cluster_restart(c, some[2], DISK_KEPT);
@@ -201,13 +201,15 @@ static void disks_are_lost_under_load(struct cluster *c)
 
 static const struct cluster_test tests[] = {
     TEST("power fails at all servers", power_fails_at_all_servers,
-         "What was answered is there, once, whenever the power fails.",
+         "Each acknowledged write survives, once, whenever the power fails.",
          .marks = "tear;fail-flush"),
-    TEST("power fails at one server", power_fails_at_one_server,
-         "What was answered is there, once, whichever server loses power.",
-         .marks = "tear;fail-flush"),
-    TEST("a disk is full for a while", a_disk_is_full_for_a_while,
-         "A server whose disk is full ends, and returns when there is room."),
+    TEST(
+        "power fails at one server", power_fails_at_one_server,
+        "Each acknowledged write survives, once, whichever server loses power.",
+        .marks = "tear;fail-flush"),
+    TEST(
+        "a disk is full for a while", a_disk_is_full_for_a_while,
+        "A server whose disk is full exits, and recovers when there is space."),
     TEST("all disks are lost, one by one", all_disks_are_lost_one_by_one,
          "The service outlives each of its disks."),
     TEST("disks are lost under load", disks_are_lost_under_load,

@@ -234,11 +234,11 @@ static const struct cluster_test tests[] = {
     TEST("1.5", 2, GRADED_PROGRESS,
          "a server that was cut off deposes no leader",
          a_server_that_was_cut_off_deposes_no_leader,
-         "A server that no other hears does not raise its term."),
+         "A partitioned server does not raise its term."),
     TEST("1.6", 1, GRADED_LIMIT, "elections take few messages",
          elections_take_few_messages,
-         "An election asks each server once, and a leader sends heartbeats "
-         "alone."),
+         "An election asks each server once, and an idle leader sends only "
+         "heartbeats."),
 };
 
 int main(int argc, char **argv)

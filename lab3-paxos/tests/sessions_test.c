@@ -119,11 +119,11 @@ static void an_operation_that_may_have_run_is_not_restarted(void *arg)
 {
     begin();
     ck_assert(append(""));
-    ck_assert_int_eq(appends, 1);
+    ck_assert_msg(appends == 1, "%d Appends have run; expected 1", appends);
     ck_assert(!append("xe")); // it has run at s1, and s2 cannot know
-    ck_assert_int_eq(appends, 2);
+    ck_assert_msg(appends == 2, "%d Appends have run; expected 2", appends);
     ck_assert(append("e")); // nothing has run: it starts again
-    ck_assert_int_eq(appends, 3);
+    ck_assert_msg(appends == 3, "%d Appends have run; expected 3", appends);
 
     Kv__Operation lost = KV__OPERATION__INIT;
     lost.kind = KV__KIND__PUT;
@@ -141,11 +141,14 @@ static void a_clerk_stays_with_the_server_that_answers(void *arg)
     begin();
     ck_assert(append(""));
     ck_assert(append(""));
-    ck_assert_int_eq(mocks[0].calls, 2);
+    ck_assert_msg(mocks[0].calls == 2, "s1 got %d calls, not 2",
+                  mocks[0].calls);
     ck_assert(append("x")); // s1 gives no answer, and s2 does
     ck_assert(append(""));
-    ck_assert_int_eq(mocks[0].calls, 3);
-    ck_assert_int_eq(mocks[1].calls, 2);
+    ck_assert_msg(mocks[0].calls == 3, "s1 got %d calls, not 3",
+                  mocks[0].calls);
+    ck_assert_msg(mocks[1].calls == 2, "s2 got %d calls, not 2",
+                  mocks[1].calls);
     int64_t begun_ms = clock_now_ms();
     ck_assert(append("xxxxxxxx")); // a pause after each full cycle
     ck_assert_int_ge(clock_now_ms() - begun_ms, 4L * TICK_MS);
@@ -226,7 +229,7 @@ static void late_duplicates_do_not_run(void *arg)
 static const struct graded_test tests[] = {
     {ABOUT, .name = "an operation that may have run is not restarted",
      .claim = "When a session has expired, a clerk does not start an operation "
-              "again that an earlier try may have run.",
+              "again that an earlier attempt may have run.",
      .run = an_operation_that_may_have_run_is_not_restarted},
     {ABOUT, .name = "a clerk stays with the server that answers",
      .claim =

@@ -93,8 +93,8 @@ void expect_large(struct cluster *c, const char *client, const char *key,
     const char *data = (const char *)answer->value.data;
     if (answer->value.len != size || data[0] != fill || data[size - 1] != fill)
         cluster_fail(c,
-                     "the value of %s should be %zu times '%c', and has %zu "
-                     "other bytes",
+                     "the value of %s: expected %zu bytes of '%c'; got %zu "
+                     "bytes that differ",
                      key, size, fill, answer->value.len);
 }
 

@@ -31,7 +31,7 @@ void expect_count_at(const char *file, int line, const char *what,
                      uint64_t wanted, uint64_t got)
 {
     if (got != wanted)
-        unit_fail_at(
-            file, line,
-            xasprintf("%s: %" PRIu64 ", and not %" PRIu64, what, got, wanted));
+        unit_fail_at(file, line,
+                     xasprintf("%s: expected %" PRIu64 "; got %" PRIu64, what,
+                               wanted, got));
 }

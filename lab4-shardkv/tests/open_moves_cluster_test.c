@@ -382,7 +382,7 @@ static const struct cluster_test tests[] = {
          "are lost."),
     TEST("2.4", 2, "a repeated step of a move changes nothing",
          a_repeated_step_of_a_move_changes_nothing,
-         "A server that goes on with a move that others have finished undoes "
+         "A server that continues a move that others have finished undoes "
          "no write, and blocks no later move."),
     TEST("2.4", 2, "requests of an old move change nothing",
          requests_of_an_old_move_change_nothing,

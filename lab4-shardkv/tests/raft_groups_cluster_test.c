@@ -190,7 +190,7 @@ static void transactions_survive_restarts(struct cluster *c)
     bank_close(b);
     await_settled(c, "ab");
     eventually(c, count_ends(c, "ab") == 0, SOON,
-               "all transactions have ended, and their ends are confirmed");
+               "every group has finished all of its transactions");
 }
 
 // --- The registry ----------------------------------------------------------
@@ -206,14 +206,15 @@ static const struct cluster_test tests[] = {
          "All masters crash at once, and no configuration is lost."),
     TEST("values and sessions survive a restart",
          values_and_sessions_survive_a_restart,
-         "All servers crash at once, and what was answered is there, once."),
-    TEST("all crash while shards move", all_crash_while_shards_move,
+         "All servers crash at once, and each acknowledged write survives, "
+         "once."),
+    TEST("all servers crash while shards move", all_crash_while_shards_move,
          "All servers crash again and again, and each shard arrives whole."),
     TEST("any servers crash under load", any_servers_crash_under_load,
          "What clients see is linearizable while any servers crash and restart "
          "and shards move."),
     TEST("transactions survive restarts", transactions_survive_restarts,
-         "Transactions happen one after the other while any servers crash and "
+         "Transactions are serializable while any servers crash and "
          "restart and shards move."),
 };
 

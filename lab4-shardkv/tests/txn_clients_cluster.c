@@ -303,7 +303,7 @@ static void check_audit(struct bank *b, const Txn__Answer *answer)
     if (sum != wanted)
         cluster_fail(
             b->cluster,
-            "%u accounts should have %d together, and have %d\nbalances:%s",
+            "the total of %u accounts: expected %d; got %d\nbalances:%s",
             b->accounts, wanted, sum, all);
     b->audits++;
 }
@@ -400,8 +400,8 @@ struct bank *bank_open(struct cluster *c, const char *clients,
 {
     struct bank *b = xcalloc(1, sizeof *b);
     b->cluster = c;
-    b->recorder = recorder_begin(c, "transactions did not happen one after the "
-                                    "other");
+    b->recorder =
+        recorder_begin(c, "the transactions are not strictly serializable");
     b->accounts = accounts;
     b->names = xstrdup(clients);
     char *rest = b->names;

@@ -119,9 +119,8 @@ static void write_skew_does_not_happen(struct cluster *c)
         bool overtakes = i < 2;
         int first = (i + (participant[0] == 'b')) % 2;
         if (overtakes) {
-            eventually(
-                c, count_ends(c, "ab") == 0, SOON,
-                "all transactions have ended, and their ends are confirmed");
+            eventually(c, count_ends(c, "ab") == 0, SOON,
+                       "every group has finished all of its transactions");
             hold_prepare(c, participant[0], CRASH_BEFORE_HANDLER);
         }
         txn_begin(c, "k1", goes[first], 2);
@@ -156,7 +155,7 @@ static void a_get_never_sees_a_partial_transaction(struct cluster *c)
     start_clerks(c, "k4 k5");
     RUN(c, "k1", OK, {key.a, absent, "1"}, {key.b, absent, "1"});
     eventually(c, count_ends(c, "ab") == 0, SOON,
-               "all transactions have ended, and their ends are confirmed");
+               "every group has finished all of its transactions");
     lose_at_b(c, "Groups.Finish", false);
     RUN(c, "k1", OK, {key.a, "1", "2"}, {key.b, "1", "2"});
     kv_expect(c, "k4", key.a, "2");
@@ -224,7 +223,7 @@ static void a_wounded_transaction_begins_again(struct cluster *c)
     await_settled(c, "ab");
     RUN(c, "k3", OK, {key_in(0), NULL, "0"}, {key_in(3), NULL, "0"});
     eventually(c, count_ends(c, "ab") == 0, SOON,
-               "all transactions have ended, and their ends are confirmed");
+               "every group has finished all of its transactions");
     const struct txn_op older[] = {{key_in(0), "0", "1"},
                                    {key_in(3), "0", "1"}};
     const struct txn_op younger[] = {
@@ -309,8 +308,8 @@ static void a_transaction_costs_three_puts(struct cluster *c)
                 within, across);
     if (across > 3 * put || within > put + COSTS)
         cluster_fail(c,
-                     "%d Puts took %d ticks, as many transactions %d within a "
-                     "group, and %d across two",
+                     "%d Puts took %d ticks; as many transactions took %d "
+                     "within one group and %d across two",
                      COSTS, put, within, across);
 }
 
@@ -355,8 +354,7 @@ static void a_large_transaction_is_not_starved(struct cluster *c)
                 younger += keep_busy(c, small[i]);
             if (younger > FAIR && world_is_simulated())
                 cluster_fail(c,
-                             "%d transactions have gone before an older one of "
-                             "%d keys",
+                             "%d younger transactions overtook one on %d keys",
                              FAIR, HOT);
         }
         txn_expect(c, "k6", TXN__STATUS__OK);
@@ -438,7 +436,7 @@ static void an_abandoned_transaction_releases_its_locks(struct cluster *c)
     kv_done(c, "k4");
     kv_put(c, "k4", participant[0] == 'a' ? key.b : key.a, "2");
     eventually(c, count_ends(c, "ab") == 0, SOON,
-               "all transactions have ended, and their ends are confirmed");
+               "every group has finished all of its transactions");
 }
 
 static void a_group_that_is_down_locks_nothing_elsewhere(struct cluster *c)
@@ -471,7 +469,7 @@ static void slow_transactions_recover_from_a_pause(struct cluster *c)
     cluster_log(c, "the transaction has ended after %d ticks", ticks);
     txn_expect(c, "k1", TXN__STATUS__OK);
     eventually(c, count_ends(c, "ab") == 0, PAUSE,
-               "all transactions have ended, and their ends are confirmed");
+               "every group has finished all of its transactions");
 }
 
 // The first server of the participant receives Prepare when the transaction is
@@ -529,7 +527,7 @@ static void a_group_that_has_left_may_be_shut_down(struct cluster *c)
                       "transactions that group a keeps until b confirms them");
     kill_group(c, 'b');
     eventually(c, count_ends(c, "a") == 0, SOON,
-               "all transactions have ended, and their ends are confirmed");
+               "every group has finished all of its transactions");
     RUN(c, "k2", OK, {key_in(0), "1", "2"}, {key_in(shard), "1", "2"});
 }
 
@@ -558,7 +556,7 @@ static void transfers_keep_the_sum(struct cluster *c)
     bank_run(b, 3 * SOME, SOON);
     bank_close(b);
     eventually(c, count_ends(c, "ab") == 0, SOON,
-               "all transactions have ended, and their ends are confirmed");
+               "every group has finished all of its transactions");
 }
 
 // With a single group, no vote is needed.
@@ -680,7 +678,7 @@ static void transfers_under_random_faults(struct cluster *c)
     bank_close(ch.bank);
     await_mostly_settled(c, "abc");
     eventually(c, count_ends(c, "abc") == 0, SOON,
-               "all transactions have ended, and their ends are confirmed");
+               "every group has finished all of its transactions");
 }
 
 // --- The registry ----------------------------------------------------------
@@ -693,10 +691,10 @@ static void transfers_under_random_faults(struct cluster *c)
 static const struct cluster_test tests[] = {
     TEST("T1", "1.1", 10, SAFETY, "transfers within a group",
          transfers_within_a_group,
-         "Transactions of one group happen one after the other."),
+         "Transactions within one group are serializable."),
     TEST("T1", "1.2", 11, SAFETY, "a retry within a group runs once",
          a_retry_within_a_group_runs_once,
-         "The same, though answers are lost."),
+         "A transaction runs once, although replies are lost."),
     TEST("T2", "2.1", 4, SAFETY, "write skew does not happen",
          write_skew_does_not_happen,
          "Of two transactions that read what the other one writes, one fails."),
@@ -706,7 +704,7 @@ static const struct cluster_test tests[] = {
     TEST("T2", "2.2", 2, SAFETY, "all or nothing", all_or_nothing,
          "A transaction of two groups writes all its values, or none."),
     TEST("T2", "2.2", 3, SAFETY, "transfers keep the sum",
-         transfers_keep_the_sum, "Transactions happen one after the other."),
+         transfers_keep_the_sum, "Transactions are serializable."),
     TEST("T2", "2.3", 2, SAFETY, "a wounded transaction begins again",
          a_wounded_transaction_begins_again,
          "A client gets the decision in the log, which may differ from the "
@@ -716,7 +714,7 @@ static const struct cluster_test tests[] = {
          "A retry gets the answer that was decided before the crash."),
     TEST("T2", "2.3", 2, SAFETY, "transfers while servers crash",
          transfers_while_servers_crash,
-         "Transactions happen one after the other, while servers of all groups "
+         "Transactions are serializable while servers of all groups "
          "crash."),
     TEST("T2", "2.4", 3, PROGRESS, "a deadlock is broken", a_deadlock_is_broken,
          "Two transactions that need each other's keys both end, soon."),
@@ -751,18 +749,19 @@ static const struct cluster_test tests[] = {
          "When a group is back, the transactions that need it end."),
     TEST("T3", "3.2", 5, SAFETY, "transfers while messages are lost",
          transfers_while_messages_are_lost,
-         "Transactions happen one after the other, while messages are lost and "
+         "Transactions are serializable while messages are lost and "
          "late."),
     TEST("T3", "3.3", 5, SAFETY, "a shard with a locked key does not move",
          a_shard_with_a_locked_key_does_not_move,
          "A shard moves when its last locked key is free."),
     TEST("T3", "3.3", 7, SAFETY, "transfers while shards move",
          transfers_while_shards_move,
-         "The same, while groups join and leave and shards move."),
+         "Transactions are serializable while groups join and leave and shards "
+         "move."),
     {.about = {.part = "T3",
                .section = "3.4",
                .name = "transfers under random faults",
-               .claim = "Transactions happen one after the other, whatever "
+               .claim = "Transactions are serializable whatever "
                         "fails, and all of them end.",
                .kind = GRADED_SAFETY,
                .marks = "deed kill;deed crash;deed pause;deed cut;deed part;"

@@ -51,9 +51,8 @@ static void expect_both(const struct world *w, char expected)
 {
     char value = read_both(w, "k2");
     if (value != expected)
-        cluster_fail(
-            w->c, "by the clients' answers both keys are %c, but they are %c",
-            expected, value);
+        cluster_fail(w->c, "k2 read both keys: expected %c; got %c", expected,
+                     value);
 }
 
 // With two groups, each has one of the keys.

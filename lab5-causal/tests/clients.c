@@ -79,8 +79,8 @@ static char *value_of(const struct run *r, int index)
     char *at = strchrnul(value, ' ');
     if (padding >= (int)sizeof awkward)
         at = mempcpy(at, awkward, sizeof awkward - 1);
-    for (uint32_t dice = (uint32_t)index; at < value + size; at++)
-        *at = (char)('a' + ((dice = dice * 69069 + 1) >> 16) % 26);
+    for (uint32_t rng = (uint32_t)index; at < value + size; at++)
+        *at = (char)('a' + ((rng = rng * 69069 + 1) >> 16) % 26);
     return value;
 }
 
@@ -218,7 +218,7 @@ int run_do(struct run *r, bool put, int client, int server, int key)
                                  server, client);
         never(r->c, false, AGAIN);
     }
-    cluster_fail_waiting(r->c, "s%d is still behind c%d", server, client);
+    cluster_fail_waiting(r->c, "s%d never catches up with c%d", server, client);
 }
 
 void run_await(struct run *r, int client, int server, int put)

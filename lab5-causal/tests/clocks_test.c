@@ -17,18 +17,18 @@ struct event {
     struct vector counted; // `past`, counted per node
 };
 
-static struct random dice;
+static struct random rng;
 static struct event events[EVENTS];
 
 static int below(int n)
 {
-    return (int)random_below(&dice, (uint64_t)n);
+    return (int)random_below(&rng, (uint64_t)n);
 }
 
 static bool draw(int run)
 {
     int last[SERVERS_MAX] = {0};
-    random_init(&dice, random_seed());
+    random_init(&rng, random_seed());
     unit_step("run %d", run);
     for (int i = 1; i < EVENTS; i++) {
         struct event *e = &events[i];
@@ -141,11 +141,11 @@ int main(int argc, char **argv)
 {
     const struct graded_test tests[] = {
         A("logical clocks order events", logical,
-          "Lamport stamps follow causality, and vectors decide it."),
+          "Lamport stamps respect causality; vectors capture it exactly."),
         A("the latest consistent cut", cuts,
           "A cut has each event whose past is within the limit."),
         A("hybrid clocks tolerate skew", hybrids,
-          "A stamp is the least one that follows its causes and its clock."),
+          "A stamp is the smallest that follows its causes and its clock."),
         A("probes bound an offset", offsets,
           "The bounds are as close as the probes allow."),
     };

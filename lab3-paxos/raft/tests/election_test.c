@@ -387,8 +387,8 @@ static void expect_a_late_refusal_to_count(void)
     refusal.term = 2;
     election_on_reply(raft(0), 2, &request, &refusal, now_ms);
     ck_assert_msg(raft(0)->role == RAFT_FOLLOWER && raft(0)->current_term == 2,
-                  "the leader of term 1 gets a late refusal of its vote with "
-                  "term 2, and does not become a follower in that term");
+                  "the leader of term 1 gets a late RequestVote reply with "
+                  "term 2, but does not become a follower in that term");
     servers_end();
 }
 
@@ -431,12 +431,11 @@ static const struct graded_test tests[] = {
               a_server_votes_once_in_a_term,
               "A server votes for one candidate in each term, and for none of "
               "an earlier term."),
-    CORE_TEST(
-        "R1", "1.3", 1, "granting a vote resets the election timeout",
-        granting_a_vote_resets_the_election_timeout,
-        "A server that has voted begins a new election timeout, and keeps "
-        "its vote for the term. One that refuses, or promises its vote, "
-        "does not."),
+    CORE_TEST("R1", "1.3", 1, "granting a vote resets the election timeout",
+              granting_a_vote_resets_the_election_timeout,
+              "A server that has voted begins a new election timeout, and "
+              "keeps its vote for the term. A refusal or a pre-vote does not "
+              "reset the timeout."),
     CORE_TEST("R1", "1.2", 1, "a split vote has a second round",
               a_split_vote_has_a_second_round,
               "If no candidate gets a majority, the next timeout begins a new "
@@ -471,7 +470,7 @@ static const struct graded_test tests[] = {
               "follower."),
     CORE_TEST("R1", "1.3", 0, "late votes do not count",
               late_votes_do_not_count,
-              "An answer to an earlier request is no vote."),
+              "A reply to an earlier request does not count as a vote."),
 };
 
 int main(int argc, char **argv)

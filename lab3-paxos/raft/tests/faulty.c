@@ -234,7 +234,7 @@ static void step_server(unsigned i, bool faults)
     }
     if (!servers[i].is_up)
         return;
-    note_step("is told the time", i);
+    note_step("runs raft_tick", i);
     raft_tick(&servers[i].raft, now_ms);
     step_disk(i);
     if (faults && happens(2))

@@ -626,9 +626,9 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"raft", "options that contradict each other are refused",
          options_that_contradict_each_other_are_refused, 5},
-        {"raft", "any server takes operations", any_server_takes_operations,
+        {"raft", "any server accepts operations", any_server_takes_operations,
          30},
-        {"raft", "a read needs no entry", a_read_needs_no_entry, 30},
+        {"raft", "a read needs no log entry", a_read_needs_no_entry, 30},
         {"raft", "operations run once, in one order",
          operations_run_once_in_one_order, 30},
         {"raft", "all servers restart with their disks",

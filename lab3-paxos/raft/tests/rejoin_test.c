@@ -311,7 +311,7 @@ int main(int argc, char **argv)
          a_forgotten_vote_is_not_given_again, 0},
         {"raft", "a server without its disk does not commit",
          a_server_without_its_disk_does_not_commit, 0},
-        {"raft", "a server rejoins when it has what a majority has",
+        {"raft", "a server rejoins once it has caught up",
          a_server_rejoins_when_it_has_what_a_majority_has, 0},
         {"raft", "a server does not rejoin before it has the entries",
          a_server_does_not_rejoin_before_it_has_the_entries, 0},

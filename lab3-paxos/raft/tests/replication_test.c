@@ -463,21 +463,20 @@ static const struct graded_test tests[] = {
               the_leader_counts_itself_only_for_durable_entries,
               "The leader's own log counts when its disk has the entry. A "
               "majority need not include the leader."),
-    CORE_TEST("R2", "2.3", 1, "figure 7: all logs become the leader's",
-              figure_7_all_logs_become_the_leaders,
-              "Whatever the others' logs have, they become the leader's, after "
-              "few messages."),
+    CORE_TEST(
+        "R2", "2.3", 1, "figure 7: all logs become the leader's",
+        figure_7_all_logs_become_the_leaders,
+        "Every follower's log matches the leader's after a few messages."),
     CORE_TEST("R2", "2.4", 2,
               "figure 8: an old entry is not committed by counting",
               figure_8_an_old_entry_is_not_committed_by_counting,
-              "An entry of an earlier term is not committed because a majority "
-              "has it."),
-    CORE_TEST(
-        "R2", "2.4", 1,
-        "figure 8: an entry of its own term commits the old one",
-        figure_8_an_entry_of_its_own_term_commits_the_old_one,
-        "With an entry of the leader's term, those before it are committed, "
-        "and replace what other servers have in their place."),
+              "An entry of an earlier term is not committed merely because a "
+              "majority has it."),
+    CORE_TEST("R2", "2.4", 1,
+              "figure 8: an entry of its own term commits the old one",
+              figure_8_an_entry_of_its_own_term_commits_the_old_one,
+              "Committing an entry of the leader's term commits all earlier "
+              "entries, which replace conflicting ones at other servers."),
     CORE_TEST("R2", "2.2", 1, "late and repeated requests change nothing",
               late_and_repeated_requests_change_nothing,
               "A late request deletes no entry that was appended since, and "
@@ -492,15 +491,14 @@ static const struct graded_test tests[] = {
     CORE_TEST("R2", "2.3", 1, "a request has a limited size",
               a_request_has_a_limited_size,
               "Many entries, and large ones, are sent in several requests."),
-    CORE_TEST("R2", "2.3", 1, "only acknowledged entries count as replicated",
-              only_acknowledged_entries_count_as_replicated,
-              "A server has the entries of the requests that it has accepted, "
-              "and not all that the leader has appended or sent since. The "
-              "leader sends an entry again if the request was lost, and not "
-              "earlier."),
+    CORE_TEST(
+        "R2", "2.3", 1, "only acknowledged entries count as replicated",
+        only_acknowledged_entries_count_as_replicated,
+        "The leader counts only the entries of requests that a follower has "
+        "accepted. It resends an entry only if the request was lost."),
     CORE_TEST("R2", "2.3", 0, "requests may overtake each other",
               requests_may_overtake_each_other,
-              "Entries whose request comes too early are sent again."),
+              "Entries that arrive out of order are sent again."),
     CORE_TEST("R2", "2.5", 0, "a read waits for an entry of the leader's term",
               a_read_waits_for_an_entry_of_the_leaders_term,
               "A new leader does not know yet what is committed."),

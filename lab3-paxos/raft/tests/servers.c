@@ -144,8 +144,8 @@ void server_restart(unsigned i)
     ck_assert(!durable_has_next(r));
     ck_assert_msg(r->durable.saved_index == raft_log_last_index(log) &&
                       r->durable.saved_snapshot == log->snapshot_index,
-                  "server %u has restarted, and not all that it has loaded "
-                  "counts as saved",
+                  "server %u has restarted, but some loaded state does not "
+                  "count as saved",
                   i);
 }
 
@@ -245,7 +245,7 @@ bool send_some(unsigned from, unsigned to, size_t entries)
     struct raft_request request;
     if (!raft_next(r, to, now_ms, &request))
         return false;
-    ck_assert_msg(++requests < REQUESTS_MAX, "server %u sends without end",
+    ck_assert_msg(++requests < REQUESTS_MAX, "server %u never stops sending",
                   from);
     server_save(from);
     expect_may_send(r, &request);

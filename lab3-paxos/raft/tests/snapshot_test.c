@@ -383,8 +383,7 @@ static void a_follower_accepts_entries_that_its_snapshot_covers(void *arg)
 static const struct graded_test tests[] = {
     CORE_TEST("R4", "4.2", 0, "a server that is behind gets the snapshot",
               a_server_that_is_behind_gets_the_snapshot,
-              "A server that needs entries which are no longer there gets a "
-              "snapshot."),
+              "A server that needs compacted entries gets a snapshot."),
     CORE_TEST(
         "R4", "4.1", 1, "a snapshot survives a crash",
         a_snapshot_survives_a_crash,
@@ -401,10 +400,10 @@ static const struct graded_test tests[] = {
               "was sent."),
     CORE_TEST("R4", "4.2", 0, "a newer snapshot does not disturb a transfer",
               a_newer_snapshot_does_not_disturb_a_transfer,
-              "All pieces that a server gets are of one snapshot."),
+              "All pieces of a transfer belong to one snapshot."),
     CORE_TEST("R4", "4.2", 0, "a deposed leader ends its transfers",
               a_deposed_leader_ends_its_transfers,
-              "A server keeps no old snapshot for others after it has led."),
+              "A former leader frees the snapshots that it was sending."),
     CORE_TEST("R4", "4.3", 1,
               "a matching log keeps its entries after a snapshot",
               a_matching_log_keeps_its_entries_after_a_snapshot,

@@ -267,7 +267,7 @@ static void two_servers_cannot_share_a_directory(void *arg)
 static const struct graded_test tests[] = {
     CORE_TEST("R3", "3.3", 1, "a restarted server has its vote and its log",
               a_restarted_server_has_its_vote_and_its_log,
-              "What was saved is there after a restart, and nothing else."),
+              "A restart restores exactly the saved state."),
     CORE_TEST("R3", "3.3", 1, "entries that were replaced stay replaced",
               entries_that_were_replaced_stay_replaced,
               "An entry on the disk replaces those from its index on."),

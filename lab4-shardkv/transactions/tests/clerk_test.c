@@ -141,7 +141,7 @@ static void no_retry_after_a_lost_session(void *arg)
     ck_assert_msg(!run("xe", &may_have_run),
                   "the clerk repeats a transaction that may have run");
     ck_assert(may_have_run);
-    ck_assert_int_eq(runs, 1);
+    ck_assert_msg(runs == 1, "a1 ran the transaction %d times", runs);
     ck_assert(run("", &may_have_run)); // the next transaction
     end();
 }
@@ -158,13 +158,13 @@ static void a_refused_transaction_begins_again(void *arg)
                   "the clerk does not ask the masters after a refusal");
     ck_assert_msg(session == before && sequence == 2,
                   "a refused transaction was repeated under another number");
-    ck_assert_uint_eq(clock_of_timestamp, CLOCK);
+    ck_assert_msg(clock_of_timestamp == CLOCK, "the retry lost its timestamp");
     ck_assert_msg(run("e", &may_have_run),
                   "the clerk gives up, though no attempt can have run");
     ck_assert_msg(session != before && sequence == 1,
                   "it was repeated in the session that has expired");
     ck_assert(run("t", &may_have_run)); // any other answer is final
-    ck_assert_int_eq(runs, 3);
+    ck_assert_msg(runs == 3, "a1 ran %d transactions; expected 3", runs);
     end();
 }
 

@@ -28,11 +28,11 @@ enum {
     WAITS = 10 * RUNS,
 };
 
-static struct random dice;
+static struct random rng;
 
 static unsigned below(unsigned n)
 {
-    return (unsigned)random_below(&dice, n);
+    return (unsigned)random_below(&rng, n);
 }
 
 // --- The map ---------------------------------------------------------------
@@ -93,7 +93,7 @@ static void check_with_map(const Txn__Transaction *txn,
         const Txn__Operation *op = txn->acts[answer->refused];
         expect_in_map(op, answer->found[0]);
         if (holds(op))
-            ck_abort_msg("a condition was refused that holds. The last steps "
+            ck_abort_msg("a true condition was refused. The last steps "
                          "of key %u:%s",
                          key_of(op), story_of(key_of(op)));
         return;
@@ -103,7 +103,7 @@ static void check_with_map(const Txn__Transaction *txn,
     for (size_t i = 0; i < txn->n_acts; i++) {
         expect_in_map(txn->acts[i], answer->found[i]);
         if (!holds(txn->acts[i]))
-            ck_abort_msg("a condition has passed that does not hold. The last "
+            ck_abort_msg("a false condition was accepted. The last "
                          "steps of key %u:%s",
                          key_of(txn->acts[i]), story_of(key_of(txn->acts[i])));
     }
@@ -422,7 +422,7 @@ _Noreturn static void fail_to_rest(void)
         free(left);
         left = more;
     }
-    ck_abort_msg("transactions do not come to an end:%s", left);
+    ck_abort_msg("transactions never finish:%s", left);
 }
 
 static void step(bool is_ending)
@@ -447,7 +447,7 @@ static void step(bool is_ending)
 static void run(uint64_t seed)
 {
     story_begin();
-    random_init(&dice, seed);
+    random_init(&rng, seed);
     memset(map, 0, sizeof map);
     memset(actors, 0, sizeof actors);
     memset(sequences, 0, sizeof sequences);
@@ -491,8 +491,7 @@ static void transactions_are_serializable(void *arg)
 static const struct graded_test tests[] = {
     GRADED_TEST("T3", "3.4", 2, GRADED_SAFETY, "transactions are serializable",
                 transactions_are_serializable,
-                "Transactions in any order of messages are as one after the "
-                "other.",
+                "Transactions are serializable in any order of messages.",
                 .limit_s = 30),
 };
 

@@ -105,7 +105,7 @@ static void a_malformed_snapshot_changes_nothing(void *arg)
 
 static const struct graded_test tests[] = {
     TEST("a snapshot has all transactions", a_snapshot_has_all_transactions,
-         "A group goes on from a snapshot as if it had applied its log."),
+         "A group continues from a snapshot as if it had applied its log."),
     TEST("a malformed snapshot changes nothing",
          a_malformed_snapshot_changes_nothing,
          "A state that a group cannot have is refused as a whole."),

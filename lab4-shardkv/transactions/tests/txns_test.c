@@ -79,7 +79,8 @@ static void a_freed_lock_passes_to_waiting_transactions(void *arg)
     expect(joe, WAIT);
     unlock(ann);
     expect(bob, OK);
-    unit_rule("1.5", "A part checks its conditions when it gets its locks.");
+    unit_rule("1.5",
+              "A subtransaction checks its conditions when it gets its locks.");
     expect(eve, FAILED); // X6: checked now, not on arrival
     ck_assert_str_eq(found(eve, 0), "b");
     unit_rule_end();
@@ -110,7 +111,8 @@ static void an_older_transaction_is_not_overtaken(void *arg)
     unsigned eve = begin(EVE, 1, "2=e 3");
     expect(bob, WAIT);
     expect(eve, WAIT); // key 2 is free, but bob waits for it
-    unit_rule("1.5", "Waiting parts go on when their keys are freed.");
+    unit_rule("1.5",
+              "Waiting subtransactions continue when their keys are freed.");
     unlock(ann);
     expect(bob, OK);
     expect(eve, YES);
@@ -130,7 +132,7 @@ static void a_single_operation_waits_its_turn(void *arg)
     unlock(ann);
     expect(get, OK);
     ck_assert_int_eq(answer_of(get)->single->status, KV__STATUS__NO_KEY);
-    unit_rule("1.3", "A retry takes over the ticket of the waiting part.");
+    unit_rule("1.3", "A retry takes over the waiting subtransaction's ticket.");
     expect(put, WAIT); // the retry has taken over its ticket
     expect(again, OK);
     ck_assert_str_eq(value_at(1, 1), "e");
@@ -243,7 +245,7 @@ static void oversized_and_malformed_transactions_are_refused(void *arg)
 // Two values of more than half of the limit, in one group and in two.
 static void an_oversized_answer_fails_the_transaction(void *arg)
 {
-    unit_rule("2.2", "A transaction that finds more than an answer holds "
+    unit_rule("2.2", "A transaction whose answer would be too large "
                      "writes nothing, and ends with TOO_LARGE.");
     size_t size = OPS_FOUND_MAX / 2 + 1;
     char *large = xcalloc(1, size + 1);
@@ -268,7 +270,9 @@ static void an_oversized_answer_fails_the_transaction(void *arg)
 // A retry joins, whether the subtransaction holds its locks or waits.
 static void expect_retries_to_join(unsigned ann)
 {
-    unit_rule("1.3", "A retry joins the part that holds its locks or waits.");
+    unit_rule(
+        "1.3",
+        "A retry joins the subtransaction that holds its locks or waits.");
     expect(begin(ANN, 1, "1=a 3=a"), YES);
     expect(begin(BOB, 1, "1=b"), WAIT);
     unsigned twice = begin(BOB, 1, "1=b");
@@ -309,9 +313,8 @@ static void the_lowest_shard_coordinates(void *arg)
     expect(begin(ANN, 1, "1=a 3=a"), WRONG_GROUP);
     know("2112");
     unsigned ann = begin(ANN, 1, "1=a 3=a");
-    unit_rule(
-        "1.1",
-        "A part that needs votes holds its locks and writes nothing yet.");
+    unit_rule("1.1", "A subtransaction that needs votes holds its locks and "
+                     "writes nothing yet.");
     expect(ann, YES);
     ck_assert_uint_eq(answer_of(ann)->number->gid, 1);
     ck_assert_ptr_null(value_at(1, 1)); // nothing is decided
@@ -327,7 +330,7 @@ static void a_vote_is_repeated_not_cast_again(void *arg)
     expect(prepare(2, ann), YES);
     expect(prepare(2, ann), YES);
     ck_assert_uint_eq(txns_state(shards_txns(groups[2]))->n_parts, 1);
-    unit_rule("2.1", "Finish removes the participant's part.");
+    unit_rule("2.1", "Finish removes the participant's subtransaction.");
     finish(2, ann, true);
     ck_assert(txns_are_idle(shards_txns(groups[2])));
     unit_rule("2.1",
@@ -345,8 +348,8 @@ static void an_abort_answers_a_waiting_prepare(void *arg)
     expect(prepare(2, bob), YES);
     unsigned ann = begin(ANN, 1, "2=a 3=a");
     unsigned vote = prepare(2, ann);
-    unit_rule("2.1",
-              "A blocked Prepare waits, and its retry joins the same part.");
+    unit_rule("2.1", "A blocked Prepare waits, and its retry joins the same "
+                     "subtransaction.");
     expect(vote, WAIT);
     vote = prepare(2, ann); // the retry takes over the ticket
     ck_assert_uint_eq(txns_state(shards_txns(groups[2]))->n_parts, 2);
@@ -491,8 +494,8 @@ static void expect_the_clock_to_count_first(void)
 static void expect_readers_not_to_wound(void)
 {
     scenes_begin();
-    unit_rule("2.4",
-              "Only a conflicting part is wounded; readers do not conflict.");
+    unit_rule("2.4", "Only a conflicting subtransaction is wounded; readers do "
+                     "not conflict.");
     unsigned ann = begin(ANN, 1, "1 3");
     unsigned bob = begin(BOB, 1, "0 3 2");
     expect(prepare(2, ann), YES);
@@ -526,12 +529,12 @@ static void only_the_coordinator_aborts(void *arg)
     expect(prepare(2, bob), YES);
     unsigned older = prepare(2, ann);
     expect(older, WAIT); // bob may be committed
-    unit_rule("2.4",
-              "A participant marks a younger part in the way as wounded.");
+    unit_rule("2.4", "A participant marks a younger, conflicting "
+                     "subtransaction as wounded.");
     const Txn__State *participant = txns_state(shards_txns(groups[2]));
     ck_assert(participant->parts[0]->held && participant->parts[0]->wounded);
     unit_rule("2.4", "A wound aborts an undecided transaction, and wakes the "
-                     "parts that waited for its keys.");
+                     "subtransactions that waited for its keys.");
     unsigned eve = begin(EVE, 1, "2=e");
     expect(eve, WAIT);
     expect(wound(bob), WAIT);
@@ -540,7 +543,7 @@ static void only_the_coordinator_aborts(void *arg)
               "Wound gets WAIT until the participants have confirmed the end.");
     expect(wound(bob), WAIT); // decided, and not confirmed
     unit_rule("2.1",
-              "Finish frees the part's keys, and wakes the waiting parts.");
+              "Finish frees the keys, and wakes waiting subtransactions.");
     finish(2, bob, false);
     expect(older, YES);
     unit_rule("2.4", "Wound gets OVER once the end is confirmed.");
@@ -572,10 +575,10 @@ static void an_aborted_transaction_keeps_its_timestamp(void *arg)
     unsigned bob = begin(BOB, 4, "2=b");
     expect(bob, WAIT);
     expect(begin_again(ann, ANN, 1, "1=a 3"), YES);
-    unit_rule("1.5", "Waiting parts go on when an abort frees their keys.");
+    unit_rule("1.5",
+              "An abort wakes the subtransactions that wait for its keys.");
     expect(bob, OK);
-    unit_rule("2.4",
-              "A transaction that is in no older one's way is not aborted.");
+    unit_rule("2.4", "A transaction that blocks no older one is not aborted.");
     expect(commit(other, prepare(2, other)), OK);
     scenes_end();
 }
@@ -590,8 +593,9 @@ static void read_locks_are_held_until_the_transaction_ends(void *arg)
     expect(commit(ann, voted), OK);
     expect(bob, WAIT); // ann has only read this key
     expect(get, WAIT); // group 2 has no decision, and the old value
-    unit_rule("2.1",
-              "Finish writes a commit's values, and wakes the waiting parts.");
+    unit_rule(
+        "2.1",
+        "Finish writes a commit's values, and wakes waiting subtransactions.");
     finish(2, ann, true);
     expect(bob, OK);
     expect(get, OK);
@@ -689,7 +693,7 @@ static void an_unfinished_transaction_is_not_over(void *arg)
     finish(2, bob, true);
     ck_assert_msg(
         value_at(2, 3) != NULL,
-        "half of a commit is lost: group 2 took it for over before its Finish");
+        "half of a commit is lost: group 2 dropped it before its Finish");
     scenes_end();
 }
 
@@ -740,8 +744,8 @@ static void finished_transactions_are_forgotten(void *arg)
     expect(prepare(2, ann), OVER);
     uint64_t count = answer_of(ann)->number->count;
     ck_assert_int_eq(prepare_late(ann, count), TXN__STATUS__OVER);
-    unit_rule("3.2",
-              "Without parts or ends of its own, txns_low is the next number.");
+    unit_rule("3.2", "Without subtransactions or ends of its own, txns_low is "
+                     "the next number.");
     expect(prepare(1, begin(JOE, 1, "0 6")), YES);
     ck_assert_uint_eq(txns_low(shards_txns(groups[1])), count + 1);
     unit_rule("3.2", "A decided transaction is not over until it is confirmed: "
@@ -768,9 +772,8 @@ static void prepare_too_late(enum client client)
 static void a_late_part_that_waits_goes(void)
 {
     scenes_begin();
-    unit_rule(
-        "3.2",
-        "over_forget removes every part below the mark, even one that waits.");
+    unit_rule("3.2", "over_forget removes every subtransaction below the mark, "
+                     "even one that waits.");
     unsigned ann = begin(ANN, 1, "0=a 3=a 2");
     expect(begin(JOE, 1, "1=j"), OK); // so EVE's is younger, and wounds none
     prepare_too_late(EVE);
@@ -790,7 +793,8 @@ static void all_late_parts_go(void)
     expect(prepare(2, begin(JOE, 1, "1 7")),
            YES); // with the next low-water mark
     size_t left = txns_state(shards_txns(groups[2]))->n_parts - 1;
-    ck_assert_msg(left == 0, "over_forget has left %zu of 3 late parts", left);
+    ck_assert_msg(left == 0,
+                  "over_forget has left %zu of 3 late subtransactions", left);
     scenes_end();
 }
 
@@ -805,8 +809,8 @@ static void a_part_below_the_mark_goes(void *arg)
         prepare(2, joe); // it has the low-water mark of its coordinator group
     expect(voted, YES);
     expect(bob, OK);
-    unit_rule("3.2",
-              "The low-water mark removes no part of the coordinator group.");
+    unit_rule("3.2", "The low-water mark removes no subtransaction at its "
+                     "coordinator group.");
     Txn__FinishRequest own = TXN__FINISH_REQUEST__INIT;
     own.home = 1;
     own.low = UINT64_MAX;
@@ -857,9 +861,10 @@ static void expect_each_lock_to_count(unsigned place)
     for (unsigned i = 0; i < 3; i++)
         expect(begin(ANN + i, 1, i == place ? "1 3" : "2 3"), YES);
     ck_assert(adopt(1, 2, "2212"));
-    ck_assert_msg(serves(1, 1),
-                  "shard 1 has left, though part %u of 3 holds a key in it",
-                  place + 1);
+    ck_assert_msg(
+        serves(1, 1),
+        "shard 1 has left, though subtransaction %u of 3 holds a key in it",
+        place + 1);
     scenes_end();
 }
 
@@ -873,15 +878,16 @@ static void a_shard_with_a_locked_key_does_not_move(void *arg)
     unsigned eve = begin(EVE, 1, "2=e");
     expect(eve, WAIT);
     ck_assert(adopt(1, 2, "2212"));
-    unit_rule(
-        "3.3",
-        "Parts that wait for a leaving shard go, and those behind them wake.");
+    unit_rule("3.3", "Subtransactions that wait for a leaving shard are "
+                     "removed, and those behind them wake.");
     expect(eve, OK); // only a refused transaction blocked it
     unit_rule("3.3", "A configuration that waits is not accepted again.");
     ck_assert(!adopt(1, 2, "2212")); // offered again
     unit_rule_end();
     ck_assert(serves(1, 1));
-    unit_rule("3.3", "A part that waits for a leaving shard gets WRONG_GROUP.");
+    unit_rule(
+        "3.3",
+        "A subtransaction that waits for a leaving shard gets WRONG_GROUP.");
     expect(bob, WRONG_GROUP); // it would wait for a key that leaves
     unit_rule_end();
     expect(commit(ann, prepare(2, ann)), OK);
@@ -947,7 +953,7 @@ static const struct graded_test tests[] = {
          each_op_says_what_it_found,
          "The answer has the values from before the transaction."),
     TEST("T1", "1.1", 0, SAFETY, "an empty value is not absent",
-         an_empty_value_is_not_absent, "A key with an empty value is there."),
+         an_empty_value_is_not_absent, "A key with an empty value exists."),
     TEST("T1", "1.1", 0, LIMIT,
          "oversized and malformed transactions are refused",
          oversized_and_malformed_transactions_are_refused,
@@ -977,10 +983,10 @@ static const struct graded_test tests[] = {
     TEST("T1", "1.5", 1, PROGRESS,
          "a freed lock passes to waiting transactions",
          a_freed_lock_passes_to_waiting_transactions,
-         "All that wait for a key go on when it is free."),
+         "Transactions that wait for a key continue when it is free."),
     TEST("T1", "1.5", 1, PROGRESS, "the oldest waiting transaction goes first",
          the_oldest_waiting_transaction_goes_first,
-         "Waiting transactions go on by timestamp, until none can."),
+         "Waiting transactions continue in timestamp order."),
     TEST("T1", "1.5", 0, SAFETY, "a single operation waits its turn",
          a_single_operation_waits_its_turn,
          "A Get or Put of a locked key waits until the key is free."),
@@ -1008,7 +1014,7 @@ static const struct graded_test tests[] = {
          "A transaction is committed when each group has voted for it."),
     TEST("T2", "2.2", 0, LIMIT, "an oversized answer fails the transaction",
          an_oversized_answer_fails_the_transaction,
-         "A transaction that finds more than an answer holds writes nothing."),
+         "A transaction whose answer would be too large writes nothing."),
     TEST("T2", "2.3", 1, SAFETY, "the first decision counts",
          the_first_decision_counts, "A late decision changes nothing."),
     TEST("T2", "2.3", 1, PROGRESS, "a decision frees the transaction's locks",
@@ -1029,8 +1035,8 @@ static const struct graded_test tests[] = {
          "on; without a conflict, both do."),
     TEST("T2", "2.4", 1, SAFETY, "only the coordinator group aborts",
          only_the_coordinator_aborts,
-         "A participant that has voted keeps its locks, even from an older "
-         "one."),
+         "A participant that has voted keeps its locks, even if an older "
+         "transaction waits."),
     TEST("T2", "2.4", 1, PROGRESS, "an aborted transaction keeps its timestamp",
          an_aborted_transaction_keeps_its_timestamp,
          "An aborted transaction is older than those that have begun since."),
