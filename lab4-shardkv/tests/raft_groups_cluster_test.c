@@ -133,7 +133,7 @@ static void all_crash_while_shards_move(struct cluster *c)
 static void change(struct cluster *c, struct load *l, struct fleet *f)
 {
     begin_any_change(c, f);
-    while (change_runs(c)) // ends: by the change's deadline
+    while (change_runs(c)) // ends: when the masters answer
         load_drift(l, 1);
     end_change(c);
 }

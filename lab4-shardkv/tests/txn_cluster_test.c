@@ -544,7 +544,7 @@ static struct bank *open_bank(struct cluster *c, struct fleet *f)
 static void change(struct cluster *c, struct bank *b, struct fleet *f)
 {
     begin_any_change(c, f);
-    while (change_runs(c)) // ends: by the change's deadline
+    while (change_runs(c)) // ends: when the masters answer
         bank_drift(b, 1);
     end_change(c);
 }

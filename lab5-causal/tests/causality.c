@@ -12,8 +12,7 @@ struct judge {
     int count;
     int words;       // of a row
     uint64_t *knows; // its smallest possible view
-    uint64_t
-        *shows; // what it writes or returns, and the Puts that those replace
+    uint64_t *shows; // what it writes or returns, and all that they replace
     struct anomaly *why;
 };
 

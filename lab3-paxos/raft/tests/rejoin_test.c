@@ -148,8 +148,7 @@ START_TEST(a_server_does_not_rejoin_before_it_has_the_entries)
     send_all(0, 2);
     lose_disk(2);
     pass(HEARTBEAT_TICKS);
-    ck_assert(
-        send_one(0, 2)); // it reports the loss; the leader appends a no-op
+    ck_assert(send_one(0, 2)); // it reports the loss, which causes a no-op
     send_all(0, 1);
     ck_assert_uint_eq(raft(0)->commit_index, 3);
     while (raft_log_last_index(&raft(2)->log) < 3) { // ends: it catches up
