@@ -207,8 +207,9 @@ static void elections_take_few_messages(struct cluster *c)
     beats = calls_of(c, "Raft.AppendEntries") - beats;
     uint64_t ticks =
         (uint64_t)((clock_now_ms() - begun_ms) / cluster_tick_ms());
-    cluster_expect_le(c, beats, 2 * (ticks / HEARTBEAT) + LATE_BEATS,
-                      "heartbeats of %s in %" PRIu64 " ticks", v.leader, ticks);
+    uint64_t most = 2 * (ticks / HEARTBEAT) + LATE_BEATS;
+    cluster_expect_le(c, beats, most, "heartbeats of %s in %" PRIu64 " ticks",
+                      v.leader, ticks);
 }
 
 // --- The registry ----------------------------------------------------------

@@ -549,7 +549,7 @@ START_TEST(left_process_fails_the_test)
 }
 END_TEST
 
-START_TEST(old_names_pick_renamed_tests)
+static void expect_old_names_to_match(void)
 {
     const char *title = "lab4 txn sim: a Get never sees a partial transaction";
     ck_assert(test_title_has(title, "txn sim: a Get sees no"));
@@ -558,7 +558,6 @@ START_TEST(old_names_pick_renamed_tests)
     ck_assert(!test_title_has("lab4: a Get never sees a partial transaction",
                               "no half"));
 }
-END_TEST
 
 START_TEST(part_picks_whole_words)
 {
@@ -573,6 +572,7 @@ END_TEST
 
 START_TEST(suite_name_picks_too)
 {
+    expect_old_names_to_match();
     struct outcome ran = run("T", "victims: one");
     ck_assert_str_eq(ran.result, "1 0\n");
     ran = run("T", "nothing of this kind");
@@ -902,8 +902,6 @@ int main(int argc, char **argv)
          what_is_not_written_is_named, 0},
         {"check", "what does nothing yet is named if a test fails",
          what_does_nothing_yet_is_named_if_a_test_fails, 0},
-        {"check", "old names pick renamed tests", old_names_pick_renamed_tests,
-         0},
         {"check", "a failure tells its story", block_tells_the_story, 0},
         {"check", "the files of a failure are kept",
          files_of_a_failure_are_kept, 0},
