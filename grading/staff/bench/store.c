@@ -265,3 +265,77 @@ char *store_program(const char *name)
     return xasprintf("%s/%s", programs == NULL ? "build/release/bin" : programs,
                      name);
 }
+
+// --- Worlds ----------------------------------------------------------------
+
+const char *const store_names[STORE_SERVERS + 1] = {"s1", "s2", "s3", "e1"};
+
+struct process *store_world_spawn(const struct store_world *w,
+                                  const char *command, const char *name)
+{
+    char tick[16];
+    snprintf(tick, sizeof tick, "%d", STORE_TICK_MS);
+    return store_spawn((const char *[]){w->program, command, "--cluster",
+                                        w->folder, "--name", name, "--tick",
+                                        tick, NULL});
+}
+
+void store_world_start(struct store_world *w, const char *program,
+                       const char *command, enum bench_mode mode,
+                       const char *const *slow)
+{
+    const char *tmp = getenv("TMPDIR");
+    w->folder = xasprintf("%s/bench-XXXXXX", tmp == NULL ? "/tmp" : tmp);
+    w->program = store_program(program);
+    bench_check(mkdtemp(w->folder) != NULL, "mkdtemp");
+    char *self = process_own_path();
+    if (slow != NULL)
+        store_make_slow(w->folder, store_names, STORE_SERVERS + 1, slow);
+    bench_pin_server(mode);
+    for (int i = 0; i < STORE_SERVERS; i++)
+        w->servers[i] = store_world_spawn(w, command, store_names[i]);
+    w->echo =
+        store_spawn((const char *[]){self, "serve", w->folder, "e1", NULL});
+    free(self);
+    bench_pin_caller(mode);
+    bench_check(node_open(w->folder, "c1", true, &w->node) == ERR_OK,
+                "node_open");
+    int64_t deadline_ms = clock_now_ms() + BENCH_TIMEOUT_MS;
+    while (!bench_echo(w->node, "e1") && clock_now_ms() < deadline_ms)
+        clock_sleep_ms(1);
+}
+
+void store_world_stop(struct store_world *w)
+{
+    node_close(w->node);
+    for (int i = 0; i < STORE_SERVERS; i++)
+        process_free(w->servers[i]);
+    process_free(w->echo);
+    bench_remove(w->folder);
+    free(w->folder);
+    free(w->program);
+}
+
+double store_world_put_us(void *world)
+{
+    struct store_client c = ((struct store_world *)world)->client(world);
+    return store_put_us(&c);
+}
+
+double store_world_round_trip_us(void *world)
+{
+    return store_round_trip_us(((struct store_world *)world)->node, "e1");
+}
+
+double store_world_rate_one(void *world)
+{
+    return 1e3 / store_world_put_us(world);
+}
+
+double store_world_rate_many(void *world)
+{
+    struct store_client clients[STORE_CLIENTS];
+    for (int i = 0; i < STORE_CLIENTS; i++)
+        clients[i] = ((struct store_world *)world)->client(world);
+    return store_rate_many(clients);
+}

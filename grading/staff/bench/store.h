@@ -8,11 +8,14 @@
 #include <stdint.h>
 
 #include "common/rpc/node.h"
+#include "grading/staff/bench/bench.h"
 
 enum {
     STORE_CLIENTS = 16, // that put at the same time
     STORE_PUTS = 4000,  // in one measurement
     STORE_DELAY_MS = 2, // of a slow call
+    STORE_SERVERS = 3,  // of a world
+    STORE_TICK_MS = 25,
 };
 
 struct store_client {
@@ -71,5 +74,31 @@ void store_bench_slow(const struct store_slow *s);
 // Starts PROGRAM of BENCH_BIN (argv[0]) as a process.
 struct process *store_spawn(const char *const *argv);
 char *store_program(const char *name); // its path: owned
+
+// The servers s1 to s3 of a lab, the echo server e1, and a client's node.
+struct store_world {
+    struct store_client (*client)(void *world); // the caller sets it
+    char *folder, *program;
+    struct process *echo, *servers[STORE_SERVERS];
+    struct node *node;
+    uint64_t clients; // so far; each has a session of its own
+};
+extern const char *const store_names[STORE_SERVERS + 1];
+
+// Starts `program command` as each server. `slow`: NULL, or the methods for
+// store_make_slow.
+void store_world_start(struct store_world *w, const char *program,
+                       const char *command, enum bench_mode mode,
+                       const char *const *slow);
+struct process *store_world_spawn(const struct store_world *w,
+                                  const char *command, const char *name);
+void store_world_stop(struct store_world *w);
+
+// Measurements of a struct that begins with a store_world. Rates are in
+// thousands of Puts a second.
+double store_world_put_us(void *world);
+double store_world_round_trip_us(void *world);
+double store_world_rate_one(void *world);
+double store_world_rate_many(void *world);
 
 #endif
