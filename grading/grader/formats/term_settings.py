@@ -156,8 +156,8 @@ class Section:
                         "quotation marks")
         return float(value)
 
-    def whole(self, name: str) -> int:
-        if not self.number(name).is_integer():
+    def whole(self, name: str, most: int = NUMBER_MAX) -> int:
+        if not self.number(name, most=most).is_integer():
             self.refuse(name, "a whole number is needed")
         return int(self.number(name))
 
@@ -246,7 +246,7 @@ def read(top: Path) -> Term:
     for key in late.values:
         most, whole, words = SETTINGS[key]
         setattr(term.late, key, late.choice(key, words) if words else
-                late.whole(key) if whole else late.number(key, most=most))
+                (late.whole if whole else late.number)(key, most=most))
     labs = table.table("lab").allow(
         *(name for name in assignments.NAMES if name != "0"),
         *(path.stem[3:] for path in top.glob("record/lab*.json")))
