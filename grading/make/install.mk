@@ -18,7 +18,7 @@ docdir      ?= $(datarootdir)/doc/course
 COURSE_LIBS := $(addprefix $(LIB)/libcourse,.a -sim.a -harness.a)
 $(LIB)/libcourse.a: $(LIB)/posix.a
 $(LIB)/libcourse-sim.a: $(LIB)/sim.a
-$(LIB)/libcourse.a $(LIB)/libcourse-sim.a: $(LIB)/kv.a $(OUT)/lab2-pbservice/sessions.o
+$(LIB)/libcourse.a $(LIB)/libcourse-sim.a: $(LIB)/kv.a $(SESSIONS:%=$(OUT)/%/sessions.o)
 $(LIB)/libcourse-harness.a: $(JUDGES:.list=.a) $(LIB)/unit.a $(LIB)/check.a
 $(COURSE_LIBS): grading/make/install.mk
 	$(call say,AR) rm -rf $@ $@.d && mkdir $@.d && \

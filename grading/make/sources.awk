@@ -58,7 +58,7 @@ function is_built(path) { return kind[path] ~ /^(given|new|local)$/ }
 function show(path,    top) {
     top = top_of(path)
     if (built) {
-        if (is_built(path) && path ~ (CODE "|/lab\\.mk$|\\.a$")) print path
+        if (is_built(path) && path ~ (CODE "|/lab\\.(mk|json)$|\\.a$")) print path
     } else if (kind[path] == "other" && top != path && !(top in tops)) {
         if (!shown[top]++) print kind[path], top "/", why[path]
     } else if (kind[path] != "given") {

@@ -15,9 +15,9 @@ SETTING = re.compile(r"([A-Za-z_]+)=(.*)")
 PREFIXES = ("$", "do", "until", "time", "sudo", "grading/make/with-conda")
 # The sources in which a program's subcommands and options are strings.
 PROGRAMS = {
-    "mr": ("lab1-",), "linear": ("grading/linear/program/",),
+    "linear": ("grading/linear/program/",),
     "grading/grade": ("grading/grade",), "course-grade": ("grading/grade",),
-    **{f"lab{number}": (lab.folder,) for number, lab in labs.LABS.items()},
+    **{lab.build["program"]: (lab.folder,) for lab in labs.LABS.values()},
 }
 
 

@@ -8,7 +8,7 @@ import re
 import sys
 from collections.abc import Callable, Iterable, Iterator
 
-from handout import assignments, labs, owned, regions, texts, tree
+from handout import api, assignments, labs, owned, regions, texts, tree
 from handout.manual import commands, markdown, reference
 from handout.manual.markdown import Files
 
@@ -76,6 +76,20 @@ def manual_faults(files: Files) -> Iterator[str]:
             yield f"{page}: {words} words; the limit is {ASSIGNMENT_WORDS}"
 
 
+def unlisted(handout: tree.Handout) -> Iterator[str]:
+    """Describes the headers that the solution needs and lab.json omits.
+    Functions in the students' own .c files need none."""
+    lab, parts = labs.LABS[handout.number], tree.parts(handout.number)
+    solution = "".join(line for path in handout.owned
+                       for piece in handout.reference.pieces[path]
+                       if piece.part in parts for line in piece.lines)
+    known = [*lab.headers, *(p for p in handout.owned if p.endswith(".c"))]
+    for path, names in api.unlisted(solution, handout.files, known).items():
+        if lab.headers:
+            yield (f"{lab.folder}/lab.json: add {path} to headers: the "
+                   f"solution calls {', '.join(names)}")
+
+
 def handouts(whole: tree.Reference, names: list[str]
              ) -> Iterator[tuple[str, tree.Handout]]:
     """Cuts these assignments without their compiled parts. Each is the chosen
@@ -98,9 +112,10 @@ def main() -> int:
                       *reference.stale()]}
     for name, handout in handouts(tree.Reference(), list(assignments.NAMES)):
         path = tree.text_path(handout.number)
-        found[f"handout {name}"] = [*faults(handout.files), *(
-            f"{path}: {why}" for why in
-            texts.stale(tree.text_of(path), texts.blocks_of(handout)))]
+        found[f"handout {name}"] = [
+            *faults(handout.files), *unlisted(handout), *(
+                f"{path}: {why}" for why in
+                texts.stale(tree.text_of(path), texts.blocks_of(handout)))]
     places: dict[str, list[str]] = {}
     for place, some in found.items():
         for fault in dict.fromkeys(some):

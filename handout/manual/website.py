@@ -27,7 +27,7 @@ HERE = Path(__file__).resolve().parent
 HEADER = re.compile(r"(?!.*/tests/)(common/(runtime|rpc|kv|clerks)|grading"
                     r"|lab\d.*)/\w+\.(h|proto)")
 # A page is in the first tab whose pattern it matches.
-TABS = {"Course": r"README\.md", "Assignments": r".*/assignment\.md",
+TABS = {"Course": r"README\.md", "Assignments": r".*/(assignment|api)\.md",
         "Learn": "docs/learn/.*", "Background": tree.BACKGROUND + ".*",
         "Gallery": gallery.PLACE + ".*",
         "Teach": "docs/teach/.*", "Reference": "docs/reference/.*",

@@ -7,11 +7,13 @@ import functools
 import os
 from pathlib import Path
 
-from handout.labs import TOP
+from handout.labs import LABS, TOP
 
 # Below a prefix. The libraries have lab 2's session table.
 ARCHIVE = "share/course/tree.tar.gz"
-BUILT = ("bin/mr", "bin/lab[1-9]", "bin/lab[1-9][0-9]", "lib/libcourse*.a")
+BUILT = ("bin/lab[1-9]", "bin/lab[1-9][0-9]", "lib/libcourse*.a",
+         *(f"bin/{lab.build['program']}" for lab in LABS.values()
+           if lab.parts))
 private: list[str] = [TOP]  # directories; a command adds those that it uses
 
 

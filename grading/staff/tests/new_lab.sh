@@ -92,7 +92,8 @@ lab.json|s/"name"/"nam"/| parts.0.: unknown key "nam"
 lab.json|s/"11"/11/| parts.0..name: expected a string
 lab.json|s/"11"/"5a"/| parts.0.: lab5-causal has a part
 lab.json|s/"11"/&, "needs": ["x"]/| parts.0..needs: there is no part
-lab.json|1s/{/{"on": [7],/| on: there is no usable lab 7
+lab.json|1s/{/{"program": "mr",/| program: "mr" is taken
+lab.json|s/"on": ./&7/| on: there is no usable lab 7
 server.c|1s,.*,// SOLUTION END,|1: ends what has not begun
 server.c|2s/$/\xe4/|2: this line is not UTF-8
 END

@@ -1,2 +1,0 @@
-PROGRAM.lab1-mapreduce := mr
-NO_HISTORIES.lab1-mapreduce := 1

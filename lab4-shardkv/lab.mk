@@ -1,1 +1,0 @@
-USES.lab4-shardkv := lab3-paxos
