@@ -1,6 +1,5 @@
 """Writes the commands' own help into the manual: part of `make pages`."""
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -10,14 +9,6 @@ PAGE = Path("docs/reference/commands.md")
 HELP = {"make": ["grading/make/help"],
         "grade": ["grading/grade", "--help"],
         "slurm": ["grading/slurm", "--help"]}
-PROGRAMS = "mr", "lab0", "lab2", "lab3", "lab4", "lab5", "linear", "trace"
-
-
-def with_programs(text: str, directory: str) -> str:
-    """These need a build, so a test checks them and stale() does not."""
-    listings = "\n".join(subprocess.check_output(
-        [f"{directory}/{name}", "--help"], text=True) for name in PROGRAMS)
-    return texts.replace(text, {"programs": f"```\n{listings}```\n"})
 
 
 def current() -> str:
@@ -35,4 +26,4 @@ def stale() -> Iterator[str]:
 
 
 if __name__ == "__main__":
-    PAGE.write_text(with_programs(current(), sys.argv[1]), "utf-8")
+    PAGE.write_text(current(), "utf-8")

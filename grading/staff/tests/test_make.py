@@ -7,7 +7,6 @@ import pytest
 from grading.grader.base.errors import Rejected
 from grading.grader.intake.lab_releases import Releases
 from handout import assignments
-from handout.manual import reference
 
 
 def call(*words):
@@ -23,14 +22,6 @@ def test_help_fits_80_columns_and_explains_each_variable():
     assert not re.findall(r"(?m)^(?:.{81,}|.* )$", text)
     assert "  SEED=7 " in call("make", "help-test").stdout
     assert call("make", "help-tset").returncode == 2
-
-
-@pytest.mark.slow
-def test_the_manual_has_the_help_of_the_programs():
-    assert call("make").returncode == 0
-    text = reference.PAGE.read_text()
-    assert "lab2 COMMAND" in text
-    assert reference.with_programs(text, "build/debug/bin") == text
 
 
 @pytest.mark.slow
