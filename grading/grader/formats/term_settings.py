@@ -246,7 +246,7 @@ def read(top: Path) -> Term:
     for key in late.values:
         most, whole, words = SETTINGS[key]
         setattr(term.late, key, late.choice(key, words) if words else
-                (late.whole if whole else late.number)(key, most=most))
+                late.whole(key, most) if whole else late.number(key, 0, most))
     labs = table.table("lab").allow(
         *(name for name in assignments.NAMES if name != "0"),
         *(path.stem[3:] for path in top.glob("record/lab*.json")))

@@ -9,7 +9,7 @@ from grading.support import record, suites, workbench
 from handout import api, labs, tree
 from handout.manual import pages
 
-ASK = ("say: ; @echo $(call program_of,lab11-x) "
+ASK = ("say: ; @echo bin/$(call program_of,lab11-x) "
        "$(sort $(call stands_on,lab11-x,$(LAB_FOLDERS)))")
 
 
@@ -29,7 +29,7 @@ def test_all_tools_read_the_same_lab(scratch, about, lab_mk, program, on):
     wanted = [program, *(labs.LABS[n].folder for n in on)]
     assert subprocess.check_output(
         ["make", "-s", "--eval", ASK, "say"], cwd=scratch, text=True,
-        env=suites.environment()).split() == wanted
+        env=suites.environment()) == f"bin/{' '.join(wanted)}\n"
     graded = Lab("11", scratch)
     assert [graded.program, *graded.folders[1:]] == wanted
 
