@@ -27,7 +27,7 @@ static const struct pair pairs[] = {
     {BYTES("binary"), BYTES("a\0\n\x80\xff\0")},
     {BYTES("zero\0a"), BYTES("\0")},
     {BYTES("zero\0b"), BYTES("b")},
-    {BYTES("zero"), {NULL}},
+    {BYTES("zero"), {NULL, 0}},
 };
 enum { PAIRS = sizeof pairs / sizeof *pairs };
 
