@@ -30,8 +30,8 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
         raise Bad(f"there is no {out}: nothing was graded there")
     if dry:
         return grade_class.preview(args, out, releases)
-    if args.action == "grade" and args.part:
-        out = merge.directory(out, *merge.parse(args.part))
+    if args.action == "grade" and args.batch:
+        out = merge.directory(out, *merge.parse(args.batch))
     listed = Given(args.roster, out, args.action)
     if args.action == "report":
         report.show(report.again(out, args.lab, listed, args.reveal))
@@ -41,6 +41,7 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
                              listed, args.reveal)
     with grading_dir.lock(out):
         if args.action == "merge":
-            report.show(merge.merge(out, args.lab, args.parts, args.roster))
+            report.show(merge.merge(out, args.lab, args.batches,
+                                    args.roster))
             return merge.status(out, args.lab)
         return grade_class.grade(args, out, releases)

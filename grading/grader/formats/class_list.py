@@ -114,7 +114,7 @@ class Register:
         earlier ones, a namesake with other ids is another person."""
         rows = people.people_of(listed.table)
         if not rows:
-            raise Bad(f"{listed.path}: no student is in it")
+            raise Bad(f"{listed.path}: lists no students")
         found: dict[int, Person] = {}
 
         def match(candidates: Callable[[Person], list[Person]]) -> None:
@@ -145,7 +145,7 @@ class Register:
                            if not (comparable and one.keys and row.keys)])
         listed.remarks += [
             f"{listed.path}: {row.name} counts as a new student, since "
-            "earlier lists have several of that name: add their ids"
+            "earlier lists have several students of that name: add ids"
             for row in rows if row.row not in found and not row.keys and
             by_name(row)[1:]]
         for row in rows:

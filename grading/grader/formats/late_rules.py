@@ -52,7 +52,7 @@ class Rules:
         """For the assignment's text."""
         return [text for applies, text in (
             (self.percent_a_day, f"Late work loses {self.percent_a_day:g} % "
-             "of its points for each day begun."),
+             "of its points per day or partial day."),
             (self.free_days,
              f"Free late days for the whole term: {self.free_days}."),
             (self.last_day is not None, "Work that is more than "

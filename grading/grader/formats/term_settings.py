@@ -83,7 +83,8 @@ class Term:
     def deadline(self, name: str) -> Deadline:
         known = {each.name: each for each in self.deadlines}
         if name not in known:
-            raise Bad(f"{self.path}: no deadline is called {name}; there are "
+            raise Bad(f"{self.path}: no deadline is called {name}; choose "
+                      "from "
                       + ", ".join(known))
         return known[name]
 
@@ -119,19 +120,19 @@ class Section:
     def allow(self, *names: str) -> "Section":
         for name in self.values:
             if name not in names:
-                self.refuse(name, "is unknown here" + nearest(name, names))
+                self.refuse(name, "unknown key" + nearest(name, names))
         return self
 
     def table(self, name: str) -> "Section":
         values = self.values.get(name, {})
         if not isinstance(values, dict):
-            self.refuse(name, f"a table is needed: [{self.key_of(name)}]")
+            self.refuse(name, f"expected a table: [{self.key_of(name)}]")
         return Section(self.path, self.key_of(name), values)
 
     def text(self, name: str, default: str | None = None) -> str:
         value = self.values.get(name, default)
         if not isinstance(value, str):
-            self.refuse(name, "text in quotation marks is needed")
+            self.refuse(name, "expected text in quotation marks")
         return " ".join(value.split())
 
     def choice(self, name: str, choices: tuple[str, ...]) -> str:
@@ -145,20 +146,20 @@ class Section:
         value = self.values.get(name, [])
         if not isinstance(value, list) or \
                 not all(isinstance(each, str) for each in value):
-            self.refuse(name, 'a list is needed: ["one", "another"]')
+            self.refuse(name, 'expected a list: ["one", "another"]')
         return value
 
     def number(self, name: str, default: int = 0,
                most: int = NUMBER_MAX) -> float:
         value = self.values.get(name, default)
         if type(value) not in (int, float) or not 0 <= value <= most:
-            self.refuse(name, f"a number from 0 to {most} is needed, without "
+            self.refuse(name, f"expected a number from 0 to {most}, without "
                         "quotation marks")
         return float(value)
 
     def whole(self, name: str, most: int = NUMBER_MAX) -> int:
         if not self.number(name, most=most).is_integer():
-            self.refuse(name, "a whole number is needed")
+            self.refuse(name, "expected a whole number")
         return int(self.number(name))
 
     def moment(self, name: str, zone: datetime.tzinfo) -> datetime.datetime:
@@ -172,7 +173,8 @@ class Section:
                         '"2026-10-12 23:59"')
         there = found.astimezone(datetime.timezone.utc).astimezone(zone)
         if found != in_utc and there.time() != in_utc.time():
-            self.refuse(name, f"the clocks of {zone} skip \"{text}\"")
+            self.refuse(name, f"daylight saving time in {zone} skips "
+                        f"\"{text}\"")
         return there
 
 
@@ -217,14 +219,14 @@ def add_lab(term: Term, name: str, table: Section) -> None:
         term.deadlines.append(deadline_of(term, lab, name, table))
     for label in several.values:
         for key in sorted(table.values.keys() & DEADLINE_KEYS):
-            table.refuse(key, "this lab has several deadlines: move it into "
-                         f"[{several.key_of(label)}] or another of them")
+            table.refuse(key, "this lab has several deadlines: move the key "
+                         f"into one, such as [{several.key_of(label)}]")
         if not re.fullmatch("[A-Za-z0-9]{1,20}", label) or \
                 f"{name}-{label}" in assignments.NAMES:
             several.refuse(label, "choose another name, of letters and digits")
         one = several.table(label).allow("parts", *DEADLINE_KEYS)
         if not one.texts("parts"):
-            one.refuse("parts", "name the parts that are due then")
+            one.refuse("parts", "list the parts due at this deadline")
         term.deadlines.append(deadline_of(term, lab, f"{name}-{label}", one))
 
 
@@ -232,7 +234,7 @@ def read(top: Path) -> Term:
     table = parse(top / FILE)
     if table.number("format", FORMAT) != FORMAT:
         table.refuse("format", f"this release reads format = {FORMAT}; a "
-                     "higher one needs a newer release of the course")
+                     "higher format needs a newer release of the course")
     table.allow("format", "name", "zone", "late", "lab")
     for key in sorted({"format", "name", "zone"} - table.values.keys()):
         table.refuse(key, "is missing")

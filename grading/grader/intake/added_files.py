@@ -28,8 +28,8 @@ def left_out(lab: Lab, files: Mapping[str, bytes]) -> dict[str, str]:
             workbench.lay({**given, **files, "MANIFEST": manifest.encode()},
                           tree)
         except (NotADirectoryError, IsADirectoryError, FileExistsError):
-            raise Rejected("a directory in it has the name of a file: "
-                           "rename it") from None
+            raise Rejected("one of its directories has the name of a file of "
+                           "the lab: rename it") from None
         said = subprocess.run(
             ["sh", lab.path(RULE), "list", lab.folder], cwd=tree,
             capture_output=True, check=True).stdout.decode(errors="replace")

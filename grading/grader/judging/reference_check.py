@@ -43,8 +43,8 @@ def run(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
             disk_space.expect(directory)
         why = str(error)
     return why and (
-        f"--{check.name} takes no points on {os.uname().nodename}, where the "
-        f"reference of lab {lab.name}, {lab.release}, fails this check: "
+        f"--{check.name} deducts no points on {os.uname().nodename}, where "
+        f"the reference of lab {lab.name}, {lab.release}, fails this check: "
         + " ".join(clean(why).split()))
 
 
@@ -59,8 +59,8 @@ def run_once(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
         check.prepare()  # it expires by itself
         return ""
     lab = check.course.lab
-    print(f"trying --{check.name} with the reference of lab {lab.name}, "
-          f"{lab.release}: once on this machine", flush=True)
+    print(f"trying --{check.name} on the reference of lab {lab.name}, "
+          f"{lab.release} (once per machine)", flush=True)
     why = run(check, box, place, factor, seed)
     if why:
         print(why, flush=True)

@@ -56,12 +56,12 @@ def lock(out: str) -> IO[bytes]:
         os.makedirs(out, exist_ok=True)
         held: Optional[IO[bytes]] = record.lock(f"{out}/lock")
     except (FileExistsError, NotADirectoryError):
-        raise Bad(f"--out {out}: this is not a directory") from None
+        raise Bad(f"--out {out}: is not a directory") from None
     except PermissionError as error:
-        raise Bad(f"{error.filename}: you may not write there: name another "
+        raise Bad(f"{error.filename}: permission denied: name another "
                   "directory with --out") from None
     if held is None:
-        raise Bad(f"another call is grading into {out}: wait for it" +
+        raise Bad(f"another grader is using {out}: wait for it" +
                   ", or name another directory with --out" *
                   (not term_settings.around(out)))
     return held
@@ -109,20 +109,21 @@ def read_key(out: str, path: Optional[str]) -> bytes:
     with open(path or kept, "rb") as file:
         key = file.read()
     if len(key) < KEY_BYTES_MIN:
-        raise Bad(f"{path or kept}: a key has at least {KEY_BYTES_MIN} bytes")
+        raise Bad(f"{path or kept}: a key needs at least {KEY_BYTES_MIN} "
+                  "bytes")
     if not os.path.exists(kept):
         write_whole(kept, key, mode=0o600)
     with open(kept, "rb") as file:
         if file.read() != key:
-            print(f"{path} is not the key that {out} was graded with: the "
-                  "runs there keep their seeds, and new ones get others")
+            print(f"{path} is not the key that {out} was graded with: "
+                  "finished runs keep their seeds, and new runs use this key")
     return key
 
 
-def share_key(out: str, part: str) -> None:
+def share_key(out: str, batch: str) -> None:
     """Gives a part the key of `out`, which is the first part's: linking makes
     it there whole, once."""
-    key, mine = os.path.join(out, "key"), os.path.join(part, "key")
+    key, mine = os.path.join(out, "key"), os.path.join(batch, "key")
     if not os.path.exists(mine):
         write_whole(mine, os.urandom(32).hex().encode(), mode=0o600)
     try:
@@ -143,8 +144,8 @@ def time_factor(out: str, course: Course, test: Test) -> float:
         except ValueError:
             factor = 0
         if not 1 <= factor <= 100:
-            raise Bad(f"{path}: \"{text[:40]}\" is not a factor of time "
-                      "limits from 1 to 100; without the file it is measured")
+            raise Bad(f"{path}: \"{text[:40]}\" is not a time-limit factor "
+                      "from 1 to 100; delete the file to measure it again")
         return factor
     slow = min(slowness(course, test) for _ in range(MEASURED))
     if slow > SLOWEST:

@@ -24,7 +24,7 @@ def check_lab(lab: "Lab", submissions: list["Submission"]) -> None:
     others = sorted({name for each in submissions for name in each.others})
     if others and not any(each.files for each in submissions):
         number = others[-1].removeprefix("lab").partition("-")[0]
-        raise Bad(f"no submission has a file of {lab.folder}/: these are of "
+        raise Bad(f"no submission has a file of {lab.folder}/: they belong to "
                   f"lab {number} (grading/grade {number} ...)")
 
 
@@ -33,9 +33,9 @@ def other_lab(out: str, lab: str) -> str:
     found = results.summary(out)
     other = found.get("lab", lab) if found else lab
     return "" if other == lab else (
-        f"{out} has the reports of lab {other}, and gets those of lab {lab} "
-        f"in their place: \"grading/grade report {other} --out {out}\" "
-        "brings them back; another --out keeps both")
+        f"the reports of lab {lab} replace those of lab {other} in {out}: "
+        f"\"grading/grade report {other} --out {out}\" restores them; another "
+        "--out keeps both")
 
 
 # --- a call that failed ------------------------------------------------------

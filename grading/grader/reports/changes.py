@@ -210,7 +210,7 @@ def announce(out: str, grades: dict[str, Shown], prefix: str,
             os.path.exists(f"{out}/export/{name}")]
         terminal.say(*(f"{prefix}points changed: {line}" for line in changed))
         if changed and state.stale:
-            terminal.say(f"{prefix}export again, since these have old grades: "
+            terminal.say(f"{prefix}export again; these files have old grades: "
                          + ", ".join(f"{out}/export/{name}"
                                      for name in state.stale))
         save(out, State(grades, state.stale))

@@ -153,7 +153,7 @@ def said(whole: Book) -> list[str]:
                        grade.attempts.index(grade.counted) + 1:]}
     lines = misnamed(whole.out) + [whole.due] * bool(whole.due) + listing(
         (WAITING, [r.student for r in whole.waiting]),
-        ("left out, since another attempt of the student counts", [
+        ("not counted, since another attempt of the student counts", [
             one.label + f" (newer, but {why})" * bool(why)
             for one in whole.replaced
             for why in [passed_over.get(one.label)]]),
@@ -176,9 +176,9 @@ def said_of(whole: Book) -> list[str]:
     people, grades = whole.people, whole.grades.values()
     lines = [clean(remark) for remark in people.remarks]
     if not whole.fits:
-        lines.append("no submission is by anyone in the class list: it may be "
-                     "that of another class, or the names are hidden; if the "
-                     "files are named in another way, describe it by --names")
+        lines.append("no submission matches the class list: the list may be "
+                     "of another class, or names may be hidden; for other "
+                     "file names, give a --names pattern")
     if people.groups:
         lines.append(clean(
             f"{first(people.groups)} may be a group, and Canvas names only "

@@ -160,13 +160,13 @@ class Book:
         """Of which submissions it is not known how late they are."""
         open_ = [r for r, _ in self.scored if self.rated(r).days is None]
         found = [
-            Remark("late, but not known by how much: add \"days\" to late.csv",
+            Remark("late by unknown days: add \"days\" to late.csv",
                    [r for r in open_ if r.late and not r.uploaded]),
-            Remark("handed in at a time that is not understood: add \"days\" "
-                   "to late.csv", [r for r in open_ if r.uploaded], True),
-            Remark("handed in at an unknown time, so late.csv costs nothing: "
-                   "give a list that has it with --roster, such as Moodle's "
-                   "grading worksheet, or add lines such as days,2,NAME",
+            Remark("the upload time is not understood: add \"days\" to "
+                   "late.csv", [r for r in open_ if r.uploaded], True),
+            Remark("no upload time, so no late penalty: give --roster a list "
+                   "with times, such as Moodle's grading worksheet, or add "
+                   "late.csv lines such as days,2,NAME",
                    [r for r in open_ if not r.late and not r.uploaded])]
         return [remark for remark in found if remark.whose]
 

@@ -70,8 +70,8 @@ class Reader:
         found = [one.label for one in self.labels.get(str(line.value), ())
                  if {*people} & {*one.members}]
         if len(found) != 1:
-            raise Bad(f"{line.where}: \"{line.value}\" is not one attempt of "
-                      f"{line.student}: `grading/grade explain` lists them")
+            raise Bad(f"{line.where}: \"{line.value}\" must name one attempt "
+                      f"of {line.student}: see `grading/grade explain`")
         return found[0]
 
     def add(self, kind: str, where: str, student: str, value: object,

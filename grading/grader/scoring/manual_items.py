@@ -49,8 +49,8 @@ def item_of(path: str, title: str, deadline: Deadline | None) \
 
 def points_of(where: str, item: str, text: str, most: float) -> float:
     if not re.fullmatch(NUMBER, text) or float(text.replace(",", ".")) > most:
-        raise Bad(f"{where}: {item} \"{text}\": a number from 0 to {most:g} "
-                  "is needed")
+        raise Bad(f"{where}: {item} \"{text}\": expected a number from 0 to "
+                  f"{most:g}")
     return float(text.replace(",", "."))
 
 

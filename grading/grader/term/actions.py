@@ -90,8 +90,8 @@ def copy_settings(old: str, top: Path) -> None:
     make_private(top)
     for path, data in files.items():  # the settings last: they make it a term
         write_whole(str(top / path), data)
-    print(f"change the name and the dates in {top / FILE}, and then type "
-          f"there: {COMMAND} term check")
+    print(f"change the name and the dates in {top / FILE}, then run in that "
+          f"directory: {COMMAND} term check")
 
 
 def make_private(top: Path) -> None:
@@ -102,7 +102,7 @@ def make_private(top: Path) -> None:
 def new(directory: str, old: str | None) -> int:
     top = Path(directory).resolve()
     if top.is_relative_to(os.path.realpath(TOP)):
-        raise Bad(f"{directory}: a term belongs outside of the course")
+        raise Bad(f"{directory}: a term must be outside the course's tree")
     if any(not path.name.startswith((".git", FILE + "."))
            for path in top.glob("*")):
         raise Bad(f"{directory}: is not empty: name a new directory")
@@ -118,7 +118,7 @@ def new(directory: str, old: str | None) -> int:
     }.items():
         text = text.replace(f"@{name}@", value)
     write_whole(str(top / FILE), text.encode())
-    print(f"edit {top / FILE}, and then type there: {COMMAND} term check")
+    print(f"edit {top / FILE}, then run there: {COMMAND} term check")
     return 0
 
 
@@ -142,7 +142,7 @@ def describe(term: Term, edition: Edition) -> None:
 def conclude(term: Term) -> None:
     """Names the grades that have changed, and what students see outdated."""
     grades.refresh(term)
-    terminal.say(*(f"{path} is out of date: type {COMMAND} term {words}"
+    terminal.say(*(f"{path} is out of date: run {COMMAND} term {words}"
                    for path, words in publish.stale(term)))
 
 
@@ -156,8 +156,8 @@ def check(term: Term, args: Namespace) -> int:
             print("  changed since it was handed out: "
                   f"{COMMAND} term correct {edition.name}")
         elif edition.course != editions.installed():
-            print("  handed out with another release of the course, which "
-                  "still grades it")
+            print("  handed out with another release of the course, which is "
+                  "still used for grading")
     terminal.say(" ".join(term.late.sentences()) or
                  "Late work loses no points.")
     conclude(term)
@@ -172,7 +172,7 @@ def tests(term: Term, args: Namespace, name: str, file: str = "") -> int:
         if file not in given:
             raise Bad(f"lab {name} has no {file}" + nearest(file, given))
         if os.path.exists(copy + file):
-            raise Bad(f"{copy}{file} exists already")
+            raise Bad(f"{copy}{file} already exists")
         write_whole(copy + file, lab.read(given[file]))
         print(f"{copy}{file} now replaces the course's file")
         return 0
@@ -202,7 +202,7 @@ def hand_out(term: Term, edition: Edition) -> None:
     describe(term, edition)
     print(path)
     if editions.history(term, edition.name)[1:]:
-        print("students who have an earlier one type: make update "
+        print("students with an earlier handout run: make update "
               f"FROM=../lab{edition.name}.tar.gz")
 
 
@@ -210,7 +210,7 @@ def handout(term: Term, args: Namespace, name: str) -> int:
     edition = drafted(term, name, args.upgrade)
     if any(correction.outdated(each, edition)
            for each in term.deadlines_of(term.lab(name))):
-        raise Bad(f"lab {name} was graded with other tests or points: type "
+        raise Bad(f"lab {name} was graded with other tests or points: run "
                   f"grading/grade term correct {name}"
                   + " --upgrade" * args.upgrade)
     hand_out(term, edition)
@@ -250,7 +250,7 @@ def site(term: Term, args: Namespace) -> int:
     handed_out = [editions.current(term, lab) for lab in term.labs.values()
                   if editions.history(term, lab.name)]
     if not handed_out:
-        raise Bad("the site shows what was handed out, and nothing was yet")
+        raise Bad("the site would be empty: no lab was handed out yet")
     for edition in handed_out:
         edition.told = publish.announcement(term, edition)
     with record.waiting_lock(f"{term.top}/record/site.lock"):
@@ -274,10 +274,10 @@ OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search",
 
 def run(args: Namespace) -> int:
     if args.what not in ACTIONS:
-        raise Bad(f"term {args.what}: there are {', '.join(ACTIONS)}")
+        raise Bad(f"term {args.what}: choose from {', '.join(ACTIONS)}")
     action, words, options = ACTIONS[args.what]
     if not 0 <= len(words.split()) - len(args.words) <= words.count("["):
-        raise Bad(f"type grading/grade term {args.what} {words}".rstrip())
+        raise Bad(f"usage: grading/grade term {args.what} {words}".rstrip())
     for option in OPTIONS:
         if getattr(args, option.replace("-", "_")) and option not in options:
             raise Bad(f"term {args.what} does not take --{option}")

@@ -123,7 +123,7 @@ def regrade(deadline: Deadline, edition: Edition, args: argparse.Namespace,
     call = argparse.Namespace(**{
         **vars(args), **checks, "lab": deadline.number, "names": "",
         "parts": ",".join(deadline.parts) or "all",
-        "release": None, "part": None, "skip": None, "key": None,
+        "release": None, "batch": None, "skip": None, "key": None,
         "reveal": None})
     try:
         return grade_class.Grading(

@@ -93,7 +93,7 @@ class Pinned(Releases):
                files: Mapping[str, File]) -> tuple[Lab, str]:
         if manifest and word_in(manifest, "lab") == self.here.number and \
                 (word_in(manifest, "log") or "") != self.here.log:
-            raise Rejected("it solves another assignment than "
+            raise Rejected("it solves an assignment other than "
                            + self.here.name)
         return self.here, ""
 
@@ -142,8 +142,8 @@ def own_files(term: Term, name: str) -> dict[str, str]:
         text, _ = spreadsheet.decode(str(path), path.read_bytes())
         if not re.fullmatch(r"\w+_test\.c" if re.search(
                 r"\bint\s+main\b", text) else r"\w+\.[ch]", file, re.ASCII):
-            raise Bad(f"{path}: a name may have letters, digits and _, and "
-                      "that of a test program ends with _test.c")
+            raise Bad(f"{path}: a file name may contain only letters, digits "
+                      "and _; a test program's must end in _test.c")
         if between == [name]:
             found[f"{kind}/{name}/{file}"] = text
     return found
@@ -153,7 +153,7 @@ def current(term: Term, lab: Assignment) -> Edition:
     """The edition that counts. Bad: the term has changed since."""
     known = history(term, lab.name)
     if not known:
-        raise Bad(f"lab {lab.name} was not handed out in this term: type "
+        raise Bad(f"lab {lab.name} was not handed out in this term: run "
                   f"grading/grade term handout {lab.name}")
     last, files = known[-1], own_files(term, lab.name)
     changed = sorted({path for path, _ in files.items() ^ last.files.items()})
@@ -161,7 +161,7 @@ def current(term: Term, lab: Assignment) -> Edition:
             scheme.points(term, lab, last.tests, last.parts), lab.safety_cap):
         raise Bad(f"{', '.join(changed) or term.path}: the tests or points of "
                   f"lab {lab.name} have changed since it was handed out: undo "
-                  f"that, or type grading/grade term correct {lab.name}")
+                  f"that, or run grading/grade term correct {lab.name}")
     return last
 
 

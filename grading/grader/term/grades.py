@@ -29,7 +29,7 @@ def check_corrected(deadline: Deadline) -> None:
     if correction.outdated(deadline,
                            editions.current(deadline.term, deadline.lab)):
         raise Bad(f"lab {deadline.name} has results of earlier tests, points "
-                  "or parts: type grading/grade term correct "
+                  "or parts: run grading/grade term correct "
                   + deadline.lab.name)
 
 
@@ -72,14 +72,14 @@ def start_manual(deadline: Deadline) -> None:
         [[gradebook.cell(name), *[""] * len(deadline.manual), ""]
          for name in names]))
     print(f"enter the points for {clean(', '.join(deadline.manual))} in "
-          f"{path}, and then type: {COMMAND} report {deadline.name}")
+          f"{path}, then run: {COMMAND} report {deadline.name}")
 
 
 def deadline_of(term: Term, args: Namespace) -> Deadline:
     for option in "release", "parts", "reveal":
-        if args.action != "merge" and getattr(args, option, None):
-            raise Bad(f"--{option}: in a term, {term.path} and the recorded "
-                      "handout decide that")
+        if getattr(args, option, None):
+            raise Bad(f"--{option}: not allowed in a term; {term.path} and "
+                      "the recorded handout set it")
     if args.action == "replay":
         out = args.out or replay.default_folder(args.student, args.test,
                                                 f"{term.top}/grades")
@@ -100,7 +100,7 @@ def in_term(term: Term, args: Namespace) -> int:
         args.parts = ",".join(deadline.parts) or "all"
     status = dispatch.run(args, editions.Pinned(lab))
     if args.action != "replay" and not (
-            args.action == "grade" and (args.dry_run or args.part)):
+            args.action == "grade" and (args.dry_run or args.batch)):
         start_manual(deadline)
         refresh(term, deadline)
     return status
@@ -164,7 +164,7 @@ def table(term: Term, args: Namespace) -> int:
 
 def export_all(term: Term, args: Namespace, system: str) -> int:
     if system not in course_systems.SYSTEMS:
-        raise Bad(f"term export {system}: there are "
+        raise Bad(f"term export {system}: choose from "
                   + ", ".join(course_systems.SYSTEMS))
     with grading_dir.writing(str(term.top)):
         whole = joined(term, args.roster)
@@ -173,7 +173,7 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
         no_total = "the total is exported when all deadlines are graded" + \
             "".join(f"; lab {name} is not" for name in whole.open) \
             if whole.open or not whole.books else \
-            "for the total, give its assignment's worksheet with --roster" \
+            "to export the total, give its Moodle worksheet with --roster" \
             if system == "moodle" and not args.roster else ""
         if not no_total:
             export.check(whole.totals(), system, args.column)

@@ -46,11 +46,11 @@ def check_deadlines(term: Term, lab: Assignment, parts: list[str],
             if due.setdefault(part, each.name) != each.name:
                 table.refuse("parts", f"part {part} is in {due[part]} too")
         if not graded & {*(each.parts or parts)}:
-            table.refuse("parts", "none of their tests has points")
+            table.refuse("parts", "these parts have no test with points")
     for part in sorted(graded - due.keys()):
         Section(term.path, f"lab.{lab.name}", {}).refuse(
-            "deadline", f"none has part {part}: add it to one, or write "
-            f"drop = [\"part {part}\"]")
+            "deadline", f"no deadline has part {part}: add it to one, or "
+            f"write drop = [\"part {part}\"]")
 
 
 def points(term: Term, lab: Assignment, tests: list[Row],
@@ -73,9 +73,10 @@ def points(term: Term, lab: Assignment, tests: list[Row],
             free = [t for t in titles if t not in fixed and found[t]]
             taken = sum(max(fixed.get(title, 0), 0) for title in titles)
             if total < taken + len(free) or not free and total != taken:
-                given.refuse(name, f"its tests need {'at least ' * bool(free)}"
-                             f"{taken + len(free)} points, since each has a "
-                             "whole number: drop some, or raise other parts")
+                given.refuse(name, "its tests need "
+                             f"{'at least ' * bool(free)}{taken + len(free)} "
+                             "points, as points are whole numbers: drop "
+                             "tests, or raise other parts")
             found.update(zip(free, shares(total - taken,
                                           [found[title] for title in free])))
     check_deadlines(term, lab, parts,

@@ -104,8 +104,8 @@ def test_a_correction_names_what_it_leaves_stale(term):
     term.write("grades/lab1-a/overrides.csv", OVERRIDES + "901,,40,full,,\n")
     term.write("site/index.html", "")
     before, term.draft = term.files(), edition(5)
-    assert "40 points for a lab of 35" in term.run("term", "correct", "1",
-                                                   refused=True)
+    assert "40 points for a lab worth 35" in term.run("term", "correct", "1",
+                                                      refused=True)
     assert term.files() == before and term.edition != term.draft
     term.draft = edition(30)
     said = term.run("term", "correct", "1")
@@ -230,9 +230,9 @@ def test_a_member_of_a_group_hands_in_again_alone(term):
     assert term.points("a") == {"Ann Ames": "10", "Bob Birch": "30"}
 
 
-def test_merged_parts_still_lack_what_was_skipped(term):
+def test_merged_batches_still_lack_what_was_skipped(term):
     term.run("1-a", term.download([(*ANN, ON_TIME, "one"), (
-        *BOB, ON_TIME, "two")]), "--part", "1/1", "--skip", "submission_2")
+        *BOB, ON_TIME, "two")]), "--batch", "1/1", "--skip", "submission_2")
     assert "not graded yet: Bob Birch" in term.run("merge", "1-a")
 
 
@@ -245,7 +245,7 @@ def test_assistants_work_side_by_side(term):
                       "explain 901"):
             term.run(*words.split())
         for words in ("1-a", download), ("term", "correct", "1"):
-            assert "another call" in term.run(*words, refused=True)
+            assert "another grader" in term.run(*words, refused=True)
 
 
 def test_next_year(term):

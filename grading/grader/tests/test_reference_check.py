@@ -83,7 +83,7 @@ class Machine:
             yield stack.enter_context(
                 contextlib.redirect_stdout(io.StringIO()))
 
-    def grade(self, out, part=None):
+    def grade(self, out, batch=None):
         """Who loses the test, and whether the instructor is told of a check
         that was left out."""
         out = f"{self.place}/{out}"
@@ -91,12 +91,13 @@ class Machine:
         with self.running() as said:
             grade_class.grade(SimpleNamespace(
                 parts=None, roster=None, reveal=None, dry_run=False, log="",
-                lab="2", release=None, names="", skip=None, part=part, jobs=1,
+                lab="2", release=None, names="", skip=None, batch=batch,
                 submissions=[f"{self.place}/class"], key=None, require="none",
-                no_sandbox=False, **{name: "all" if name == self.check else
-                                     "none" for name in FINDINGS}), out)
+                jobs=1, no_sandbox=False,
+                **{name: "all" if name == self.check else "none"
+                   for name in FINDINGS}), out)
         with open(f"{out}/index.html", encoding="utf-8") as file:
-            told = {f"--{self.check} takes no points" in file.read(),
+            told = {f"--{self.check} deducts no points" in file.read(),
                     "doctor 2" in said.getvalue()}
         return [name for name, result in results.load(out, "2").items()
                 if result.outcomes[TEST.title].word != "pass"], *told
@@ -104,7 +105,7 @@ class Machine:
     def doctor(self):
         with self.running() as said:
             return doctor.examine("2", None), \
-                f"--{self.check} takes no points" in said.getvalue()
+                f"--{self.check} deducts no points" in said.getvalue()
 
 
 @pytest.mark.parametrize("check", FINDINGS)
@@ -115,12 +116,13 @@ def test_check(place, check):
     m = Machine(place, check)
     broken = {"verdict": "fail", "message": FINDINGS[check]}
     for m.fault in broken, {}, Bad("cannot find -lasan"):
-        same(f"no student pays for {m.fault}", m.grade("out"), [], True)
+        same("no student loses points for "
+             f"{m.fault}", m.grade("out"), [], True)
         same("the doctor says it, too", m.doctor(), 1, True)
     m.fault = None
     same("the doctor finds no fault after a repair", m.doctor(), 0, False)
     m.tried = 0
-    same("grading again makes up for it", m.grade("out"), ["bob"], False)
+    same("regrading runs the skipped check", m.grade("out"), ["bob"], False)
     m.grade("parts/part-1-of-2", "1/2")
     same("the reference runs once on a machine", (m.tried,), 1)
 
@@ -128,7 +130,7 @@ def test_check(place, check):
     same("another machine tries for itself",
          m.grade("parts/part-2-of-2", "2/2"), [], True)
     said = printed(merge.merge(f"{place}/parts", "2", []))
-    assert "no fault: bob\n" in said, "merge names who was left"
+    assert "no fault: bob\n" in said, "merge lists the unchecked students"
     same("a working machine's finding stays", m.grade("out"), ["bob"], False)
     for path in glob.glob(f"{place}/out/runs/{check}-*"):
         row = runs.read_json(path)

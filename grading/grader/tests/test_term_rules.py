@@ -58,9 +58,9 @@ def store(out, *found):
 
 
 @pytest.mark.parametrize("old, new, said", [
-    ("free_days", "freedays", 'late.freedays: is unknown here; the nearest is '
+    ("free_days", "freedays", 'late.freedays: unknown key; the nearest is '
      '"free_days"'),
-    (SETTINGS, "f\0o", "cut short"), ("format = 1", "\xa0", "is missing"),
+    (SETTINGS, "f\0o", "truncated"), ("format = 1", "\xa0", "is missing"),
     ("lab.2", "lab.3-rfat", '"3-raft"'), ("Berlin", "Berlni", "zone: "),
     ("= 1", "= 2", "newer release"), ("= 2", "= true", "late.free_days"),
     ("10-12", "02-30", "lab.2.due"), ("10-12", "03-29 02:30", "skip"),
@@ -69,7 +69,7 @@ def store(out, *found):
     ("due", "points.putz = 1\ndue", 'points.putz: there is no test "putz"; '
      'the nearest is "puts"'),
     ("due", 'points."part 2a" = 2\ndue', "at least 3"),
-    ("2]", '2.deadline.a]\nparts = ["2a"]', "none has part 2b")])
+    ("2]", '2.deadline.a]\nparts = ["2a"]', "no deadline has part 2b")])
 def test_mistakes(scratch, old, new, said):
     why = error_of(points_of, scratch, SETTINGS.replace(old, new))
     assert why.startswith(f"{scratch}/course.toml: ") and said in why
