@@ -1,5 +1,5 @@
-"""The Python of grading: support/, grader/ and staff/. The rest here is C.
+"""The Python packages for grading: support/, grader/ and staff/.
 
-Imports are written from the root of the tree. A package imports only those
-before it in LAYERS of staff/tests/test_layers.py.
+Imports are absolute. A package imports only packages that precede it in LAYERS
+of staff/tests/test_layers.py.
 """

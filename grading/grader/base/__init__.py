@@ -1,1 +1,1 @@
-"""What every part of the grader needs: errors, safe text, disk space."""
+"""Basics for the whole grader: errors, safe text, disk space."""

@@ -1,4 +1,4 @@
-"""Runs a command on a grading directory. Only grading takes its lock."""
+"""Runs a command on a grading directory, locking it if necessary."""
 import argparse
 import os
 
@@ -14,7 +14,7 @@ from grading.grader.scoring.class_scores import Given
 
 
 def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
-    """The exit status. releases: what a term has handed out."""
+    """Returns the exit status. releases: the term's handout, in a term."""
     given = releases.here if releases else None
     if args.action == "replay":
         out = args.out or replay.default_folder(args.student, args.test)

@@ -11,7 +11,7 @@ from grading.grader.scoring.class_scores import Ledger
 
 
 def whom(books: list[Book], student: str) -> list[str]:
-    """The uids, by the first deadline that knows this name."""
+    """Resolves a name to uids, using the first deadline that knows it."""
     errors = []
     for book in books:
         try:
@@ -40,7 +40,7 @@ def say(book: Book, uid: str) -> None:
 
 
 def explain(out: str | None, student: str) -> int:
-    """Outside of a term, each directory has its own people."""
+    """Outside a term, each grading directory has its own students."""
     places = [out] if out else sorted(
         glob.glob(f"{glob.escape(grading_dir.DEFAULT)}/lab*"))
     books = [Ledger(place).book(place, lab) for place in places

@@ -1,12 +1,11 @@
-"""Reads class lists, and recognizes the same person in one after another.
+"""Reads class lists, and recognizes the same person across lists.
 
 A list is what a course system exports: Canvas's gradebook, Moodle's grading
 worksheet or participants, the roster of Gradescope, Blackboard, Brightspace or
 Classroom 50, or any table whose header names one of people.KNOWN.
 
-people.json keeps each person who was ever listed, with all ids and names that
-the lists gave. So a list with other columns, or without a student who has
-dropped, changes the owner of no grade.
+people.json keeps everyone ever listed, with all their ids and names. So no
+grade changes its owner when a new list has other columns or omits a student.
 """
 import collections
 import dataclasses
@@ -31,7 +30,7 @@ class ClassList:
     path: str
     data: bytes
     table: spreadsheet.Table
-    # By uid, once Register.merge() has found who each row is.
+    # By uid; filled in by Register.merge().
     rows: dict[str, Person] = dataclasses.field(default_factory=dict)
     remarks: list[str] = dataclasses.field(default_factory=list)
 
@@ -41,12 +40,12 @@ class ClassList:
 
     @property
     def is_worksheet(self) -> bool:
-        """Whether it can take the points of one assignment only."""
+        """Whether the list is a Moodle worksheet, for one assignment only."""
         return self.table.column(*people.NUMBER) >= 0
 
 
 def read(path: str, given: bool = False) -> ClassList | None:
-    """None if there is no such file, unless --roster has `given` it."""
+    """Returns None for a missing file, unless it was `given` by --roster."""
     if not given and not os.path.exists(path):
         return None
     data = Path(path).read_bytes()
@@ -65,8 +64,8 @@ def signature(row: Person) -> str:
 
 
 class Register:
-    """All people of a term, or of a grading directory outside of one. It also
-    has the strangers whom only submissions name, but does not store them."""
+    """Everyone in a term, or in a grading directory outside a term. Also
+    tracks strangers (authors on no class list), but does not store them."""
 
     def __init__(self, path: str = os.devnull) -> None:
         self.people: dict[str, Person] = {}  # by uid
@@ -109,9 +108,9 @@ class Register:
                      for one in self.index.by_word.get(word, ())}.values())
 
     def merge(self, listed: ClassList) -> None:
-        """Finds who each row is: by the same row of an earlier list, by an id
-        and the name, by an id, or by the name. If the list shares ids with
-        earlier ones, a namesake with other ids is another person."""
+        """Matches each row to a person: by an identical earlier row, by id and
+        name, by id, and then by name. If the list shares ids with earlier
+        lists, a namesake with other ids is a different person."""
         rows = people.people_of(listed.table)
         if not rows:
             raise Bad(f"{listed.path}: lists no students")
@@ -167,9 +166,9 @@ class Register:
 
     def stranger(self, name: str, keys: list[str], submission: str,
                  present: Container[str]) -> Person:
-        """The author of a submission that matches no list. A name alone does
-        not make two submissions of one deadline the same person's. present:
-        the uids of the strangers who have another submission there."""
+        """Finds or creates the author of a submission that matches no list. A
+        name alone does not link two submissions for one deadline. present: the
+        uids of strangers who already have a submission for it."""
         ids = {people.key_of(key) for key in keys if key}
 
         def fits(one: Person) -> bool:

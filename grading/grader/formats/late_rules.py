@@ -1,4 +1,4 @@
-"""The rules for late work, as course.toml and late.csv both write them."""
+"""The rules for late work, shared by course.toml and late.csv."""
 import dataclasses
 import datetime
 from typing import NamedTuple
@@ -7,13 +7,13 @@ DAY = datetime.timedelta(days=1)
 
 
 class Setting(NamedTuple):
-    """The values that a rule may have: words, or numbers from 0 on."""
+    """A rule's allowed values: `words`, or numbers from 0 to `most`."""
     most: int = 10_000
     whole: bool = True
     words: tuple[str, ...] = ()
 
 
-# By their keys in [late] and their fields in Rules. late.csv has blanks for _.
+# The keys are those of [late] and Rules. late.csv writes spaces for "_".
 SETTINGS = {
     "percent_a_day": Setting(100, whole=False), "free_days": Setting(),
     "last_day": Setting(), "grace_minutes": Setting(),
@@ -37,8 +37,8 @@ class Rules:
 
     def days_late(self, due: datetime.datetime,
                   when: datetime.datetime) -> int:
-        """The days begun. Each ends when the zone's clocks show the due time
-        again, and the due minute includes its seconds."""
+        """Counts days late, rounding up. A day ends when local clocks show the
+        due time again, and the due minute includes its seconds."""
         end = due.replace(second=0) + datetime.timedelta(minutes=1)
         start, now = end.timestamp(), \
             when.timestamp() - 60 * self.grace_minutes
@@ -49,7 +49,7 @@ class Rules:
         return max(0, (last - first) // DAY) + 1
 
     def sentences(self) -> list[str]:
-        """For the assignment's text."""
+        """Describes the rules for the assignment's text."""
         return [text for applies, text in (
             (self.percent_a_day, f"Late work loses {self.percent_a_day:g} % "
              "of its points per day or partial day."),

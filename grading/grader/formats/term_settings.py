@@ -1,7 +1,6 @@
 """Reads and checks a term's settings, TERM/course.toml.
 
-Names of tests and parts depend on what was handed out: term/scheme.py checks
-them.
+term/scheme.py checks the names of tests and parts against the handout.
 """
 import dataclasses
 import datetime
@@ -20,7 +19,7 @@ from grading.grader.formats.late_rules import SETTINGS, Rules
 from handout import assignments, tree
 
 FILE = "course.toml"
-FORMAT = 1  # of the whole directory
+FORMAT = 1  # the format version of the term's directory
 REVEAL = ("names", "points", "all")  # of hidden tests; the default first
 NUMBER_MAX = 10_000
 DEADLINE_KEYS = ("due", "weight", "column", "manual")
@@ -39,12 +38,12 @@ class Assignment:
 
 @dataclasses.dataclass
 class Deadline:
-    """What students hand in at one time: an assignment, or some parts."""
+    """Work that is due at one time: an assignment, or some of its parts."""
     term: "Term"
     lab: Assignment
     name: str  # "2", "1-a"
-    key: str  # of its table in the file
-    parts: list[str]  # none: all
+    key: str  # the key of its table in course.toml
+    parts: list[str]  # empty: all parts
     due: datetime.datetime
     weight: float
     column: str
@@ -56,7 +55,7 @@ class Deadline:
 
     @property
     def out(self) -> str:
-        """Its grading directory."""
+        """The deadline's grading directory."""
         return str(self.term.top / "grades" / f"lab{self.name}")
 
 
@@ -89,7 +88,7 @@ class Term:
         return known[name]
 
     def deadline_at(self, out: str) -> Deadline | None:
-        """The one whose grading directory is `out`, or contains it."""
+        """Returns the deadline whose directory is or contains `out`."""
         return next((each for each in self.deadlines
                      if Path(out).resolve().is_relative_to(each.out)), None)
 
@@ -98,14 +97,14 @@ class Term:
 
 
 def nearest(text: str, names: Iterable[str]) -> str:
-    """The end of a message about an unknown name."""
+    """Suggests the most similar name, as the end of an error message."""
     known = {name.casefold(): name for name in names}
     like = difflib.get_close_matches(text.casefold(), known, 1, 0)
     return f"; the nearest is \"{known[like[0]]}\"" if like else ""
 
 
 class Section:
-    """A table of the file. Its errors name the file and the key."""
+    """A TOML table whose errors name the file and the key."""
 
     def __init__(self, path: Path, key: str, values: dict[str, Any]) -> None:
         self.path, self.key, self.values = path, key, values
@@ -163,7 +162,7 @@ class Section:
         return int(self.number(name))
 
     def moment(self, name: str, zone: datetime.tzinfo) -> datetime.datetime:
-        """A day without a time is meant to its end."""
+        """A bare date means 23:59."""
         text = str(self.values.get(name, ""))
         found, in_utc = (datetimes.moment(f"{text} 23:59", each) or
                          datetimes.moment(text, each)
@@ -261,7 +260,7 @@ def read(top: Path) -> Term:
 
 
 def around(directory: str) -> Term | None:
-    """The term that a directory belongs to."""
+    """Returns the term that contains `directory`, or None."""
     start = Path(directory).resolve()
     return next((read(top) for top in (start, *start.parents)
                  if (top / FILE).is_file()), None)

@@ -11,9 +11,9 @@ rm -rf tree
 mkdir tree
 tar -xzf handout.tar.gz -C tree --strip-components=1
 make -C tree deps-student
-# Compiles them. Nothing is written yet, so none can pass.
+# Compiles the tests. They fail, since the handout has only stubs.
 # shellcheck disable=SC2016 # a variable of make
 make -C tree test "LAB=$(sed -n 's/^lab //p' tree/MANIFEST)" 'WITHOUT=$(UNGRADED)' ||
     true
-# A row for each test. Results of a submission never stand beside them.
+# The list of tests, moved away so that no submission's results mix with it.
 mv tree/build/tests-debug.jsonl tests.jsonl

@@ -1,7 +1,7 @@
 """Decides which of the files that a student has added are graded.
 
-Those that `make test` has built. The release's own grading/make/sources
-decides it, in a tree that has the lab's sources as the student had them.
+The grader takes exactly the files that `make test` builds. The release's own
+grading/make/sources decides, in a copy of the student's source tree.
 """
 import subprocess
 import tempfile
@@ -13,8 +13,8 @@ from grading.support import workbench
 
 
 def left_out(lab: Lab, files: Mapping[str, bytes]) -> dict[str, str]:
-    """Path -> why, for those that are not graded. files: a submission's, by
-    their paths in the tree."""
+    """Maps each added file that is not graded to the reason. files: the
+    submission's files, by their paths in the tree."""
     added = sorted(set(files) - set(lab.owned))
     if not added or not lab.features.added_files:
         return {}

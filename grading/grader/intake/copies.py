@@ -27,7 +27,7 @@ W = TypeVar("W", bound=Work)
 
 
 def compare(submissions: Sequence[Submission]) -> None:
-    """Notes which submissions have the same files."""
+    """Marks identical submissions, and copies of handout or reference."""
     by_hash: dict[str, list[str]] = collections.defaultdict(list)
     for each in submissions:
         if each.files:
@@ -43,14 +43,14 @@ def compare(submissions: Sequence[Submission]) -> None:
 
 
 def notes(work: Work) -> list[str]:
-    """For the gradebook's row. Other tables show groups() instead."""
+    """Returns notes for a gradebook row; other tables use groups()."""
     others = [name for name in work.identical if name not in NOTES]
     return [note for what, note in NOTES.items() if what in work.identical] + \
         [f"identical to {first(others)}"] * bool(others)
 
 
 def groups(works: Iterable[W]) -> list[tuple[str, list[W]]]:
-    """Each group of identical work, with its title. works: that have files."""
+    """Returns (title, members) for each group of identical, nonempty work."""
     found: dict[str, list[W]] = {what: [] for what in NOTES}
     for work in works:
         found.setdefault(next((what for what in NOTES if what in

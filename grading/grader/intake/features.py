@@ -1,7 +1,7 @@
 """Reads what a release of the course can do, from its grading/features.json.
 
 Releases up to commit 442a6d0c have no such file. Their sources never change,
-so probe() looks at these instead. A new feature needs no probe: give it the
+so probe() inspects them instead. A new feature needs no probe: give it the
 default False.
 """
 import json
@@ -15,8 +15,8 @@ FILE = "grading/features.json"
 
 class Features(NamedTuple):
     added_files: bool  # grading/make/sources says which new files are graded
-    failure_pages: bool  # a test draws its failure, to UNIT_PAGE
-    harness_directory: bool  # all code that judges is in grading/
+    failure_pages: bool  # a failed test writes a trace page to UNIT_PAGE
+    harness_directory: bool  # all test infrastructure is in grading/
     memory_check: bool  # UNIT_ONCE runs a simulated test with one seed
     node_sandboxes: bool  # LAB_SANDBOX gives each node a sandbox
     portable_flags: bool  # it builds with gcc 14 and with _FORTIFY_SOURCE
@@ -25,7 +25,7 @@ class Features(NamedTuple):
 
 
 def of(root: str) -> Features:
-    """The features of the course's tree at `root`."""
+    """Returns the features of the course's tree at `root`."""
     path = Path(root, FILE)
     try:
         declared = json.loads(path.read_bytes())

@@ -1,11 +1,10 @@
 """Tries each check (sim_checks.py) on the reference, on this machine.
 
-The simulation depends on the compiler, the C library and the kernel more than
+The simulation depends on the compiler, C library and kernel more than real
 processes do. Where it is broken, every submission seems to have a bug, or none
-does. So the reference of each release takes each check first, built and run as
-a submission is. A pass is kept beside the release's trees, which are those of
-one compiler, and counts until the machine restarts. The next call repeats a
-failure.
+does. So each release's reference runs each check first, like a submission. A
+pass is cached beside the release's trees, which are per compiler, until the
+machine restarts. A failure is not cached.
 """
 import hashlib
 import os
@@ -23,7 +22,7 @@ REASON_CHARACTERS = 500
 
 
 def machine() -> str:
-    """Differs between the machines of a cluster, which share their files."""
+    """Identifies this machine and boot; a cluster shares the cache files."""
     with open(BOOT, encoding="ascii") as file:
         return repr((os.uname(), file.read(),
                      [resource.getrlimit(kind) for kind in LIMITS]))
@@ -31,14 +30,14 @@ def machine() -> str:
 
 def run(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
         seed: int) -> str:
-    """A sentence for the instructor if the reference fails; "": it passes.
-    place, factor: as in checks.Tree."""
+    """Returns a message if the reference fails the check, else "". place,
+    factor: as in sim_checks.Tree."""
     lab = check.course.lab
     try:
         with sim_checks.Tree(check, box, place, lab.solution, factor) as tree:
             why = next(check.failures(tree, seed), "") if tree.builds() else \
                 f"it does not build: {tree.build_log[-REASON_CHARACTERS:]}"
-    except Bad as error:  # the course's own tree for the check
+    except Bad as error:  # the check's own build failed
         for directory in place, check.course.place:
             disk_space.expect(directory)
         why = str(error)
@@ -50,13 +49,13 @@ def run(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
 
 def run_once(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
              seed: int) -> str:
-    """As run, unless the reference has passed under the same conditions."""
-    titles = [test.title for test in check.tests]  # may be of some parts
+    """Like run(), but skipped if the reference passed in the same setting."""
+    titles = [test.title for test in check.tests]  # depends on --parts
     key = hashlib.sha256(repr((machine(), box.level, seed, titles)).encode())
     passed = os.path.join(os.path.dirname(check.course.base), "passed",
                           f"{check.name}-{key.hexdigest()[:16]}")
     if os.path.exists(passed):
-        check.prepare()  # it expires by itself
+        check.prepare()  # the cached tree may have expired
         return ""
     lab = check.course.lab
     print(f"trying --{check.name} on the reference of lab {lab.name}, "

@@ -1,9 +1,9 @@
 """Manages a grading directory's files other than runs and results.
 
-    key       what seeds are drawn from (0600)
-    machine   the factor of all time limits: measured once, the same for all
-    options   --release, --parts and --reveal, kept for later calls
-    lock      held by the call that grades
+    key       the secret that seeds derive from (0600)
+    machine   the factor for all time limits, measured once
+    options   --release, --parts and --reveal, kept for later invocations
+    lock      held while grading
     .lock     held while reports are written; in a term, at its top
 """
 import contextlib
@@ -23,26 +23,26 @@ from grading.grader.judging.trees import Course, write_whole
 from grading.support import record, suites
 
 DEFAULT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
-# What the first release has written, directly into its default folder.
+# The files that the first release wrote directly into DEFAULT.
 RELEASED = ("runs", "key", "overrides.csv", "results.json", "gradebook.csv",
             "index.html", "pages")
 KEY_BYTES_MIN = 16
-MEASURED = 5   # times; the best one shows the machine without other work
+MEASURED = 5   # measurements; the best one approximates an idle machine
 SHARED = 2     # tests share the processors, so they get twice the time
-SLOWEST = 2    # more than that is other work, which will not last
+SLOWEST = 2    # a higher measured factor is temporary load
 
 
 def default(lab: str, move: bool = True) -> str:
-    """The folder of a lab below the default one. What the first release wrote
-    for this lab moves there."""
+    """Returns a lab's default grading directory. If `move`, the first
+    release's results for this lab are moved into it."""
     out = os.path.join(DEFAULT, "lab" + lab)
     old = read_json(os.path.join(DEFAULT, "results.json"))
     if old is None or old["lab"] != lab or os.path.exists(out):
         return out
     if not move:
         return DEFAULT
-    os.makedirs(out + ".half", exist_ok=True)  # there if it was interrupted
-    for name in RELEASED[::-1]:  # results.json says whose it is: not first
+    os.makedirs(out + ".half", exist_ok=True)  # exists after an interruption
+    for name in RELEASED[::-1]:  # results.json names the lab: move it last
         if name != "results.json" and \
                 os.path.exists(os.path.join(DEFAULT, name)):
             shutil.move(os.path.join(DEFAULT, name), out + ".half")
@@ -72,8 +72,8 @@ writers: list[str] = []  # not empty while this process holds writing()
 
 @contextlib.contextmanager
 def writing(place: str) -> Iterator[None]:
-    """Waits while another call writes class lists or reports in this term or
-    directory. That takes seconds: no call holds this lock while tests run."""
+    """Holds the lock for class lists and reports in this term or directory.
+    Any wait is short: the lock is never held while tests run."""
     if writers:
         yield
         return
@@ -101,8 +101,8 @@ def keep_options(out: str, **given: str | None) -> None:
 
 
 def read_key(out: str, path: Optional[str]) -> bytes:
-    """The course's key, drawn if there is none. It is kept, so that a later
-    call without --key has the same seeds."""
+    """Returns the course's key, generating one if needed. The key is saved, so
+    a later invocation without --key uses the same seeds."""
     kept = os.path.join(out, "key")
     if path is None and not os.path.exists(kept):
         write_whole(kept, os.urandom(32).hex().encode(), mode=0o600)
@@ -121,20 +121,20 @@ def read_key(out: str, path: Optional[str]) -> bytes:
 
 
 def share_key(out: str, batch: str) -> None:
-    """Gives a part the key of `out`, which is the first part's: linking makes
-    it there whole, once."""
+    """Gives a batch the key of `out`. The first batch supplies it: link()
+    publishes the key atomically."""
     key, mine = os.path.join(out, "key"), os.path.join(batch, "key")
     if not os.path.exists(mine):
         write_whole(mine, os.urandom(32).hex().encode(), mode=0o600)
     try:
         os.link(mine, key)
-    except FileExistsError:  # another part was first
+    except FileExistsError:  # another batch was first
         with open(key, "rb") as file:
             write_whole(mine, file.read(), mode=0o600)
 
 
 def time_factor(out: str, course: Course, test: Test) -> float:
-    """By how much all time limits are longer than usual."""
+    """Returns the factor for all time limits, measuring it if needed."""
     path = os.path.join(out, "machine")
     if os.path.exists(path):
         with open(path, encoding="ascii") as file:
@@ -157,7 +157,7 @@ def time_factor(out: str, course: Course, test: Test) -> float:
 
 
 def slowness(course: Course, test: Test) -> float:
-    """What run-tests measures before it runs a test of the reference."""
+    """Returns the machine factor that run-tests measures."""
     with tempfile.TemporaryDirectory() as scratch:
         rows = os.path.join(scratch, "rows")
         subprocess.run(

@@ -9,7 +9,7 @@ WITHHELD = "This test is hidden: its input and output are not shown."
 
 @dataclasses.dataclass
 class Renamed(Test):
-    """Shows another name; outcomes and points are still found by `title`."""
+    """A test with a display name; `title` still finds outcomes and points."""
     key: str = ""
 
     @property

@@ -16,11 +16,11 @@ if TYPE_CHECKING:
     from grading.grader.intake.intake import Submission
     from grading.grader.intake.lab_releases import Lab
 
-BEGUN = "begun.json"  # what a call that has not ended yet is to grade
+BEGUN = "begun.json"  # the submissions that are still to be graded
 
 
 def check_lab(lab: "Lab", submissions: list["Submission"]) -> None:
-    """Stops a call with another lab's number, before it sets all to 0."""
+    """Stops if the lab number is wrong, before every student gets 0."""
     others = sorted({name for each in submissions for name in each.others})
     if others and not any(each.files for each in submissions):
         number = others[-1].removeprefix("lab").partition("-")[0]
@@ -29,7 +29,7 @@ def check_lab(lab: "Lab", submissions: list["Submission"]) -> None:
 
 
 def other_lab(out: str, lab: str) -> str:
-    """A sentence, if another lab has its reports in this directory."""
+    """Returns a warning if this directory has another lab's reports."""
     found = results.summary(out)
     other = found.get("lab", lab) if found else lab
     return "" if other == lab else (
@@ -38,7 +38,7 @@ def other_lab(out: str, lab: str) -> str:
         "--out keeps both")
 
 
-# --- a call that failed ------------------------------------------------------
+# --- storing attempts --------------------------------------------------------
 
 def unjudged(result: Result) -> bool:
     return result.rejected is not None or any(
@@ -47,8 +47,8 @@ def unjudged(result: Result) -> bool:
 
 
 def keep(out: str, new: Result) -> None:
-    """Stores an attempt. If this machine could not judge it, the results of an
-    earlier call stay."""
+    """Stores an attempt. If this machine could not judge it, its earlier
+    results are kept."""
     path = results.file_of(out, new)
     old = results.load_one(path) if os.path.exists(path) else None
     if old and unjudged(new) and not unjudged(old) and \
@@ -60,12 +60,12 @@ def keep(out: str, new: Result) -> None:
     results.save(out, results.renewed(old, new))
 
 
-# --- a call that was interrupted ---------------------------------------------
+# --- interrupted grading -----------------------------------------------------
 
 def begin(out: str, lab: str,
           submissions: list["Submission | Result"]) -> None:
-    """Notes whose work is there and to be graded: until then, reports must not
-    say that they have handed in nothing."""
+    """Records the submissions that await grading, so that reports do not list
+    their authors as having handed in nothing."""
     if not submissions:
         with contextlib.suppress(FileNotFoundError):
             os.remove(os.path.join(out, BEGUN))
@@ -77,7 +77,7 @@ def begin(out: str, lab: str,
 
 
 def waiting(out: str, lab: str, graded: Iterable[str]) -> list[Result]:
-    """What was handed in and not graded yet."""
+    """Returns the submissions that still await grading."""
     found = read_json(os.path.join(out, BEGUN))
     if found is None or found["lab"] != lab:
         return []

@@ -68,7 +68,7 @@ class Result:
     taken: list[str] = dataclasses.field(default_factory=list)
     missing: list[str] = dataclasses.field(default_factory=list)
     renamed: dict[str, str] = dataclasses.field(default_factory=dict)
-    given: int = 0  # passed over, since they come with the handout
+    given: int = 0  # the number of ignored files that came with the handout
     ignored: list[str] = dataclasses.field(default_factory=list)  # others
     notes: list[str] = dataclasses.field(default_factory=list)
     identical: list[str] = dataclasses.field(default_factory=list)
@@ -86,25 +86,25 @@ class Result:
     graded: str = ""  # when: ISO time
     sandbox: str = ""  # the weakest isolation of its runs, if it had any
     machine: float | None = None  # the factor of all time limits, if known
-    seconds: float = 0  # that the whole call took
-    processor: float = 0  # seconds of all processors in it
-    called: str = ""  # by the course system, where `student` is of the roster
+    seconds: float = 0  # wall time of the whole invocation
+    processor: float = 0  # processor seconds of the whole invocation
+    called: str = ""  # the course system's name; `student` is the roster's
     people: list[list[str]] = dataclasses.field(default_factory=list)
-    names: str = ""  # of --names, with which `path` is read again
-    # What stays the same from lab to lab, of all whose work it is.
+    names: str = ""  # the --names pattern, for reading `path` again
+    # The stable ids of all authors.
     keys: list[str] = dataclasses.field(default_factory=list)
-    shared: bool = False  # the name is another student's, too
-    # Why it did not get a check: reference_check.py.
+    shared: bool = False  # another student has the same name
+    # Why a check was skipped: see reference_check.py.
     unchecked: list[str] = dataclasses.field(default_factory=list)
-    # For grading it again: the checks that were asked for, and how many of
-    # the notes are about the submission, not about its runs.
+    # For regrading: the requested checks, and how many of the notes are about
+    # the submission and not about its runs.
     checks: list[str] = dataclasses.field(default_factory=list)
     intake_notes: int = 0
     safety_cap: float | None = None  # percent of a part, after a violation
-    # The files that were taken; earlier releases did not keep them.
+    # The graded files; earlier releases did not store them.
     code: dict[str, str] = dataclasses.field(default_factory=dict)
-    abridged: str = ""  # the file that has what load_brief() has left out
-    # When it was first and last given to the grader, in seconds since 1970.
+    abridged: str = ""  # after load_brief(): the file with the full result
+    # When the grader first and last received it, as Unix times.
     seen: tuple[float, float] = (0, 0)
     # For the instructor: why hidden tests do not build with it.
     hidden_log: str = ""
@@ -115,14 +115,14 @@ class Result:
 
     @property
     def label(self) -> str:
-        """Tells the attempts under one name apart."""
+        """Identifies this attempt among those with the same name."""
         facts = f"{self.hash} {self.uploaded} {self.upload}"
         return f"{self.name}@" + hashlib.sha256(
             facts.encode(errors="replace")).hexdigest()[:6]
 
     @property
     def by_hand(self) -> bool:
-        """Whether it did not come from a course system."""
+        """Whether the attempt did not come from a course system."""
         return not (self.uploaded or self.id or self.keys or self.upload or
                     self.late is not None)
 
@@ -137,13 +137,13 @@ class Result:
 
     @property
     def shown(self) -> str:
-        """For a list of students: two of one name are told apart."""
+        """The student's name for display, with an id if it is ambiguous."""
         return f"{self.student} ({self.id or self.name})" if self.shared \
             else self.student
 
     @property
     def named(self) -> list[list[str]]:
-        """The people of the submission; earlier releases kept only a name."""
+        """The submission's authors; earlier releases stored only a name."""
         return [[*one, self.name] for one in self.people or [
             [each, self.id] for each in
             (self.called or self.student).split(" and ")]]
@@ -154,7 +154,7 @@ class Result:
             f"release {self.release}"
 
     def run_of(self, test: Test) -> Run | None:
-        """The run that decided."""
+        """Returns the run that decided the test's outcome."""
         outcome = self.outcomes.get(test.title)
         if outcome is None or outcome.run is None:
             return None
@@ -167,7 +167,7 @@ class Result:
 # --- from a grading ----------------------------------------------------------
 
 def lab_title(number: str, root: str = TOP) -> str:
-    """The heading of the lab's text."""
+    """Returns the heading of the lab's assignment."""
     path = next(iter(glob.glob(os.path.join(
         glob.escape(root), f"lab{number}-*", "assignment.md"))),
                 os.path.join(root, "handout", f"lab{number}.md"))
@@ -181,14 +181,14 @@ def lab_title(number: str, root: str = TOP) -> str:
 
 
 def is_given(path: str, given: set[str]) -> bool:
-    """Whether a submission's file is one that comes with the handout. It may
-    lie some directories deeper than in the course's tree."""
+    """Whether a submitted file comes with the handout. Its path may have extra
+    leading directories."""
     parts = path.split("/")
     return any("/".join(parts[i:]) in given for i in range(len(parts)))
 
 
 def of_graded(lab: Lab, graded: judge.Graded) -> Result:
-    """The result of a submission, which may be one that has not run yet."""
+    """Builds the Result of a submission, which may not have run yet."""
     handed_in = graded.submission
     lab = handed_in.lab or lab
     ignored = [p for p in handed_in.ignored if not is_given(p, lab.given)]
@@ -231,8 +231,8 @@ def isolation(runs: list[Run]) -> str:
 
 
 def keys_of(people: list[list[str]]) -> list[str]:
-    """As far as the submission says. The class list knows more. A name is no
-    key: other labs may have an id."""
+    """Returns the ids in the submission; the class list may add more. A name
+    is not a key, since other labs may identify the student by id."""
     return [one[1].casefold() for one in people if one[1:]]
 
 
@@ -271,7 +271,7 @@ def file_of(out: str, result: Result) -> str:
 
 
 def renewed(old: Result | None, new: Result) -> Result:
-    """An attempt that is graded again keeps its place among the others."""
+    """Keeps a regraded attempt's position among the student's attempts."""
     return dataclasses.replace(new, seen=(old.seen[0], new.seen[1])) if old \
         else new
 
@@ -292,15 +292,15 @@ def load_one(path: str) -> Result:
 
 
 def labs(out: str) -> list[str]:
-    """The numbers of the labs that were graded into this directory."""
+    """Returns the numbers of the labs graded into this directory."""
     adopt_released(out)
     return sorted(os.path.basename(path)[len("lab"):]
                   for path in glob.glob(os.path.join(out, "students", "lab*")))
 
 
 def are_in(out: str) -> bool:
-    """False: there are none, or in format version 1 alone, which
-    load() converts. A dry run must not."""
+    """Whether `out` has results in the current format. Unlike load(), this
+    does not convert format version 1, so a dry run may call it."""
     return os.path.isdir(os.path.join(out, "students"))
 
 
@@ -320,14 +320,14 @@ def each_of(out: str, lab: str) -> typing.Iterator[Result]:
 
 
 def load(out: str, lab: str) -> dict[str, Result]:
-    """All attempts at a lab, by the names of their files."""
+    """Loads all attempts at a lab, keyed by their file names."""
     return {key_in(result): dataclasses.replace(result, abridged="")
             for result in each_of(out, lab)}
 
 
 def load_brief(out: str, lab: str) -> dict[str, Result]:
-    """The same without code and output, so that any class fits in memory.
-    Equal tests and runs are one object."""
+    """Like load(), but without code and output, so that any class fits in
+    memory. Equal tests and runs share one object."""
     found = {}
     tests: dict[tuple[object, ...], Test] = {}
     runs: dict[tuple[str, ...], Run] = {}
@@ -347,7 +347,7 @@ def load_brief(out: str, lab: str) -> dict[str, Result]:
 
 
 def complete(result: Result) -> Result:
-    """With all that load_brief() has left out."""
+    """Restores the fields that load_brief() left out."""
     if not result.abridged:
         return result
     stored = load_one(result.abridged)
@@ -356,8 +356,8 @@ def complete(result: Result) -> Result:
 
 
 def summary(out: str) -> dict[str, typing.Any]:
-    """DIR/results.json, without the runs that end it and make up most of it.
-    ValueError if it is damaged."""
+    """Reads DIR/results.json without its runs, which come last and make up
+    most of it. Raises ValueError if the file is damaged."""
     path = os.path.join(out, "results.json")
     if not os.path.exists(path):
         return {}

@@ -1,8 +1,8 @@
 """Reads grading directories of format version 1, from the first release.
 
-Their results.json has no format number, and of each test only the title. The
-names, claims and points of tests are read from a student's page, which lists
-them in the order of the suites.
+Their results.json has no format number, and stores only each test's title.
+Names, claims and points are recovered from a student's page, which lists the
+tests in suite order.
 """
 import datetime
 import glob
@@ -24,7 +24,7 @@ TEST = re.compile(
 
 
 def read(out: str) -> list[Row]:
-    """The students of such a directory; empty if it is another one."""
+    """Returns the results in `out`; empty unless it has format version 1."""
     path = os.path.join(out, "results.json")
     if not os.path.exists(path):
         return []
@@ -41,7 +41,7 @@ def read(out: str) -> list[Row]:
 
 
 def tests_of(out: str, old: Row) -> list[Row]:
-    """All tests. They were the same for every student."""
+    """Returns all tests, which were the same for every student."""
     titles = sorted({t for s in old["submissions"].values()
                      for t in s["outcomes"]})
     runs = {r["test"]: r for r in old["runs"]}
@@ -55,7 +55,7 @@ def tests_of(out: str, old: Row) -> list[Row]:
             titles.remove(mine[0])
             found.append(row | {"suite": mine[0][:-len(row["name"]) - 2],
                                 "kind": runs.get(mine[0], {}).get("kind", "")})
-    for title in titles:  # there is no page
+    for title in titles:  # tests that no page lists
         run = runs.get(title, {"part": "", "points": 0, "kind": ""})
         suite, _, name = title.partition(": ")
         found.append({"suite": suite, "name": name, "part": run["part"],
@@ -64,7 +64,7 @@ def tests_of(out: str, old: Row) -> list[Row]:
 
 
 def read_page(out: str) -> list[Row]:
-    """The tests that a student's page lists."""
+    """Returns the tests listed on a student's page."""
     folder = os.path.join(glob.escape(out), "pages")
     for path in sorted(glob.glob(os.path.join(folder, "*.html"))):
         with open(path, encoding="utf-8") as file:
@@ -76,7 +76,7 @@ def read_page(out: str) -> list[Row]:
 
 
 def decided(runs: list[Row], title: str) -> int | None:
-    """The run that decided is the last that did not pass at first."""
+    """Returns the index of the last repetition whose first run failed."""
     failed = [(run["repetition"], i) for i, run in enumerate(runs)
               if run["test"] == title and run["attempt"] == "graded"
               and run["verdict"] != "pass"]
@@ -109,7 +109,7 @@ def student(out: str, old: Row, name: str, tests: list[Row]) -> Row:
 
 
 def build_of(out: str, about: Row) -> tuple[str, str]:
-    """What the compiler said, and why nothing was run, if so."""
+    """Returns the compiler's output, and the reason if no test ran."""
     if about["rejected"] is not None:
         return "", about["rejected"]
     for path in sorted(glob.glob(os.path.join(
@@ -122,8 +122,8 @@ def build_of(out: str, about: Row) -> tuple[str, str]:
 
 
 def names_in_runs(out: str) -> set[str]:
-    """All students with a recorded run. That release dropped the results of
-    all students but those of its last call, and kept their overrides."""
+    """Returns all students with a recorded run. The first release kept only
+    the last invocation's results, but everyone's overrides."""
     found = set()
     folder = os.path.join(glob.escape(out), "runs")
     for path in glob.glob(os.path.join(folder, "??", "*.json")):

@@ -1,11 +1,11 @@
 """Announces each grade that differs from the last one shown, with the cause.
 
-    DIR/shown.json    the last grades, what they came from, and the exports
-                      that were written before they changed
+    DIR/shown.json    the last grades shown, their inputs, and the exports
+                      that are out of date
         changes.log   a line for each grade and each change
 
-The log is written first and shown.json last. An interrupted call may announce
-a change twice, but cannot lose it.
+The log is written first and shown.json last. An interrupted command may
+announce a change twice, but cannot lose it.
 """
 import dataclasses
 import json
@@ -30,8 +30,8 @@ UPGRADED = "corrected rules of this release, or edits since the last report"
 
 @dataclasses.dataclass
 class Shown:
-    """facts: what the points came from, in words; none from earlier
-    releases."""
+    """A grade as last shown. facts: its inputs, as text; empty for grades from
+    earlier releases."""
     name: str
     points: str
     most: str = ""
@@ -69,7 +69,7 @@ def save(out: str, state: State) -> None:
 
 def in_words(parts: dict[str, float | None], manual: list[str],
              total: float | None) -> str:
-    """While manual points are missing, those of the tests are the grade."""
+    """Formats a total; while manual points are missing, the tests' points."""
     tests = total_of([got for part, got in parts.items()
                       if part not in manual])
     if total is None and tests is not None and None in parts.values():
@@ -113,8 +113,8 @@ def of_book(book: Book) -> dict[str, Shown]:
 
 
 def last_shown(book: Book) -> State:
-    """Earlier releases have their last grades in results.json. There, a team's
-    submission with the newest date counted."""
+    """Loads the grades last shown. Earlier releases kept them only in
+    results.json, and counted a team's submission with the newest date."""
     if os.path.exists(f"{book.out}/{FILE}"):
         return load(book.out)
     try:
@@ -144,7 +144,7 @@ def last_shown(book: Book) -> State:
 
 
 def sentence(old: Shown, new: Shown) -> str:
-    """"": the grade is the same."""
+    """Describes a grade's change and its causes; "" if it is unchanged."""
     other_most = bool(old.most and new.most and old.most != new.most)
     if old.points == new.points and not other_most:
         return ""
@@ -164,8 +164,8 @@ def sentence(old: Shown, new: Shown) -> str:
 
 def compare(old: dict[str, Shown],
             new: dict[str, Shown]) -> tuple[list[str], list[str]]:
-    """The changed grades and the first ones, in words. A stranger whom a class
-    list now names is recognized by the attempt."""
+    """Describes the changed grades and the new ones. A stranger who is now in
+    the class list is recognized by the attempt."""
     gone = {uid: one for uid, one in old.items() if uid not in new}
     strangers: dict[str, list[str]] = {}
     for uid, one in gone.items():
@@ -195,7 +195,7 @@ def log(out: str, lines: list[str]) -> None:
 
 def announce(out: str, grades: dict[str, Shown], prefix: str,
              exporting: str = "") -> None:
-    """exporting: the kind of export that is written from these grades."""
+    """exporting: the kind of export being written from these grades."""
     with grading_dir.writing(out):
         state = load(out)
         changed, first = compare(state.grades, grades)

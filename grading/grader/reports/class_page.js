@@ -1,4 +1,4 @@
-// Sorts a table by the column whose heading is clicked; again: the other way.
+// Sorts a table by the clicked column; a second click reverses the order.
 for (const table of document.querySelectorAll("table.sortable")) {
   table.querySelectorAll("th").forEach((th, column) => {
     const button = document.createElement("button");

@@ -43,7 +43,7 @@ def arithmetic(book: Book, grade: Grade) -> list[str]:
 
 
 def lines(book: Book, grade: Grade, team: list[Grade]) -> list[str]:
-    """team: all who read it. They see only the attempts that they share."""
+    """team: the readers, who see only the attempts that they all share."""
     found = [f"due {datetimes.said(grade.due)}" + " (extended)" *
              (grade.due != book.rules.due)] if grade.due else []
     found += [attempt(book, grade, rated) for rated in grade.attempts
@@ -56,7 +56,7 @@ def lines(book: Book, grade: Grade, team: list[Grade]) -> list[str]:
 
 
 def decision(one: Decision) -> str:
-    """For the instructor: it may name a hidden test."""
+    """Formats a decision for the instructor; it may name a hidden test."""
     if one.kind == "manual":
         said = ", ".join([*(f"{item} {number(got)}" for item, got in
                             one.value.points.items()), one.value.comment])

@@ -15,26 +15,26 @@ from grading.grader.scoring.class_scores import FILES
 from grading.grader.scoring.grades import EXTENDED
 from grading.grader.scoring.points import Score, number
 
-# What a spreadsheet takes for the beginning of a formula or a number; Excel
-# for Asian languages reads the wide forms as well.
+# Characters that start a formula or number in a spreadsheet. Excel for Asian
+# languages also accepts their full-width forms.
 RISKY = tuple("=+-@\t\uff1d\uff0b\uff0d\uff20")
 BOM = "\ufeff"
 
 
 def cell(text: object) -> str:
-    """Text that stays text in a spreadsheet."""
+    """Escapes text so that a spreadsheet does not evaluate it."""
     line = clean(text).replace("\n", " ")
     return "'" + line if line.lstrip(" ").startswith(RISKY) else line
 
 
 def parts_of(scored: list[Scored]) -> dict[str, str]:
-    """The parts and manual items, with their titles."""
+    """Maps the parts and manual items to their column titles."""
     return {p: score.label(p) for _, score in scored for p in score.parts}
 
 
 def most_of(scored: list[Scored], part: str | None = None) -> float | None:
-    """The most points there are for a part, or for all; None if submissions
-    were graded with tests that differ in it."""
+    """Returns the maximum for a part, or for the lab; None if it differs
+    between submissions."""
     found = {s.most if part is None else s.most_parts.get(part, 0)
              for _, s in scored}
     return found.pop() if len(found) == 1 else None
@@ -45,11 +45,10 @@ def column(title: str, most: float | None) -> str:
 
 
 def gradebook(whole: Book) -> bytes:
-    """Columns keep their names from release to release; the note is last.
-    Each member of a team has a row. Students who have handed in nothing come
-    after the others. A byte order mark makes Excel read accents right. Without
-    accents there is none, since many programs would take it for a part of the
-    first name."""
+    """Returns the CSV file. Column names are stable across releases, and the
+    note is last. Each team member has a row; students without work come last.
+    Excel needs a byte order mark to read accents. An ASCII file gets none,
+    since many programs would read it as part of the first title."""
     scored, parts = whole.scored, parts_of(whole.scored)
     rows = []
     rows.append(["submission"] + [cell(column(title, most_of(scored, p)))
@@ -96,15 +95,15 @@ def as_csv(rows: list[list[str]]) -> bytes:
 # --- terminal ----------------------------------------------------------------
 
 def own_notes(result: Result, score: Score) -> list[str]:
-    """For a table that names identical submissions as groups."""
+    """Omits the notes on identical work, which the table shows as groups."""
     return [note for note in points.notes(result, score)
             if note not in copies.notes(result)]
 
 
 def table(scored: list[Scored], said: list[str]) -> str:
-    """said: what there is to say of the class."""
+    """said: remarks about the class, printed below the table."""
     parts, most = parts_of(scored), most_of(scored)
-    percent = most != 100  # or the column says the same again
+    percent = most != 100  # otherwise the column would repeat the total
     rows = []
     for result, score in scored:
         values = [score.parts.get(p) for p in parts] + [score.total] + \
@@ -130,8 +129,8 @@ def table(scored: list[Scored], said: list[str]) -> str:
 
 
 def misnamed(out: str) -> list[str]:
-    """Windows hides the end of late.csv.txt, and a spreadsheet saves
-    late.xlsx: a sentence for each, unless late.csv is there."""
+    """Warns of files like late.csv.txt (Windows hides the suffix) or
+    late.xlsx, unless late.csv itself exists."""
     names = os.listdir(out) if os.path.isdir(out) else []
     found = [(name, file) for name in sorted(names) for file in FILES
              if file not in names and re.fullmatch(
@@ -146,7 +145,7 @@ def listing(*rows: tuple[str, list[str]]) -> list[str]:
 
 
 def said(whole: Book) -> list[str]:
-    """What there is to tell of the class, for a terminal."""
+    """Returns the remarks about the class, for the terminal."""
     passed_over = {rated.attempt.label: rated.barred
                    for grade in whole.grades.values() if grade.counted
                    for rated in grade.attempts[
@@ -172,7 +171,7 @@ def said(whole: Book) -> list[str]:
 
 
 def said_of(whole: Book) -> list[str]:
-    """What the class list tells of this lab."""
+    """Returns the remarks that result from the class list."""
     people, grades = whole.people, whole.grades.values()
     lines = [clean(remark) for remark in people.remarks]
     if not whole.fits:

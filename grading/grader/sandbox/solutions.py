@@ -9,7 +9,7 @@ from pathlib import Path
 
 from handout.labs import LABS, TOP
 
-# Below a prefix. The libraries have lab 2's session table.
+# Relative to an install prefix. The libraries contain lab 2's session table.
 ARCHIVE = "share/course/tree.tar.gz"
 BUILT = ("bin/lab[1-9]", "bin/lab[1-9][0-9]", "lib/libcourse*.a",
          *(f"bin/{lab.build['program']}" for lab in LABS.values()
@@ -19,7 +19,7 @@ private: list[str] = [TOP]  # directories; a command adds those that it uses
 
 @functools.cache
 def installed() -> list[Path]:
-    """Also the files that course-grade names, for unusual directories."""
+    """Returns the installed solutions, and any paths listed in GRADE_HIDE."""
     archives = [path for depth in ("", "*/", "local/*/")
                 for path in Path("/usr").glob(depth + ARCHIVE)]
     return [*archives, *map(Path, os.environ.get("GRADE_HIDE", "").split()),

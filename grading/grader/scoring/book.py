@@ -26,18 +26,18 @@ STRANGERS = "a submission matches no student: see who.csv"
 
 
 class Remark(typing.NamedTuple):
-    """What a person should know of some submissions."""
+    """A remark for the instructor about some submissions."""
     what: str
     whose: list[Result]
-    times: bool = False  # are shown as well, as they were written
+    times: bool = False  # also show their upload times, unparsed
 
 
 @dataclasses.dataclass
 class Book:
-    """waiting: what was handed in and not graded yet; wrong: an error for each
-    line of the instructor's files that is about nothing; grades: by uid;
-    scored: the attempts that count; members: by the name of such an attempt,
-    the grades that come from it; replaced: the other attempts."""
+    """waiting: work not graded yet; wrong: an error for each line of the
+    instructor's files that matches nothing; grades: by uid; scored: the
+    attempts that count; members: each such attempt's grades, by its name;
+    replaced: the other attempts."""
     lab: str
     people: Roster
     rules: Rules
@@ -54,14 +54,14 @@ class Book:
     replaced: list[Attempt] = dataclasses.field(default_factory=list)
     strangers: list[Result] = dataclasses.field(default_factory=list)
     unclear: list[Result] = dataclasses.field(default_factory=list)
-    # By uid, other grades that an export has found in the course system.
+    # By uid, conflicting grades that an export found in the course system.
     entered: dict[str, str] = dataclasses.field(default_factory=dict)
-    fits: bool = True  # some submission names someone of the list
+    fits: bool = True  # some submission matches the class list
     reveal: str = term_settings.REVEAL[0]
 
     def unknown_work(self, attempts: list[Attempt],
                      waiting: list[list[Person]]) -> dict[str, str]:
-        """By uid, why a student may have work that has no grade yet."""
+        """Says, by uid, why a student may have work that has no grade yet."""
         people = self.people
         foreign = [one.result for one in attempts if people.sheet and
                    one.owners[0] not in people.people]
@@ -77,12 +77,12 @@ class Book:
                         for one in people.members(some)}
 
     def is_pending(self, why: str) -> bool:
-        """Whether a student with this doubt may well have work."""
+        """Whether this doubt means that the student probably has work."""
         return why in (WAITING, UNCLEAR, GROUPS, EXTENDED) or \
             why == STRANGERS and not self.fits
 
     def fill(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
-        """Leaves out students who have dropped, and have no grade here."""
+        """Stores the grades, omitting dropped students who have no work."""
         self.grades = {uid: grade for uid, grade in grades.items()
                        if grade.counted or uid in self.people.listed or
                        grade.excused or grade.doubt == WAITING}
@@ -96,7 +96,7 @@ class Book:
         for attempt, some in counting.items():
             result, rated = attempt.result, some[0].counted
             assert some[0].score is not None and rated is not None
-            if result.name in self.members:  # another person's has this name
+            if result.name in self.members:  # another student's attempt has it
                 result.name = attempt.label
             if rated.like:
                 like = rated.like.result
@@ -142,12 +142,12 @@ class Book:
         return found
 
     def for_student(self, result: Result) -> Result:
-        """All of a result that its student may see."""
+        """Returns the full result, masked for the student to see."""
         return hidden_tests.masked(complete(result), self.reveal)
 
     def export(self, place: str, suffix: str, document: typing.Callable[
             [Result, Score], bytes]) -> list[str]:
-        """Writes a file for each student: their paths."""
+        """Writes a file for each student, and returns the paths."""
         paths = [f"{place}/{r.name}{suffix}" for r, _ in self.scored]
         for path, (result, score) in zip(paths, self.scored):
             write_whole(path, document(
@@ -157,7 +157,7 @@ class Book:
 
     @property
     def unknown(self) -> list[Remark]:
-        """Of which submissions it is not known how late they are."""
+        """Lists the submissions whose lateness is unknown."""
         open_ = [r for r, _ in self.scored if self.rated(r).days is None]
         found = [
             Remark("late by unknown days: add \"days\" to late.csv",
@@ -172,7 +172,7 @@ class Book:
 
     @property
     def unchecked(self) -> dict[str, list[Result]]:
-        """Why a check was left out -> of which submissions."""
+        """Maps each reason for a skipped check to its submissions."""
         found: dict[str, list[Result]] = {}
         for result, _ in self.scored:
             for why in result.unchecked:
@@ -181,7 +181,7 @@ class Book:
 
     @property
     def isolation(self) -> dict[str, list[Result]]:
-        """How runs were isolated, the weakest first -> whose runs."""
+        """Maps each sandbox level, weakest first, to its submissions."""
         found = {words: [r for r, _ in self.scored if r.sandbox == words]
                  for words in LEVELS.values()}
         return {words: whose for words, whose in found.items() if whose}

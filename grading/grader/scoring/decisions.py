@@ -1,7 +1,7 @@
 """Finds the people whom each line of the instructor's files is about.
 
-A line may name a person, a team, or any attempt of theirs. It never belongs to
-that attempt: it applies to the work that counts for these people.
+A line may name a person, a team, or any attempt of theirs. In each case it
+applies to whichever attempt counts for those people.
 """
 import collections
 
@@ -46,7 +46,7 @@ class Reader:
 
     def whom(self, where: str, text: str, what: str,
              remedy: str = "") -> tuple[str, ...]:
-        """The uids of the person or people who are called so."""
+        """Resolves the name of a person, team or attempt to uids."""
         called, person = self.called(text), self.people.named(text)
         found = {tuple(sorted(one.owners)): one for one in called}
         if len(found) == 1 and not (person and person.uid in min(found)):
@@ -85,8 +85,8 @@ class Reader:
                     if kind == "attempt" else value.value
             self.decisions.append(Decision(kind, people, where, value))
         except Bad as bad:
-            # Format version 1 has only the last call's results. Overrides of
-            # students who were graded earlier are valid, too.
+            # Format version 1 has only the last invocation's results.
+            # Overrides for students graded earlier are valid, too.
             if kind != "override" or self.book.deadline or \
                     student in self.labels or \
                     student not in results_v1.names_in_runs(self.book.out):
@@ -119,8 +119,8 @@ class Reader:
         return manual
 
     def absent(self, unknown: dict[str, str]) -> list[Attempt]:
-        """An empty attempt for each student or team that has handed in
-        nothing, but has manual points or a total that is set."""
+        """Creates an empty attempt for each student or team that handed in
+        nothing, but has manual points or an overridden total."""
         working = {uid for one in self.known
                    for uid in (*one.members, *one.owners)}
         found: dict[str, Attempt] = {}

@@ -27,21 +27,21 @@ MANUAL_DIFFERS = "manual.csv gives the members of the team different points"
 
 @dataclasses.dataclass(eq=False)
 class Attempt:
-    """owners, members: the uids of those who handed it in, and of these and
-    their teams. time: when, by the course system."""
+    """owners: the uids of the submitters; members: the owners and their
+    teammates; time: the course system's upload time."""
     result: Result
     label: str
     owners: list[str]
     members: list[str]
     time: datetime.datetime | None = None
-    by_hand: bool = False  # no course system has said anything about it
-    is_empty: bool = False  # it only carries points that were given by hand
+    by_hand: bool = False  # it did not come from a course system
+    is_empty: bool = False  # no work; it only carries manual points
 
 
 class Decision(typing.NamedTuple):
-    """A line of one of the instructor's files. kind and value: "due", the end
-    of an extension; "days", how late; "attempt", the label of the one that
-    counts; "override" and "excuse", a Line; "manual", a manual_items.Entry."""
+    """A line of an instructor's file. The value for each kind: "due", an
+    extension's end; "days", the days late; "attempt", the label of the attempt
+    that counts; "override" and "excuse", a Line; "manual", an Entry."""
     kind: str
     people: tuple[str, ...] | None  # uids; None: the whole class
     where: str
@@ -50,9 +50,9 @@ class Decision(typing.NamedTuple):
 
 @dataclasses.dataclass
 class Deadline:
-    """spent: the free days that each person has used before; unsure: those
-    who may have used more; unknown: why a person's work may be missing here;
-    teams: each person's, with that person; source: the file of the rules."""
+    """spent: each person's free days used earlier; unsure: people who may have
+    used more; unknown: why a person's work may be missing; teams: each
+    person's whole team; source: the file that has the late rules."""
     people: dict[str, Person]
     teams: dict[str, list[str]]
     attempts: list[Attempt]
@@ -68,15 +68,15 @@ class Deadline:
 
 @dataclasses.dataclass
 class Rated:
-    """An attempt with its lateness. days: None if unknown; free: those that
-    cost nothing; barred: why it can earn no points; like: the attempt whose
-    time it has, if it was graded by hand."""
+    """An attempt with its lateness. days: days late, None if unknown; free:
+    free days spent; barred: why it can earn no points; like: if it was graded
+    by hand, the attempt whose time it inherits."""
     attempt: Attempt
     due: datetime.datetime | None
     days: int | None
     left: int  # free days, before this deadline
     free: int = 0
-    percent: float = 0  # that it loses
+    percent: float = 0  # the late penalty
     barred: str = ""
     like: Attempt | None = None
 
@@ -90,8 +90,8 @@ class Rated:
 
 @dataclasses.dataclass
 class Grade:
-    """attempts: the oldest first. why: the rule that chose the one that
-    counts. doubt: why the grade must not be exported yet. spent: free days."""
+    """attempts: oldest first; why: the rule that chose `counted`; doubt: why
+    the grade must not be exported yet; spent: free days used."""
     person: Person
     attempts: list[Rated] = dataclasses.field(default_factory=list)
     counted: Rated | None = None
@@ -121,9 +121,9 @@ Order = dict[Attempt, tuple[float, ...]]
 
 
 def ranks(attempts: list[Attempt]) -> Order:
-    """What a later attempt has more of: the course system's time or number.
-    One without these follows the attempt with the same files, or else all that
-    were graded before it."""
+    """Returns each attempt's sort key: the course system's time or number. An
+    attempt with neither follows the attempt with the same files, or else all
+    attempts graded before it."""
     known = [a for a in attempts if a.time or a.result.upload]
     timed = all(a.time for a in known)
     found: Order = {a: (0 if timed else a.result.upload,
@@ -150,7 +150,7 @@ class Grader:
                 self.about[uid].append(at)
 
     def decisions(self, people: Iterable[str], *kinds: str) -> list[Decision]:
-        """About any of these people, in the order of their files."""
+        """Returns the decisions about any of these people, in file order."""
         found = [self.deadline.decisions[at] for at in sorted({
             at for uid in (*people, None) for at in self.about.get(uid, ())})]
         return [each for each in found if not kinds or each.kind in kinds]
@@ -163,7 +163,7 @@ class Grader:
 
     def rate(self, attempt: Attempt, is_last: bool,
              like: Rated | None = None) -> Rated:
-        """is_last: a line with `days` is about it, even if it has a time."""
+        """is_last: a `days` line applies, even if the attempt has a time."""
         due, result = self.due(attempt.members), attempt.result
         days = like.days if like else \
             self.rules.days_late(due, attempt.time) if due and attempt.time \
@@ -188,8 +188,8 @@ class Grader:
 
     def rate_all(self, attempts: list[Attempt], picked: Attempt | None) \
             -> list[Rated]:
-        """attempts: the oldest first. One that was graded by hand has the time
-        of the same files, or else of the attempt that it replaces."""
+        """attempts: oldest first. An attempt graded by hand inherits the time
+        of one with the same files, or else of the one that it replaces."""
         sources = {one: [a for a in attempts if not a.by_hand and (
             a.result.hash == one.result.hash or
             a.result.seen[0] <= one.result.seen[1])]
@@ -235,15 +235,14 @@ class Grader:
             self.without_work(grade)
 
     def is_unknown(self, rated: Rated) -> bool:
-        """Whether the course system hints at a penalty that is not known."""
+        """Whether the course system suggests a penalty of unknown size."""
         result = (rated.like or rated.attempt).result
         return rated.days is None and self.rules.charge and \
             bool(result.late or result.uploaded)
 
     def apply(self, rated: Rated, people: list[str]) -> tuple[Applied, str]:
-        """The decisions about the people for whom an attempt counts, and a
-        doubt if they disagree. A line that repeats a teammate's counts once.
-        """
+        """Applies the overrides and manual points of `people`; also returns a
+        doubt if they conflict. A line repeating a teammate's counts once."""
         applied, result, doubt = Applied(), rated.attempt.result, ""
         first: dict[object, tuple[str, ...] | None] = {}
         for kind, whom, where, value in sorted(
@@ -279,7 +278,7 @@ class Grader:
                      source, "")] * bool(rated.days)
 
     def score(self, grades: list[Grade]) -> None:
-        """For the people whose grades come from one attempt."""
+        """Scores the people whose grades come from the same attempt."""
         rated = grades[0].counted
         assert rated is not None
         people = [grade.person.uid for grade in grades]
@@ -319,15 +318,15 @@ class Grader:
 
 
 def worth(rated: Rated) -> tuple[float, int]:
-    """The tests' points after the penalty; then fewer free days are better. An
-    attempt that is not judged in full may be the best."""
+    """Ranks by test points after the penalty, then by fewer free days. An
+    attempt that is not fully judged ranks first, since it may be the best."""
     total = points.score(rated.attempt.result).total
     return (float("inf") if total is None else
             round(total * (100 - rated.percent), 6), -rated.free)
 
 
 def grade(deadline: Deadline) -> tuple[dict[str, Grade], list[str]]:
-    """The grades by uid, and an error for each decision that fits no test."""
+    """Returns grades by uid, and errors for decisions that fit no test."""
     grader = Grader(deadline)
     grades = {uid: Grade(one) for uid, one in deadline.people.items()}
     mine: dict[str, list[Attempt]] = collections.defaultdict(list)

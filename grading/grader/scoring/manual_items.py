@@ -3,8 +3,8 @@
     student,style (10),oral exam (20),comment
     ann,8,17,clear names
 
-In a term, course.toml has the items and their maximums. An empty cell is not
-0: the student's total stays unknown.
+In a term, course.toml defines the items and their maximums. An empty cell does
+not mean 0: the student's total stays unknown.
 """
 import dataclasses
 import os
@@ -30,7 +30,7 @@ class Entry:
 
 def item_of(path: str, title: str, deadline: Deadline | None) \
         -> tuple[str, float]:
-    """The item of a column, and its maximum."""
+    """Returns a column's item and its maximum."""
     match = TITLE.fullmatch(title)
     assert match is not None
     most = float(match[2].replace(",", ".")) if match[2] else None
@@ -56,7 +56,7 @@ def points_of(where: str, item: str, text: str, most: float) -> float:
 
 def read(out: str, deadline: Deadline | None) \
         -> tuple[dict[str, float], list[Entry]]:
-    """The maximum of each item, and the file's rows."""
+    """Returns each item's maximum, and the file's rows."""
     path = os.path.join(out, FILE)
     most = dict(deadline.manual) if deadline else {}
     entries = []

@@ -23,7 +23,7 @@ from handout import assignments
 
 
 def term_of(args: Namespace) -> Term | None:
-    """That of --term, of --out, or of the working directory."""
+    """Finds the term from --term, --out or the working directory."""
     term = term_settings.around(args.term or getattr(args, "out", "") or ".")
     if term is None and (args.term or args.action == "term"):
         raise Bad(f"there is no {FILE} in {args.term or 'this directory'}: "
@@ -36,7 +36,7 @@ def term_of(args: Namespace) -> Term | None:
 
 
 def check_readable(path: str, depth: int) -> None:
-    """Raises for a directory that glob() and exists() would take for empty."""
+    """Raises for an unreadable directory, which glob() treats as empty."""
     with contextlib.suppress(FileNotFoundError), os.scandir(f"{path}/.") as it:
         for entry in it:
             if depth and entry.is_dir():
@@ -68,7 +68,7 @@ def check_files(term: Term) -> None:
 
 @contextlib.contextmanager
 def locked(term: Term, name: str) -> Iterator[None]:
-    """A lab's edition changes only while none of its deadlines is graded."""
+    """Locks the lab's deadlines, so that no edition changes mid-grading."""
     with contextlib.ExitStack() as locks:
         for each in term.deadlines_of(term.lab(name)):
             locks.enter_context(grading_dir.lock(each.out))
@@ -78,7 +78,7 @@ def locked(term: Term, name: str) -> Iterator[None]:
 # --- grade term ... ----------------------------------------------------------
 
 def copy_settings(old: str, top: Path) -> None:
-    """The settings and tests of an earlier term: no student, and no grade."""
+    """Copies an earlier term's settings and tests, but no grades."""
     source = Path(old).resolve()
     if not (source / FILE).is_file():
         raise Bad(f"--from {old}: there is no {FILE} in it")
@@ -88,7 +88,7 @@ def copy_settings(old: str, top: Path) -> None:
         *(path for kind in editions.KINDS
           for path in (source / kind).rglob("[!.]*.[ch]")), source / FILE)}
     make_private(top)
-    for path, data in files.items():  # the settings last: they make it a term
+    for path, data in files.items():  # course.toml last: it marks a term
         write_whole(str(top / path), data)
     print(f"change the name and the dates in {top / FILE}, then run in that "
           f"directory: {COMMAND} term check")
@@ -140,7 +140,7 @@ def describe(term: Term, edition: Edition) -> None:
 
 
 def conclude(term: Term) -> None:
-    """Names the grades that have changed, and what students see outdated."""
+    """Announces changed grades, and published files that are out of date."""
     grades.refresh(term)
     terminal.say(*(f"{path} is out of date: run {COMMAND} term {words}"
                    for path, words in publish.stale(term)))
@@ -192,7 +192,7 @@ def tests(term: Term, args: Namespace, name: str, file: str = "") -> int:
 
 
 def hand_out(term: Term, edition: Edition) -> None:
-    """The record comes first: no handout exists without it."""
+    """Saves the edition before its handout, so no handout lacks a record."""
     known = editions.history(term, edition.name)
     packed = publish.handout(term, edition,
                              len(known) + ([edition] != known[-1:]))
@@ -260,7 +260,7 @@ def site(term: Term, args: Namespace) -> int:
     return 0
 
 
-# The function, its words, and which of OPTIONS it takes.
+# Each action's function, its arguments, and the OPTIONS that it accepts.
 ACTIONS: dict[str, tuple[Callable[..., int], str, str]] = {
     "new": (new, "DIR", "from"), "check": (check, "", ""),
     "tests": (tests, "LAB [FILE]", ""), "handout": (handout, "LAB", "upgrade"),

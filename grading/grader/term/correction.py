@@ -1,6 +1,6 @@
 """Grades a deadline's stored submissions again, with a new edition.
 
-Each result names its edition, so an interrupted correction goes on with the
+Each result names its edition, so an interrupted correction resumes with the
 results that still have an old one.
 """
 import argparse
@@ -22,7 +22,7 @@ from grading.support import workbench
 
 
 class Stored(Submission):
-    """A submission as its result has it; the download is not needed."""
+    """A submission rebuilt from its stored result, without the download."""
 
     def __init__(self, result: Result, lab: Lab) -> None:
         for field in ("name", "path", "student", "id", "date", "uploaded",
@@ -44,15 +44,15 @@ def outdated(deadline: Deadline, edition: Edition) -> list[Result]:
 
 
 def maximum(result: Result, line: overrides.Line) -> float:
-    """Of the tests that an override sets."""
+    """Returns the maximum points of the tests that an override covers."""
     return sum(test.points for test in result.tests if overrides.plain(
         line.test) in map(overrides.plain, ("", f"part {test.part}",
                                             *overrides.names_of_test(test))))
 
 
 def check_overrides(term: Term, edition: Edition) -> list[str]:
-    """Raises Bad if one does not fit the new edition. Returns a sentence for
-    each that sets points whose maximum changes."""
+    """Raises Bad if an override does not fit the new edition. Returns a
+    warning for each override whose maximum changes."""
     said = {}
     for each in term.deadlines_of(term.lab(edition.name)):
         parts = publish.parts_of(each, edition)
@@ -77,7 +77,7 @@ def check_overrides(term: Term, edition: Edition) -> list[str]:
 
 
 def rehearsal(out: str) -> str:
-    """A copy of a grading directory that shares its runs."""
+    """Copies a grading directory for a dry run; the copy shares its runs."""
     copy = f"{out}/dry-run"
     workbench.remove(copy)
     workbench.copy(out, copy, [
@@ -92,8 +92,8 @@ def rehearsal(out: str) -> str:
 
 def chosen(term: Term, edition: Edition,
            args: argparse.Namespace) -> dict[str, set[str]]:
-    """The submissions that --memory and --search name, if these are given. A
-    name need not occur at each of the lab's deadlines."""
+    """Returns the submissions that --memory and --search select, if given. A
+    name need not occur in every deadline of the lab."""
     given = {check: getattr(args, check) for check in CHECKS
              if getattr(args, check) is not None}
     if not given:
@@ -109,8 +109,8 @@ def chosen(term: Term, edition: Edition,
 
 def regrade(deadline: Deadline, edition: Edition, args: argparse.Namespace,
             whom: dict[str, set[str]]) -> int:
-    """The exit status. A check that is not in `whom` goes to the submissions
-    that had it."""
+    """Returns the exit status. A check that is not in `whom` runs on the
+    submissions that had it before."""
     old = outdated(deadline, edition)
     if not old:
         return 0

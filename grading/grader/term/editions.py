@@ -49,12 +49,12 @@ class Edition:
     parts: list[str] = dataclasses.field(default_factory=list)
     tests: list[scheme.Row] = dataclasses.field(default_factory=list)
     points: dict[str, int] = dataclasses.field(default_factory=dict)
-    told: str = ""  # the dates and rules in the assignment's text
+    told: str = ""  # the dates and rules announced in the assignment
     date: str = dataclasses.field(default_factory=record.now, compare=False)
 
     @property
     def release(self) -> str:
-        """Changes with all that stored results depend on."""
+        """A checksum of everything that stored results depend on."""
         return OF_TERM + digest(self.course, self.files, self.points,
                                 self.safety_cap)
 
@@ -66,7 +66,7 @@ class Edition:
 
 
 class TermLab(Lab):
-    """A changed test program does not repeat the runs of the others."""
+    """Versions each test program, so a change reruns only its own tests."""
 
     @functools.cached_property
     def _versions(self) -> dict[str, str]:
@@ -84,7 +84,7 @@ class TermLab(Lab):
 
 
 class Pinned(Releases):
-    """All submissions get one edition, whichever their MANIFEST names."""
+    """Grades all submissions with one edition, whatever a MANIFEST says."""
 
     def __init__(self, lab: Lab) -> None:
         self.here = lab
@@ -131,7 +131,7 @@ def save(term: Term, edition: Edition) -> None:
 
 
 def own_files(term: Term, name: str) -> dict[str, str]:
-    """The instructor's tests of an assignment. A misplaced one is an error."""
+    """Reads the instructor's tests for a lab; refuses a misplaced file."""
     found = {}
     for path in sorted(p for kind in KINDS
                        for p in (term.top / kind).rglob("[!.]*.[ch]")):
@@ -150,7 +150,7 @@ def own_files(term: Term, name: str) -> dict[str, str]:
 
 
 def current(term: Term, lab: Assignment) -> Edition:
-    """The edition that counts. Bad: the term has changed since."""
+    """Returns the latest edition; raises Bad if tests or points changed."""
     known = history(term, lab.name)
     if not known:
         raise Bad(f"lab {lab.name} was not handed out in this term: run "
@@ -176,7 +176,7 @@ def installed() -> str:
 
 
 def sources(term: Term, course: str) -> str:
-    """A directory with the course as it was."""
+    """Returns a directory with the course's sources for this checksum."""
     archive = archive_of(term, course)
 
     def make(target: str) -> None:
@@ -198,7 +198,7 @@ def unchanged(term: Term, edition: Edition) -> Lab:
 
 
 def test_files(lab: Lab) -> dict[str, str]:
-    """The paths of the course's test programs and their helpers, by name."""
+    """Maps the names of the course's test files and helpers to paths."""
     directories = {os.path.dirname(path) for path in lab.tests}
     helpers = [p for p in lab.sources if os.path.dirname(p) in directories and
                p.endswith((".c", ".h")) and not p.endswith("_test.c")]
@@ -206,7 +206,7 @@ def test_files(lab: Lab) -> dict[str, str]:
 
 
 def placed(lab: Lab, edition: Edition, *kinds: str) -> dict[str, bytes]:
-    """The instructor's files, by their paths in the course."""
+    """Returns the instructor's files, by their paths in the course."""
     found, given = {}, test_files(lab)
     for path, text in edition.files.items():
         kind, _, name = path.split("/")
@@ -268,8 +268,8 @@ def list_tests(term: Term, edition: Edition) -> None:
 
 
 def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
-    """The edition that the term's files describe now. It keeps the course's
-    sources of the last one, unless `upgrade`."""
+    """Returns the edition that the term's files describe now. It keeps the
+    previous edition's course sources, unless `upgrade`."""
     last = history(term, lab.name)[-1:]
     new = Edition(lab.name, last[0].course if last and not upgrade
                   else installed(), own_files(term, lab.name), lab.safety_cap)
@@ -282,7 +282,7 @@ def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
 
 
 def check_visible(course: trees.Course, visible: set[str]) -> None:
-    """Students and the grader build these without the hidden helpers."""
+    """Checks that the visible tests build without the hidden helpers."""
     hidden = course.lab.hidden_files
     if all(path.endswith(("_test.c", ".h")) for path in hidden):
         return
@@ -299,8 +299,8 @@ def check_visible(course: trees.Course, visible: set[str]) -> None:
 
 
 def try_on_reference(term: Term, edition: Edition) -> None:
-    """Runs each test that the instructor's files can affect. A wrong one would
-    cost every student its points at once."""
+    """Runs the reference on each test that the instructor's files can affect:
+    a faulty test would cost every student points."""
     plain, lab = unchanged(term, edition), lab_of(term, edition)
     given = TermLab(plain.number, plain.root, log=plain.log)
     same = {program for program in map(suites.program_of, given.tests)

@@ -39,9 +39,8 @@ def books_of(term: Term, ledger: Ledger) -> dict[str, Book]:
 
 
 def refresh(term: Term, done: Deadline | None = None) -> None:
-    """Announces the changed grades of all deadlines but one that is `done`,
-    and writes their reports again. A mistake in the files of one stops no
-    work on another."""
+    """Announces changed grades and rewrites reports, for all deadlines except
+    `done`. An error in one deadline's files does not stop the others."""
     with grading_dir.writing(str(term.top)):
         ledger, errors = Ledger(str(term.top)), {}
         for each in graded([d for d in term.deadlines if d is not done]):
@@ -129,7 +128,7 @@ def explain_all(term: Term, student: str) -> int:
 
 
 def joined(term: Term, listed: str | None) -> Table:
-    """Checks all deadlines, and writes nothing."""
+    """Validates all deadlines and builds the table, without writing."""
     for each in graded(term.deadlines):
         check_corrected(each)
     ledger = Ledger(str(term.top), Given(listed))

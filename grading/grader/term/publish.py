@@ -1,4 +1,4 @@
-"""Makes what students get of a term: handouts, autograders and the site.
+"""Builds a term's files for students: handouts, autograders and the site.
 
 Each is made by the course's usual tool, in a copy of the course with the
 term's visible tests, points and dates. Hidden tests are never in that copy.
@@ -32,7 +32,7 @@ def parts_of(deadline: Deadline, edition: Edition) -> list[str]:
 
 
 def worth(deadline: Deadline, edition: Edition) -> str:
-    """43 (tests 30, hidden tests 3, style 10)"""
+    """Formats the maximum, as "43 (tests 30, hidden tests 3, style 10)"."""
     tests = [t for t in edition.graded
              if t["part"] in parts_of(deadline, edition)]
     hidden = texts.hidden_points(tests)
@@ -45,7 +45,7 @@ def worth(deadline: Deadline, edition: Edition) -> str:
 
 
 def announcement(term: Term, edition: Edition) -> str:
-    """The term's dates and rules, in Markdown."""
+    """Returns the term's dates and rules, in Markdown."""
     rows = [f"| lab {each.name} | {', '.join(parts_of(each, edition))} | "
             f"{datetimes.said(each.due)} | {cell(worth(each, edition))} |"
             for each in term.deadlines_of(term.labs[edition.name])]
@@ -59,7 +59,7 @@ def announcement(term: Term, edition: Edition) -> str:
 
 
 def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
-    """The assignment's text, by its path."""
+    """Returns {path: text} for the assignment, with the term's rules."""
     lab = editions.unchanged(term, edition)
     path = os.path.normpath(f"{lab.folder}/{lab.log}/{tree.ASSIGNMENT}")
     rows = [{**test, "name": cell(test["name"])} for test in edition.graded]
@@ -77,10 +77,10 @@ def c_string(text: str) -> str:
 
 
 def changes(term: Term, edition: Edition, parts: Sequence[str]) -> bytes:
-    """term.def, for `make test`. Tests of other parts are dropped."""
+    """Generates term.def for `make test`, dropping tests outside `parts`."""
     kept = {test["part"] for test in edition.tests if test["part"] in parts
             and edition.points[test["title"]] != scheme.DROPPED}
-    # By the part's name, since its small worlds are not in `edition.tests`.
+    # Drops whole parts by name: their small worlds are not in `edition.tests`.
     lines = [f'{{"", {c_string(part)}, DROPPED}},'
              for part in edition.parts if part not in kept]
     for test in (t for t in edition.tests if not t["hidden"]):
@@ -131,7 +131,7 @@ def cut(term: Term, edition: Edition, parts: Sequence[str], command: list[str],
 
 
 def handout(term: Term, edition: Edition, number: int) -> bytes:
-    """number: of the edition, by which `make update` refuses an older one."""
+    """number: the edition's number; `make update` refuses a lower one."""
     return cut(term, edition, edition.parts, ["handout/cut"],
                f"handout/lab{edition.name}.tar.gz", TERM_EDITION=str(number))
 
@@ -160,8 +160,8 @@ def site(term: Term, handed_out: list[Edition]) -> Path:
 # --- what is out of date -----------------------------------------------------
 
 def products(term: Term) -> dict[str, tuple[Path, str]]:
-    """By the words that make it after `term`: its path, and a checksum of what
-    it would show now."""
+    """Maps each publishing command (the words after `term`) to its output path
+    and a checksum of its current inputs."""
     shown = {name: [last.release, announcement(term, last)]
              for name in term.labs
              for last in editions.history(term, name)[-1:]}
@@ -178,7 +178,7 @@ def note(term: Term, words: str) -> None:
 
 
 def stale(term: Term) -> list[tuple[Path, str]]:
-    """Earlier releases noted nothing, so what they made counts as stale."""
+    """Lists outdated products, including all from earlier releases."""
     notes = {path.name: path.read_text("ascii", "replace")
              for path in term.top.glob("record/published/*")}
     return [(path, words) for words, (path, now) in products(term).items()

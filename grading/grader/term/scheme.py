@@ -6,12 +6,12 @@ from grading.grader.formats.term_settings import (
 from grading.grader.scoring import overrides, renamed_tests
 
 Row = dict[str, Any]  # the fields of a runs.Test
-DROPPED = -1  # in the place of points; as in grading/harness/check/term.c
+DROPPED = -1  # a points value, as in grading/harness/check/term.c
 
 
 def shares(total: int, weights: list[int]) -> list[int]:
-    """Whole numbers from 1 on that add up to `total`, in proportion to the
-    weights (Sainte-Lague's method)."""
+    """Splits `total` into positive integers in proportion to the weights
+    (Sainte-Lague's method)."""
     found = [1] * len(weights)
     for _ in range(total - len(weights)):
         found[max(range(len(weights)),
@@ -21,7 +21,7 @@ def shares(total: int, weights: list[int]) -> list[int]:
 
 def title_of(table: Section, key: str, name: str, tests: list[Row],
              others: list[str]) -> str:
-    """The test that a setting names. others: further valid names."""
+    """Resolves a test's name to its title. others: more names to suggest."""
     found = overrides.find(name, tests,
                            lambda t: renamed_tests.names(t["title"]))
     if len(found) > 1:
@@ -35,7 +35,7 @@ def title_of(table: Section, key: str, name: str, tests: list[Row],
 
 def check_deadlines(term: Term, lab: Assignment, parts: list[str],
                     graded: set[str]) -> None:
-    """Each part with points is due exactly once."""
+    """Checks that each part with points is due exactly once."""
     due: dict[str, str] = {}
     for each in term.deadlines_of(lab):
         table = Section(term.path, each.key, {})
@@ -55,7 +55,7 @@ def check_deadlines(term: Term, lab: Assignment, parts: list[str],
 
 def points(term: Term, lab: Assignment, tests: list[Row],
            parts: list[str]) -> dict[str, int]:
-    """By title. Bad: the settings do not fit these tests."""
+    """Returns points by title; raises Bad if settings and tests conflict."""
     table = Section(term.path, f"lab.{lab.name}", {})
     given = table.table("points")
     labels = [f"part {part}" for part in parts]

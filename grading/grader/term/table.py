@@ -25,7 +25,7 @@ from grading.grader.scoring.roster import Kept, Roster
 
 @dataclasses.dataclass
 class Row:
-    """grades: by the names of deadlines; weights: of those in the total."""
+    """One student's row. grades, weights: by the name of the deadline."""
     person: Person
     grades: dict[str, Grade]
     weights: dict[str, float]
@@ -43,7 +43,7 @@ def note_on(grade: Grade) -> str:
 class Table:
     def __init__(self, term: Term, ledger: Ledger,
                  books: dict[str, Book]) -> None:
-        """books: of the deadlines that have been graded, by name."""
+        """books: the graded deadlines, by name."""
         self.term, self.ledger, self.books = term, ledger, books
         listed = ledger.lists.get(ledger.home)
         self.roster = Roster(ledger.home, ledger.register, Kept(), listed,
@@ -93,7 +93,7 @@ class Table:
 
     @property
     def open(self) -> list[str]:
-        """The deadlines that the total does not have yet."""
+        """The weighted deadlines that have not been graded yet."""
         return [each.name for each in self.term.deadlines
                 if each.weight and each.name not in self.books]
 
@@ -164,7 +164,7 @@ class Table:
             for uid, row in self.rows.items()}, "total: ", exporting)
 
     def _doubt(self, row: Row) -> str:
-        """Why a total must not be exported."""
+        """Says why a total must not be exported; "" if it may be."""
         for name in row.weights:
             if row.grades[name].doubt:
                 return f"lab {name}: {row.grades[name].doubt}"
@@ -175,7 +175,7 @@ class Table:
         return "" if row.weights else "no deadline counts"
 
     def totals(self) -> Book:
-        """For an export, as if they were a lab of 100 points."""
+        """Presents the totals as a lab of 100 points, for an export."""
         book = Book(TOTAL, self.roster, Rules(), None, str(self.term.top))
         for uid, row in self.rows.items():
             grade = book.grades[uid] = Grade(row.person,

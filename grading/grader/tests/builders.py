@@ -51,8 +51,8 @@ TESTS: list[dict[str, typing.Any]] = [
 
 def a_result(name: str, student: str, id_: str = "", word: str = "fail",
              **more: object) -> Result:
-    """10 of 100 points for the first test, and 90 for the second, which has
-    passed."""
+    """A result with two tests: one of 10 points that ends as `word`, and a
+    passed one of 90."""
     tests = [Test("lab2", "a <Put> | is\x1b kept", "2a", 10, "safety",
                   "It is."),
              Test("lab2", "no, 100% : lost", "2b", 90)]
@@ -97,7 +97,7 @@ def printed(whole: Book, graded: list[judge.Graded] | None = None) -> str:
 
 
 def error_of(call: typing.Callable[..., object], *words: object) -> str:
-    """What a call says is wrong; "": nothing."""
+    """Returns the message of the error that the call raises, or ""."""
     try:
         call(*words)
         return ""
@@ -148,7 +148,7 @@ def read(out: str, name: str) -> str:
 
 
 def book_of(out: str) -> dict[str, dict[str, str]]:
-    """The gradebook's rows, as a program reads them: by names of columns."""
+    """Reads the gradebook's rows by submission, each keyed by title."""
     text = read(out, "gradebook.csv").removeprefix("\ufeff")
     return {row["submission"]: row
             for row in csv.DictReader(io.StringIO(text, newline=""))}

@@ -82,7 +82,7 @@ class StoredTerm(contextlib.ExitStack):
             self.enter_context(mock.patch.object(where, name, new))
 
     def settle(self, late, due=("10-24", "10-31", "11-07"), more=""):
-        """The clocks go back on 1 November. The weights are 1, 2 and 3."""
+        """Writes course.toml, with weights 1 to 3. DST ends on 1 November."""
         self.write("course.toml", (
             'format = 1\nname = "T"\nzone = "America/New_York"\n[late]\n'
             f"{late}\n") + "".join(
@@ -95,7 +95,7 @@ class StoredTerm(contextlib.ExitStack):
         return str(self.top / path)
 
     def download(self, uploads):
-        """Gradescope's, of (number, name, id, time, text); None is no work."""
+        """Writes a Gradescope export from (number, name, id, time, text)."""
         workbench.remove(f"{self.place}/in")
         files = {"submission_metadata.yml": "".join(
             f"submission_{number}:\n  :submitters:\n  - :name: {name}\n"
@@ -108,7 +108,7 @@ class StoredTerm(contextlib.ExitStack):
         return f"{self.place}/in"
 
     def run(self, *words, refused=False):
-        """What the command prints."""
+        """Runs a command, and returns its output or its error message."""
         args = types.SimpleNamespace(**vars(arguments(
             (*words, "--term", str(self.top)))))
         with contextlib.redirect_stdout(io.StringIO()) as said, \
@@ -128,7 +128,7 @@ class StoredTerm(contextlib.ExitStack):
             return list(csv.DictReader(file))
 
     def points(self, deadline):
-        """Of the gradebook, by student: a number, or the note's first word."""
+        """Maps students to gradebook points, or to the note's first word."""
         return {row["student"]: next(
             got for title, got in row.items() if title.startswith("all"))
             or row["note"].split(" ")[0].rstrip(":")

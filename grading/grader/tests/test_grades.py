@@ -1,4 +1,4 @@
-"""Rules of a term that test_random_terms.py plays seldom or never: doubts,
+"""Tests rules that test_random_terms.py rarely or never reaches: doubts,
 identity, other course systems, assistants, and terms of earlier releases."""
 import itertools
 import os
@@ -258,8 +258,8 @@ def test_next_year(term):
 
 @pytest.mark.parametrize("killed", [False, True])
 def test_a_term_of_442a6d0c(scratch, killed, monkeypatch):
-    """Each attempt renames one more file than the last before it is killed.
-    The next class list has no teams, so only the migration can keep them."""
+    """Each try is killed after one more rename than the previous one. The new
+    class list has no teams, so only the migration can keep them."""
     rename = os.rename
     for room in itertools.count() if killed else [-1]:
         workbench.remove(f"{scratch}/term")

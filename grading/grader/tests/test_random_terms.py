@@ -66,7 +66,7 @@ class Model:
         return max(0, (time.astimezone(ZONE).date() - due).days)
 
     def rate(self, deadline, team, left):
-        """The team's attempts in their order, and the days late of each."""
+        """Returns the team's attempts in order, and each one's days late."""
         mine = [u for u in deadline.uploads if u.graded and u.who in team]
         timed = sorted((u for u in mine if u.time), key=lambda u: u.time)
         before = {u.number: [t for t in timed if t.graded < u.graded]
@@ -110,7 +110,7 @@ class Model:
             [0, *deadline.said("days", *team)][-1]
 
     def grade(self, name, who, spent):
-        """The points (None: unknown; "": no work), and the free days spent."""
+        """Returns points (None: unknown; "": no work) and free days spent."""
         deadline = self.deadlines[name]
         team = [p for p in PEOPLE if p == who or deadline.teams.get(who) and
                 deadline.teams.get(p) == deadline.teams[who]]
@@ -218,7 +218,7 @@ class Terms(stateful.RuleBasedStateMachine):
         return self.roster(teams_)
 
     def run(self, *words):
-        """Each command leaves all grades right, and names each change."""
+        """Checks that a command leaves all grades right and names changes."""
         said, grades = self.term.run(*words), self.model.grades()
         for name in {name for name, _ in grades}:
             book = self.term.points(name)
@@ -260,7 +260,7 @@ class Terms(stateful.RuleBasedStateMachine):
     @stateful.rule(name=deadlines, new=uploads, old=st.integers(0, 7),
                    listed=st.booleans(), teams_=lists)
     def grade(self, name, new, old, listed, teams_):
-        """New uploads of any time, and some that were graded before."""
+        """Grades new uploads, and some that were graded before."""
         deadline, step = self.model.deadlines[name], next(self.step)
         some = [u for u in deadline.uploads if u.time and old >> u.number % 3
                 & 1]

@@ -1,5 +1,5 @@
-"""Tests that a check costs points only where the reference passes
-it, and that the instructor learns of the others."""
+"""Tests that a check costs points only if the reference passes it, and that
+the instructor is told about skipped checks."""
 import contextlib
 import glob
 import io
@@ -31,8 +31,8 @@ BOX = SimpleNamespace(level="run", least="none", works=True, about="",
 
 
 class Machine:
-    """Grades a class with builds and runs that are made up: all pass the test,
-    and the check finds bob's bug. fault: what each simulated run reports."""
+    """Grades a class with mocked builds and runs: all pass the test, and the
+    check finds bob's bug. fault: the result of each simulated run."""
 
     def __init__(self, place, check):
         self.place, self.check, self.lab = place, check, Lab("2")
@@ -84,8 +84,8 @@ class Machine:
                 contextlib.redirect_stdout(io.StringIO()))
 
     def grade(self, out, batch=None):
-        """Who loses the test, and whether the instructor is told of a check
-        that was left out."""
+        """Returns the students who lose the test, and whether the instructor
+        is told of a skipped check."""
         out = f"{self.place}/{out}"
         write(out, {"key": b"k" * 16})
         with self.running() as said:
@@ -142,7 +142,7 @@ def test_check(place, check):
 
 
 def test_compilers(place):
-    """With a gcc that fortifies, and one that refuses old C by default."""
+    """Uses a gcc that fortifies, and that rejects old C by default."""
     def tree():
         trees.compiler.cache_clear()
         return trees.kept(f"{place}/kept", "lab", lambda top: None)

@@ -16,7 +16,7 @@ HANDED_OUT = ("09d3807", "ac4519a", "92518070", "442a6d0c")
 
 
 def tests_of(lab: Lab) -> dict[str, bytes]:
-    """The sources of the tests, which have the points."""
+    """Returns the test sources, which define the points."""
     return {path: lab.read(path) for path in lab.tests}
 
 

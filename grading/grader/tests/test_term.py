@@ -91,7 +91,7 @@ def grade_class(lab):
 
 
 def other_entry_points(monkeypatch):
-    """This sbatch runs each job at once, as the only one of its array."""
+    """The fake sbatch runs each job at once, as task 1 of its array."""
     workbench.lay({"sbatch": b"""#!/bin/sh
 for word; do case $word in --output=*) log=${word#*=} ;; esac; done
 echo 7; SLURM_ARRAY_TASK_ID=1 sh -c "$word" >"$log" 2>&1"""}, "../bin")
@@ -131,7 +131,7 @@ def correct():
 
 
 def correct_on_a_full_disk(monkeypatch):
-    """After an upgrade. Each attempt writes a few more files than the last."""
+    """Corrects after an upgrade; each try writes more files than the last."""
     script, sync = runpy.run_path(f"{TOP}/grading/grade"), os.fsync
     edit("course.toml", "= 18", "= 28")
     before = runs()
@@ -158,8 +158,8 @@ def correct_on_a_full_disk(monkeypatch):
 
 
 def unusable_tests(lab):
-    """A helper that the reference fails with, and one that needs a hidden
-    file; then a hidden helper that has a name of Ann's."""
+    """Tries a helper that fails the reference, one that needs a hidden file,
+    and a hidden helper that defines one of Ann's symbols."""
     grade("term", "tests", "1", "count.c")
     edit("tests/1/count.c", "c >= 0x80", "c == 0x7f")
     assert "the reference solution fails" in grade("term", "correct", "1",
