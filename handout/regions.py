@@ -47,11 +47,14 @@ class Piece(NamedTuple):
     labs: range = range(0)      # of a lab: those that it ships with
 
 
-class Bad(Exception):
+class MarkError(Exception):
     """What is wrong where: file:line: sentence."""
 
     def __init__(self, path: str, line: int, text: str) -> None:
         super().__init__(f"{path}:{line}: {text}")
+
+
+Bad = MarkError  # its name in the first release
 
 
 def has_marks(path: str) -> bool:
@@ -66,8 +69,8 @@ def source_text(path: str, root: str = ".") -> str:
     try:
         return data.decode()
     except UnicodeDecodeError as wrong:
-        raise Bad(path, data.count(b"\n", 0, wrong.start) + 1,
-                  "this line is not UTF-8") from None
+        raise MarkError(path, data.count(b"\n", 0, wrong.start) + 1,
+                        "this line is not UTF-8") from None
 
 
 def check_stub(path: str, line: int, part: str, stub: str,
@@ -78,15 +81,15 @@ def check_stub(path: str, line: int, part: str, stub: str,
     if not stub.endswith(";") or '"' in bare or \
             any(bare.count(pair[0]) != bare.count(pair[1])
                 for pair in ("()", "{}", "[]")):
-        raise Bad(path, line, f"the stub `{stub}` is not one statement")
+        raise MarkError(path, line, f"the stub `{stub}` is not one statement")
     if not SAYS_SO.search(stub):
         return
     match = UNSOLVED.fullmatch(stub)
     functions = [m[1] for m in map(FUNCTION.match, before) if m]
     wanted = f"{part} {functions[-1]}" if functions else part
     if match is None or match[2] != wanted:
-        raise Bad(path, line, "the stub does not say "
-                  f'not_implemented("{wanted}");')
+        raise MarkError(path, line, "the stub does not say "
+                        f'not_implemented("{wanted}");')
 
 
 def read_mark(path: str, number: int, line: str, parts: Collection[str],
@@ -96,8 +99,8 @@ def read_mark(path: str, number: int, line: str, parts: Collection[str],
     if match:
         indent, part, stub = match.groups()
         if part not in parts:
-            raise Bad(path, number, f"no part {part} here; there are: "
-                      + (", ".join(parts) or "none"))
+            raise MarkError(path, number, f"no part {part} here; there are: "
+                            + (", ".join(parts) or "none"))
         if stub is not None:
             check_stub(path, number, part, stub, before)
         return "solution", True, {"part": part, "stub": stub, "indent": indent}
@@ -113,7 +116,8 @@ def read_mark(path: str, number: int, line: str, parts: Collection[str],
     if match and (match[1], match[2]) != ("SOLUTION", "BEGIN"):
         return match[1].lower(), match[2] == "BEGIN", {}
     if ANY_MARK.search(line):
-        raise Bad(path, number, f"no mark that makes sense: {line.strip()}")
+        raise MarkError(path, number, "no mark that makes sense: "
+                        f"{line.strip()}")
     return None
 
 
@@ -130,11 +134,11 @@ def parse(path: str, text: str, parts: Collection[str]) -> list[Piece]:
             continue
         kind, begins, more = mark
         if begins and opened:
-            raise Bad(path, i + 1, f"begins in the region of line "
-                      f"{opened[1] + 1}, which has not ended")
+            raise MarkError(path, i + 1, f"begins in the region of line "
+                            f"{opened[1] + 1}, which has not ended")
         if not begins and (not opened or opened[0] != kind or
                            more not in ({}, opened[2])):
-            raise Bad(path, i + 1, "ends what has not begun")
+            raise MarkError(path, i + 1, "ends what has not begun")
         if begins:
             pieces.append(Piece("text", lines[start:i], start + 1))
             start, opened = i, (kind, i, more)
@@ -143,7 +147,7 @@ def parse(path: str, text: str, parts: Collection[str]) -> list[Piece]:
                                 **opened[2]))
             start, opened = i + 1, None
     if opened:
-        raise Bad(path, opened[1] + 1, "begins and does not end")
+        raise MarkError(path, opened[1] + 1, "begins and does not end")
     return pieces + [Piece("text", lines[start:], start + 1)]
 
 
@@ -220,8 +224,8 @@ def render(path: str, pieces: Iterable[Piece], solved: Collection[str],
     text = "".join(lines)
     match = ANY_MARK.search(text)
     if match:
-        raise Bad(path, text.count("\n", 0, match.start()) + 1,
-                  f"is left in what ships: {match.group()}")
+        raise MarkError(path, text.count("\n", 0, match.start()) + 1,
+                        f"is left in what ships: {match.group()}")
     return text
 
 

@@ -132,7 +132,7 @@ def main() -> int:
 def status_of(command: Callable[[], int]) -> int:
     try:
         return command()
-    except (regions.Bad, tree.Unusable, OSError) as problem:
+    except (regions.MarkError, tree.Unusable, OSError) as problem:
         print(problem, file=sys.stderr)
         return 2
     except KeyboardInterrupt:

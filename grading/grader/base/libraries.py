@@ -7,7 +7,7 @@ import sys
 from importlib import import_module, machinery, util
 from types import ModuleType
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 
 DEBIAN = "/usr/lib/python3/dist-packages"
 
@@ -16,8 +16,8 @@ def load(name: str, purpose: str) -> ModuleType:
     if not util.find_spec(name):
         spec = machinery.PathFinder.find_spec(name, [DEBIAN])
         if spec is None or spec.loader is None:
-            raise Bad(f"{purpose} needs a library: install the package "
-                      f"python3-{name}")
+            raise Fatal(f"{purpose} needs a library: install the package "
+                        f"python3-{name}")
         sys.modules[name] = util.module_from_spec(spec)
         spec.loader.exec_module(sys.modules[name])
     return import_module(name)

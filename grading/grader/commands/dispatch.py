@@ -2,7 +2,7 @@
 import argparse
 import os
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.commands import export, grade_class, merge, replay
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import scheduler
@@ -27,7 +27,7 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
     out = args.out or grading_dir.default(Lab(args.lab).number, move=not dry)
     solutions.private.append(out)
     if args.action != "grade" and not os.path.exists(out):
-        raise Bad(f"there is no {out}: nothing was graded there")
+        raise Fatal(f"there is no {out}: nothing was graded there")
     if dry:
         return grade_class.preview(args, out, releases)
     if args.action == "grade" and args.batch:

@@ -2,7 +2,7 @@
 import glob
 
 from grading.grader.base import terminal
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.records import grading_dir, results
 from grading.grader.reports import changes, derivation
 from grading.grader.scoring import decisions
@@ -17,9 +17,9 @@ def whom(books: list[Book], student: str) -> list[str]:
         try:
             return list(decisions.Reader(book, book.attempts, []).whom(
                 "explain", student, "any deadline"))
-        except Bad as bad:
-            errors.append(bad)
-    raise errors[0] if errors else Bad("nothing was graded yet")
+        except Fatal as error:
+            errors.append(error)
+    raise errors[0] if errors else Fatal("nothing was graded yet")
 
 
 def say(book: Book, uid: str) -> None:
@@ -49,7 +49,7 @@ def explain(out: str | None, student: str) -> int:
     for book in books:
         try:
             uids = whom([book], student)
-        except Bad:
+        except Fatal:
             continue
         for uid in uids:
             say(book, uid)

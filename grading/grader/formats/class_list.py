@@ -14,7 +14,7 @@ import os
 from collections.abc import Callable, Container
 from pathlib import Path
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats import people, spreadsheet
 from grading.grader.formats.people import Index, Person
 
@@ -53,8 +53,8 @@ def read(path: str, given: bool = False) -> ClassList | None:
     for name, titles in NOT_LISTS.items() if given else ():
         if os.path.basename(path) == name or \
                 ",".join(sorted(filter(None, table.titles))) == titles:
-            raise Bad(f"--roster {path}: is not a class list: {name} is read "
-                      "from the grading directory, without an option")
+            raise Fatal(f"--roster {path}: is not a class list: {name} is "
+                        "read from the grading directory, without an option")
     return ClassList(path, data, table,
                      remarks=[table.remark] * bool(table.remark))
 
@@ -84,7 +84,7 @@ class Register:
                           for row, uid in stored["rows"].items()}
             self.enrolled = {*stored["enrolled"]}
         except (ValueError, KeyError, TypeError, AttributeError):
-            raise Bad(f"{path}: is damaged: restore it from a backup") \
+            raise Fatal(f"{path}: is damaged: restore it from a backup") \
                 from None
 
     def stored(self) -> bytes:
@@ -113,7 +113,7 @@ class Register:
         lists, a namesake with other ids is a different person."""
         rows = people.people_of(listed.table)
         if not rows:
-            raise Bad(f"{listed.path}: lists no students")
+            raise Fatal(f"{listed.path}: lists no students")
         found: dict[int, Person] = {}
 
         def match(candidates: Callable[[Person], list[Person]]) -> None:

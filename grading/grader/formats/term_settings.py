@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from grading.grader.base import libraries
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
 from grading.grader.formats import datetimes, spreadsheet
 from grading.grader.formats.late_rules import SETTINGS, Rules
@@ -75,16 +75,16 @@ class Term:
 
     def lab(self, name: str) -> Assignment:
         if name not in self.labs:
-            raise Bad(f"{self.path}: has no [lab.{name}]"
-                      + nearest(name, self.labs))
+            raise Fatal(f"{self.path}: has no [lab.{name}]"
+                        + nearest(name, self.labs))
         return self.labs[name]
 
     def deadline(self, name: str) -> Deadline:
         known = {each.name: each for each in self.deadlines}
         if name not in known:
-            raise Bad(f"{self.path}: no deadline is called {name}; choose "
-                      "from "
-                      + ", ".join(known))
+            raise Fatal(f"{self.path}: no deadline is called {name}; choose "
+                        "from "
+                        + ", ".join(known))
         return known[name]
 
     def deadline_at(self, out: str) -> Deadline | None:
@@ -114,7 +114,7 @@ class Section:
         return f"{self.key}.{quoted}".removeprefix(".")
 
     def refuse(self, name: str, why: str) -> NoReturn:
-        raise Bad(clean(f"{self.path}: {self.key_of(name)}: {why}"))
+        raise Fatal(clean(f"{self.path}: {self.key_of(name)}: {why}"))
 
     def allow(self, *names: str) -> "Section":
         for name in self.values:
@@ -182,9 +182,9 @@ def parse(path: Path) -> Section:
         "tomllib" if sys.version_info >= (3, 11) else "tomli", FILE)
     try:
         text, _ = spreadsheet.decode(str(path), path.read_bytes())
-    except Bad as bad:
-        raise Bad(str(bad).replace(spreadsheet.SAVE_AS,
-                                   "save it as text in UTF-8")) from None
+    except Fatal as error:
+        raise Fatal(str(error).replace(spreadsheet.SAVE_AS,
+                                       "save it as text in UTF-8")) from None
     text = text.replace("\xa0", " ")  # in text copied from a web page
     try:
         return Section(path, "", toml.loads(text))
@@ -193,7 +193,7 @@ def parse(path: Path) -> Section:
         line = text.split("\n")[int(at[1]) - 1].strip() if at else ""
         hint = '; text and dates need straight quotation marks: "..."' \
             if "=" in line and '"' not in line else ""
-        raise Bad(clean(f"{path}: {error}: {line[:100]}{hint}")) from None
+        raise Fatal(clean(f"{path}: {error}: {line[:100]}{hint}")) from None
 
 
 def deadline_of(term: Term, lab: Assignment, name: str,
@@ -240,8 +240,8 @@ def read(top: Path) -> Term:
     zone_name = table.text("zone")
     try:
         zone = datetimes.zone_of(zone_name)
-    except Bad as bad:
-        table.refuse("zone", str(bad))
+    except Fatal as error:
+        table.refuse("zone", str(error))
     term = Term(top, table.text("name"), zone, Rules(zone))
     late = table.table("late").allow(*SETTINGS)
     for key in late.values:

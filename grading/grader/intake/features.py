@@ -8,7 +8,7 @@ import json
 from pathlib import Path
 from typing import NamedTuple
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 
 FILE = "grading/features.json"
 
@@ -32,11 +32,11 @@ def of(root: str) -> Features:
     except FileNotFoundError:
         return probe(Path(root))
     except ValueError as error:
-        raise Bad(f"{path}: is not JSON: {error}") from None
+        raise Fatal(f"{path}: is not JSON: {error}") from None
     for name in Features._fields:
         if not isinstance(declared, dict) or not isinstance(
                 declared.get(name, Features._field_defaults.get(name)), bool):
-            raise Bad(f'{path}: "{name}" must be true or false')
+            raise Fatal(f'{path}: "{name}" must be true or false')
     # A term may have been handed out with a newer release than this grader.
     return Features(**{name: value for name, value in declared.items()
                        if name in Features._fields})

@@ -11,7 +11,7 @@ import os
 import resource
 
 from grading.grader.base import disk_space
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
 from grading.grader.judging import sim_checks, trees
 from grading.grader.sandbox.bubblewrap import Sandbox
@@ -37,7 +37,7 @@ def run(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
         with sim_checks.Tree(check, box, place, lab.solution, factor) as tree:
             why = next(check.failures(tree, seed), "") if tree.builds() else \
                 f"it does not build: {tree.build_log[-REASON_CHARACTERS:]}"
-    except Bad as error:  # the check's own build failed
+    except Fatal as error:  # the check's own build failed
         for directory in place, check.course.place:
             disk_space.expect(directory)
         why = str(error)

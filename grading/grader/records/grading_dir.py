@@ -15,7 +15,7 @@ import tempfile
 from collections.abc import Iterator
 from typing import IO, Optional
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats import term_settings
 from grading.grader.intake.lab_releases import TOP
 from grading.grader.judging.runs import Test, read_json
@@ -56,14 +56,14 @@ def lock(out: str) -> IO[bytes]:
         os.makedirs(out, exist_ok=True)
         held: Optional[IO[bytes]] = record.lock(f"{out}/lock")
     except (FileExistsError, NotADirectoryError):
-        raise Bad(f"--out {out}: is not a directory") from None
+        raise Fatal(f"--out {out}: is not a directory") from None
     except PermissionError as error:
-        raise Bad(f"{error.filename}: permission denied: name another "
-                  "directory with --out") from None
+        raise Fatal(f"{error.filename}: permission denied: name another "
+                    "directory with --out") from None
     if held is None:
-        raise Bad(f"another grader is using {out}: wait for it" +
-                  ", or name another directory with --out" *
-                  (not term_settings.around(out)))
+        raise Fatal(f"another grader is using {out}: wait for it" +
+                    ", or name another directory with --out" *
+                    (not term_settings.around(out)))
     return held
 
 
@@ -90,8 +90,8 @@ def options(out: str) -> dict[str, str]:
     try:
         return read_json(os.path.join(out, "options")) or {}
     except ValueError:
-        raise Bad(f"{out}/options: is damaged: delete it, and give --release, "
-                  "--parts and --reveal again") from None
+        raise Fatal(f"{out}/options: is damaged: delete it, and give "
+                    "--release, --parts and --reveal again") from None
 
 
 def keep_options(out: str, **given: str | None) -> None:
@@ -109,8 +109,8 @@ def read_key(out: str, path: Optional[str]) -> bytes:
     with open(path or kept, "rb") as file:
         key = file.read()
     if len(key) < KEY_BYTES_MIN:
-        raise Bad(f"{path or kept}: a key needs at least {KEY_BYTES_MIN} "
-                  "bytes")
+        raise Fatal(f"{path or kept}: a key needs at least {KEY_BYTES_MIN} "
+                    "bytes")
     if not os.path.exists(kept):
         write_whole(kept, key, mode=0o600)
     with open(kept, "rb") as file:
@@ -144,8 +144,8 @@ def time_factor(out: str, course: Course, test: Test) -> float:
         except ValueError:
             factor = 0
         if not 1 <= factor <= 100:
-            raise Bad(f"{path}: \"{text[:40]}\" is not a time-limit factor "
-                      "from 1 to 100; delete the file to measure it again")
+            raise Fatal(f"{path}: \"{text[:40]}\" is not a time-limit factor "
+                        "from 1 to 100; delete the file to measure it again")
         return factor
     slow = min(slowness(course, test) for _ in range(MEASURED))
     if slow > SLOWEST:

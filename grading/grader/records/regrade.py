@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.judging.runs import read_json
 from grading.grader.judging.trees import write_whole
 from grading.grader.records import results
@@ -24,8 +24,8 @@ def check_lab(lab: "Lab", submissions: list["Submission"]) -> None:
     others = sorted({name for each in submissions for name in each.others})
     if others and not any(each.files for each in submissions):
         number = others[-1].removeprefix("lab").partition("-")[0]
-        raise Bad(f"no submission has a file of {lab.folder}/: they belong to "
-                  f"lab {number} (grading/grade {number} ...)")
+        raise Fatal(f"no submission has a file of {lab.folder}/: they belong "
+                    f"to lab {number} (grading/grade {number} ...)")
 
 
 def other_lab(out: str, lab: str) -> str:

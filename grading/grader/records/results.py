@@ -15,7 +15,7 @@ import os
 import sys
 import typing
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes, submission_names
 from grading.grader.intake.lab_releases import HERE, TOP, Lab
 from grading.grader.judging import failure_pages, judge
@@ -287,8 +287,8 @@ def load_one(path: str) -> Result:
         with open(path, encoding="utf-8") as file:
             return from_json(json.load(file))
     except (ValueError, TypeError, KeyError, AttributeError) as error:
-        raise Bad(f"{path}: is damaged ({error!r}): delete it and grade this "
-                  "student again") from None
+        raise Fatal(f"{path}: is damaged ({error!r}): delete it and grade "
+                    "this student again") from None
 
 
 def labs(out: str) -> list[str]:

@@ -12,7 +12,7 @@ import os
 import re
 import typing
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.intake import intake
 
 Row = dict[str, typing.Any]  # a results.Result as JSON
@@ -36,8 +36,8 @@ def read(out: str) -> list[Row]:
         tests = tests_of(out, old)
         return [student(out, old, name, tests) for name in old["submissions"]]
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise Bad(f"{path}: is damaged ({error!r}): delete it and grade all "
-                  "submissions again") from None
+        raise Fatal(f"{path}: is damaged ({error!r}): delete it and grade all "
+                    "submissions again") from None
 
 
 def tests_of(out: str, old: Row) -> list[Row]:

@@ -13,7 +13,7 @@ import os
 from pathlib import Path
 
 from grading.grader.base import disk_space, terminal
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
 from grading.grader.formats import datetimes
 from grading.grader.judging.trees import write_changed
@@ -57,8 +57,8 @@ def load(out: str) -> State:
     except FileNotFoundError:
         return State()
     except (ValueError, KeyError, TypeError, AttributeError):
-        raise Bad(f"{path}: is damaged: delete it; changes are then counted "
-                  "from the last reports") from None
+        raise Fatal(f"{path}: is damaged: delete it; changes are then counted "
+                    "from the last reports") from None
 
 
 def save(out: str, state: State) -> None:

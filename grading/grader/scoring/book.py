@@ -3,7 +3,7 @@ import collections
 import dataclasses
 import typing
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.late_rules import Rules
 from grading.grader.formats.people import Person
@@ -117,7 +117,7 @@ class Book:
 
     def checked(self) -> "Book":
         if self.wrong:
-            raise Bad("\n".join(self.wrong))
+            raise Fatal("\n".join(self.wrong))
         return self
 
     @property

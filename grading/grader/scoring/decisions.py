@@ -5,7 +5,7 @@ applies to whichever attempt counts for those people.
 """
 import collections
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats.people import Person, spellings
 from grading.grader.intake.intake import name_of
 from grading.grader.records import results_v1
@@ -55,11 +55,11 @@ class Reader:
         if team:
             return tuple(one.uid for one in team)
         if found:
-            raise Bad(f"{where}: \"{text}\" may be " + " or ".join(sorted(
+            raise Fatal(f"{where}: \"{text}\" may be " + " or ".join(sorted(
                 f"{one.result.name}.html" for one in found.values()))
                 + ": write one of these")
         namesakes = self.people.index.find(text, [text])
-        raise Bad(f"{where}: " + (
+        raise Fatal(f"{where}: " + (
             f"several students are called \"{text}\": write an id"
             if namesakes else f"there is no student \"{text}\" (for {what})"
             + (close(text, [*(p.name for p in self.people.people.values()), *(
@@ -70,8 +70,9 @@ class Reader:
         found = [one.label for one in self.labels.get(str(line.value), ())
                  if {*people} & {*one.members}]
         if len(found) != 1:
-            raise Bad(f"{line.where}: \"{line.value}\" must name one attempt "
-                      f"of {line.student}: see `grading/grade explain`")
+            raise Fatal(f"{line.where}: \"{line.value}\" must name one "
+                        f"attempt of {line.student}: see `grading/grade "
+                        "explain`")
         return found[0]
 
     def add(self, kind: str, where: str, student: str, value: object,
@@ -84,13 +85,13 @@ class Reader:
                 value = self.label(value, people or ()) \
                     if kind == "attempt" else value.value
             self.decisions.append(Decision(kind, people, where, value))
-        except Bad as bad:
+        except Fatal as error:
             # Format version 1 has only the last invocation's results.
             # Overrides for students graded earlier are valid, too.
             if kind != "override" or self.book.deadline or \
                     student in self.labels or \
                     student not in results_v1.names_in_runs(self.book.out):
-                self.book.wrong.append(str(bad))
+                self.book.wrong.append(str(error))
 
     def all(self, late: list[lateness.Line]) -> dict[str, float]:
         """Reads the decisions; returns the maximum of each manual item."""

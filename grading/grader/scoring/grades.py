@@ -10,7 +10,7 @@ import datetime
 import typing
 from collections.abc import Iterable
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats.late_rules import Rules
 from grading.grader.formats.people import Person
 from grading.grader.records.results import Result
@@ -258,8 +258,8 @@ class Grader:
                                     first.setdefault(said, whom) == whom):
                     overrides.apply_line(line, result, applied,
                                          sum(self.deadline.manual.values()))
-            except Bad as bad:
-                self.wrong[str(bad)] = None
+            except Fatal as error:
+                self.wrong[str(error)] = None
             for item, got in value.points.items() if kind == "manual" else ():
                 same_people = first.setdefault(item, whom) == whom
                 if applied.manual.setdefault(item, got) == got:

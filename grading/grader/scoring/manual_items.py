@@ -10,7 +10,7 @@ import dataclasses
 import os
 import re
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats import spreadsheet
 from grading.grader.formats.term_settings import Deadline, nearest
 from grading.grader.scoring.overrides import plain
@@ -36,21 +36,21 @@ def item_of(path: str, title: str, deadline: Deadline | None) \
     most = float(match[2].replace(",", ".")) if match[2] else None
     if deadline is None:
         if most is None:
-            raise Bad(f"{path}: column \"{title}\" needs its maximum: "
-                      f"\"{title} (10)\"")
+            raise Fatal(f"{path}: column \"{title}\" needs its maximum: "
+                        f"\"{title} (10)\"")
         return match[1], most
     for item, known in deadline.manual.items():
         if plain(item) == plain(title) or \
                 plain(item) == plain(match[1]) and most == known:
             return item, known
-    raise Bad(f"{path}: column \"{title}\" is not in {deadline.key}.manual of "
-              f"{deadline.term.path}" + nearest(title, deadline.manual))
+    raise Fatal(f"{path}: column \"{title}\" is not in {deadline.key}.manual "
+                f"of {deadline.term.path}" + nearest(title, deadline.manual))
 
 
 def points_of(where: str, item: str, text: str, most: float) -> float:
     if not re.fullmatch(NUMBER, text) or float(text.replace(",", ".")) > most:
-        raise Bad(f"{where}: {item} \"{text}\": expected a number from 0 to "
-                  f"{most:g}")
+        raise Fatal(f"{where}: {item} \"{text}\": expected a number from 0 to "
+                    f"{most:g}")
     return float(text.replace(",", "."))
 
 
@@ -65,8 +65,8 @@ def read(out: str, deadline: Deadline | None) \
         entry = Entry(f"{path}:{row.line}", row.cells.pop("student"), {},
                       row.cells.pop("comment", ""))
         if entry.comment.isdigit():
-            raise Bad(f"{entry.where}: the comment is only a number: write "
-                      "decimals as 6.5, or add a word to the comment")
+            raise Fatal(f"{entry.where}: the comment is only a number: write "
+                        "decimals as 6.5, or add a word to the comment")
         for title, text in row.cells.items():
             item, most[item] = item_of(path, title, deadline)
             if text:

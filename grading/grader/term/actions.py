@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from grading.grader.base import terminal
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
@@ -26,9 +26,9 @@ def term_of(args: Namespace) -> Term | None:
     """Finds the term from --term, --out or the working directory."""
     term = term_settings.around(args.term or getattr(args, "out", "") or ".")
     if term is None and (args.term or args.action == "term"):
-        raise Bad(f"there is no {FILE} in {args.term or 'this directory'}: "
-                  "name the term with --term, or create one with "
-                  "grading/grade term new DIR")
+        raise Fatal(f"there is no {FILE} in {args.term or 'this directory'}: "
+                    "name the term with --term, or create one with "
+                    "grading/grade term new DIR")
     if term:
         solutions.private.append(str(term.top))
         check_files(term)
@@ -54,13 +54,13 @@ def check_files(term: Term) -> None:
             free = [f"lab{each.name}" for each in term.deadlines
                     if each.number in results.labs(str(path.parent))
                     and not results.any_in(each.out)]
-            raise Bad(f"{path.parent}: has results, but no deadline in "
-                      f"{term.path}: rename it, or move it out of the term"
-                      + nearest(path.parent.name, free))
+            raise Fatal(f"{path.parent}: has results, but no deadline in "
+                        f"{term.path}: rename it, or move it out of the term"
+                        + nearest(path.parent.name, free))
     for name in class_scores.FILES:
         if name != "roster.csv" and (term.top / name).exists():
-            raise Bad(f"{term.top / name}: belongs in the directory of a "
-                      "deadline, below grades/")
+            raise Fatal(f"{term.top / name}: belongs in the directory of a "
+                        "deadline, below grades/")
     for each in term.deadlines:
         lateness.read(f"{each.out}/late.csv", each)
         manual_items.read(each.out, each)
@@ -81,7 +81,7 @@ def copy_settings(old: str, top: Path) -> None:
     """Copies an earlier term's settings and tests, but no grades."""
     source = Path(old).resolve()
     if not (source / FILE).is_file():
-        raise Bad(f"--from {old}: there is no {FILE} in it")
+        raise Fatal(f"--from {old}: there is no {FILE} in it")
     for kind in editions.KINDS:
         check_readable(str(source / kind), 1)
     files = {path.relative_to(source): path.read_bytes() for path in (
@@ -102,10 +102,10 @@ def make_private(top: Path) -> None:
 def new(directory: str, old: str | None) -> int:
     top = Path(directory).resolve()
     if top.is_relative_to(os.path.realpath(TOP)):
-        raise Bad(f"{directory}: a term must be outside the course's tree")
+        raise Fatal(f"{directory}: a term must be outside the course's tree")
     if any(not path.name.startswith((".git", FILE + "."))
            for path in top.glob("*")):
-        raise Bad(f"{directory}: is not empty: name a new directory")
+        raise Fatal(f"{directory}: is not empty: name a new directory")
     if old:
         copy_settings(old, top)
         return 0
@@ -170,9 +170,9 @@ def tests(term: Term, args: Namespace, name: str, file: str = "") -> int:
         lab = editions.unchanged(term, edition)
         given, copy = editions.test_files(lab), f"{term.top}/tests/{name}/"
         if file not in given:
-            raise Bad(f"lab {name} has no {file}" + nearest(file, given))
+            raise Fatal(f"lab {name} has no {file}" + nearest(file, given))
         if os.path.exists(copy + file):
-            raise Bad(f"{copy}{file} already exists")
+            raise Fatal(f"{copy}{file} already exists")
         write_whole(copy + file, lab.read(given[file]))
         print(f"{copy}{file} now replaces the course's file")
         return 0
@@ -210,9 +210,9 @@ def handout(term: Term, args: Namespace, name: str) -> int:
     edition = drafted(term, name, args.upgrade)
     if any(correction.outdated(each, edition)
            for each in term.deadlines_of(term.lab(name))):
-        raise Bad(f"lab {name} was graded with other tests or points: run "
-                  f"grading/grade term correct {name}"
-                  + " --upgrade" * args.upgrade)
+        raise Fatal(f"lab {name} was graded with other tests or points: run "
+                    f"grading/grade term correct {name}"
+                    + " --upgrade" * args.upgrade)
     hand_out(term, edition)
     conclude(term)
     return 0
@@ -250,7 +250,7 @@ def site(term: Term, args: Namespace) -> int:
     handed_out = [editions.current(term, lab) for lab in term.labs.values()
                   if editions.history(term, lab.name)]
     if not handed_out:
-        raise Bad("the site would be empty: no lab was handed out yet")
+        raise Fatal("the site would be empty: no lab was handed out yet")
     for edition in handed_out:
         edition.told = publish.announcement(term, edition)
     with record.waiting_lock(f"{term.top}/record/site.lock"):
@@ -274,13 +274,13 @@ OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search",
 
 def run(args: Namespace) -> int:
     if args.what not in ACTIONS:
-        raise Bad(f"term {args.what}: choose from {', '.join(ACTIONS)}")
+        raise Fatal(f"term {args.what}: choose from {', '.join(ACTIONS)}")
     action, words, options = ACTIONS[args.what]
     if not 0 <= len(words.split()) - len(args.words) <= words.count("["):
-        raise Bad(f"usage: grading/grade term {args.what} {words}".rstrip())
+        raise Fatal(f"usage: grading/grade term {args.what} {words}".rstrip())
     for option in OPTIONS:
         if getattr(args, option.replace("-", "_")) and option not in options:
-            raise Bad(f"term {args.what} does not take --{option}")
+            raise Fatal(f"term {args.what} does not take --{option}")
     if action is new:
         return new(args.words[0], getattr(args, "from"))
     term = term_of(args)

@@ -51,7 +51,7 @@ def maximum(result: Result, line: overrides.Line) -> float:
 
 
 def check_overrides(term: Term, edition: Edition) -> list[str]:
-    """Raises Bad if an override does not fit the new edition. Returns a
+    """Raises Fatal if an override does not fit the new edition. Returns a
     warning for each override whose maximum changes."""
     said = {}
     for each in term.deadlines_of(term.lab(edition.name)):

@@ -20,7 +20,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from grading.grader.base import disk_space
-from grading.grader.base.errors import Bad, Rejected
+from grading.grader.base.errors import Fatal, Rejected
 from grading.grader.formats import spreadsheet
 from grading.grader.formats.file_tree import File
 from grading.grader.formats.term_settings import Assignment, Term, nearest
@@ -92,7 +92,7 @@ class Pinned(Releases):
     def choose(self, manifest: str | None,
                files: Mapping[str, File]) -> tuple[Lab, str]:
         if manifest and word_in(manifest, "lab") == self.here.number and \
-                (word_in(manifest, "log") or "") != self.here.log:
+                (word_in(manifest, "log") or "") != self.here.form:
             raise Rejected("it solves an assignment other than "
                            + self.here.name)
         return self.here, ""
@@ -107,7 +107,7 @@ def history(term: Term, name: str) -> list[Edition]:
     except FileNotFoundError:
         return []
     except (ValueError, TypeError):
-        raise Bad(f"{path}: is damaged: restore it from a backup") from None
+        raise Fatal(f"{path}: is damaged: restore it from a backup") from None
 
 
 def archive_of(term: Term, course: str) -> Path:
@@ -137,31 +137,31 @@ def own_files(term: Term, name: str) -> dict[str, str]:
                        for p in (term.top / kind).rglob("[!.]*.[ch]")):
         kind, *between, file = path.relative_to(term.top).parts
         if "/".join(between) not in term.labs:
-            raise Bad(f"{path}: belongs in {kind}/LAB/, for a lab of "
-                      f"{term.path}" + nearest("/".join(between), term.labs))
+            raise Fatal(f"{path}: belongs in {kind}/LAB/, for a lab of "
+                        f"{term.path}" + nearest("/".join(between), term.labs))
         text, _ = spreadsheet.decode(str(path), path.read_bytes())
         if not re.fullmatch(r"\w+_test\.c" if re.search(
                 r"\bint\s+main\b", text) else r"\w+\.[ch]", file, re.ASCII):
-            raise Bad(f"{path}: a file name may contain only letters, digits "
-                      "and _; a test program's must end in _test.c")
+            raise Fatal(f"{path}: a file name may contain only letters, "
+                        "digits and _; a test program's must end in _test.c")
         if between == [name]:
             found[f"{kind}/{name}/{file}"] = text
     return found
 
 
 def current(term: Term, lab: Assignment) -> Edition:
-    """Returns the latest edition; raises Bad if tests or points changed."""
+    """Returns the latest edition; raises Fatal if tests or points changed."""
     known = history(term, lab.name)
     if not known:
-        raise Bad(f"lab {lab.name} was not handed out in this term: run "
-                  f"grading/grade term handout {lab.name}")
+        raise Fatal(f"lab {lab.name} was not handed out in this term: run "
+                    f"grading/grade term handout {lab.name}")
     last, files = known[-1], own_files(term, lab.name)
     changed = sorted({path for path, _ in files.items() ^ last.files.items()})
     if changed or (last.points, last.safety_cap) != (
             scheme.points(term, lab, last.tests, last.parts), lab.safety_cap):
-        raise Bad(f"{', '.join(changed) or term.path}: the tests or points of "
-                  f"lab {lab.name} have changed since it was handed out: undo "
-                  f"that, or run grading/grade term correct {lab.name}")
+        raise Fatal(f"{', '.join(changed) or term.path}: the tests or points "
+                    f"of lab {lab.name} have changed since it was handed out: "
+                    f"undo that, or run grading/grade term correct {lab.name}")
     return last
 
 
@@ -187,14 +187,14 @@ def sources(term: Term, course: str) -> str:
             workbench.copy(TOP, target, record.sources(TOP))
         if record.checksum(record.sources(target), target) != course:
             disk_space.expect(target)
-            raise Bad(f"{archive}: is missing or damaged: restore it from a "
-                      "backup")
+            raise Fatal(f"{archive}: is missing or damaged: restore it from a "
+                        "backup")
     return workbench.kept(cache(term), f"sources-{course}", make)
 
 
 def unchanged(term: Term, edition: Edition) -> Lab:
-    number, _, log = edition.name.partition("-")
-    return Lab(number, sources(term, edition.course), log=log)
+    number, _, form = edition.name.partition("-")
+    return Lab(number, sources(term, edition.course), form=form)
 
 
 def test_files(lab: Lab) -> dict[str, str]:
@@ -212,13 +212,13 @@ def placed(lab: Lab, edition: Edition, *kinds: str) -> dict[str, bytes]:
         kind, _, name = path.split("/")
         if kind == "hidden" and (name in given or f"tests/{lab.name}/{name}"
                                  in edition.files):
-            raise Bad(f"{path}: students get a file of this name: rename it")
-        below = "" if lab.log == OPEN else lab.log
+            raise Fatal(f"{path}: students get a file of this name: rename it")
+        below = "" if lab.form == OPEN else lab.form
         to = given.get(name) or os.path.normpath(
             f"{lab.folder}/{below}/tests/{name}")
         if owned.matches(to, lab.reserved):
-            raise Bad(f"{path}: another assignment of the lab reserves this "
-                      "name: rename it")
+            raise Fatal(f"{path}: another assignment of the lab reserves this "
+                        "name: rename it")
         if kind in kinds:
             found[to] = text.encode()
     return found
@@ -231,7 +231,7 @@ def lab_of(term: Term, edition: Edition) -> TermLab:
     plain = unchanged(term, edition)
     root = workbench.kept(
         cache(term), f"edition-{digest(edition.course, edition.files)}", make)
-    lab = TermLab(plain.number, root, edition.release, plain.log)
+    lab = TermLab(plain.number, root, edition.release, plain.form)
     lab.points, lab.safety_cap = edition.points, edition.safety_cap
     lab.hidden = frozenset(t["title"] for t in edition.tests if t["hidden"])
     lab.hidden_files = tuple(placed(plain, edition, "hidden"))
@@ -258,13 +258,13 @@ def list_tests(term: Term, edition: Edition) -> None:
         where = f"{os.path.basename(test.program)}.c: \"{test.title}\""
         if test.part in edition.parts:
             if test.title in titles:
-                raise Bad(f"{where}: another test has this suite and name")
+                raise Fatal(f"{where}: another test has this suite and name")
             titles.add(test.title)
             test.hidden |= test.program in hidden
             edition.tests.append(vars(test))
         elif test.points and test.part not in course.lab.others:
-            raise Bad(f"{where}: there is no part \"{test.part}\""
-                      + nearest(test.part, edition.parts))
+            raise Fatal(f"{where}: there is no part \"{test.part}\""
+                        + nearest(test.part, edition.parts))
 
 
 def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
@@ -294,15 +294,16 @@ def check_visible(course: trees.Course, visible: set[str]) -> None:
                             f"ABSENT={' '.join(hidden)}"], f"{scratch}/log",
                            course.jobs, f"{scratch}/tree"):
             disk_space.expect(scratch)
-            raise Bad("a test that students get needs a file in hidden/: move "
-                      "it to tests/\n" + suites.tail(f"{scratch}/log", 10))
+            raise Fatal("a test that students get needs a file in hidden/: "
+                        "move it to "
+                        "tests/\n" + suites.tail(f"{scratch}/log", 10))
 
 
 def try_on_reference(term: Term, edition: Edition) -> None:
     """Runs the reference on each test that the instructor's files can affect:
     a faulty test would cost every student points."""
     plain, lab = unchanged(term, edition), lab_of(term, edition)
-    given = TermLab(plain.number, plain.root, log=plain.log)
+    given = TermLab(plain.number, plain.root, form=plain.form)
     same = {program for program in map(suites.program_of, given.tests)
             if given.version_for(program) == lab.version_for(program)}
     tests = {t["title"]: t["program"] for t in edition.graded
@@ -326,6 +327,6 @@ def try_on_reference(term: Term, edition: Edition) -> None:
         for row in [r for r in rows if f"{r['suite']}: {r['name']}" == title] \
                 or [{"verdict": "it did not run", "message": ""}]:
             if row["verdict"] != "pass":
-                raise Bad(f"{os.path.basename(program)}.c: the reference "
-                          f"solution fails \"{title}\": "
-                          f"{row['message'] or row['verdict']}")
+                raise Fatal(f"{os.path.basename(program)}.c: the reference "
+                            f"solution fails \"{title}\": "
+                            f"{row['message'] or row['verdict']}")

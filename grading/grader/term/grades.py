@@ -4,7 +4,7 @@ from argparse import Namespace
 from pathlib import Path
 
 from grading.grader.base import terminal
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
 from grading.grader.commands import dispatch, doctor, explain, export, replay
 from grading.grader.exports import course_systems
@@ -28,9 +28,9 @@ def graded(deadlines: list[Deadline]) -> list[Deadline]:
 def check_corrected(deadline: Deadline) -> None:
     if correction.outdated(deadline,
                            editions.current(deadline.term, deadline.lab)):
-        raise Bad(f"lab {deadline.name} has results of earlier tests, points "
-                  "or parts: run grading/grade term correct "
-                  + deadline.lab.name)
+        raise Fatal(f"lab {deadline.name} has results of earlier tests, "
+                    "points or parts: run grading/grade term correct "
+                    + deadline.lab.name)
 
 
 def books_of(term: Term, ledger: Ledger) -> dict[str, Book]:
@@ -48,8 +48,8 @@ def refresh(term: Term, done: Deadline | None = None) -> None:
                 book = ledger.book(each.out, each.number).checked()
                 if changes.of_book(book) != changes.load(each.out).grades:
                     changes.of_deadline(report.publish(ledger, book))
-            except Bad as bad:
-                errors[str(bad)] = each.name
+            except Fatal as error:
+                errors[str(error)] = each.name
         terminal.say(*(f"lab {name}: its grades were not checked: {error}"
                        for error, name in errors.items()))
         if not errors and (term.top / changes.FILE).exists():
@@ -77,15 +77,16 @@ def start_manual(deadline: Deadline) -> None:
 def deadline_of(term: Term, args: Namespace) -> Deadline:
     for option in "release", "parts", "reveal":
         if getattr(args, option, None):
-            raise Bad(f"--{option}: not allowed in a term; {term.path} and "
-                      "the recorded handout set it")
+            raise Fatal(f"--{option}: not allowed in a term; {term.path} and "
+                        "the recorded handout set it")
     if args.action == "replay":
         out = args.out or replay.default_folder(args.student, args.test,
                                                 f"{term.top}/grades")
         return term.deadline(Path(out).resolve().name.removeprefix("lab"))
     deadline = term.deadline(args.name)
     if args.out and os.path.realpath(args.out) != deadline.out:
-        raise Bad(f"--out: in this term, lab {args.name} is in {deadline.out}")
+        raise Fatal(f"--out: in this term, lab {args.name} is in "
+                    f"{deadline.out}")
     return deadline
 
 
@@ -163,8 +164,8 @@ def table(term: Term, args: Namespace) -> int:
 
 def export_all(term: Term, args: Namespace, system: str) -> int:
     if system not in course_systems.SYSTEMS:
-        raise Bad(f"term export {system}: choose from "
-                  + ", ".join(course_systems.SYSTEMS))
+        raise Fatal(f"term export {system}: choose from "
+                    + ", ".join(course_systems.SYSTEMS))
     with grading_dir.writing(str(term.top)):
         whole = joined(term, args.roster)
         for book in whole.books.values():

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from grading.grader.base import disk_space
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.exports.github import cell
 from grading.grader.formats import datetimes
 from grading.grader.formats.term_settings import Deadline, Term
@@ -61,7 +61,7 @@ def announcement(term: Term, edition: Edition) -> str:
 def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
     """Returns {path: text} for the assignment, with the term's rules."""
     lab = editions.unchanged(term, edition)
-    path = os.path.normpath(f"{lab.folder}/{lab.log}/{tree.ASSIGNMENT}")
+    path = os.path.normpath(f"{lab.folder}/{lab.form}/{tree.ASSIGNMENT}")
     rows = [{**test, "name": cell(test["name"])} for test in edition.graded]
     table = texts.points(rows, [part for part in edition.parts
                                 if any(row["part"] == part for row in rows)])
@@ -113,7 +113,7 @@ def made(root: str, files: dict[str, bytes], command: list[str],
             text=True, errors="replace", check=False)
         if run.returncode != 0:
             disk_space.expect(scratch)
-            raise Bad(run.stderr.strip())
+            raise Fatal(run.stderr.strip())
         print(run.stderr, end="", file=sys.stderr)
         yield Path(work, "build")
 
@@ -144,8 +144,8 @@ def autograder(deadline: Deadline, edition: Edition) -> bytes:
 
 def site(term: Term, handed_out: list[Edition]) -> Path:
     if not shutil.which("mkdocs", path=suites.environment()["PATH"]):
-        raise Bad("the site needs the packages mkdocs, mkdocs-material, "
-                  "python3-markdown-it and python3-pygments")
+        raise Fatal("the site needs the packages mkdocs, mkdocs-material, "
+                    "python3-markdown-it and python3-pygments")
     files = {path: text for edition in handed_out
              for path, text in assignment(term, edition).items()}
     newest = max(handed_out, key=lambda edition: edition.date)

@@ -55,7 +55,7 @@ def check_deadlines(term: Term, lab: Assignment, parts: list[str],
 
 def points(term: Term, lab: Assignment, tests: list[Row],
            parts: list[str]) -> dict[str, int]:
-    """Returns points by title; raises Bad if settings and tests conflict."""
+    """Returns points by title; raises Fatal if settings and tests conflict."""
     table = Section(term.path, f"lab.{lab.name}", {})
     given = table.table("points")
     labels = [f"part {part}" for part in parts]

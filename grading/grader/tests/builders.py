@@ -8,7 +8,7 @@ import time
 import types
 import typing
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats.file_tree import File
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
@@ -101,15 +101,15 @@ def error_of(call: typing.Callable[..., object], *words: object) -> str:
     try:
         call(*words)
         return ""
-    except Bad as bad:
-        return str(bad)
+    except Fatal as error:
+        return str(error)
 
 
 def refused(place: str) -> str:
     try:
         return "\n".join(a_book(place).wrong)
-    except Bad as bad:
-        return str(bad)
+    except Fatal as error:
+        return str(error)
 
 
 def a_graded(name: str, word: str = "fail", why: str = "",
@@ -160,5 +160,5 @@ def file_of(data: bytes) -> File:
 
 @functools.cache
 def every_lab() -> list[Lab]:
-    return [Lab(str(number), log=log) for number, lab in labs.LABS.items()
-            if lab.parts for log in ("", *lab.logs)]
+    return [Lab(str(number), form=form) for number, lab in labs.LABS.items()
+            if lab.parts for form in ("", *lab.logs)]

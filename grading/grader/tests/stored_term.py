@@ -10,7 +10,7 @@ import types
 from pathlib import Path
 from unittest import mock
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.commands import grade_class
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
@@ -115,9 +115,9 @@ class StoredTerm(contextlib.ExitStack):
                 contextlib.redirect_stderr(said):
             try:
                 SCRIPT["run"](args)
-            except Bad as bad:
-                assert refused, bad
-                return str(bad)
+            except Fatal as error:
+                assert refused, error
+                return str(error)
             finally:
                 actions.solutions.private.clear()
         assert not refused, said.getvalue()

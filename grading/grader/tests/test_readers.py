@@ -10,7 +10,7 @@ import yaml
 from hypothesis import example, given, strategies as st
 
 from grading.grader.base import libraries
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.formats import people, spreadsheet
 from grading.grader.formats.file_tree import Directory
 from grading.grader.intake import export_metadata
@@ -52,7 +52,7 @@ def test_a_python_without_the_library_finds_debians():
 from grading.grader.base import libraries
 libraries.DEBIAN = {yaml.__path__[0]!r} + "/.."
 assert libraries.load("yaml", "").safe_load("[1]") == [1]"""], check=True)
-    with pytest.raises(Bad, match="install the package python3-absent"):
+    with pytest.raises(Fatal, match="install the package python3-absent"):
         libraries.load("absent", "this test")
 
 
@@ -68,7 +68,7 @@ def test_a_class_list_is_read_as_saved(rows, delimiter, encoding):
 
 @given(st.binary() | st.text('a,;"\r\n').map(str.encode))
 def test_any_bytes_are_a_table_or_refused(data):
-    with contextlib.suppress(Bad):
+    with contextlib.suppress(Fatal):
         table = spreadsheet.table_in("", b"name,id\n" + data, people.KNOWN)
         assert all(len(cells) == 2 for _, cells in table.rows)
 

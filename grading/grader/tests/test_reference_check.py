@@ -11,7 +11,7 @@ from unittest import mock
 
 import pytest
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.commands import doctor, grade_class, merge
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import (
@@ -43,7 +43,7 @@ class Machine:
 
     def simulate(self, tree):
         self.tried += tree.files == self.lab.solution
-        if isinstance(self.fault, Bad):
+        if isinstance(self.fault, Fatal):
             raise self.fault
         if self.fault is not None:
             return self.fault, ""
@@ -90,7 +90,7 @@ class Machine:
         write(out, {"key": b"k" * 16})
         with self.running() as said:
             grade_class.grade(SimpleNamespace(
-                parts=None, roster=None, reveal=None, dry_run=False, log="",
+                parts=None, roster=None, reveal=None, dry_run=False, form="",
                 lab="2", release=None, names="", skip=None, batch=batch,
                 submissions=[f"{self.place}/class"], key=None, require="none",
                 jobs=1, no_sandbox=False,
@@ -115,7 +115,7 @@ def test_check(place, check):
 
     m = Machine(place, check)
     broken = {"verdict": "fail", "message": FINDINGS[check]}
-    for m.fault in broken, {}, Bad("cannot find -lasan"):
+    for m.fault in broken, {}, Fatal("cannot find -lasan"):
         same("no student loses points for "
              f"{m.fault}", m.grade("out"), [], True)
         same("the doctor says it, too", m.doctor(), 1, True)

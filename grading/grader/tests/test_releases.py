@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.intake import features, lab_releases
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.tests.builders import file_of
@@ -22,14 +22,14 @@ def tests_of(lab: Lab) -> dict[str, bytes]:
 
 def check_assignment(releases, commit, old):
     what = f"lab {old.name} of release {commit[:7]}"
-    manifest = f"lab {old.number}\nrelease {commit}\nlog {old.log}\n"
+    manifest = f"lab {old.number}\nrelease {commit}\nlog {old.form}\n"
     written = {path: file_of(data) for path, data in old.solution.items()}
     lab, _ = releases.choose(manifest, written)
     assert lab.version == old.version and all(map(lab.takes, written)), \
         f"{what} is graded with the release in its MANIFEST"
     given = {path: file_of(data) for path, data in tests_of(old).items()}
     lab, _ = releases.choose(None, given | written)
-    assert lab.log == old.log and tests_of(lab) == tests_of(old), \
+    assert lab.form == old.form and tests_of(lab) == tests_of(old), \
         f"{what}, without a MANIFEST, is graded with the tests in it"
 
 
@@ -40,8 +40,8 @@ def test_each_release_keeps_its_tests(place, number):
     for commit in dict.fromkeys([*map(lab_releases.commit_of, HANDED_OUT),
                                  *lab_releases.known_releases()]):
         root = lab_releases.export(commit, place)
-        for log in "", *Lab(number, root).logs:
-            check_assignment(releases, commit, Lab(number, root, log=log))
+        for form in "", *Lab(number, root).forms:
+            check_assignment(releases, commit, Lab(number, root, form=form))
 
 
 @pytest.mark.slow
@@ -64,5 +64,5 @@ def test_comments_do_not_change_features(place):
 @pytest.mark.parametrize("text", ("", "[]", '{"searches": true}'))
 def test_a_damaged_list_of_features_is_refused(place, text):
     workbench.lay({features.FILE: text.encode()}, place)
-    with pytest.raises(Bad, match=features.FILE):
+    with pytest.raises(Fatal, match=features.FILE):
         features.of(place)

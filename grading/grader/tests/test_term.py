@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.grader.base.errors import Bad
+from grading.grader.base.errors import Fatal
 from grading.grader.records import results
 from grading.grader.term import editions, publish
 from grading.support import suites, workbench
@@ -149,7 +149,7 @@ def correct_on_a_full_disk(monkeypatch):
             with pytest.raises(OSError, match="full"):
                 script["run"](script["arguments"](["term", "correct", "1"]))
             if room < 3:
-                with pytest.raises(Bad, match="term correct 1"):
+                with pytest.raises(Fatal, match="term correct 1"):
                     script["run"](script["arguments"](["term", "table"]))
     grade("term", "correct", "1")
     grade("term", "table")

@@ -46,7 +46,7 @@ def test_make_picks_the_tests_of_an_assignment(name, word):
 
 
 def test_grading_one_assignment_rejects_the_other(place):
-    releases = Releases("3", place, "checkout", log="raft")
+    releases = Releases("3", place, "checkout", form="raft")
     assert releases.choose("lab 3\nlog raft\n", {})[0].name == "3-raft"
     with pytest.raises(Rejected, match="assignment 3, not 3-raft"):
         releases.choose("lab 3\n", {})
