@@ -16,20 +16,20 @@ enum {
 static const char begins[] = "Assertion '";
 static const char fails[] = "' failed";
 
-// A comparison: `left` is what the code under test has done, as a rule.
+// A failed comparison. `left` is usually the actual value.
 struct comparison {
-    char *text; // owned; the others are in it
+    char *text; // owned; the other strings point into it
     char *left;
     const char *sign; // "=="
     char *right;
     char *is;
     char *wanted;
-    const char *more; // behind it, in the message
+    const char *more; // the rest of the message
 };
 
 // --- Names of enumerators ---------------------------------------------------
 
-// Is the text a name in capitals?
+// Whether the text is an uppercase identifier.
 static bool is_constant(const char *text)
 {
     size_t size = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789");
@@ -57,9 +57,9 @@ static bool ask_gdb(const char *constant, const char *value,
     return found && is_constant(name);
 }
 
-// The enumerator of `constant`'s type that has this value; NULL: it is not
-// known. Both are checked texts, which a shell leaves alone. gdb takes a while,
-// and a failure that is repeated asks the same again.
+// Returns the enumerator of `constant`'s type with this value, or NULL. The
+// caller has validated both strings, so they are safe in a shell command. The
+// last result is cached: gdb is slow, and failures often repeat.
 static const char *find_name(const char *constant, const char *value)
 {
     static char asked[2 * NAME_BYTES];
@@ -75,7 +75,7 @@ static const char *find_name(const char *constant, const char *value)
 
 // --- Comparisons -------------------------------------------------------------
 
-// Cuts "LEFT == 2, RIGHT == 0" at the given sides. False: it is not that.
+// Splits "LEFT == 2, RIGHT == 0" into its values. False if it does not match.
 static bool cut_values(struct comparison *c, char *values)
 {
     size_t left = strlen(c->left);
@@ -93,7 +93,7 @@ static bool cut_values(struct comparison *c, char *values)
     return at != NULL || strcmp(c->right, "NULL") == 0;
 }
 
-// The sides of "LEFT == RIGHT" are those that the values name.
+// Splits `condition` at the operator whose operands are named in `values`.
 static bool read_comparison(struct comparison *c, char *condition, char *values)
 {
     static const char *const signs[] = {"==", "!=", "<=", ">=", "<", ">"};

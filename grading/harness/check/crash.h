@@ -1,9 +1,8 @@
 // crash.h - what a test was doing when a signal ended its process.
 //
-// Of that Check says "Received signal 6 (Aborted)" and nothing else. So the
-// test's process notes, in memory that it shares with its parent, which
-// assertion has failed in the code under test, and the step that the test was
-// at (unit_step).
+// Check reports only "Received signal 6 (Aborted)". So the test's process
+// records the failed assertion and the test's current step (unit_step) in
+// memory that it shares with its parent.
 #ifndef COMMON_CHECK_CRASH_H
 #define COMMON_CHECK_CRASH_H
 
@@ -12,22 +11,22 @@
 #include "common/runtime/postmortem.h"
 
 struct crash {
-    int process;         // of the test; what others fail at is not noted
+    int process;         // the test's pid; other processes are ignored
     char assertion[256]; // "": none has failed
-    char where[128];     // its file:line
-    char step[256];      // "": the test has named none
-    char cause[POSTMORTEM_CAUSE_MAX]; // "": the signal is all that is known
+    char where[128];     // file:line of the assertion
+    char step[256];      // "": the test has not named a step
+    char cause[POSTMORTEM_CAUSE_MAX]; // "": only the signal is known
 };
 
-// In the test's process: notes go there from now on.
+// Called in the test's process. From now on, records details in `shared`.
 void crash_watch(struct crash *shared);
 // See unit_step in unit.h.
 void crash_step(const char *format, va_list arguments);
-// This assertion has failed.
+// Records a failed assertion.
 void crash_assertion(const char *condition, const char *file, unsigned line,
                      const char *function);
 
-// Check's message of a failure, with what is known of it. Owned.
+// Returns Check's failure message with the recorded details added. Owned.
 char *crash_explain(const struct crash *c, const char *message);
 
 #endif

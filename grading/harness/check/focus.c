@@ -79,7 +79,7 @@ static FILE *open_focus(const char *folder, const char *mode)
     return file;
 }
 
-// A stray pointer of the code under test may have written anything to *f.
+// A stray pointer in the code under test may have corrupted *f.
 void focus_save(const struct focus *f, const char *folder)
 {
     FILE *file = open_focus(folder, "ae");

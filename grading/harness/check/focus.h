@@ -1,8 +1,8 @@
-// focus.h - the subjects of the check that a test is making. If the check
-// fails, its page shows the messages that concern them.
+// focus.h - the nodes, keys and operations that a test's current check is
+// about. If the check fails, the failure page shows their messages.
 //
 // The harness sets the focus whenever a test reads a client's result, queries a
-// node, counts calls or judges a history. A check that knows more adds to it:
+// node, counts calls or checks a history. A test can add more subjects:
 //
 //     focus_add(focus_now(), FOCUS_KEY, slice_text("k1"));
 //
@@ -18,16 +18,16 @@
 
 enum focus_kind {
     FOCUS_NODE,
-    FOCUS_OPERATION, // of the client `text`; the first one has failed
+    FOCUS_OPERATION, // `text` is the client; the failed operation comes first
     FOCUS_KEY,
     FOCUS_VALUE,  // if there are values, other messages with the key are hidden
-    FOCUS_SLOT,   // of a log, in decimal
+    FOCUS_SLOT,   // a log position, in decimal
     FOCUS_METHOD, // "Service.Method"; "": all
-    FOCUS_SERVER, // of the call that shows the failure; `trace --waits` adds it
+    FOCUS_SERVER, // the server of the failing call; `trace --waits` adds it
     // These have no text.
-    FOCUS_WAITED, // something did not happen in time
+    FOCUS_WAITED, // a wait timed out
     FOCUS_END,    // events after `until_ns` do not matter
-    FOCUS_SHOWN,  // a person has asked for the whole run
+    FOCUS_SHOWN,  // the user asked to see the whole run
     FOCUS_PASSED,
     FOCUS_KINDS,
 };
@@ -48,8 +48,8 @@ struct focus {
     struct subject all[FOCUS_MAX];
 };
 
-// The focus of the running test, for the test's own thread. focus_reset empties
-// it first; focus_use moves it to memory that is borrowed.
+// Returns the running test's focus; only for the test's own thread. focus_reset
+// clears it first. focus_use switches to `shared`, which is borrowed.
 struct focus *focus_now(void);
 struct focus *focus_reset(void);
 void focus_use(struct focus *shared);

@@ -7,17 +7,17 @@
 #include <time.h>
 #include <unistd.h>
 
-static const double LEAST_S = 0.001; // a shorter wait ends the test
+static const double LEAST_S = 0.001; // a shorter remainder counts as expired
 
 static timer_t timer;
 static double limit_s;
 static double forgiven_s;
 static void (*on_late)(void);
 
-// Only what a signal handler may call: no sscanf.
+// Runs in a signal handler, so it cannot use sscanf.
 double limit_waited_s(void)
 {
-    char text[128]; // ns run, ns waited, turns
+    char text[128]; // ns running, ns waiting, time slices
     int fd = open("/proc/self/schedstat", O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return 0;

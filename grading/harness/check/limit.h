@@ -1,5 +1,5 @@
-// limit.h - the time limit of a test, in which waiting for a processor does not
-// count: a test that only computes has the same limit beside ten others.
+// limit.h - a test's time limit. Time spent waiting for a processor does not
+// count, so a CPU-bound test has the same limit on a busy machine.
 #ifndef COMMON_CHECK_LIMIT_H
 #define COMMON_CHECK_LIMIT_H
 
@@ -7,23 +7,21 @@
 #include <sys/types.h>
 
 enum {
-    LIMIT_STRETCH = 20, // a limit ends after so many times itself, whatever
-                        // the test has waited for
+    LIMIT_STRETCH = 20, // waiting extends a limit by at most this factor
 };
 
-// Calls `late`, in a signal handler, when this process has run, slept and
-// waited for others for `seconds`. What its first thread has waited for a
-// processor is added, as far as the kernel counts that (Linux does as a rule).
-// Once in a process.
+// Calls `late` from a signal handler after `seconds`, plus the time that the
+// main thread has waited for a processor, if the kernel reports it (Linux
+// usually does). Call it only once per process.
 void limit_start(double seconds, void (*late)(void));
 
-// For `late`, in a test whose children do its work: sets the limit again to
-// the processor time that they have left of it. False: none is left. `running`
-// is the child that has not ended yet, or 0.
+// For use in `late` when child processes do the test's work. Restarts the timer
+// with the limit minus the children's processor time; returns false if no time
+// is left. `running` is the child that is still running, or 0.
 bool limit_extend(pid_t running);
 
-// How long the first thread of this process has waited for a processor so far.
-// 0: the kernel does not count that.
+// Returns how long the main thread has waited for a processor, or 0 if the
+// kernel does not report it.
 double limit_waited_s(void);
 
 #endif

@@ -26,7 +26,7 @@ static char *cut_section(const char *path, const char *text,
                      end != NULL ? (int)(end - at) : (int)strlen(at), at);
 }
 
-// NULL also if the file lacks `mark`.
+// Returns NULL if the file lacks the section or does not contain `mark`.
 static char *read_section(const char *path, const char *mark,
                           const char *section)
 {

@@ -1,16 +1,16 @@
-// rule.h - the rule that a failed check stands for, and its text.
+// rule.h - links a failed check to the rule of the assignment that it tests.
 #ifndef GRADING_CHECK_RULE_H
 #define GRADING_CHECK_RULE_H
 
-// In a test's process: the following checks are about this sentence and this
-// section of the assignment, not about the test's claim. Both are copied.
-// unit_rule_end returns to the claim.
+// Called in a test's process. Attributes the following checks to `sentence` and
+// `section` of the assignment instead of the test's claim. Both strings are
+// copied. unit_rule_end switches back to the claim.
 void unit_rule(const char *section, const char *sentence);
 void unit_rule_end(void);
 
-// A section of the assignment that has this part, in the lab of this test
-// program: "PATH:LINE", a newline, the heading and the text. Owned; NULL: the
-// working directory has no such section.
+// Reads `section` from the assignment that contains `part`, in the lab of the
+// test program. Returns "PATH:LINE", a newline, the heading and the text
+// (owned), or NULL if it is not found below the working directory.
 char *rule_read(const char *program, const char *part, const char *section);
 
 #endif

@@ -1,4 +1,4 @@
-// term.h - what an instructor has changed for a term: points, dropped tests.
+// term.h - an instructor's changes for one term: points and dropped tests.
 //
 // The changes are in term.def, which is written when the handout is cut.
 #ifndef HARNESS_CHECK_TERM_H
@@ -14,10 +14,10 @@ int term_points(const char *suite, const struct graded_test *test);
 // Whether the test is left out.
 bool term_drops(const char *suite, const struct graded_test *test);
 
-// Whether any test is left out: then a test program may have none.
+// Whether any test is dropped. If so, a test program may have no tests left.
 bool term_drops_any(void);
 
-// A line about the points that `make test` cannot show; NULL: there are none.
+// A note about points that `make test` cannot show, or NULL.
 const char *term_note(void);
 
 #endif

@@ -1,8 +1,8 @@
-// in_gdb.c - a node under gdb, at the terminal of the person who tests.
+// in_gdb.c - runs a node under gdb, in the user's terminal.
 //
-// When that person leaves gdb the node is gone, and the test, whose time limits
-// are long then, would go on without it. So a thread waits for the end of gdb,
-// and ends the test program; run-tests removes what is left.
+// Quitting gdb kills the node. Time limits are long under gdb, so the test
+// would keep running without it. A thread therefore waits for gdb to exit and
+// then ends the test program; run-tests cleans up.
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -52,8 +52,8 @@ void leave_with_gdb(void)
     _exit(0);
 }
 
-// Looks only: the harness takes the end. It may have done so already (ECHILD):
-// a test whose node was killed by gdb can fail before gdb itself has ended.
+// Does not reap gdb: the harness does, and may already have (ECHILD). A test
+// whose node was killed by gdb can fail before gdb itself exits.
 static void wait_for_gdb(void *arg)
 {
     const struct watch *w = arg;
@@ -68,7 +68,7 @@ static void wait_for_gdb(void *arg)
         leave_with_gdb();
 }
 
-// SIGTERM would do, but gdb complains of it if the node runs.
+// SIGTERM would work, but gdb complains about it while the node is running.
 void end_gdb(const struct member *home)
 {
     kill((pid_t)process_id(home->process), SIGHUP);
@@ -91,7 +91,7 @@ void unwatch_gdb(void)
 
 void watch_gdb(const struct member *home)
 {
-    unwatch_gdb(); // an earlier life of the node, which is over
+    unwatch_gdb(); // from the node's previous incarnation
     watch = (struct watch){.home = home};
     if (thread_start("gdb", wait_for_gdb, &watch, &watch.thread) != ERR_OK)
         watch.thread = NULL;

@@ -1,12 +1,11 @@
-// sandbox.c - a sandbox for each node, for grading (LAB_SANDBOX): the harness's
-// side of it.
+// sandbox.c - the harness's side of per-node sandboxes (LAB_SANDBOX).
 //
-// A node stays our child, so signals, its exit status, its memory and gdb work
-// as they do without a sandbox. It is started in a new pid namespace. The first
-// process of that namespace, the keeper, is our child as well: when it ends,
-// the system kills whatever the node has left, and the keeper's end is complete
-// only when nothing of that runs any more. The node's process builds the other
-// walls around itself before it becomes the node's program (sandbox_entry.c).
+// A node remains the harness's child, so signals, exit status, memory readings
+// and gdb work as without a sandbox. It starts in a new pid namespace, whose
+// first process, the keeper, is also the harness's child. When the keeper
+// exits, the kernel kills all processes left in the namespace before it reports
+// the exit. The node's process sets up the rest of its sandbox before it
+// executes the node's program (sandbox_entry.c).
 #include <errno.h>
 #include <inttypes.h>
 #include <sched.h>
@@ -26,8 +25,8 @@
 #include "grading/harness/cluster/sandbox_entry.h"
 
 enum {
-    GRACE_TICKS = 20,  // for processes that the node has told to end
-    KEEPER_TICKS = 60, // for the keeper
+    GRACE_TICKS = 20,  // for the node's children to exit
+    KEEPER_TICKS = 60, // for the keeper to respond
 };
 
 bool sandbox_is_on(void)
@@ -45,8 +44,8 @@ struct start {
     int err;
 };
 
-// In a thread of its own, since a thread cannot go back: what it starts from
-// now on is in the new pid namespace.
+// Runs in its own thread because unshare cannot be undone: every process that
+// the thread starts afterward is in the new pid namespace.
 static void start_both(void *arg)
 {
     struct start *s = arg;
@@ -59,7 +58,7 @@ static void start_both(void *arg)
         s->err = process_spawn(s->node, s->node_out);
 }
 
-// "c1,c2": all that are at home there.
+// Returns the names of all nodes in `home`'s process, as in "c1,c2". Owned.
 static char *names_at(struct cluster *c, const struct member *home)
 {
     char *names = xstrdup(home->name);
@@ -74,7 +73,7 @@ static char *names_at(struct cluster *c, const struct member *home)
     return names;
 }
 
-// Each node's user is another one, and the same in all its lives.
+// Each node has its own uid, which stays the same across restarts.
 static char *user_of(struct cluster *c, const struct member *home)
 {
     char *end = NULL;
@@ -108,7 +107,7 @@ int sandbox_spawn(struct cluster *c, struct member *home,
         argv[i + INSIDE_ARGUMENTS] = spec->argv[i];
     struct process_spec node = *spec;
     node.argv = argv;
-    node.survives = true; // the thread that starts it; not its keeper
+    node.survives = true; // outlives the starting thread, but not the keeper
 
     char *grace = xasprintf("%d", (int)(GRACE_TICKS * cluster_tick_ms()));
     const char *keeper_argv[] = {own, INSIDE_KEEPER, grace, NULL};
@@ -135,15 +134,15 @@ static bool is_called(const struct process *keeper, const char *name)
     snprintf(path, sizeof path, "/proc/%" PRId64 "/comm", process_id(keeper));
     FILE *file = fopen(path, "re");
     if (file == NULL)
-        return true; // it has ended, and with it all others
+        return true; // the keeper and its namespace are gone
     if (fgets(text, sizeof text, file) != NULL)
         text[strcspn(text, "\n")] = '\0';
     fclose(file);
     return strcmp(text, name) == 0;
 }
 
-// Waits until the keeper is called so. NULL: until it takes signals, which are
-// lost on it before.
+// Waits until the keeper's process name is `name`. With NULL, waits until the
+// keeper accepts signals; earlier signals would be lost.
 static void await_keeper(struct cluster *c, const struct member *home,
                          const char *name)
 {

@@ -1,11 +1,11 @@
-// sandbox_entry.c - the sandbox of a node, built by the node's own process
-// before it becomes the node's program.
+// sandbox_entry.c - a node's process builds its sandbox here, before it
+// executes the node's program.
 //
-// The node sees the system's programs and libraries, its own program, and of
-// the test's directory what common/rpc/node.h lists for it: its sockets, its
-// links, its pages and its disk. These stand at their usual paths. All else is
-// not there: no other node's files, no network, no process but its own. Nodes
-// reach each other by the sockets that are linked for them, and no other way.
+// The node sees the system's programs and libraries, its own program, and its
+// own entries in the test's directory (common/rpc/node.h): sockets, links,
+// pages and disk, all at their usual paths. It sees no other node's files, no
+// network and no other processes. Nodes can reach each other only through the
+// sockets that the harness links for them.
 #include "grading/harness/cluster/sandbox_entry.h"
 
 #include <errno.h>
@@ -30,9 +30,9 @@
 #include "grading/harness/cluster/sandbox_mounts.h"
 
 enum {
-    PROCESSES = 512, // and threads
+    PROCESSES = 512, // including threads
     FILES = 4096,    // open at a time
-    CPU_S = 600,     // of a process: more than any test has
+    CPU_S = 600,     // per process; longer than any test
     KEEPER_LOOK_MS = 2,
 };
 static const rlim_t file_bytes = 256 << 20;
@@ -40,9 +40,9 @@ static const rlim_t file_bytes = 256 << 20;
 // --- The test's directory --------------------------------------------------
 
 struct view {
-    const char *folder; // the test's, absolute
-    const char *box;    // what the node gets in its place
-    uid_t user;         // 0: it stays the same
+    const char *folder; // the test's directory, absolute
+    const char *box;    // mounted over `folder` for the node
+    uid_t user;         // 0: keep the current user
 };
 
 static void give(const struct view *v, const char *path)
@@ -74,8 +74,8 @@ static void show_node(const struct view *v, const char *name)
     show_part(v, "disk", name, WRITABLE);
 }
 
-// The node can write in its working directory, so that the harness finds what
-// it leaves there (setup.c).
+// The node's working directory is writable, so that the harness can detect
+// files left there (setup.c).
 static void show_folder(const struct view *v, const char *names, bool files)
 {
     char *tmp = xasprintf("%s/tmp", v->box);
@@ -101,7 +101,7 @@ static void show_folder(const struct view *v, const char *names, bool files)
     free(tmp);
 }
 
-// --- The walls -------------------------------------------------------------
+// --- Isolation --------------------------------------------------------------
 
 static void protect(const char *path, unsigned long flags)
 {
@@ -109,7 +109,7 @@ static void protect(const char *path, unsigned long flags)
     must(mount(NULL, path, NULL, flags, NULL) == 0, "protect", path);
 }
 
-// What is outside is gone from here on.
+// Switches to the new root. The old one is unreachable afterward.
 static void enter(const char *folder)
 {
     must(chdir(ROOT) == 0, "enter", ROOT);
@@ -123,7 +123,7 @@ static void enter(const char *folder)
 static void build(const char *program, struct view view, const char *names,
                   bool files)
 {
-    // The pid namespace is new already (sandbox.c).
+    // sandbox.c has already created the pid namespace.
     must(unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC) == 0, "make",
          "namespaces");
     must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0, "own",
@@ -151,7 +151,7 @@ static void write_text(const char *path, const char *text)
     close(fd);
 }
 
-// The same user, but the processes in here are counted by themselves.
+// Keeps the uid, but in a user namespace, where processes count separately.
 static void become_own_user(void)
 {
     char users[64];
@@ -169,7 +169,7 @@ static void drop_rights(uid_t user)
     if (user == 0)
         become_own_user();
     for (unsigned long i = 0; prctl(PR_CAPBSET_DROP, i, 0, 0, 0) == 0; i++)
-        continue; // ends: at the first number that is no capability
+        continue; // ends: after the last capability
     if (user != 0)
         must(setgroups(0, NULL) == 0 && setresgid(user, user, user) == 0 &&
                  setresuid(user, user, user) == 0,
@@ -191,7 +191,7 @@ static void limit(__rlimit_resource_t what, rlim_t most)
     must(setrlimit(what, &now) == 0, "set", "limits");
 }
 
-// Memory: the grader has limited that for all of us.
+// The grader already limits memory, for the test and all its nodes.
 static void set_limits(void)
 {
     limit(RLIMIT_NPROC, PROCESSES);
@@ -201,9 +201,9 @@ static void set_limits(void)
     limit(RLIMIT_CORE, 0);
 }
 
-// --- Two programs ----------------------------------------------------------
+// --- The node and the keeper ------------------------------------------------
 
-// The node's environment says nothing of the test: not its seed either.
+// The node's environment reveals nothing about the test, not even the seed.
 static char **clean_environment(void)
 {
     static const char *const names[] = {
@@ -229,23 +229,23 @@ static int run_node(char **argv)
     build(program[0], view, argv[4], argv[5][0] != '\0');
     drop_rights(user);
     set_limits();
-    umask(0); // other nodes, which are other users, write to its socket
+    umask(0); // other nodes connect to its socket as other users
     execve(program[0], program, clean_environment());
     fail("start", program[0]);
 }
 
-// All others of the namespace, whatever groups and sessions they are in. Our
-// name tells the harness that it is done.
+// Signals all other processes in the namespace, whatever their groups and
+// sessions. The keeper's new name tells the harness that this is done.
 static void signal_others(int signal, const char *name)
 {
     kill(-1, signal);
     prctl(PR_SET_NAME, name);
 }
 
-// Whether no other process of the namespace is left, at the latest in ms.
+// Waits up to `ms` for the namespace's other processes to exit.
 static bool await_others(int ms)
 {
-    for (;; ms -= KEEPER_LOOK_MS) { // ends: when the time is over
+    for (;; ms -= KEEPER_LOOK_MS) { // ends: at the timeout
         pid_t child = waitpid(-1, NULL, WNOHANG);
         if (child < 0)
             return errno == ECHILD;
@@ -259,7 +259,7 @@ static bool await_others(int ms)
 
 static int keep(int grace_ms)
 {
-    prctl(PR_SET_DUMPABLE, 0); // the node cannot read our environment
+    prctl(PR_SET_DUMPABLE, 0); // hides the keeper's environment from the node
     sigset_t signals;
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
@@ -275,7 +275,7 @@ static int keep(int grace_ms)
             signal_others(SIGSTOP, INSIDE_PAUSED);
         if (signal == INSIDE_RESUME)
             signal_others(SIGCONT, INSIDE_RESUMED);
-        await_others(0); // reaps those that have ended
+        await_others(0); // reaps exited children
     }
     return await_others(grace_ms) ? 0 : INSIDE_LEFT;
 }

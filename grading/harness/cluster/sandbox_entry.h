@@ -7,16 +7,16 @@
 #include <stdbool.h>
 
 // TEST-PROGRAM --sandbox-node USER BOX NAMES FILES PROGRAM ARGUMENTS...
-//     Builds the sandbox and executes PROGRAM in it. USER: the number of the
-//     user it becomes, 0: it stays the same; BOX: a path for its working
-//     directory; NAMES: "c1,c2", the nodes in this process; FILES: "files" if
-//     they share that directory, or "".
+//     Builds the sandbox and executes PROGRAM in it. USER: the uid to switch
+//     to, or 0 to keep it; BOX: a path for the working directory; NAMES: the
+//     nodes in this process, as in "c1,c2"; FILES: "files" if they use the
+//     test's shared directory of that name, or "".
 // TEST-PROGRAM --sandbox-keeper GRACE-MS
-//     Ends at SIGTERM, when the other processes of its pid namespace have
-//     ended, or after the grace: with status INSIDE_LEFT then, and the system
-//     kills the rest. At INSIDE_PAUSE all of them stop, and then its name is
-//     INSIDE_PAUSED; INSIDE_RESUME is the opposite. It takes signals once it
-//     has one of these names.
+//     On SIGTERM, waits for the other processes in its pid namespace to exit.
+//     After GRACE-MS it exits with INSIDE_LEFT, and the kernel kills them. On
+//     INSIDE_PAUSE it stops them and renames itself INSIDE_PAUSED;
+//     INSIDE_RESUME does the opposite. It accepts signals once it has either
+//     name.
 #define INSIDE_NODE "--sandbox-node"
 #define INSIDE_KEEPER "--sandbox-keeper"
 #define INSIDE_PAUSE SIGUSR1

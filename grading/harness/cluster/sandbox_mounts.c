@@ -17,7 +17,7 @@
 
 // A read-only overlay needs two lower layers: this one stays empty.
 #define EMPTY ROOT "/mnt"
-// Where the program's directory is shown for a moment.
+// A temporary mount point for the program's directory.
 #define ASIDE ROOT "/.program"
 
 _Noreturn void fail(const char *deed, const char *what)
@@ -66,7 +66,7 @@ void show(const char *from, const char *to, enum access access)
     must(mount(from, to, NULL, MS_BIND | MS_REC, NULL) == 0, "show", from);
     if (access == WRITABLE)
         return;
-    struct statvfs fs; // what is forbidden there already must stay so
+    struct statvfs fs; // a remount must keep the existing restrictions
     must(statvfs(to, &fs) == 0, "look at", to);
     unsigned long flags = MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID;
     flags |= (fs.f_flag & ST_NODEV) != 0 ? MS_NODEV : 0;
@@ -74,13 +74,13 @@ void show(const char *from, const char *to, enum access access)
     must(mount(NULL, to, NULL, flags, NULL) == 0, "protect", to);
 }
 
-// --- Inodes of its own -----------------------------------------------------
+// --- Private inodes ---------------------------------------------------------
 
-// Shows a directory as an overlay. False: this system does not let us.
+// Mounts a directory as an overlay. Returns false if the system refuses.
 static bool overlay(const char *from, const char *to)
 {
     if (strpbrk(from, ":,\\") != NULL)
-        return false; // they mean something in the options
+        return false; // these characters are special in mount options
     char *options = xasprintf("lowerdir=%s:%s", from, EMPTY);
     make_folder(to);
     bool done = mount("overlay", to, "overlay",
@@ -94,7 +94,7 @@ static void copy_file(const char *from, const char *to)
     char bytes[1 << 16];
     int in = open(from, O_RDONLY | O_CLOEXEC);
     if (in < 0)
-        return; // this system has none
+        return; // the file is optional
     make_file(to);
     int out = open(to, O_WRONLY | O_CLOEXEC);
     ssize_t size = read(in, bytes, sizeof bytes);
@@ -121,8 +121,8 @@ static void show_folders(void)
     }
 }
 
-// The grader covers installed solutions with a device, or with a directory
-// without permissions. An overlay shows what is below such mounts.
+// The grader hides installed solutions by mounting a device or an inaccessible
+// directory over them. An overlay exposes them, so repeat those mounts.
 static void repeat_masks(FILE *mounts)
 {
     for (struct mntent *m = getmntent(mounts); m != NULL;
@@ -139,7 +139,7 @@ static void repeat_masks(FILE *mounts)
     }
 }
 
-// Only root may make devices, and not in a user namespace.
+// Creates devices if allowed (root, outside a user namespace); else binds them.
 static void show_devices(void)
 {
     static const char *const names[] = {"/dev/null", "/dev/zero", "/dev/full",
@@ -179,7 +179,7 @@ void show_system(void)
 
 void show_program(const char *path)
 {
-    struct stat st; // a link could lead to anything that we see
+    struct stat st; // a symbolic link could expose any file of the harness
     must(lstat(path, &st) == 0 && S_ISREG(st.st_mode), "use", path);
     const char *name = strrchr(path, '/') + 1;
     char *folder = xasprintf("%.*s", (int)(name - path), path);

@@ -1,9 +1,8 @@
-// search.c - faults that a search has chosen: see ../../search.h.
+// search.c - injects the faults that a search chooses: see grading/search.h.
 //
-// Which fault comes next is decided in the simulation
-// (common/runtime/sim/plan.h). What happens to nodes goes through the same
-// functions as the faults that tests order, so that the fault model holds and
-// the story names them.
+// The simulation chooses the next fault (common/runtime/sim/plan.h). Node
+// faults go through the same functions as the faults that tests inject, so the
+// fault model is enforced and the harness logs them.
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,7 +31,7 @@ static void restart(struct cluster *c, struct member *m)
                                                            : DISK_LOST);
 }
 
-// In a thread of the node.
+// Runs in a thread of the affected node.
 static void suffer(void *cluster, enum world_event what, const char *name,
                    int64_t ms)
 {
@@ -55,7 +54,7 @@ static void resume(struct cluster *c, struct member *m)
     m->resume_ms = 0;
 }
 
-// A thread of its own: the test may wait for an answer of the node that pauses.
+// Runs in its own thread, since the test may be waiting for the paused node.
 static void resume_in_time(void *cluster)
 {
     struct cluster *c = cluster;
@@ -74,7 +73,7 @@ void search_look(struct cluster *c)
             restart(c, &c->members[i]);
 }
 
-// Those that may crash, between blanks; owned.
+// Returns the names of the nodes that may crash, separated by spaces. Owned.
 static char *list_nodes(struct cluster *c)
 {
     char *names = xstrdup("");
@@ -89,7 +88,7 @@ static char *list_nodes(struct cluster *c)
     return names;
 }
 
-// May any of them be restarted?
+// Whether the fault model allows any node to restart.
 static bool restarts(const struct cluster *c)
 {
     for (int i = 0; i < c->count; i++)
@@ -122,7 +121,7 @@ void cluster_search_begin(struct cluster *c, const struct cluster_search *s)
         .arg = c,
     });
     if (world_repeats())
-        c->story = NULL; // it is not shown
+        c->story = NULL; // a repeated run's log is never shown
 }
 
 void cluster_search_end(struct cluster *c)

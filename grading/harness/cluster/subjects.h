@@ -12,8 +12,8 @@ struct cluster;
 // Adds the fields `key` and `instance` of a request, at any depth.
 void subjects_add(struct focus *f, const ProtobufCMessage *request);
 
-// The time of a stamp that client_stamps has returned, by clock_now_ns; for
-// any other number, now. cluster_stamp_ms: since the start of the test.
+// Converts a stamp from client_stamps to a clock_now_ns time; an unknown stamp
+// gives the current time. cluster_stamp_ms counts from the start of the test.
 int64_t cluster_stamp_ns(const struct cluster *c, int64_t stamp);
 int64_t cluster_stamp_ms(const struct cluster *c, int64_t stamp);
 void cluster_stamp_keep(struct cluster *c, int64_t stamp, int64_t time_ns);

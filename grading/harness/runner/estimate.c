@@ -9,10 +9,10 @@
 
 enum {
     MINUTE_S = 60,
-    SCALES_MAX = 4, // of one test that are kept
+    SCALES_MAX = 4, // time scales remembered per test
 };
 
-// What is known of a test.
+// A test's durations in earlier runs.
 struct past {
     char *title; // owned
     double scales[SCALES_MAX];
@@ -21,7 +21,7 @@ struct past {
     UT_hash_handle hh;
 };
 
-// Without the machine's own factor, which may be another one next time.
+// The time scale without the machine factor, which varies between runs.
 static double scale_of(const struct run *run)
 {
     return run->time_scale / run->machine_factor;
@@ -46,7 +46,7 @@ static struct past *find(struct past **all, const char *title)
     return p;
 }
 
-// The newest time of each scale counts; the oldest scale makes room.
+// Keeps the latest duration for each scale. When full, drops the oldest scale.
 static void add(struct past *p, double scale, double seconds)
 {
     size_t i = 0;
@@ -86,7 +86,7 @@ static struct past *read_past(const char *path)
 static void free_past(struct past *all)
 {
     struct past *p = all;
-    HASH_CLEAR(hh, all); // which leaves the entries, and their order
+    HASH_CLEAR(hh, all); // frees the table but keeps the entries linked
     while (p != NULL) {
         struct past *next = p->hh.next;
         free(p->title);
@@ -100,9 +100,9 @@ static char *title_of(const struct test *test)
     return xasprintf("%s: %s", test->about.suite, test->about.name);
 }
 
-// --- Before ------------------------------------------------------------------
+// --- Before a run -----------------------------------------------------------
 
-// Seconds of one repetition with that scale; below 0: the test has never run.
+// Expected seconds per repetition at `scale`; negative if the test never ran.
 static double expected_s(const struct past *p, double scale)
 {
     if (p->count == 0)
@@ -128,7 +128,7 @@ static void print(size_t known, size_t all, double seconds)
 void estimate_show(const struct run *run, const char *path)
 {
     struct past *past = read_past(path);
-    double beside = 0; // together with others
+    double beside = 0; // seconds of the tests that run in parallel
     double longest = 0;
     double alone = 0;
     size_t known = 0;
@@ -148,7 +148,7 @@ void estimate_show(const struct run *run, const char *path)
     free_past(past);
 }
 
-// --- After -------------------------------------------------------------------
+// --- After a run ------------------------------------------------------------
 
 void estimate_keep(const struct run *run, const char *path)
 {

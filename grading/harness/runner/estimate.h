@@ -1,8 +1,7 @@
-// estimate.h - how long the tests of a run will take, from how long they took
-// before.
+// estimate.h - estimates how long tests will take, from earlier runs.
 //
-// A file keeps a line for each test that has run, also in earlier runs that
-// picked others: time scale, seconds of one repetition, title.
+// A file has a line for each test that has ever run here: time scale, seconds
+// per repetition, title.
 //
 //     1 2.345 lab2: a hung backup is replaced
 #ifndef GRADING_RUNNER_ESTIMATE_H
@@ -10,11 +9,11 @@
 
 #include "grading/harness/runner/run.h"
 
-// Says how long the run's tests will take, if that is a minute or more. A test
-// that has run only with another time scale takes as much longer as that.
+// Prints the estimate if it is a minute or more. A duration that was measured
+// at another time scale is scaled accordingly.
 void estimate_show(const struct run *run, const char *path);
 
-// Adds the tests that have ended. A file that cannot be written is left alone.
+// Records the durations of the finished tests. Ignores write errors.
 void estimate_keep(const struct run *run, const char *path);
 
 #endif

@@ -36,7 +36,7 @@ static bool has_quota(const char *path)
     return strtol(first_line(path, line), NULL, 10) > 0;
 }
 
-// The quota of any group above this one applies too. Shortens `group`.
+// Also checks the ancestors of `group`, whose quotas apply. Truncates `group`.
 static bool group_has_quota(const char *mount, char *group, const char *file)
 {
     for (char *end = strchrnul(group, '\n'); end != NULL;

@@ -11,14 +11,14 @@ struct idle {
     int most;
     int extra; // 0 to most
     int64_t read_ms;
-    uint64_t ticks; // of all processors, at that time
+    uint64_t ticks; // of all processors, at read_ms
     uint64_t idle_ticks;
 };
 
-// False if a CPU quota or an affinity mask keeps us from idle processors.
+// False if a CPU quota or affinity mask may keep tests off idle processors.
 bool idle_is_usable(void);
 
-// Whether a cgroup that the file `groups` names has a quota below `mount`.
+// Whether a cgroup listed in the file `groups` has a quota. `mount`: cgroupfs.
 bool idle_has_quota(const char *groups, const char *mount);
 
 // Reads /proc/stat, at most ten times a second, and returns idle->extra.

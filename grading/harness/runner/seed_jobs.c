@@ -10,22 +10,22 @@
 #include "grading/harness/runner/pool.h"
 
 enum {
-    UNIT_SEEDS = 64, // that a process runs
+    UNIT_SEEDS = 64, // the most seeds in one process
     HUNT_SEEDS = 4,  // in a hunt's first round; each round doubles that
-    OFTEN = 10,      // a test with a nemesis, in a round
+    OFTEN = 10,      // turns per round for a test with a nemesis
     CALL_BYTES = 400,
     HEAVY = 2, // times the mean cost of a seed
 };
 
-// --- Whose turn it is -------------------------------------------------------
+// --- The order of tests -----------------------------------------------------
 
-// Does a nemesis draw what happens in it? One run of many comes to a mark then.
+// Whether a nemesis picks the test's faults, so few runs reach a given mark.
 static bool is_lucky(const struct test *t)
 {
     return strstr(t->about.marks, "deed ") != NULL;
 }
 
-// Each test once; those with a nemesis more often, and spread over the round.
+// A round has each test once, plus evenly spread extra turns for nemesis tests.
 static void make_round(struct run *run)
 {
     struct deal *d = &run->deal;
@@ -40,7 +40,7 @@ static void make_round(struct run *run)
         if (lucky == 0 || lucky == run->test_count || i % every != 0)
             continue;
         while (!is_lucky(run->tests[next]))
-            next = (next + 1) % run->test_count; // ends: there is a lucky one
+            next = (next + 1) % run->test_count; // ends: lucky > 0
         d->round[d->round_size++] = run->tests[next];
         next = (next + 1) % run->test_count;
     }
@@ -48,7 +48,7 @@ static void make_round(struct run *run)
 
 // --- Units: some seeds of a test, for one process ---------------------------
 
-// `keep`: what fails runs again, is made smaller, and kept.
+// With `keep`, a failing seed is rerun, shrunk and saved.
 static struct job *new_unit(struct run *run, struct test *test, uint64_t seed,
                             uint64_t count, bool keep)
 {
@@ -68,15 +68,15 @@ static struct job *new_unit(struct run *run, struct test *test, uint64_t seed,
     return job;
 }
 
-// In a hunt: only what could come before the first failure.
+// A hunt skips the seeds that come after its earliest failure.
 static bool is_wanted(const struct run *run, uint64_t number)
 {
     return !run->deal.hunt || run->tally.failed == 0 ||
            number < run->tally.first - run->seed;
 }
 
-// The seeds that a test gets in a round of a hunt, of `most`. A heavy test gets
-// fewer, so that it takes no more time than HEAVY average tests. Costs are
+// How many seeds, up to `most`, a test gets in a round of a hunt. A heavy test
+// gets fewer, so that it takes no more time than HEAVY average tests. Costs are
 // counted, not timed, so each hunt with the same SEED runs the same seeds.
 static uint64_t share_of(const struct run *run, const struct test *t,
                          uint64_t most)
@@ -90,13 +90,12 @@ static uint64_t share_of(const struct run *run, const struct test *t,
     return 1 + (most - 1) * limit / t->seed_cost;
 }
 
-// A round has a unit for each of its places. The seeds of a place are
-// round_size apart.
+// Each position in a round gets one unit, whose seeds are round_size apart.
 static struct job *next_unit(struct run *run)
 {
     struct deal *d = &run->deal;
     uint64_t size = d->round_size;
-    for (;;) { // ends: with the round, or when all seeds are dealt
+    for (;;) { // ends: with the round, or at the last seed
         if (d->next == size && d->hunt && !d->is_weighed)
             return NULL;
         if (d->next == size) {
@@ -148,7 +147,7 @@ static void end_unit(struct run *run, struct job *job)
     unlink(job->result);
 }
 
-// --- The first that a hunt has found, once more: made smaller, and kept -----
+// --- Rerunning a hunt's first failure, to shrink and save it ----------------
 
 static struct job *next_again(struct run *run)
 {
@@ -176,7 +175,7 @@ void deal_run(struct run *run)
     make_round(run);
     run->deal.most = run->deal.hunt ? HUNT_SEEDS : UNIT_SEEDS;
     pool_run(run, run->parallel, 0, next_unit, end_unit);
-    run->deal.is_weighed = run->deal.hunt; // by its first round
+    run->deal.is_weighed = run->deal.hunt; // the first round measured the costs
     if (run->deal.hunt)
         pool_run(run, run->parallel, 0, next_unit, end_unit);
     if (run->deal.hunt && run->tally.failed > 0)

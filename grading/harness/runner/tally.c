@@ -1,4 +1,4 @@
-// tally.c - failures, marks, the last lines: see seed_jobs.h.
+// tally.c - prints failed seeds, missed marks and the summary: see seed_jobs.h.
 #include "grading/harness/runner/seed_jobs.h"
 
 #include <inttypes.h>
@@ -13,16 +13,16 @@
 #include "grading/harness/runner/show.h"
 
 enum {
-    TRACE_LINES = 30, // of a run that does not get short
-    // A test must have reached its marks, and stuck lawfully in few of its
-    // seeds, once it has had so many.
+    TRACE_LINES = 30, // the most lines shown of a trace
+    // After SEEDS_MIN seeds, a test must have reached all its marks, and at
+    // most STUCK_PERCENT of its seeds may end in a permitted stuck state.
     SEEDS_MIN = 30,
     STUCK_PERCENT = 10,
 };
 
 // --- One seed ---------------------------------------------------------------
 
-// Its first `lines`; of more only how many there are.
+// Prints the first `lines` lines of a file, and the number of remaining ones.
 static void print_file(const char *folder, const char *name, size_t lines)
 {
     char *path = xasprintf("%s/%s", folder, name);
@@ -88,7 +88,7 @@ static void set_first(struct tally *t, const char *row)
     t->first_row = xstrdup(row);
 }
 
-// Is `mark` one of `marks`, which have semicolons between?
+// Whether `mark` is in the semicolon-separated list `marks`.
 static bool has_mark(const char *marks, const char *mark)
 {
     char *all = xasprintf(";%s;", marks);
@@ -132,7 +132,7 @@ void tally_add(struct run *run, struct test *test, uint64_t seed,
     free(marks);
     if (slice_equal(json_field(row, "verdict"), slice_text("pass")))
         return;
-    if (!run->deal.hunt) // its first is shown in the end
+    if (!run->deal.hunt) // a hunt prints only its first failure, at the end
         print_failure(test, seed, row);
     add_replays(t, row);
     print_replays(test, seed, row);
@@ -151,7 +151,7 @@ void tally_add_again(struct run *run, const char *row)
     add_replays(t, row);
 }
 
-// --- The sum ----------------------------------------------------------------
+// --- The summary ------------------------------------------------------------
 
 static void print_counts(const struct tally *t)
 {
@@ -167,14 +167,13 @@ static void print_counts(const struct tally *t)
         putchar('\n');
 }
 
-// What tests are there for and has not happened, in too few seeds to say that
-// it never does.
+// Marks that were missed by tests with too few seeds to fail for it.
 struct missing {
     size_t count;
-    char *example; // owned; NULL: nothing
+    char *example; // owned; NULL if count is 0
 };
 
-// False: the test should have reached more.
+// Returns false if the test missed a mark although it ran enough seeds.
 static bool check_marks(const struct test *test, struct missing *early)
 {
     bool all = true;
@@ -250,7 +249,7 @@ static void print_work(const struct run *run)
                t->same, t->replays);
 }
 
-// Where people look first: the last lines of all.
+// Failures are printed last, where users look first.
 static void print_failures(const struct run *run)
 {
     const struct tally *t = &run->tally;
@@ -279,7 +278,7 @@ int tally_print(struct run *run)
     show_no_status();
     bool fine = t->failed == 0 && t->seeds > 0 && run->failed == 0;
     struct missing early = {.count = 0};
-    // What was reached is of use as long as a hunt has found nothing.
+    // A hunt that found a failure stopped early, so its marks mean nothing.
     for (size_t i = 0; i < run->test_count; i++)
         if (!run->deal.hunt || t->failed == 0) {
             fine = check_marks(run->tests[i], &early) && fine;

@@ -16,12 +16,12 @@
 #include "grading/harness/seeds/repeat.h"
 
 enum {
-    SEEDS_MIN = 3,   // fewer seeds do not pay for the snapshot
+    SEEDS_MIN = 3,   // with fewer seeds, a snapshot saves no time
     SEEDS_MAX = 200, // a run may leave the mappings of restarted nodes behind
     ROW_BYTES = MARKS_BYTES + 1024,
 };
 
-// In shared memory, which snapshots leave alone.
+// In shared memory, which snapshots do not restore.
 struct batch {
     uint64_t first;
     uint64_t step;
@@ -31,7 +31,7 @@ struct batch {
 };
 
 static struct batch *batch; // NULL: seeds run one by one
-static char *program;       // of the nodes; NULL: batches are not allowed
+static char *program;       // the nodes' program; NULL: no batches
 
 void batch_allow(char *path)
 {

@@ -1,8 +1,8 @@
-// batch.h - seeds of a cluster test in one process, each from a snapshot.
+// batch.h - runs many seeds of a cluster test in one process, from a snapshot.
 //
 // A seed then needs no new process, directories, stacks or copies of the lab's
-// program. A batch only reports seeds that pass: it ends at the first that does
-// not, and the caller runs that seed in a process of its own.
+// program. A batch reports only passing seeds. It stops at the first failure,
+// and the caller reruns that seed in its own process.
 #ifndef GRADING_SEEDS_BATCH_H
 #define GRADING_SEEDS_BATCH_H
 
@@ -12,8 +12,9 @@
 
 #include "grading/harness/seeds/seeds.h"
 
-// Called by a program of cluster tests whose nodes write no real files, which a
-// snapshot would not restore. Takes over `path`, of the nodes' program.
+// Enables batches. Only for cluster tests whose nodes write no real files,
+// which a snapshot would not restore. Takes ownership of `path`, the nodes'
+// program.
 void batch_allow(char *path);
 
 // Runs the seeds first, first + step, ..., at most `count`, and writes their
@@ -22,9 +23,9 @@ void batch_allow(char *path);
 uint64_t batch_run(struct seeds *s, uint64_t first, uint64_t step,
                    uint64_t count, FILE *out);
 
-// Called by the harness when the cluster's directories and pages are made, for
-// at most `nodes` nodes. In a batch it returns true once for
-// each seed, and sets *seed. Otherwise it returns false.
+// Called by the harness once it has created directories and pages for up to
+// `nodes` nodes. In a batch, returns true once per seed and sets *seed.
+// Otherwise returns false.
 bool batch_next_seed(int nodes, uint64_t *seed);
 
 // Called when the test has passed. In a batch it does not return.

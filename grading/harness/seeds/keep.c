@@ -1,4 +1,4 @@
-// keep.c - what is kept of a failure: the run as a text, logs, and a page.
+// keep.c - saves a failure: its trace as text, its logs, and a page.
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 #include "grading/harness/seeds/trace.h"
 
 enum {
-    CRASH_LINES = 30, // that are shown of a crash
+    CRASH_LINES = 30, // the most lines shown of a crash report
 };
 
 static void fill_trace(const struct seeds *s, uint64_t seed, const char *class,
@@ -41,7 +41,7 @@ static FILE *open_in(const char *folder, const char *name)
     return file;
 }
 
-// False: errno says why.
+// Returns false, with errno set, if the trace cannot be written.
 static bool write_trace(const struct seeds *s, uint64_t seed,
                         const struct trial *t, size_t all, const char *folder)
 {
@@ -60,8 +60,8 @@ static bool write_trace(const struct seeds *s, uint64_t seed,
     return fclose(file) == 0 && whole;
 }
 
-// Does the line say why the program ends? Behind a line that does, only one
-// that says more than a signal or a lock counts.
+// Whether the line begins a crash report. Within a report (`behind`), only an
+// assertion or a deadlock begins a new one: they say more than the other kinds.
 static bool tells_crash(const char *line, bool behind)
 {
     return strstr(line, ": Assertion `") != NULL ||
@@ -71,8 +71,8 @@ static bool tells_crash(const char *line, bool behind)
                         strstr(line, " spins: ") != NULL));
 }
 
-// What a process has said of its crash, at the end of the file: the assertion,
-// or the lock, and the stack. Owned; "" if there is nothing.
+// Returns the last crash report in a log: the assertion or lock, and the stack.
+// Owned; "" if there is no report.
 static char *crash_text(const char *path)
 {
     FILE *file = fopen(path, "re");
@@ -95,7 +95,7 @@ static char *crash_text(const char *path)
     return text;
 }
 
-// A test's own message of a crash is the signal alone.
+// Adds the crash report to Check's message, which names only the signal.
 static void add_crash(struct trial *t, const char *log)
 {
     if (strncmp(t->message, "Received signal", 15) != 0)
@@ -131,7 +131,7 @@ static void write_block(const struct seeds *s, uint64_t seed,
     fclose(file);
 }
 
-// With the two folders above it, unless another test has something there.
+// Removes and frees `folder`. Also removes its two parents if they are empty.
 static void remove_nearest(char *folder)
 {
     if (folder == NULL)
@@ -144,8 +144,9 @@ static void remove_nearest(char *folder)
     free(folder);
 }
 
-// The same run without its last event: each of them is needed to fail. Its
-// folder, owned; NULL if it fails as well.
+// Saves the run without its last event. It should pass, since a shrunk run
+// needs every event to fail. Returns its directory (owned), or NULL if it fails
+// too.
 static char *keep_nearest(struct seeds *s, uint64_t seed, const char *base)
 {
     struct sim_record *record = s->record;
@@ -170,7 +171,7 @@ static char *keep_nearest(struct seeds *s, uint64_t seed, const char *base)
     return folder;
 }
 
-// Without a folder, errno is not that of the attempt to make it.
+// If `folder` is NULL, errno no longer tells why it could not be created.
 static void complain(const char *base, const char *folder)
 {
     bool known = folder != NULL || access(base, W_OK) != 0;
@@ -199,7 +200,7 @@ char *seeds_keep(struct seeds *s, const char *base, bool whole, uint64_t seed,
     struct plan_event *events =
         whole ? xmemdup(s->record->events, all * sizeof *events)
               : seeds_shrink(s, seed, t, &count);
-    folder_make(base); // or it is there
+    folder_make(base); // may already exist
     char *nodes = xasprintf("%s/sim-nodes-%" PRIu64, base, seed);
     char *folder = NULL;
     struct trial last;
@@ -220,7 +221,7 @@ char *seeds_keep(struct seeds *s, const char *base, bool whole, uint64_t seed,
     } else {
         char *logs = xasprintf("%s/log", folder);
         char *log = xasprintf("%s/nodes", logs);
-        folder_make(logs); // or the test's own cluster has made it
+        folder_make(logs); // the test's cluster may have created it
         rename(nodes, log);
         free(logs);
         bool again = last.verdict != VERDICT_PASS;

@@ -8,8 +8,8 @@
 #include "common/runtime/sim/record.h"
 #include "common/runtime/sim/snapshot.h"
 
-// Whether the last run has passed. In shared memory, which snapshots leave
-// alone; NULL until the snapshot is taken.
+// Whether the last run passed. In shared memory, which snapshots do not
+// restore; NULL until the snapshot is taken.
 static bool *passed;
 
 // Check calls exit() when an assertion has failed.
@@ -29,7 +29,7 @@ void repeat_from_here(void (*control)(void *arg), void *arg)
     atexit(end_failed_run);
     memcpy(head, sim_record(), sizeof head);
     sim_snapshot_take(control, arg);
-    bool renamed = sim_record()->renamed; // by the run before this one
+    bool renamed = sim_record()->renamed; // set by the previous run
     memcpy(sim_record(), head, sizeof head);
     sim_record()->renamed = renamed;
 }

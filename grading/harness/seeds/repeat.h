@@ -9,8 +9,7 @@
 
 // Called in the test's process. Takes the snapshot and calls control(arg),
 // which must not return, allocate memory or call the runtime. This function
-// then returns once for each repeat_run, with memory and sim_record() as they
-// were.
+// then returns once for each repeat_run, with memory and sim_record() restored.
 void repeat_from_here(void (*control)(void *arg), void *arg);
 
 // Called by control. Returns whether the run has passed; its sim_record() stays

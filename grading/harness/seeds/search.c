@@ -1,10 +1,10 @@
-// search.c - all runs of a small world with few faults: see grading/search.h.
+// search.c - tries every run with a few faults: see grading/search.h.
 //
-// A run notes each place where a fault could have occurred, in order
-// (sim_record.offers). That fault, added to those that the run had, makes
-// another run. Only places behind the last fault count, so that each set of
-// faults comes up once. First comes the run without faults, then all with one,
-// and so on: the first violation has the fewest faults.
+// A run records, in order, each place where a fault could have occurred
+// (sim_record.offers). Adding one of these faults to the run's own gives a new
+// run. Only places after the last fault are used, so each set of faults is
+// tried once. The search tries zero faults, then one, and so on, so the first
+// violation has the fewest faults.
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -25,19 +25,18 @@
 
 enum {
     WORKERS_MAX = 64,
-    // Each run may leave something to the system: a mapping of a restarted
-    // node.
+    // Runs per process. Each run may leak the mapping of a restarted node.
     REPEATED_MAX = 5000,
-    MANY_RUNS = 100000, // in the time limit of a single one
+    MANY_RUNS = 100000, // multiplies the time limit of a single run
 };
 
-// What a worker has found out.
+// A worker's results.
 struct report {
     uint64_t runs;
-    uint64_t next; // runs with one fault more that begin with these
+    uint64_t next; // runs that extend these by one fault
     uint64_t hash;
-    bool cut;      // a run had more places than are noted
-    bool violated; // by the first run that was:
+    bool cut;      // a run had more places than can be recorded
+    bool violated; // if so, the next three fields describe the first violation
     uint64_t order;
     size_t count;
     struct plan_event faults[SEARCH_FAULTS_MAX];
@@ -45,24 +44,24 @@ struct report {
     unsigned char histories[HISTORIES / 8];
 };
 
-// Of one worker, in memory that snapshots leave alone.
+// A worker's state, in shared memory that snapshots do not restore.
 struct search {
-    struct seeds seeds; // its own
+    struct seeds seeds; // a private copy
     struct report report;
     unsigned number; // of the worker
     unsigned workers;
-    unsigned step; // from one of its first faults to the next
-    size_t level;  // of the runs that are judged: so many faults
+    unsigned step; // stride between the first faults that this worker tries
+    size_t level;  // the number of faults in the runs being checked
     struct plan_event faults[SEARCH_FAULTS_MAX];
-    size_t count;   // of these the current run has
+    size_t count;   // faults in the current run
     uint64_t order; // the place of the first fault
     bool ended;     // there are no more runs
 
-    // If the world is built once:
+    // When runs restart from a snapshot:
     bool repeats;
-    unsigned repeated; // runs of this process
+    unsigned repeated; // runs so far in this process
 
-    // Where a run with so many faults could have had another.
+    // places[n]: where the current run with n faults could have had another.
     struct plan_event places[SEARCH_FAULTS_MAX][RECORD_OFFERS_MAX];
 };
 
@@ -79,7 +78,7 @@ static void run_alone(struct seeds *s, const struct plan_event *faults,
     s->events = NULL;
 }
 
-// With the first x->count faults: has it passed?
+// Runs the world with the first x->count faults. Returns whether it passed.
 static bool run(struct search *x)
 {
     if (x->repeats) {
@@ -99,7 +98,7 @@ static bool is_same(const struct plan_event *a, const struct plan_event *b)
            strcmp(a->who, b->who) == 0;
 }
 
-// Copies the places behind the last fault, and returns how many there are.
+// Copies the places after the last fault, and returns their number.
 static size_t find_places(struct search *x, struct plan_event *places)
 {
     const struct sim_record *r = x->seeds.record;
@@ -127,7 +126,7 @@ static void note_violation(struct search *x)
     memcpy(report->faults, x->faults, x->count * sizeof x->faults[0]);
 }
 
-// What clients were told, and what the test has noted.
+// Hashes the replies that clients received and the marks that the test set.
 static uint64_t history_of(const struct sim_record *r)
 {
     uint64_t hash = r->answers;
@@ -136,7 +135,7 @@ static uint64_t history_of(const struct sim_record *r)
     return hash;
 }
 
-// A run with as many faults as are wanted. False: it is a violation.
+// Counts a run with x->level faults. Returns false if it is a violation.
 static bool judge(struct search *x, bool passed)
 {
     x->report.runs++;
@@ -150,9 +149,9 @@ static bool judge(struct search *x, bool passed)
     return passed;
 }
 
-// All runs with x->level faults, of which the first `count` are there. False:
-// one of them is a violation, and the last. Nothing here allocates memory,
-// since snapshot.h forbids it.
+// Tries all runs with x->level faults that begin with the first `count` of
+// x->faults. Stops and returns false at a violation. Must not allocate memory
+// (snapshot.h).
 static bool search_behind(struct search *x, size_t count)
 {
     x->count = count;
@@ -161,13 +160,13 @@ static bool search_behind(struct search *x, size_t count)
         return judge(x, passed);
     struct plan_event *places = x->places[count];
     size_t place_count = find_places(x, places);
-    // Of the first faults, each worker has its share.
+    // The workers divide the first faults among themselves.
     size_t step = count == 0 ? x->step : 1;
     for (size_t i = count == 0 ? x->order : 0; i < place_count; i += step) {
         if (count == 0)
             x->order = i;
         if (count == 0 && x->repeated > REPEATED_MAX)
-            return true; // and another process goes on
+            return true; // a new process continues from x->order
         x->faults[count] = places[i];
         if (!search_behind(x, count + 1))
             return false;
@@ -176,7 +175,7 @@ static bool search_behind(struct search *x, size_t count)
     return true;
 }
 
-// --- A world that is built once ---------------------------------------------
+// --- Runs from a snapshot ---------------------------------------------------
 
 static bool is_searched; // in the world's process, after the snapshot
 
@@ -184,7 +183,7 @@ static void search_all(void *search)
 {
     struct search *x = search;
     search_behind(x, 0);
-    x->repeats = false; // no run has ended the process
+    x->repeats = false; // no run crashed the process
     _exit(0);
 }
 
@@ -196,7 +195,7 @@ void search_run_ended(void)
         repeat_end_run();
 }
 
-// The test comes to where faults may occur. From here on all runs begin.
+// Called when the test first allows faults. Takes the snapshot for all runs.
 static void repeat(void *search)
 {
     struct search *x = search;
@@ -208,7 +207,7 @@ static void repeat(void *search)
     plan_deviate(x->faults, x->count);
 }
 
-// In a process that builds the world, and then goes on where x->order is.
+// Builds the world in a new process, and continues the search from x->order.
 static void search_in_place(struct search *x)
 {
     struct trial t;
@@ -219,10 +218,10 @@ static void search_in_place(struct search *x)
     x->repeated = 0;
     run_alone(&s, NULL, 0, &t);
     trial_release(&t);
-    if (x->repeats) // the run that was on has ended the process
+    if (x->repeats) // the current run crashed the process
         note_violation(x);
     x->repeats = false;
-    x->ended = x->ended || x->repeated == 0; // the world offers nothing
+    x->ended = x->ended || x->repeated == 0; // no place for a fault
 }
 
 // --- All workers ------------------------------------------------------------
@@ -253,7 +252,7 @@ static pid_t start_worker(struct search *x, size_t level)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent)
         _exit(1);
-    x->seeds.record = sim_record_new(); // each has its own
+    x->seeds.record = sim_record_new(); // one record per worker
     sim_record_use(x->seeds.record);
     work(x, level);
     _exit(0);
@@ -267,7 +266,7 @@ static void note_interrupt(int number)
     interrupted = 1;
 }
 
-// All runs with so many faults. False: a worker has not come to its end.
+// Tries all runs with `level` faults. Returns false if a worker did not finish.
 static bool work_together(struct search *const *all, unsigned workers,
                           size_t level)
 {
@@ -287,7 +286,7 @@ static bool work_together(struct search *const *all, unsigned workers,
 
 // --- The search -------------------------------------------------------------
 
-// The violation once more, for what the test says of it.
+// Reruns the violation to get the test's failure message.
 static void explain(struct seeds *s, struct search_result *result)
 {
     struct trial t;
@@ -302,7 +301,7 @@ static void explain(struct seeds *s, struct search_result *result)
     trial_release(&t);
 }
 
-// Adds what the workers have found out to the result.
+// Adds the workers' reports to the result.
 static void sum_up(struct search *const *all, unsigned workers,
                    struct search_result *result)
 {

@@ -1,6 +1,6 @@
-// search.h - all runs of a small world with few faults.
+// search.h - tries every run of a small world with a few faults.
 //
-// What a world is, and what counts as a fault: grading/search.h.
+// grading/search.h defines worlds and faults.
 #ifndef GRADING_SEEDS_SEARCH_H
 #define GRADING_SEEDS_SEARCH_H
 
@@ -13,70 +13,68 @@
 #include "grading/harness/seeds/seeds.h"
 
 enum {
-    SEARCH_FAULTS_MAX = 4, // of a run
-    SEARCH_SEED = 1,       // of all runs: it decides nothing but random numbers
+    SEARCH_FAULTS_MAX = 4, // per run
+    SEARCH_SEED = 1,       // for all runs; affects only random numbers
     SEARCH_TEXT_MAX = 4096,
-    HISTORIES = 1 << 16, // that are told apart, unless their hashes coincide
+    HISTORIES = 1 << 16, // size of the bitmap of history hashes
 };
 
 struct search_result {
-    uint64_t runs; // in all
-    // The last runs had `level` faults: so many have ended, and so many there
-    // are, if no violation has ended the search.
+    uint64_t runs; // in total
+    // The last level tried had `level` faults per run. `ended` of its `planned`
+    // runs were completed; a violation stops the search early.
     size_t level;
     uint64_t ended;
     uint64_t planned;
-    bool finished;    // else only a share was tried, or one of these:
+    bool finished;    // false if only a share was tried, or:
     bool interrupted; // by Ctrl-C, or a worker was killed
-    bool cut;         // a run had more places for faults than can be noted
-    char marks[MARKS_BYTES]; // that some run has reached
+    bool cut;         // a run had more places for faults than can be recorded
+    char marks[MARKS_BYTES]; // reached by at least one run
 
-    bool violated; // by a run with as few faults as can be:
+    bool violated; // if so, `faults` is a smallest set that fails
     struct plan_event faults[SEARCH_FAULTS_MAX];
     size_t fault_count;
     char message[1024];
-    char
-        to_do[256]; // what is not implemented, and so has ended it; "": nothing
+    char to_do[256]; // the stub that ended the search, or ""
 
-    // What clients were told, in all runs: a bit for each history, by its hash.
+    // One bit for each history of client replies, indexed by its hash.
     unsigned char histories[HISTORIES / 8];
 
     double cpu_s;  // of all processes
-    uint64_t next; // runs with one fault more
-    uint64_t hash; // of all runs: two searches that have the same were the same
+    uint64_t next; // the number of runs with one more fault
+    uint64_t hash; // of all runs; equal hashes mean identical searches
 };
 
-// Tries all runs of s->test with at most `most` faults, up to the first
-// violation, with so many processes; 1: with this one alone. The result does
-// not depend on their number.
+// Tries all runs of s->test with at most `most` faults, and stops at the first
+// violation. Uses `workers` processes (1: only the calling one); the result
+// does not depend on their number.
 void search_world(struct seeds *s, size_t most, unsigned workers,
                   struct search_result *result);
 
-// The verdict: "holds in all 16,520 runs with at most 2 faults". `marks` are
-// those that some run must reach, with semicolons between; NULL: none. True: it
-// holds, and the runs have reached them.
+// Writes the verdict to `text`: "holds in all 16,520 runs with at most 2
+// faults". `marks` is a semicolon-separated list, or NULL. Returns true if all
+// runs passed and each mark was reached by some run.
 bool search_verdict(const struct search_result *result, size_t most,
                     const char *marks, char text[SEARCH_TEXT_MAX]);
 
-// Within a test: fails it with the verdict, unless all runs hold. `test` is the
-// world's, with its own `run`.
+// Searches the world `test` from within a running test, and fails that test
+// with the verdict unless it holds. test->run is the world's scenario.
 void search_test(const char *program, const char *suite,
                  const struct graded_test *test);
 
-// The test's body has come to its end, and its nodes still run. Returns, unless
-// that was a run of a search that begins the next one here.
+// Called when the test's body has finished and its nodes are still running.
+// Does not return if the search restarts the next run from a snapshot.
 void search_run_ended(void);
 
 size_t search_count_histories(const struct search_result *result);
 
-// The worlds among these tests that T picks, one after the other; prints the
-// verdicts. A violation is kept as any failure is, below `kept`. `rows`, if it
-// is not NULL, gets a line of JSON for each world: "world", "verdict" (holds,
-// violated, unfinished, or missed: a mark was not reached), "faults" of the
-// last runs, or of the violation, "runs", "histories": how many, and which, the
-// processor time "cpu_s", the "hash" of all runs and the "text" of the verdict.
-// The exit status: 1 if one does not hold, 2 if there is none, 130 if
-// interrupted.
+// Searches each world in `tests` that T selects, and prints the verdicts. Saves
+// violations below `kept`, like other failures. Unless `rows` is NULL, writes a
+// line of JSON per world: "world", "verdict" (holds, violated, unfinished, or
+// missed if a mark was not reached), "faults" (of the last level or the
+// violation), "runs", "histories" (count and hash), "cpu_s", "hash" (of all
+// runs) and the verdict's "text". Returns the exit status: 1 if a world does
+// not hold, 2 if none matches, 130 if interrupted.
 int search_worlds(struct seeds *s, const char *kept, FILE *rows, size_t most,
                   unsigned workers, const struct graded_test *tests,
                   size_t count);

@@ -1,4 +1,4 @@
-// show.c - draws one run, with the faults that a person has chosen.
+// show.c - draws one run, with the faults that the user has chosen.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,7 @@ enum {
     LINE_BYTES = 256,
 };
 
-// The fault as a line of a trace, without the comment.
+// Formats the fault as a line of a trace, without the comment.
 static const char *fault_text(const struct plan_event *e, char line[LINE_BYTES])
 {
     plan_event_print(line, LINE_BYTES, e);
@@ -25,7 +25,7 @@ static const char *fault_text(const struct plan_event *e, char line[LINE_BYTES])
     return line;
 }
 
-// plan_event_parse ignores the rest of a line, where a typing error may be.
+// Also rejects trailing text, which plan_event_parse ignores: it may be a typo.
 static bool parse_fault(const char *text, struct plan_event *e)
 {
     if (!plan_event_parse(text, e) || e->value < 0 || e->value > VALUE_MAX)
@@ -88,7 +88,7 @@ static void write_offers(const struct seeds *s, const char *folder)
         if (seeds_occurred(r, &s->events[i]))
             fprintf(file, "chosen\t%s\n", fault_text(&s->events[i], line));
     for (size_t i = 0; i < r->offer_count && i < RECORD_OFFERS_MAX; i++)
-        if (r->offers[i].kind != PLAN_STALL) // a mutex has no row
+        if (r->offers[i].kind != PLAN_STALL) // the page has no rows for mutexes
             fprintf(file, "%lld\t%s\n", (long long)r->offers[i].at_us,
                     fault_text(&r->offers[i], line));
     fclose(file);

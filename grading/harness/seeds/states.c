@@ -31,8 +31,8 @@ enum {
 static int fd = -1;
 static ssize_t written;
 static struct {
-    uint64_t hashes[RPC_SERVICES_MAX]; // of the last records
-    bool is_over;                      // there is a note, and no more records
+    uint64_t hashes[RPC_SERVICES_MAX]; // of each service's last record
+    bool is_over;                      // a final note was written
 } incarnations[INCARNATIONS_MAX];
 
 // Unbuffered, since a run may end at any time.
@@ -104,7 +104,7 @@ static void read_node(struct process *p)
         return;
     }
     const struct node *n = p->self.arg;
-    int heap = sim_heap_use(HEAP_TEST); // the node's addresses stay the same
+    int heap = sim_heap_use(HEAP_TEST); // keeps the node's heap unchanged
     for (size_t i = 0; n != NULL && rpc_control_service(n, i) != NULL; i++)
         read_service(
             (struct reading){.node = p,
@@ -120,9 +120,9 @@ void states_record_to(const char *path)
         sim_on_change = read_node;
 }
 
-// --- Around it --------------------------------------------------------------
+// --- Starting the second run ------------------------------------------------
 
-// One more run, which leaves the record of the last one alone. Its hash.
+// Runs the seed again without changing sim_record(). Returns the run's hash.
 static uint64_t repeat(struct seeds s, uint64_t seed, const char *states)
 {
     struct sim_record *last = sim_record();
@@ -141,7 +141,7 @@ static uint64_t repeat(struct seeds s, uint64_t seed, const char *states)
 
 // The second run that states_begin has started.
 static struct {
-    char *path;  // of its states; NULL: there is no such run
+    char *path;  // its states file; NULL: no such run
     int pipe[2]; // for its hash
 } early;
 
@@ -149,7 +149,7 @@ void states_begin(const struct seeds *s, uint64_t seed, const char *base)
 {
     if (pipe2(early.pipe, O_CLOEXEC) != 0)
         return;
-    folder_make(base); // or it is there
+    folder_make(base); // may already exist
     early.path = xasprintf("%s/.states-%d", base, (int)getpid());
     fflush(NULL);
     if (fork() == 0) {

@@ -1,4 +1,4 @@
-// verdict.c - what a search says, and what it keeps of a violation.
+// verdict.c - reports the verdict of a search, and saves a violation.
 #include <check.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,9 +20,9 @@
 #include "grading/harness/seeds/search.h"
 #include "grading/harness/seeds/states.h"
 
-// --- In words ---------------------------------------------------------------
+// --- The verdict as text ----------------------------------------------------
 
-// "16,520", static until the fourth call from now.
+// Formats a count as "16,520". The result is valid for three more calls.
 static const char *count_text(uint64_t n)
 {
     static char texts[4][32];
@@ -76,7 +76,7 @@ static void put_unfinished(FILE *out, const struct search_result *r)
                 RECORD_OFFERS_MAX);
 }
 
-// Marks that no run has reached; false: there are some.
+// Prints the marks that no run reached. Returns false if there are any.
 static bool put_missing(FILE *out, const struct search_result *r,
                         const char *marks)
 {
@@ -167,11 +167,11 @@ void search_test(const char *program, const char *suite,
     struct seeds s;
     struct search_result result;
     char text[SEARCH_TEXT_MAX];
-    // A graded test hides its page map, which snapshots need. Nodes are in this
-    // process anyway.
+    // A graded test hides its page map from the nodes, but snapshots need it,
+    // and simulated nodes share this process anyway.
     prctl(PR_SET_DUMPABLE, 1);
-    // With a sanitizer or valgrind, which replace the heap, all runs would take
-    // minutes.
+    // Under a sanitizer or valgrind, which replace the heap, a full search
+    // would take minutes. So only the run without faults is tried.
     size_t most = sim_heap_used(HEAP_TEST) >= 0 ? (size_t)test->faults : 0;
     begin(&s, program, suite, test);
     search_world(&s, most, 1, &result);
@@ -189,7 +189,7 @@ void search_test(const char *program, const char *suite,
 
 // --- make search ------------------------------------------------------------
 
-// Runs the violation once more, to be kept with logs and a page.
+// Reruns the violation to save it with logs and a page.
 static void keep(struct seeds *s, const char *base,
                  const struct search_result *result)
 {

@@ -19,7 +19,7 @@ enum {
 
 struct pair {
     struct slice key;
-    struct slice value; // no data: the key must be missing
+    struct slice value; // NULL data: the key must be missing
 };
 
 static const struct pair pairs[] = {
@@ -101,7 +101,7 @@ void kv_expect_awkward(struct cluster *c, const char *client)
 
 static const char largest[] = "largest";
 
-// STORE_VALUE_MAX + 1 bytes of all kinds. Owned.
+// Returns STORE_VALUE_MAX + 1 bytes that include every byte value. Owned.
 static unsigned char *make_bytes(void)
 {
     unsigned char *bytes = xmalloc(STORE_VALUE_MAX + 1);
@@ -144,7 +144,7 @@ void kv_begin_largest(struct cluster *c, struct kv_largest *l)
                client_operation(c, l->writer));
 }
 
-// The first try of a refused Append arrives when there would be room for it.
+// Delays a rejected Append's first copy until the value has room for it.
 static void expect_refusal_to_be_final(struct cluster *c,
                                        const struct kv_largest *l)
 {

@@ -11,7 +11,7 @@
 #include "grading/harness/check/rule.h"
 #include "grading/harness/cluster/subjects.h"
 
-// What the page of a failure finds an operation's messages by. Owned.
+// The failure page uses these to find an operation's messages. Owned.
 struct labels {
     char *client, *key, *value;
 };
@@ -22,7 +22,7 @@ struct recording {
     void *ops;
     struct labels *labels;
     int count;
-    FILE *file; // NULL: it cannot be written
+    FILE *file; // NULL if log/operations is not written
 };
 
 struct recording *recording_new(struct cluster *c,
@@ -32,7 +32,7 @@ struct recording *recording_new(struct cluster *c,
     struct recording *r = xcalloc(1, sizeof *r);
     r->c = c;
     r->checker = checker;
-    if (!world_repeats())                        // such a run is not kept
+    if (!world_repeats())                        // a repeated run is not saved
         r->file = fopen("log/operations", "we"); // in the test's directory
     return r;
 }

@@ -1,7 +1,7 @@
 // recorder.c - see recorder.h.
 //
-// The stamps of operations are taken where they are sent and answered
-// (cluster/client.c), not here.
+// Operations get their stamps in cluster/client.c, when they are sent and
+// answered.
 #define CLUSTER_NO_PLACES
 #include "grading/recorder.h"
 
@@ -25,9 +25,9 @@ struct recorder {
     struct cluster *c;
     const char *wrong;
     struct linear_history h;
-    long long *running; // of each client: the index of its operation, or IDLE
+    long long *running; // per client: the index of its operation, or IDLE
     size_t answered;
-    FILE *file; // what has ended is in it at once; NULL: it cannot be written
+    FILE *file; // log/history, flushed after each operation; may be NULL
 };
 
 struct recorder *recorder_begin(struct cluster *c, const char *wrong)
@@ -36,8 +36,8 @@ struct recorder *recorder_begin(struct cluster *c, const char *wrong)
     r->c = c;
     r->wrong = wrong != NULL ? wrong : "what clients saw is not linearizable";
     linear_history_init(&r->h);
-    if (!world_repeats())                     // such a run is not kept
-        r->file = fopen("log/history", "we"); // in the test's folder
+    if (!world_repeats())                     // a repeated run is not saved
+        r->file = fopen("log/history", "we"); // in the test's directory
     return r;
 }
 
@@ -60,7 +60,7 @@ static uint32_t client_number(struct recorder *r, const char *name)
     return number;
 }
 
-// The operation of a client has ended, or will not be heard of again.
+// Writes out a client's operation, which has returned or been abandoned.
 static void finish(struct recorder *r, uint32_t client)
 {
     if (r->file != NULL) {
@@ -70,8 +70,8 @@ static void finish(struct recorder *r, uint32_t client)
     r->running[client] = IDLE;
 }
 
-// The client's next operation is the next of the history. Returns when it was
-// called.
+// Assigns the history's next index to the client's new operation. Returns the
+// stamp of its call.
 static int64_t begin(struct recorder *r, const char *client)
 {
     uint32_t number = client_number(r, client);
@@ -100,8 +100,8 @@ void recorder_call(struct recorder *r, const char *client, const char *key,
     op->expected = keep(r, what->expected);
 }
 
-// The client's operation, and when it ended: that is of an earlier one if it
-// has not.
+// Returns the index of the client's operation and sets *ended to its end stamp.
+// If it has not ended, that stamp belongs to an earlier operation.
 static size_t running(struct recorder *r, const char *client, int64_t *ended)
 {
     int64_t begun;
@@ -173,7 +173,7 @@ static void draw_page(const struct recorder *r,
     fclose(page);
 }
 
-// Explanations count milliseconds, as the story and the diagram do.
+// Converts stamps to milliseconds, the unit of the test's log and diagram.
 static void name_times(struct recorder *r)
 {
     struct linear_history *h = &r->h;
@@ -189,7 +189,7 @@ static void name_times(struct recorder *r)
             (struct linear_place){stamp, cluster_stamp_ms(r->c, stamp)};
 }
 
-// The operations that contradict each other, the latest first.
+// Sets the focus to the contradictory operations, the latest first.
 static void focus_on(const struct recorder *r,
                      const struct linear_explanation *e)
 {
@@ -212,7 +212,7 @@ static void focus_on(const struct recorder *r,
     }
 }
 
-// Why it is not linearizable: in the test's failure, and as a picture.
+// Fails the test with an explanation of the violation, and draws a picture.
 static void fail_with(struct recorder *r, const struct linear_report *report)
 {
     struct linear_explanation e;

@@ -1,4 +1,4 @@
-// assertion_test.c - what Check says of an assertion becomes a sentence.
+// assertion_test.c - Check's assertion messages become sentences.
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 
 enum verdict { VERDICT_FINE, VERDICT_LATER, VERDICT_NEVER };
 
-static volatile enum verdict verdict = VERDICT_NEVER; // so that gdb knows it
+static volatile enum verdict verdict = VERDICT_NEVER; // kept for gdb
 
 static void expect(const char *message, const char *text)
 {
@@ -54,7 +54,7 @@ START_TEST(other_messages_stay)
 }
 END_TEST
 
-// Under valgrind gdb finds another program in /proc.
+// Under valgrind, /proc/self/exe is valgrind, so gdb finds no enumerators.
 static bool is_own_program(void)
 {
     char path[512] = "";

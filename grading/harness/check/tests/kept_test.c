@@ -1,4 +1,4 @@
-// kept_test.c - what is kept of failures that happen at the same time.
+// kept_test.c - concurrent failures do not damage each other's saved files.
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,8 +20,8 @@ static char *file_in(const char *folder, int i)
     return xasprintf("%s/file-%d", folder, i);
 }
 
-// A failure, in a process of its own: keeps the files, and reads them a moment
-// later, as `trace` does.
+// Imitates a failing test in a child process: saves the files, then reads them
+// a moment later, as `trace` does.
 static _Noreturn void keep_one(const char *base, const char *folder)
 {
     char *place = kept_copy(base, "suite", "a test", folder);

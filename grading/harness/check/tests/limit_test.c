@@ -1,4 +1,4 @@
-// limit_test.c - the limit of a search is on the processor time of its runs.
+// limit_test.c - a search's limit applies to the processor time of its runs.
 #include <unistd.h>
 
 #include "grading/harness/check/orphans.h"
@@ -8,7 +8,7 @@
 
 static const double SEARCH_S = 0.25;
 
-// The sleep is what is tested: it outlasts the limit, without processor time.
+// Sleeps past the limit without using processor time.
 static void waits(void *arg)
 {
     (void)arg;
@@ -30,7 +30,7 @@ static void search(void *run)
     trial_release(&t);
 }
 
-// Before unit_main, since Check nests runs only once.
+// These run before unit_main, since Check allows only one level of nesting.
 static struct trial waited, spun;
 
 static void try_search(void (*each)(void *), struct trial *t)

@@ -15,12 +15,12 @@ START_TEST(extra_tests_follow_idle_time)
         const char *line;
         int extra;
     } steps[] = {
-        {"cpu  0 0 0 900 0 0 0 0 0 0", 0}, // since the boot: says nothing
+        {"cpu  0 0 0 900 0 0 0 0 0 0", 0}, // the first reading has no baseline
         {"cpu  16 0 0 904 0 0 0 0 0 0", 1},
         {"cpu  16 0 0 924 0 0 0 0 0 0", 2},
-        {"cpu  16 0 0 944 0 0 0 0 0 0", 2},  // the most
+        {"cpu  16 0 0 944 0 0 0 0 0 0", 2},  // capped at `most`
         {"cpu  16 0 0 947 0 0 0 17 0 0", 1}, // taken by the hypervisor
-        {"cpu  16 0 0 947 0 0 0 17 0 0", 0}, // the kernel does not count
+        {"cpu  16 0 0 947 0 0 0 17 0 0", 0}, // the counters did not advance
         {"", 0},
     };
     struct idle idle = {.most = 2};

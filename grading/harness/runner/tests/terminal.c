@@ -27,13 +27,13 @@ void terminal_start(struct terminal *t, const char *const *argv)
     if (t->pid == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         setenv("TERM", "dumb", 1);
-        unsetenv("PART"); // it has selected the caller's test
+        unsetenv("PART"); // PART was meant for the calling test
         execv(argv[0], (char *const *)argv);
         _exit(127);
     }
 }
 
-// False: the terminal has ended, or there was nothing until the deadline.
+// Returns false at the end of the output or at the deadline.
 static bool read_some(struct terminal *t, int64_t deadline_ms)
 {
     int64_t left_ms = deadline_ms - clock_now_ms();
@@ -67,7 +67,7 @@ int terminal_end(struct terminal *t)
 {
     int64_t deadline_ms = clock_now_ms() + WAIT_MS;
     while (read_some(t, deadline_ms))
-        continue; // ends: when all that had the terminal open have ended
+        continue; // ends: when every process has closed the terminal
     ck_assert_msg(clock_now_ms() < deadline_ms, "it has not ended:\n%s",
                   t->said);
     int status = 0;

@@ -1,4 +1,4 @@
-// terminal.h - a program at a terminal, and a test that types.
+// terminal.h - runs a program in a pseudo-terminal, where a test can type.
 #ifndef GRADING_RUNNER_TESTS_TERMINAL_H
 #define GRADING_RUNNER_TESTS_TERMINAL_H
 
@@ -8,20 +8,20 @@
 struct terminal {
     pid_t pid;
     int fd;
-    char *said; // owned: all that it has printed
+    char *said; // owned; the program's output so far
     size_t size;
-    size_t seen; // of it, up to the end of what was awaited last
+    size_t seen; // offset in `said` after the last awaited text
 };
 
 // Starts argv[0] as the first process of a new terminal.
 void terminal_start(struct terminal *t, const char *const *argv);
 
-// Fails the test if it does not print `text` within half a minute.
+// Fails the test unless the program prints `text` within 30 seconds.
 void terminal_await(struct terminal *t, const char *text);
 void terminal_type(const struct terminal *t, const char *text);
 
-// Waits until it has ended by itself, and nothing else has the terminal open;
-// fails the test if that takes half a minute. The exit status.
+// Waits until the program has exited and no process has the terminal open, and
+// returns the exit status. Fails the test after 30 seconds.
 int terminal_end(struct terminal *t);
 void terminal_release(struct terminal *t);
 

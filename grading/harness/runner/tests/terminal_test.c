@@ -1,6 +1,6 @@
-// terminal_test.c - gdb, the trace of a failure and a hunt, at a terminal: what
-// `make gdb`, `make trace` and `make hunt` start, over a test of lab 0 and the
-// victims of grading/harness/seeds.
+// terminal_test.c - runs the commands behind `make gdb`, `make trace` and `make
+// hunt` in a terminal, on a test of lab 0 and on the sample tests ("victims")
+// of grading/harness/seeds.
 #include <check.h>
 #include <glob.h>
 #include <stdbool.h>
@@ -21,7 +21,7 @@ enum {
     LIMIT_S = 60, // gdb reads symbols for seconds on a busy machine
 };
 
-// build/debug/REST, owned.
+// Returns the path build/debug/REST. Owned.
 static char *built(const char *rest)
 {
     char *own = process_own_path();
@@ -31,7 +31,7 @@ static char *built(const char *rest)
     return path;
 }
 
-// run-tests at a terminal, on "a call is answered"; `option` may be NULL.
+// Starts run-tests on "a call is answered". `option` may be NULL.
 static void start_runner_at(struct terminal *t, const char *option,
                             const char *value)
 {
@@ -45,15 +45,15 @@ static void start_runner_at(struct terminal *t, const char *option,
     const char *const with[] = {runner, option, value, traces ? NULL : test,
                                 NULL};
     const char *const without[] = {runner, test, NULL};
-    orphans_adopt(); // what it leaves becomes ours
+    orphans_adopt(); // so that leftover processes become our children
     terminal_start(t, option != NULL ? with : without);
     free(kept);
     free(test);
     free(runner);
 }
 
-// The same up to the function `where`; `folder` is the test's, where the node
-// works.
+// Runs `node` in gdb up to the function `where`. Sets `folder` to the node's
+// working directory.
 static void run_in_gdb(struct terminal *t, const char *node, const char *where,
                        char folder[256])
 {
@@ -62,7 +62,7 @@ static void run_in_gdb(struct terminal *t, const char *node, const char *where,
     terminal_type(t, "pwd\n");
     terminal_await(t, "Working directory ");
     ck_assert_int_eq(sscanf(t->said + t->seen, "%255[^\r\n]", folder), 1);
-    folder[strlen(folder) - 1] = '\0'; // a full stop
+    folder[strlen(folder) - 1] = '\0'; // drops gdb's final period
     ck_assert_int_eq(access(folder, F_OK), 0);
 
     char *command = xasprintf("tbreak %s\n", where);
@@ -103,7 +103,7 @@ START_TEST(quit_ends_all)
     struct terminal t;
     char folder[256];
     run_in_gdb(&t, "s1", "echo_say", folder);
-    terminal_type(&t, "\003"); // for gdb alone
+    terminal_type(&t, "\003"); // Ctrl-C must reach only gdb
     terminal_await(&t, "Quit");
     quit(&t);
     expect_nothing_left(&t, folder);
@@ -134,7 +134,7 @@ START_TEST(interrupts_are_for_gdb)
 }
 END_TEST
 
-// The clients call a server that is not there.
+// Makes the clients call a server that does not exist.
 static void spoil_clients(void)
 {
     char *bin = in_tmp("bin");
@@ -168,7 +168,7 @@ START_TEST(a_failure_names_its_trace)
 }
 END_TEST
 
-// The program sim at a terminal, over a victim, with an option and its value.
+// Starts sim in a terminal on one victim test, with one extra option.
 static void start_sim(struct terminal *t, const char *victim,
                       const char *option, const char *value)
 {
@@ -178,7 +178,7 @@ static void start_sim(struct terminal *t, const char *victim,
     setenv("VICTIMS", "1", 1);
     setenv("SEED", "1", 1);
     setenv("T", victim, 1);
-    // Progress needs a terminal that can erase a line; gdb would color there.
+    // The progress line needs xterm, but gdb would print colors on it.
     const char *term =
         strcmp(option, "--gdb") == 0 ? "TERM=dumb" : "TERM=xterm";
     const char *const argv[] = {"/usr/bin/env", term,   sim,   "--hunt", "-k",

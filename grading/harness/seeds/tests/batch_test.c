@@ -1,4 +1,4 @@
-// batch_test.c - seeds that start from a snapshot end as they do alone.
+// batch_test.c - starting from a snapshot does not change a seed's result.
 //
 // With VICTIMS set, this program is a test program of small clusters of lab 0.
 #include <inttypes.h>
@@ -44,7 +44,7 @@ static void leaves_a_socket(struct cluster *c)
     cluster_start(c, "s2", "server");
     cluster_delete_socket(c, "s1");
     cluster_kill(c, "s2");
-    if (cluster_seed(c) == BAD_SEED) // the folder of a node that ends in order
+    if (cluster_seed(c) == BAD_SEED) // leaves a stray socket in s1's directory
         ck_assert_int_eq(link("sock/s2/s", "sock/s1/s"), 0);
 }
 
@@ -89,7 +89,7 @@ static int clusters_main(int argc, char **argv)
 
 // --- Tests ------------------------------------------------------------------
 
-// Runs seeds 1 to 6 of a test both ways, and leaves their equal rows in `rows`.
+// Runs seeds 1 to 6 with and without snapshots, and compares the rows.
 static void run_both_ways(const char *program, int test, char rows[TEXT_MAX])
 {
     static char alone[TEXT_MAX];

@@ -1,5 +1,5 @@
 // plain_test.c - plain C behaves in a simulated node as it does in a process,
-// or is refused by name. The nodes are in nodes/plain.c.
+// or is rejected with a clear message. The nodes are in nodes/plain.c.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +18,7 @@
 
 static char *folder;           // the nodes' working directory
 static char output[TEXT_MAX];  // of the last run
-static char message[TEXT_MAX]; // of its failure; "": it has passed
+static char message[TEXT_MAX]; // the last run's failure; "" if it passed
 
 static struct process *start_node(const char *function)
 {
@@ -163,7 +163,7 @@ START_TEST(an_overflow_is_named)
 }
 END_TEST
 
-// As on a machine that lacks the addresses which the first node's heap wants.
+// Occupies the addresses that the first node's heap would normally use.
 static void without_its_addresses(void *function)
 {
     // NOLINTNEXTLINE(performance-no-int-to-ptr)
@@ -205,14 +205,14 @@ END_TEST
 
 // --- Refused ----------------------------------------------------------------
 
-// This loop never ends, so a slow machine need not watch it for longer.
+// The node loops forever, so a slow machine needs no longer time limit.
 static void unscaled(void *function)
 {
     unsetenv("LAB_TIME_SCALE");
     one_life(function);
 }
 
-// The grader takes no points for a failure with these words.
+// The grader deducts no points for a failure with these words.
 START_TEST(limits_are_named)
 {
     simulate(unscaled, "busy_wait");
@@ -264,7 +264,7 @@ END_TEST
 
 int main(int argc, char **argv)
 {
-    enum { WITH_ANY_MALLOC = 7 }; // the first tests
+    enum { WITH_ANY_MALLOC = 7 }; // how many tests work with any malloc
     const struct unit_test tests[] = {
         {"plain", "each thread has its own errno", errno_is_the_threads, 0},
         {"plain", "pthread_self, pthread_once and sched_yield work",
@@ -295,7 +295,7 @@ int main(int argc, char **argv)
         {"plain", "a busy wait and a lack of memory are named",
          limits_are_named, 60},
     };
-    // Sanitizers and valgrind have their own malloc and reports of crashes.
+    // Sanitizers and valgrind replace malloc and report crashes their own way.
     free(xmalloc(1));
     bool ours = sim_heap_used(HEAP_TEST) >= 0;
     return unit_main(argc, argv, "plain", tests,

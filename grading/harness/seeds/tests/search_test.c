@@ -1,7 +1,7 @@
-// search_test.c - threads that stall, and searches of small worlds, on victims.
+// search_test.c - tests stalled threads and searches, using victims.h.
 //
-// With VICTIMS set in the environment this program is a test program of these
-// victims, for the program sim.
+// With VICTIMS set in the environment, this program runs those tests instead,
+// so that sim can be tested on it.
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -9,7 +9,7 @@
 #include "grading/harness/seeds/search.h"
 #include "grading/harness/seeds/tests/tools.h"
 
-// Plain turns cannot show it: they take no time.
+// Switching threads alone cannot expose this bug, since a switch takes no time.
 START_TEST(a_stalled_thread_shows_a_lock_that_was_free)
 {
     struct seeds s;
@@ -46,7 +46,7 @@ START_TEST(a_search_tries_each_place_once)
     ck_assert(!search_verdict(&result[0], 1, "the end;luck", text));
     ck_assert_str_eq(text, "not reached in any run: 'luck'; so this search "
                            "proves nothing");
-    for (unsigned workers = 1; workers <= 3; workers++) { // however it runs
+    for (unsigned workers = 1; workers <= 3; workers++) {
         s.apart = workers == 1;
         search_world(&s, 2, workers, &result[1]);
         ck_assert_uint_eq(result[1].runs, 7); // one thread stalls in a run
@@ -71,7 +71,7 @@ START_TEST(a_search_finds_the_fewest_faults)
                                "applied twice");
     }
     struct trial t;
-    s.events = result.faults; // it is a trace as any other
+    s.events = result.faults; // the faults replay like any trace
     s.event_count = result.fault_count;
     seeds_run(&s, SEARCH_SEED, &t, NULL, NULL);
     ck_assert_str_eq(t.message, "a request was applied twice");
@@ -91,11 +91,11 @@ START_TEST(sim_searches_worlds)
     assert_said(text, "victims sim: careless world\n"
                       "    violated, with 1 fault: stall ");
     assert_said(text, "    make replay FILE=");
-    assert_said(text, "holds in all 7 runs"); // the other one
+    assert_said(text, "holds in all 7 runs"); // the careful world
     char *replay =
         xasprintf("--replay %s/kept/victims-sim/careless-world/run.trace",
                   getenv("TMPDIR"));
-    ck_assert_int_eq(sim(text, "", replay), 1); // it is a trace as any other
+    ck_assert_int_eq(sim(text, "", replay), 1); // it replays like any trace
     assert_said(text, "the same run: ");
     assert_said(text, "a request was applied twice");
     free(replay);

@@ -1,5 +1,4 @@
-// worlds_test.c - searches of the labs' worlds: however they run, and whatever
-// they leave out, the result is the same.
+// worlds_test.c - snapshots and pruning do not change the result of a search.
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,7 +10,7 @@ static const char lab2[] = "lab2-pbservice/search_cluster_test-sim";
 static const char paxos[] = "lab3-paxos/search_cluster_test-sim";
 static const char raft[] = "lab3-paxos/raft_search_cluster_test-sim";
 
-// A field of the search's row, as that has it; owned.
+// Runs a search and returns one field of its JSON row, as text. Owned.
 static char *search(const char *program, const char *world,
                     const char *settings, const char *field)
 {

@@ -1,4 +1,4 @@
-// nemesis_test.c - which faults the nemesis injects, and which it ends. In
+// nemesis_test.c - tests which faults the nemesis injects and undoes. Runs in
 // simulation, on echo servers, with enough seeds for every profile.
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ static struct cluster_role roles[] = {
     {.name = NULL},
 };
 
-// c1 calls s1. Returns a nemesis with short faults.
+// Starts a cluster in which c1 calls s1. Returns a spec with short faults.
 static struct nemesis_spec begin(struct cluster *c, unsigned model,
                                  bool majority)
 {
@@ -108,10 +108,9 @@ static void two_deaths_are_of_two_kinds(struct cluster *c)
     ck_assert_int_eq(count_steps(" crash s"), 1);
 }
 
-// --- A fault undoes only itself
-// ------------------------------------------------
+// --- Undoing a fault leaves other faults in place ---------------------------
 
-// The test has injected a fault that keeps c1 from s1.
+// The nemesis must not undo the test's own fault between c1 and s1.
 static void expect_fault_to_stay(struct cluster *c, struct nemesis_spec spec)
 {
     spec.allows = ALLOW_PAUSE | ALLOW_CUT;
@@ -178,13 +177,12 @@ static void overlapping_faults_end_one_by_one(struct cluster *c)
         expect_no_answer(c);
         unsigned fault = first + (unsigned)((cluster_seed(c) + i) % COUNT);
         cluster_undo(c, fault);
-        cluster_undo(c, fault); // it has ended already
+        cluster_undo(c, fault); // a second undo does nothing
     }
     ck_assert(is_answered(c));
 }
 
-// --- The fault model
-// -----------------------------------------------------------
+// --- The fault model --------------------------------------------------------
 
 // The harness fails a test that injects what a role forbids.
 static void only_faults_of_the_role_occur(struct cluster *c)

@@ -1,4 +1,4 @@
-// plain.c - nodes that use C as a process may, or make its usual mistakes.
+// plain.c - nodes that use ordinary C, or make its common mistakes.
 // plain_test.c compiles this file; argv[1] names the function to run.
 #include <assert.h>
 #include <errno.h>
@@ -47,7 +47,7 @@ static void large_arrays(void)
     in_threads(3, fill_array);
 }
 
-// Its first byte would lie within the next stack.
+// The array is so large that its first byte would be in the next stack.
 static void use_huge_array(void *number)
 {
     char array[12 << 20];
@@ -152,7 +152,7 @@ static void allocations(void)
     p = aligned_alloc(256, 256);
     assert((uintptr_t)p % 256 == 0);
     memcpy(p, "text", 5);
-    for (size_t size = 5; size < 1 << 20; size++) // too slow if each is a copy
+    for (size_t size = 5; size < 1 << 20; size++) // slow if realloc copies
         p = realloc(p, size);
     assert(strcmp(p, "text") == 0);
     p = realloc(p, 0);
@@ -197,7 +197,7 @@ static void crash(void)
     abort();
 }
 
-// The first life is killed with an open stream; the second reads the file.
+// The first incarnation dies with an open stream; the second reads the file.
 static void own_file(void)
 {
     FILE *file = fopen("plain.log", "a+");
