@@ -1,7 +1,7 @@
 # install.mk - `make install`: the commands and libraries with which labs are
 # built outside of this repository; see docs/teach/install.md.
 #
-# The directories have their usual names, and DESTDIR stands in front of each.
+# The directories have their GNU names, and DESTDIR is prepended to each.
 PREFIX      ?= /usr/local
 prefix      ?= $(PREFIX)
 exec_prefix ?= $(prefix)
@@ -13,8 +13,8 @@ datadir     ?= $(datarootdir)
 mandir      ?= $(datarootdir)/man
 docdir      ?= $(datarootdir)/doc/course
 
-# Debug information names files of this checkout, which may be gone when gdb
-# looks for them. Members get their whole path as a name: there are two node.o.
+# Debug information is stripped: it names files in this checkout, which may be gone
+# later. Members are named by their full path, since there are two node.o files.
 COURSE_LIBS := $(addprefix $(LIB)/libcourse,.a -sim.a -harness.a)
 $(LIB)/libcourse.a: $(LIB)/posix.a
 $(LIB)/libcourse-sim.a: $(LIB)/sim.a
@@ -26,8 +26,8 @@ $(COURSE_LIBS): grading/make/install.mk
 	        strip --strip-debug -o "$@.d/$$(echo "$${o#$(OUT)/}" | tr / -)" "$$o" || exit; \
 	    done && ar rcs $@ $@.d/*.o && rm -r $@.d
 
-# The checker of histories for other programs: one object, in which only the
-# functions of its header have names that others can meet.
+# The history checker as a library for other programs: a single object that exports
+# only the functions in its header.
 LINEAR_NAMES = $(shell grep -oE 'linear_(recording|check)_[a-z]+' grading/linear/linear-history.h | sort -u)
 $(LIB)/liblinear-history.a: $(LIB)/linear.a $(LIB)/posix.a grading/linear/linear-history.h grading/make/install.mk
 	$(call say,AR) rm -f $@ $@.o && ld -r -o $@.o $(LINEAR_NAMES:%=-u %) \

@@ -7,16 +7,15 @@
 #       that make can handle;
 #   F3  it defines neither main() nor what another file of the lab defines.
 #
-# F3 finds copies under any name: views_backup.c may be a copy of views.c,
-# or code that forwards to the backup. It only leaves out files that could not
-# be linked. Where the text leaves a doubt, the file stays and the linker
-# decides.
+# F3 finds copies under any name: views_backup.c may be a copy of views.c, or code
+# that forwards to the backup. It only leaves out files that could not be linked. In
+# case of doubt, the file is kept and the linker decides.
 BEGIN {
     FS = OFS = "\t"
     BYTES_MAX = 1048576
     DEPTH_MAX = 4   # directories below a lab's
     PATH_MAX = 200
-    LINE_MAX = 2000 # a file is read up to a line or declaration this long
+    LINE_MAX = 2000 # parsing stops at a line or declaration this long
     CODE = "\\.(c|h|inc|def|proto)$"
     NAME = "[A-Za-z_][A-Za-z0-9_]*"
     read_manifest()
@@ -79,7 +78,7 @@ function is_in_copy(path) {
     return 0
 }
 
-# Why an added file of a lab cannot be built; "": it can.
+# Returns why a file added to a lab cannot be built, or "" if it can.
 function obstacle(path,    part) {
     if (type[path] != "f") return "it is neither a file nor a link to one"
     if (path ~ /[._](BACKUP|BASE|LOCAL|REMOTE)[._][0-9]+\./)
@@ -125,7 +124,7 @@ function sort_by_name(path,    top) {
         set(path, "new")
 }
 
-# The compiler reads what a solution includes, wherever that file is.
+# Finds files that a solution #includes but that would not be graded.
 function find_included(    i, path, line, part) {
     for (i = 1; i <= count; i++) {
         path = paths[i]
@@ -156,7 +155,7 @@ function is_linked(path) {
     return is_built(path) && path ~ /^lab.*\.(c|proto)$/ && path !~ /\/tests\//
 }
 
-# Of two files that define one name, that of the lower rank stays.
+# If two files define the same name, the one with the lower rank is kept.
 function rank_of(path) {
     if (kind[path] == "given") return 0
     return length(path) + PATH_MAX * \
@@ -191,8 +190,8 @@ function claim_names(path,    lab, i) {
     for (i = 1; i <= name_count; i++) owner[lab, names[i]] = path
 }
 
-# Sets names[1..name_count] to what a file defines for other files, as far as
-# no #if or macro can change that. `head` is the declaration that is being read.
+# Sets names[1..name_count] to the external names that a file defines, skipping any
+# that an #if or a macro could change. `head` is the declaration being read.
 function read_names(path,    line, more, conditions, open) {
     name_count = in_comment = braces = 0
     head = package = ""
@@ -235,7 +234,7 @@ function read_code(line, is_proto,    mark) {
         if (braces == 0 && is_proto) read_proto(head)
         else if (braces == 0) read_c(head, mark)
         braces += (mark == "{") - (mark == "}")
-        # The declaration goes on behind the members of a struct.
+        # A declaration continues after the members of a struct.
         if (is_proto || head ~ /\) *$/ || braces == 0 && mark != "}") head = ""
     }
     if (braces == 0 && line ~ /[^ ]/) head = head " " line
@@ -248,7 +247,7 @@ function read_proto(text,    word) {
         names[++name_count] = package "." word[2]
 }
 
-# text: what stands before a mark, which is {, = or ;
+# `text` is the code before `mark`, which is {, = or ;
 function read_c(text, mark,    defines, word, n, i) {
     defines = text ~ /\(/ ? mark == "{" && text ~ /\) *$/ : mark == "="
     if (text ~ /^[^(]*\( *\*/) return # the name is in parentheses
@@ -256,7 +255,7 @@ function read_c(text, mark,    defines, word, n, i) {
     sub(/[[(].*/, "", text)
     gsub(/\*/, " ", text)
     n = split(text, word, " ")
-    for (i = 1; i <= n; i++) # capitals may be a macro that says static
+    for (i = 1; i <= n; i++) # an uppercase word may be a macro for static
         if (word[i] ~ /^(static|inline|[A-Z0-9_]+)$/ ||
             word[i] in private && word[i - 1] != "struct" ||
             word[i] !~ ("^" NAME "$")) private[word[n]]

@@ -1,13 +1,12 @@
 #!/bin/sh
 # submission.sh - packs what a student hands in: make submission.
 #
-# Writes submission-labN.tar.gz: MANIFEST, the files that it says are written
-# in this lab, and those that `sources` calls new. Says of each whether it was
-# worked on, and names all that it leaves out. Then it builds the archive as the
-# grading script will: over the files that were handed out. Exit status: 0, it
-# is packed and builds; 1, it is packed, and would get no points; 2, this is not
-# a tree that was handed out, there is nothing to write in it, or this machine
-# cannot write or check the archive.
+# Writes submission-labN.tar.gz with MANIFEST, the files that MANIFEST assigns to
+# the student, and those that `sources` calls new. Reports whether each was changed,
+# and lists the files left out. Then builds the archive as the grader will, on top
+# of the original handout. Exit status: 0, the archive builds; 1, it is packed but
+# would get no points; 2, this is not a handout, the lab has nothing to write, or
+# this machine cannot write or check the archive.
 set -eu
 
 refuse() {
@@ -42,12 +41,12 @@ trap 'exit 1' HUP INT TERM
 echo MANIFEST >"$scratch/list"
 awk '$1 == "owned" || $1 == "locked" { print $2 "  " $3 }' MANIFEST \
     >"$scratch/sums"
-# What is not as it was handed out, one path a line.
+# The files that differ from the handout, one path per line.
 LC_ALL=C sha256sum -c --quiet "$scratch/sums" 2>/dev/null |
     sed -n 's/: FAILED.*$//p' >"$scratch/changed"
 
 untouched=0
-for path in $written; do # none has a blank in it
+for path in $written; do # these paths contain no spaces
     if [ ! -f "$path" ]; then
         say missing "$path: the one that was handed out will stand for it"
         continue
@@ -70,7 +69,7 @@ while IFS=$(printf '\t') read -r kind path why; do
     fi
 done <"$scratch/sorted"
 
-# Links are packed as the files that they lead to.
+# Symbolic links are packed as the files that they point to.
 tar -chzf ".$archive.$$" --owner=0 --group=0 --hard-dereference \
     --transform "s,^,lab$lab/," -T "$scratch/list" ||
     refuse "$archive cannot be written. An earlier one is unchanged."
@@ -79,7 +78,7 @@ echo "$archive: $(($(wc -l <"$scratch/list") - 1)) files and MANIFEST"
 [ "$untouched" -eq 0 ] ||
     echo "$untouched of them still as handed out: is this the right directory?"
 
-# The limits of the grading script, and what only this machine can compile.
+# Checks the grader's size limits, and #includes that work only on this machine.
 total=0
 while read -r path; do
     bytes=$(wc -c <"$path")
@@ -98,7 +97,7 @@ gzip -t <grading/make/originals.bin ||
     unchecked "copy grading/make/originals.bin from the handout"
 tar -xzf grading/make/originals.bin -C "$scratch" 2>/dev/null || unchecked "$full"
 tar -xmzf "$archive" -C "$scratch" || unchecked "$full"
-# Of this call's settings, only a compiler that has to stand in for gcc stays.
+# Clear the caller's settings. CC is kept only if gcc is not installed.
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD VARIANT WERROR WITHOUT SIM T
 if command -v gcc >/dev/null; then unset CC; fi
 if ! said=$(LC_ALL=C make -s -C "$tree" graded "LAB=$lab" V=1 2>&1); then

@@ -1,11 +1,11 @@
 #!/bin/sh
-# update.sh - takes a corrected handout: make update FROM=../lab1.tar.gz.
+# update.sh - applies a corrected handout: make update FROM=../lab1.tar.gz.
 #
-# A file that the student has not changed is replaced. If both have changed a
-# file, the student's own file stays and a given one is replaced; the other
-# version goes to .update/. MANIFEST comes last, so an interrupted call can be
-# repeated. Exit status: 0; 2, FROM is not a handout of this assignment, or an
-# older one.
+# Files that the student has not changed are replaced. If both the student and the
+# update changed a file, a file that students write is kept and a given file is
+# replaced; the other version goes to .update/. MANIFEST is written last, so an
+# interrupted update can be repeated. Exit status: 0; 2, FROM is not a handout of
+# this assignment, or is older.
 set -eu
 
 refuse() {
@@ -13,11 +13,11 @@ refuse() {
     exit 2
 }
 
-sum_of() { # PATH; nothing if it is not there
+sum_of() { # PATH; prints nothing if the file is missing
     [ ! -f "$1" ] || sha256sum <"$1" | cut -d ' ' -f 1
 }
 
-edition_of() { # MANIFEST; a term counts its handouts of a lab from 1
+edition_of() { # MANIFEST; a term numbers each lab's handouts from 1
     awk '$1 == "edition" { n = $2 } END { print n + 0 }' "$1"
 }
 
