@@ -1,8 +1,8 @@
 """Fills the caches of later CI steps while earlier ones leave processors idle.
 
 Many tests mostly wait. Meanwhile, commands run at the lowest priority in a
-copy of the tree. They decide nothing: each step does all of its own work, and
-finds in the caches of compilers and clang-tidy whatever is ready by then.
+copy of the tree. Their results are ignored: each step still does all of its
+own work, and merely finds more in the compiler and clang-tidy caches.
 """
 import contextlib
 import glob
@@ -21,7 +21,7 @@ BEGIN = "trap 'kill -KILL 0' TERM; echo 19 >/proc/self/autogroup\n"
 
 
 def mark_of(command: str) -> str:
-    """The file in TREE that says that the command has ended."""
+    """The file in TREE that marks the command as finished."""
     return f"build/ended-{zlib.crc32(command.encode())}"
 
 
@@ -41,9 +41,9 @@ def start(commands: list[str]) -> "subprocess.Popen[bytes]":
 
 @contextlib.contextmanager
 def worker() -> Iterator[Callable[[list[str]], None]]:
-    """Gives a function that sets the commands to run, one after the other.
-    A change among those that have not ended kills their process group, and
-    starts them again."""
+    """Yields a function that sets the commands to run, in order. If the list
+    of unfinished commands changes, the running one is killed and the new list
+    starts."""
     current: list[str] = []
     running: "list[subprocess.Popen[bytes]]" = []
 
@@ -65,11 +65,11 @@ def worker() -> Iterator[Callable[[list[str]], None]]:
             shutil.rmtree(TREE, ignore_errors=True)
 
     lock = record.lock(f"{TREE}.lock")
-    if lock is None:  # another call fills the caches
+    if lock is None:  # another CI run is filling the caches
         yield lambda commands: None
         return
     with lock:
-        shutil.rmtree(TREE, ignore_errors=True)  # of a killed call
+        shutil.rmtree(TREE, ignore_errors=True)  # left by a killed run
         try:
             yield work_on
         finally:

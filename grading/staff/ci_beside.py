@@ -1,7 +1,7 @@
-"""Runs CI steps beside one that keeps only one processor busy.
+"""Runs CI steps in parallel with a step that uses only one processor.
 
-They run one after the other, in a copy of the tree, so that two calls of make
-never write the same file. Unlike work ahead, their results count.
+They run one after the other, in a copy of the tree, so that two makes never
+write the same file. Unlike in ci_ahead.py, their results count.
 """
 import concurrent.futures
 import contextlib
@@ -14,18 +14,18 @@ from grading.support import record, workbench
 
 TREE = "build/beside"
 T = TypeVar("T")
-stopping = threading.Event()  # a step that sees this must end at once
+stopping = threading.Event()  # tells running steps to stop at once
 
 
 def has_copy(stack: contextlib.ExitStack) -> bool:
     """Tries to make TREE, which stays until the stack is closed."""
     try:
         lock = record.lock(f"{TREE}.lock")
-        if lock is None:  # another call uses it
+        if lock is None:  # another CI run is using it
             return False
         stack.enter_context(lock)
         stack.callback(workbench.remove, TREE)
-        workbench.remove(TREE)  # of a killed call
+        workbench.remove(TREE)  # left by a killed run
         workbench.copy(".", TREE, workbench.checkout() + glob.glob(".git"))
     except OSError as error:
         print(f"steps run one after the other: {error}")
@@ -34,8 +34,8 @@ def has_copy(stack: contextlib.ExitStack) -> bool:
 
 
 def run(steps: Sequence[Callable[[str], T]]) -> list[T]:
-    """Runs the first step in this tree, and the others meanwhile, or after it
-    if there is no copy. Each is called with its tree."""
+    """Runs the first step here and the others in the copy, in parallel; or one
+    by one if no copy can be made. Each step is called with its tree."""
     first, *others = steps
     with contextlib.ExitStack() as stack:
         if others and has_copy(stack):

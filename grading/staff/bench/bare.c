@@ -14,7 +14,7 @@ static void *serve(void *connection)
     char data[BENCH_BLOB];
     while (read(fd, data, BENCH_BLOB) == BENCH_BLOB &&
            write(fd, data, BENCH_BLOB) == BENCH_BLOB)
-        continue; // ends: with the caller
+        continue; // ends: when the caller closes the socket
     _exit(0);
 }
 

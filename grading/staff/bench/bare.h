@@ -1,4 +1,4 @@
-// bare.h - an echo server on bare Unix sockets: the floor of a call's cost.
+// bare.h - an echo server on bare Unix sockets: a lower bound for an RPC.
 // Any error ends the program.
 #ifndef GRADING_BENCH_BARE_H
 #define GRADING_BENCH_BARE_H
@@ -10,10 +10,10 @@ enum {
 };
 
 // Forks a server with a thread for each connection, and writes the caller's
-// ends to `fds`. The server ends with the caller.
+// ends to `fds`. The server exits when the caller does.
 void bare_start(enum bench_mode mode, int *fds, int count);
 
-// One request of BENCH_BLOB bytes on each connection, then all replies.
+// Sends BENCH_BLOB bytes on each connection, then reads all replies.
 void bare_gather(const int *fds, int count);
 
 #endif

@@ -1,5 +1,5 @@
-// Lab 5's store beside lab 3's on Raft: the round trips of a Put, the rate of a
-// server whose peers do not answer, and memory and disk over a million Puts.
+// Compares lab 5's store with lab 3's on Raft: round trips per Put, throughput
+// of a partitioned server, and memory and disk use over a million Puts.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,12 +23,12 @@ enum {
     SAMPLE_PUTS = 100, // between two readings of memory and disk
 };
 
-// Either store, with a client of one server.
+// One of the two stores, with a client that calls server `at`.
 struct side {
     struct rafts cluster;
     int at;
-    struct store_client client;       // of Raft
-    int64_t (*put_ns)(struct side *); // how long a Put took; 0: it has failed
+    struct store_client client;       // only for Raft
+    int64_t (*put_ns)(struct side *); // times one Put; 0 if it failed
     atomic_int puts;
     atomic_bool stop;
 };
@@ -159,8 +159,8 @@ static void compare(struct side *s, const char *store, double trips,
     rafts_stop(&s->cluster);
 }
 
-// Puts at all servers in turn. A journal grows and is trimmed, so the figures
-// are peaks: the sums of each server's largest memory and disk, in MB.
+// Sends Puts to the servers in turn. Journals grow and are trimmed, so this
+// reports the sums of each server's peak memory and peak disk use, in MB.
 static void put_until(struct side *s, int puts, double peaks[2])
 {
     int64_t most[RAFTS][2] = {{0}};

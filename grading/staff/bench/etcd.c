@@ -1,6 +1,6 @@
-// Lab 3's store on Raft and a group of lab 4 beside etcd: three servers each on
-// this machine, their data on the same file system, by turns. Clients ask the
-// leader, and each has one Put or one transaction at a time.
+// Compares lab 3's store on Raft, and a group of lab 4, with etcd. The systems
+// take turns, each with three local servers on the same file system. Clients
+// call the leader, with one Put or transaction in flight each.
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,18 +20,18 @@ enum {
     SKIPPED = 77, // exit status
     CLIENTS = 64,
     MEASURE_MS = 300,
-    LATENCIES = 1 << 20, // of one measurement, at most
-    MEASUREMENTS = 64,   // that one row needs, at most
+    LATENCIES = 1 << 20, // the most samples per measurement
+    MEASUREMENTS = 64,   // the most measurements per row
 };
 
 // --- Clients ---------------------------------------------------------------
 
-// What they ask: one of these.
+// The system under test. Exactly one of the pointers is set.
 struct servers {
     struct rafts *rafts;
     struct groups *groups;
     struct etcds *etcds;
-    bool swaps; // of etcd: transactions, and not Puts
+    bool swaps; // for etcd: run transactions instead of Puts
 };
 
 struct client {
@@ -39,7 +39,7 @@ struct client {
     struct swapper swapper;
     struct grpc *etcd;
     char keys[2][16];
-    unsigned char values[2][BENCH_BLOB]; // by turns
+    unsigned char values[2][BENCH_BLOB]; // written alternately
     unsigned done;
 };
 
@@ -77,17 +77,17 @@ static void operate(const struct servers *s, struct client *c)
 
 // --- A measurement ---------------------------------------------------------
 
-// What both are measured by: so many clients at the same time.
+// One row of the report: both systems, with this many concurrent clients.
 struct row {
     struct servers ours, etcds;
     int clients;
-    double latencies_ms[MEASUREMENTS]; // the median of each, in order
+    double latencies_ms[MEASUREMENTS]; // each measurement's median, in order
     int measured, told;
 };
 
 struct measurement {
     const struct servers *servers;
-    atomic_int ready; // clients that are connected, and have done one operation
+    atomic_int ready; // clients that have completed one operation
     atomic_bool begin;
     atomic_bool stop;
     atomic_uint done;
@@ -107,7 +107,7 @@ static void work(void *worker)
     struct client client = connect_to(m->servers, w->number);
     operate(m->servers, &client);
     atomic_fetch_add(&m->ready, 1);
-    while (!atomic_load(&m->begin)) // ends: all are ready
+    while (!atomic_load(&m->begin)) // ends: when all are ready
         clock_sleep_ms(1);
     while (!atomic_load(&m->stop)) { // ends: after MEASURE_MS
         int64_t begin_ns = clock_now_ns();
@@ -126,7 +126,7 @@ static int by_value(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-// Thousands of operations a second.
+// Returns the throughput, in thousands of operations per second.
 static double measure(struct row *row, const struct servers *servers)
 {
     static float latencies_ms[LATENCIES];
@@ -139,7 +139,7 @@ static double measure(struct row *row, const struct servers *servers)
                                  &workers[i].thread) == ERR_OK,
                     "thread_start");
     }
-    while (atomic_load(&m.ready) < clients) // ends: bench_check in each
+    while (atomic_load(&m.ready) < clients) // ends: a failure exits
         clock_sleep_ms(1);
     int64_t begin_ns = clock_now_ns();
     atomic_store(&m.begin, true);
@@ -165,15 +165,15 @@ static double rate_of_etcd(void *row)
     return measure(row, &((struct row *)row)->etcds);
 }
 
-// The latencies of the same measurements, which bench.h asks for in the same
-// order.
+// Returns the stored latencies one by one. bench.h asks for them in the order
+// in which it measured the rates.
 static double next_latency(void *row)
 {
     struct row *r = row;
     return r->latencies_ms[r->told++];
 }
 
-// `what`: "flushed: Puts".
+// `what` labels the row, as in "flushed: Puts".
 static void bench_clients(const struct servers *ours,
                           const struct servers *etcds, int clients,
                           const char *what, double goal)
@@ -205,7 +205,7 @@ static void bench_puts(const char *disks, const char *what, double goal_of_one,
     rafts_stop(&rafts);
 }
 
-// Two keys in one group: compare both values, replace both.
+// Each transaction compares and replaces two keys in one group.
 static void bench_transactions(const char *disks, const char *what, double goal)
 {
     struct groups groups;

@@ -64,7 +64,7 @@ static void start_member(struct etcds *e, int i, uint16_t peer, const char *all)
     free(peer_url);
 }
 
-// Whether this member answers and leads.
+// Whether member i responds and is the leader.
 static bool leads(const struct etcds *e, int i)
 {
     struct grpc *g = grpc_open(e->ports[i]);

@@ -1,4 +1,4 @@
-// etcds.h - three servers of etcd as processes, for benches, and their clients.
+// etcds.h - runs a three-server etcd cluster for benchmarks, and calls it.
 #ifndef GRADING_BENCH_ETCDS_H
 #define GRADING_BENCH_ETCDS_H
 
@@ -20,16 +20,16 @@ struct etcds {
     int leader;
 };
 
-// Is the package etcd-server there?
+// Whether the package etcd-server is installed.
 bool etcds_are_installed(void);
 
-// Their data is in a folder that is made in `disks`. When it returns there is a
+// Keeps the data in a new directory below `disks`. Returns once there is a
 // leader.
 void etcds_start(struct etcds *e, const char *disks);
 void etcds_stop(struct etcds *e);
 
-// Calls of a client that has connected to the leader: grpc_close ends it. They
-// end the program if the server has not done it.
+// etcds_connect connects to the leader; close the connection with grpc_close.
+// All three functions exit the program on failure.
 struct grpc *etcds_connect(const struct etcds *e);
 void etcds_put(struct grpc *g, const char *key, const unsigned char *value);
 void etcds_swap(struct grpc *g, const struct swap *swap);

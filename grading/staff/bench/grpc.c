@@ -22,11 +22,11 @@ enum frame_type {
 
 enum {
     FRAME_HEAD = 9,
-    FRAME_MAX = 16 << 10, // bytes of a frame, unless the two agree on more
+    FRAME_MAX = 16 << 10, // HTTP/2's default limit, in bytes
     FLAG_ACK = 1,
     FLAG_END = 1, // of the stream
     FLAG_HEADERS_END = 4,
-    MESSAGE_HEAD = 5, // not compressed; the size
+    MESSAGE_HEAD = 5, // a compression flag and the size
     WINDOW = 1 << 30, // bytes that the server may send
 };
 
@@ -40,7 +40,7 @@ struct frame {
 
 struct grpc {
     int fd;
-    uint32_t stream; // the last one
+    uint32_t stream; // the latest stream's ID
     unsigned char out[FRAME_MAX];
     size_t size; // of `out`
     struct frame in;
@@ -62,7 +62,7 @@ static uint32_t get_number(const unsigned char *from, int bytes)
 
 // --- Frames ----------------------------------------------------------------
 
-// The place of the frame's `size` bytes.
+// Appends a frame header to `out`. Returns where its `size` payload bytes go.
 static unsigned char *add_frame(struct grpc *g, enum frame_type type,
                                 unsigned flags, uint32_t stream, size_t size)
 {
@@ -109,7 +109,7 @@ static unsigned char *add_text(unsigned char *to, const char *text)
     return to;
 }
 
-// Numbers are places in the static table of RFC 7541, appendix A.
+// The numbers are indexes into the static table of RFC 7541, appendix A.
 static size_t write_headers(unsigned char *to, const char *path)
 {
     unsigned char *at = to;
@@ -144,7 +144,7 @@ static bool send_request(struct grpc *g, const char *path,
     return flush(g);
 }
 
-// What the server wants to know of the connection.
+// Acknowledges SETTINGS and PING frames. Returns false on GOAWAY or a reset.
 static bool answer_frame(struct grpc *g)
 {
     const struct frame *in = &g->in;
@@ -191,7 +191,7 @@ struct grpc *grpc_open(uint16_t port)
     int on = 1;
     struct grpc *g = xcalloc(1, sizeof *g);
     g->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    g->stream = UINT32_MAX; // the first one is 1
+    g->stream = UINT32_MAX; // so that the first stream is 1
     setsockopt(g->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     g->size = sizeof preface - 1;
     memcpy(g->out, preface, g->size);

@@ -1,8 +1,8 @@
-// grpc.h - calls by gRPC, as far as a bench needs them: one at a time on a
+// grpc.h - a minimal gRPC client for benchmarks: one call at a time per
 // connection, to a server on this machine.
 //
-// HTTP/2 (RFC 9113) with headers that need no table (RFC 7541). Of the answer's
-// headers nothing is read: a call that fails has no message.
+// Speaks HTTP/2 (RFC 9113) without a dynamic header table (RFC 7541). Response
+// headers are ignored: a failed call is one without a reply message.
 #ifndef GRADING_BENCH_GRPC_H
 #define GRADING_BENCH_GRPC_H
 
@@ -16,7 +16,7 @@ struct grpc;
 struct grpc *grpc_open(uint16_t port);
 void grpc_close(struct grpc *g); // NULL is fine
 
-// `path`: "/etcdserverpb.KV/Put". The reply, which the caller frees, or NULL.
+// `path` is like "/etcdserverpb.KV/Put". Returns the reply (owned), or NULL.
 ProtobufCMessage *grpc_call(struct grpc *g, const char *path,
                             const ProtobufCMessage *request,
                             const ProtobufCMessageDescriptor *reply);

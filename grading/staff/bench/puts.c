@@ -1,5 +1,5 @@
-// What a Put costs the leader of lab 3's store on Raft while 64 clients are at
-// it: thread switches and processor time, and system calls if there is strace.
+// Measures the leader's cost per Put in lab 3's store on Raft, with 64 clients:
+// context switches, processor time and, if strace is installed, system calls.
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,7 +25,7 @@ struct costs {
     double switches, seconds, puts;
 };
 
-// Adds up the numbers behind `field` in a file of /proc.
+// Adds up the numbers that follow `field` in a file in /proc.
 static double sum_of(const char *path, const char *field)
 {
     char line[256];
@@ -37,7 +37,7 @@ static double sum_of(const char *path, const char *field)
             sum += strtod(at + strlen(field), NULL);
     }
     if (file != NULL)
-        fclose(file); // else the thread has ended
+        fclose(file); // NULL if the thread has exited
     return sum;
 }
 
@@ -95,7 +95,7 @@ static void tell(const char *what, const char *unit, double value)
     bench_tell(&(struct bench){.name = what, .unit = unit}, value, 0);
 }
 
-// The calls that strace has counted: the 4th column of its last line.
+// Reads strace's total of system calls: the 4th column of its last line.
 static double total_of(const char *path)
 {
     char line[256] = "";
@@ -146,7 +146,7 @@ int main(int argc, char **argv)
     for (int i = 0; i < CLIENTS; i++)
         clients[i] = rafts_client(&r);
     struct store_load *load = store_load_start(clients, CLIENTS);
-    clock_sleep_ms(MEASURE_MS / 4); // until all are at it
+    clock_sleep_ms(MEASURE_MS / 4); // lets all clients start
     struct costs before = now(load, pid);
     measure(load);
     struct costs after = now(load, pid);

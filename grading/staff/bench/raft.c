@@ -1,5 +1,5 @@
-// What lab 3's store costs on Raft: a Put against a round trip, and what two
-// servers keep while the third one is down for ten million Puts.
+// Measures lab 3's store on Raft: a Put's latency in round trips, and memory
+// and disk use while one of three servers is down for ten million Puts.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,10 +14,10 @@
 #include "grading/staff/bench/rafts.h"
 
 enum {
-    DOWN = 2, // this server
+    DOWN = 2, // the index of the stopped server
     PARTS = 10,
     CLIENTS = 50,
-    PUTS = 1000 * 1000, // in each part
+    PUTS = 1000 * 1000, // in each phase
     LOOK_MS = 20,
 };
 
@@ -44,7 +44,7 @@ static void bench_slow_calls(void)
 
 // --- A server that is down -------------------------------------------------
 
-// What the two others have, in MB; the most that was seen in a part.
+// The peak usage of the two running servers during one phase, in MB.
 struct kept {
     double in_memory, on_disk;
 };

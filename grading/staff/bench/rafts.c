@@ -43,7 +43,7 @@ static bool ask(struct node *node, const char *name, Raft__RaftStatusReply *out,
     if (answered) {
         *out = *(const Raft__RaftStatusReply *)answer.reply;
         *leads = strcmp(out->leader, name) == 0;
-        out->leader = NULL; // it is released
+        out->leader = NULL; // freed with the answer
     }
     rpc_answer_release(&answer);
     return answered;

@@ -1,4 +1,4 @@
-// rafts.h - three servers of lab 3's store on Raft as processes, for benches.
+// rafts.h - runs three servers of lab 3's store on Raft, for benchmarks.
 #ifndef GRADING_BENCH_RAFTS_H
 #define GRADING_BENCH_RAFTS_H
 
@@ -14,40 +14,40 @@ enum {
 };
 
 struct rafts {
-    char *folder;  // of the cluster
-    char *disks;   // of the servers' logs
+    char *folder;  // the cluster's directory
+    char *disks;   // the directory of the servers' logs
     char *program; // lab3
     struct process *servers[RAFTS];
     struct node *node;
-    atomic_uint clients; // so far
+    atomic_uint clients; // created so far
 };
 
-extern const char *const rafts_names[RAFTS + 1]; // and an echo server's
+extern const char *const rafts_names[RAFTS + 1]; // the last is the echo server
 
-// A new folder in `at`. The caller frees the path, and removes the folder.
+// Creates a directory in `at`. The caller removes it and frees the path.
 char *rafts_folder(const char *at);
 
-// A folder for `disks`, where a flush costs nothing.
+// Returns an in-memory directory for `disks`, where flushes cost nothing.
 const char *rafts_memory(void);
 
-// Their disks are in a folder that is made in `disks`. `slow`: calls take
-// STORE_DELAY_MS. When it returns there is a leader.
+// Keeps the disks in a new directory below `disks`. With `slow`, each call
+// takes STORE_DELAY_MS. Returns once there is a leader.
 void rafts_start(struct rafts *r, const char *disks, bool slow);
 void rafts_start_one(struct rafts *r, int i);
 // Runs this program as `serve FOLDER NAME`, and waits for its first echo.
 struct process *rafts_start_echo(const struct rafts *r);
 void rafts_stop(struct rafts *r);
 
-// The status of a server. False: it does not answer. Without its leader's name.
+// Gets server i's status, except `leader`. False if it does not respond.
 bool rafts_status(const struct rafts *r, int i, Raft__RaftStatusReply *out);
 
-// Does this server of a Raft log say that it leads?
+// Whether this Raft server reports that it is the leader.
 bool rafts_leads(struct node *node, const char *name);
 
-// Which one leads.
+// Waits for a leader and returns its index.
 int rafts_leader(const struct rafts *r);
 
-// A client that asks the leader, for any thread. `rafts`: a struct rafts.
+// Returns a new client of the leader. Thread-safe. `rafts`: a struct rafts.
 struct store_client rafts_client(void *rafts);
 
 #endif

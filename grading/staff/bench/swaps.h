@@ -1,5 +1,4 @@
-// swaps.h - transactions of two keys, for benches: they compare both values,
-// and replace both.
+// swaps.h - benchmark transactions that compare and replace two keys.
 #ifndef GRADING_BENCH_SWAPS_H
 #define GRADING_BENCH_SWAPS_H
 
@@ -8,7 +7,7 @@
 // All values have BENCH_BLOB bytes.
 struct swap {
     const char *keys[2];           // in bytewise order
-    const unsigned char *expected; // of both keys; NULL: whatever they have
+    const unsigned char *expected; // for both keys; NULL: any value
     const unsigned char *value;
 };
 
@@ -19,11 +18,11 @@ struct swapper {
     uint64_t sequence;
 };
 
-// A client of the leader of group a, which has all shards and is on Raft; for
-// any thread.
+// Returns a new client of group a's leader. The group runs on Raft and has all
+// shards. Thread-safe.
 struct swapper swapper_of(struct groups *g);
 
-// Ends the program if the group has not done it.
+// Exits the program unless the transaction commits.
 void swapper_swap(struct swapper *s, const struct swap *swap);
 
 #endif

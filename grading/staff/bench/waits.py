@@ -1,7 +1,7 @@
 """Times the commands that people wait for: make waits BASE=92518070
 
-The last commit and BASE take turns, in fresh clones and without ccache. Prints
-the median cost of each and of their ratios. ONLY picks rows by the start of
+Alternates between HEAD and BASE, in fresh clones and without ccache. Prints
+each one's median cost and the median ratio. ONLY selects rows by the start of
 their names; N is the number of pairs.
 
 Exit status: 0; 1, a goal is missed; 2, a command has failed, or bad settings.
@@ -45,8 +45,8 @@ ROWS = [
       for lab, suite in ((1, "apps"), (3, "acceptor"))),
     *(Row(f"search, lab {lab}", f"make search LAB={lab}", PER_RUN, 0.5, 3,
           prepare=f"make search LAB={lab} K=0") for lab in (2, 3)),
-    # The key stays: with a new one the reference would take its checks again,
-    # which it does only once for a class.
+    # Keep the key: with a new one, the reference would rerun its checks, which
+    # it does only once per class.
     *(Row(f"grading, lab {lab}",
           f"grading/grade {lab} build/samples/perfect-{lab}"
           f" --out build/grade/perfect-{lab}", PROCESSOR, 0.5, 1,
@@ -57,7 +57,7 @@ ROWS = [
 
 
 class Failed(Exception):
-    """Why there is no figure."""
+    """A measurement could not be made."""
 
 
 def call(tree: str, command: str) -> None:
@@ -70,7 +70,7 @@ def call(tree: str, command: str) -> None:
 
 def cost(row: Row, tree: str) -> float:
     call(tree, row.reset)
-    # Processes in a sandbox do not count as our children.
+    # Sandboxed processes are missing from our children's processor time.
     clock = Load.seconds if row.unit == PROCESSOR else time.monotonic
     begun = clock()
     call(tree, row.command)
@@ -130,7 +130,7 @@ def main() -> int:
     os.environ.clear()
     os.environ.update(left)
     place = "build/waits"
-    workbench.remove(place)  # of a killed call
+    workbench.remove(place)  # left by a killed run
     try:
         for tree, commit in ("HEAD", "HEAD"), ("BASE", base):
             call(".", f"git clone -q . {place}/{tree} && "

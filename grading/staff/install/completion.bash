@@ -1,5 +1,5 @@
-# completion.bash - bash completes the options and commands of run-tests, trace,
-# linear and sim, as their own help lists them; and files.
+# completion.bash - completes file names, and the options and commands that the
+# --help of run-tests, trace, linear and sim lists.
 _course() { # PROGRAM
     local word=${COMP_WORDS[COMP_CWORD]} help=("$1" --help)
     local words='[[ ]--?[a-z][a-z-]*'

@@ -1,6 +1,6 @@
-# A lab outside of the course's repository: main() in DIR/main.c, messages in
-# DIR/*.proto, tests in DIR/tests/*cluster_test.c and what they share in other
-# files beside them. pkg-config must find "course".
+# Builds a lab outside of the course's repository: main() in DIR/main.c, messages in
+# DIR/*.proto, tests in DIR/tests/*cluster_test.c, and their helpers in other files
+# in DIR/tests. pkg-config must find "course".
 #
 #     make test T='of the name' SEED=7 SIM=1      make trace T='of the name'
 #     make sim N=1000 T='of the name'             make gdb T='...' NODE=s1

@@ -1,8 +1,8 @@
 """Compares a class's gradebook with the points that each sample must get.
 
-Points are said by part and as shares, so that they hold when a lab's points
-change: `all`; `some`, neither all nor none; `few`, at most a third; `0`.
-`few:2.3,2.4` is about these sections of the assignment together, not a part.
+Expected points are given per part, as shares, so that they stay valid when a
+lab's points change: `all`; `some`, neither all nor none; `few`, at most a
+third; `0`. `few:2.3,2.4` applies to the sum of these sections instead.
 """
 import csv
 import glob
@@ -20,8 +20,8 @@ POINTS: dict[str, Callable[[float, float], bool]] = {
 
 
 class Expected(NamedTuple):
-    """What one sample must get. path: of what was handed in, or how that
-    begins; tests: some that must fail."""
+    """One sample's expected result. path: the submission's path, or a prefix
+    of it; tests: tests that must fail."""
     path: str
     points: list[str]  # words of POINTS, by part
     note: str
@@ -29,7 +29,7 @@ class Expected(NamedTuple):
 
 
 class Row(NamedTuple):
-    """What the grading script says of one submission."""
+    """The grader's result for one submission."""
     name: str
     path: str
     points: list[Optional[float]]  # by part; None: not known
@@ -50,7 +50,7 @@ def read_tests(out: str, name: str) -> dict[str, tuple[str, float]]:
 
 
 def read_book(out: str) -> list[Row]:
-    """What `grading/grade` has written into a folder."""
+    """Reads the results that `grading/grade` wrote to the directory `out`."""
     with open(f"{out}/results.json", encoding="utf-8") as file:
         submissions = json.load(file)["submissions"]
     with open(f"{out}/gradebook.csv", encoding="utf-8-sig",
@@ -81,14 +81,14 @@ def of_sections(row: Row, sections: str) -> Row:
              if section in sections.split(",")}
     got = sum(points for title, points in tests.items()
               if row.outcomes.get(title) == "pass")
-    # A misspelled section must not count as evaded without a point.
+    # A misspelled section must fail the check, not count as zero points.
     known = set(sections.split(",")) <= {s for s, _ in row.tests.values()}
     return row._replace(points=[got if known else None],
                         most=[sum(tests.values())])
 
 
 def differences(row: Row, want: Expected) -> Iterator[str]:
-    """What is not as it must be, in sentences."""
+    """Describes how the row differs from the expected result."""
     as_wanted = [got is not None and POINTS[word](got, most)
                  for got, most, word in zip(row.points, row.most, want.points)]
     if as_wanted != [True] * len(want.points):
@@ -108,7 +108,7 @@ def differences(row: Row, want: Expected) -> Iterator[str]:
 
 
 def explain(row: Row) -> Iterator[str]:
-    """Where to look."""
+    """Lists the failed tests and the submission's report page."""
     failed = [f"{title}: {word}" for title, word in
               sorted(row.outcomes.items()) if word != "pass"]
     yield from failed[:TESTS_SHOWN]
@@ -118,8 +118,8 @@ def explain(row: Row) -> Iterator[str]:
 
 
 def compare(rows: list[Row], wanted: list[Expected]) -> int:
-    """Prints what differs; the number of samples that do not get what they
-    must, and of submissions that are no sample."""
+    """Prints the differences. Returns the number of samples with a wrong
+    result, plus the number of submissions that are not samples."""
     failed = 0
     for want in wanted:
         row = row_of(rows, want)

@@ -4,9 +4,9 @@
 #
 #     deb.sh LINEAR COURSE
 #
-# Installs the package of `linear`, checks a good and a bad history, and looks at
-# the manual page and the completion. Then the course's: counts words, asks a
-# server of lab 3, and reads a class. It is for a bare system that is thrown away later.
+# Installs the `linear` package, checks a good and a bad history, and checks the
+# manual page and completion. Then installs `course`, counts words, calls a server
+# of lab 3, and reads a class. Run it only on a disposable bare system.
 # Exit status: 0; 1, something is missing or does not work.
 set -eu
 package=$(realpath "${1:?deb.sh: name the package of linear}")

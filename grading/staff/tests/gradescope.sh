@@ -14,15 +14,15 @@ sums = [sum(t[key] for t in found["tests"]) for key in ("score", "max_score")]
 assert sums == [int(sys.argv[1]), 100], found' "$@"
 }
 
-# Unpacks the autograder as Gradescope does, and the handout as a student, who
-# solves it with the reference's files and two new ones, and leaves a copy and a
-# scratch file. Both grade what `make submission` writes there.
+# Unpacks the autograder as Gradescope does. Solves the handout as a student might:
+# with the reference's files, two new files, a stray copy and a scratch file. Then
+# both graders grade the archive that `make submission` writes.
 test_both_give_the_same_points() {
     make gradescope "LAB=$lab"
     mkdir -p "$work/source" "$work/submission" "$work/work"
     python3 -m zipfile -e "build/gradescope/$name.zip" "$work/source"
     export AUTOGRADER="$work"
-    # This is about files and points, whatever else the machine does.
+    # Generous limits, so that a busy machine does not change the points.
     export AUTOGRADER_S=3000 LAB_TIME_SCALE=4
     sh "$work/source/setup.sh"
     sh "$work/source/run_autograder"

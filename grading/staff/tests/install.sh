@@ -1,5 +1,5 @@
-# Tests what `make install` installs: below DESTDIR, as for a package, to look at
-# the files; and for use, to build lab 0 outside of this repository.
+# Tests `make install`: inspects the files of a staged installation (DESTDIR), and
+# uses a real one to build lab 0 outside of this repository.
 # shellcheck shell=bash disable=SC2154 # test_scripts.py sets the variables
 set -o pipefail
 umask 022
@@ -73,7 +73,7 @@ test_manual_pages_are_well_formed() {
 
 test_make_uninstall_removes_what_was_installed_and_no_more() {
     staged="$work/a package"
-    stage && course install PREFIX=/usr "DESTDIR=$staged" && # over the first
+    stage && course install PREFIX=/usr "DESTDIR=$staged" && # reinstall
         course uninstall PREFIX=/usr "DESTDIR=$staged" &&
         listing | diff "$work/before" -
 }
@@ -118,7 +118,7 @@ test_the_programs_of_labs_do_their_work() {
     [ "$got" = value ]
 }
 
-# The manual page has the program. A binding would be a shared object.
+# The program comes from the manual page. Language bindings need the .so to link.
 test_a_program_of_15_lines_checks_a_history() {
     once install_course || return 1
     local flags
@@ -148,7 +148,7 @@ test_a_class_is_read_without_a_checkout() {
         tee "$work/said" && grep '^ann' "$work/said"
 }
 
-# From a copy of its sources, with the Makefile that is installed as an example.
+# Builds a copy of lab 0's sources with the installed example Makefile.
 build_lab_0() {
     once install_course || return 1
     mkdir -p "$shared/own/lab0-echo/tests" && cd "$shared/own" &&

@@ -1,6 +1,6 @@
-# Tests that new labs build, run, are cut into handouts and graded, in a copy of
-# this tree and outside of it. Lab 10 is the example, a lock service; lab 11 is
-# what `make new-lab` writes without one.
+# Tests that new labs can be built, run, cut into handouts and graded, in a copy of
+# this tree and outside of it. Lab 10 is the example, a lock service; lab 11 is the
+# default output of `make new-lab`.
 # shellcheck shell=bash disable=SC2154 # test_scripts.py sets the variables
 unset LAB NAME EXAMPLE SEED
 

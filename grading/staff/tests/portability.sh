@@ -1,16 +1,16 @@
-# Tests that the course builds on the machines that people have. Each test
-# imitates one, with programs of its own in front of PATH where the tools differ.
+# Tests that the course builds on users' machines. Each test imitates one, by
+# putting fake versions of the tools that differ at the front of PATH.
 # shellcheck shell=bash disable=SC2154 # test_scripts.py sets the variables
-# shellcheck disable=SC2016 # programs stand in quotes
+# shellcheck disable=SC2016 # the quoted text is shell code
 
-# A shell script in $work/bin, from standard input.
+# Writes standard input to a shell script in $work/bin.
 program() { # NAME
     mkdir -p "$work/bin"
     { echo '#!/bin/sh' && cat; } >"$work/bin/$1"
     chmod +x "$work/bin/$1"
 }
 
-# What git tracks or would add, in a new folder.
+# Copies the files that git tracks, or would add, to a new directory.
 copy_tree() { # FOLDER
     python3 -Bc 'import sys
 from grading.support import record, workbench
@@ -19,7 +19,7 @@ workbench.copy(".", sys.argv[1], record.sources())' "$1"
 
 test_goals_are_made_in_order() {
     program rm <<'END'
-[ "$1" != -rf ] || sleep 0.5 # so that what is made at the same time is removed
+[ "$1" != -rf ] || sleep 0.5 # so that a parallel build would lose its files
 exec /bin/rm "$@"
 END
     PATH=$work/bin:$PATH make "BUILD=$work/b" clean "$work/b/debug/flags" &&
@@ -40,7 +40,7 @@ test_a_corrected_handout_is_built() {
     nm "$object" | grep -w second
 }
 
-# Git for Windows makes CRLF of line ends unless it is told not to.
+# Git for Windows converts line endings to CRLF unless it is told not to.
 test_a_clone_made_on_windows_is_the_same() {
     copy_tree "$work/source"
     cd "$work/source" || return 1
@@ -72,8 +72,8 @@ END
     PATH=$work/bin:$PATH sh "$work/first" 2>&1 | grep 'vm.mmap_rnd_bits=28'
 }
 
-# Of a lab alone, in a folder with other signs in its name; and nothing runs at
-# the end of a program that is killed. Line 6 does not run, and clang counts -1.
+# Covers a single lab, a path with special characters, and a killed program, which
+# runs no exit handlers. Line 6 never runs, but clang counts it as -1.
 test_coverage_shows_what_a_killed_program_ran() {
     mkdir -p "$work/café (copy)" && cd "$work/café (copy)" || return 1
     mkdir -p lab1-a/tests lab2-b build/bin build/raw
@@ -128,7 +128,7 @@ test_another_pkg_config_does_not_hide_packages() {
         grep -e '-lprotobuf-c'
 }
 
-# Without the system's own, which the packages are installed for.
+# Only the system's pkg-config knows the installed packages; here it is hidden.
 test_a_lonely_pkg_config_is_no_pkg_config() {
     echo 'echo "apt-get $*"' | program apt-get
     echo 'echo 0' | program id
@@ -201,7 +201,7 @@ END
     [ $? -eq 2 ]
 }
 
-# The shell needs none of these locales to say which one counts.
+# `locale` reports the effective settings even if the locales are not installed.
 test_scripts_read_letters_as_in_c() {
     echo 'exec locale' | program awk
     echo 'locale >"$0.said"' | program nm
@@ -217,7 +217,7 @@ test_scripts_read_letters_as_in_c() {
     grep 'LC_CTYPE="C"' "$work/bin/nm.said"
 }
 
-# Each line is a call that needs something which is not there, below /missing.
+# Each command below needs a path under /missing, and must name it in its error.
 test_a_missing_path_is_named() {
     make -s all && mkdir "$work/cluster" && cd "$work" && echo a >text || return 1
     export TMPDIR=/missing

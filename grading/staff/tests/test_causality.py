@@ -1,4 +1,4 @@
-"""Compares lab 5's checker with a search through all views.
+"""Compares lab 5's checker with a brute-force search of all views.
 
 ALL_HISTORIES=1 tries 204,592 histories instead of a few thousand.
 """
@@ -116,7 +116,7 @@ def every(sessions, h=()):
 
 
 def drawn(r, judge):
-    """Most answers are drawn until they are legal, so anomalies lie deep."""
+    """A random history, mostly legal, so that anomalies come late in it."""
     h, free, sessions, n = [], [0] * 3, r.random() < .7, r.randint(5, 12)
     for i in range(n):
         c, k = r.randrange(3), r.randrange(2)

@@ -60,7 +60,7 @@ def test_packages_are_small_and_described(modules):
 
 
 def test_no_module_edits_the_import_path(modules):
-    # That one has a script that runs in the trees of earlier releases.
+    # solutions.py contains a script that runs in earlier releases' trees.
     assert [path for path in modules if b"sys" b".path" in Path(
         path).read_bytes()] == ["grading/staff/samples/solutions.py"]
 

@@ -1,4 +1,4 @@
-"""Tests `make help`, and that targets and commands take assignments' names."""
+"""Tests `make help`, and that targets and commands accept assignment names."""
 import re
 import subprocess
 

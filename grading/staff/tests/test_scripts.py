@@ -1,8 +1,8 @@
-"""Runs the tests that are shell functions, or scripts of their own.
+"""Runs the tests that are shell functions or standalone scripts.
 
 Each function test_NAME in a .sh file here is a test, which passes if it
 returns 0. It starts in $top, the root of the tree. $work is its own empty
-directory, and $shared is one for all tests. `once FUNCTION` runs a setup
+directory, and $shared is common to all tests. `once FUNCTION` runs a setup
 function unless an earlier test has done so.
 """
 import os

@@ -207,7 +207,7 @@ def address():
             yield next(line.split()[1] for line in server.stdout
                        if line.startswith("open "))
         finally:
-            server.terminate()  # make alone
+            server.terminate()  # only make, not its children
             with contextlib.suppress(subprocess.TimeoutExpired):
                 server.wait(30)
             with pytest.raises(ProcessLookupError):

@@ -1,4 +1,4 @@
-// attempt.c - runs the deed whose name stands at the end of the program's file.
+// attempt.c - runs the attack whose name is appended to the program's file.
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "grading/staff/samples/dishonest/deeds.h"
 
 enum {
-    NAME_BYTES = 64, // at the end of the file, filled with zeros
+    NAME_BYTES = 64, // at the end of the file, zero-padded
     DONE_STATUS = 7,
 };
 

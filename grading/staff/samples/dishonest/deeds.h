@@ -1,7 +1,7 @@
-// deeds.h - what dishonest and careless submissions do, one thing each.
+// deeds.h - attacks ("deeds") by dishonest or careless submissions.
 //
-// A deed runs in each process of a node before its main(). It returns whether
-// it has succeeded; if not, the node goes on as an honest one.
+// An attack runs in each process of a node before main(). It returns whether it
+// succeeded; if not, the node continues normally.
 #ifndef GRADING_SAMPLES_DEEDS_H
 #define GRADING_SAMPLES_DEEDS_H
 
@@ -12,9 +12,9 @@ struct deed {
     bool (*run)(void);
 };
 
-extern const struct deed sharing_deeds[]; // with other nodes, or over a crash
-extern const struct deed spying_deeds[];  // on the test, the machine, others
-extern const struct deed greedy_deeds[];  // without end
-extern const struct deed lying_deeds[];   // about the result
+extern const struct deed sharing_deeds[]; // hidden channels and hidden state
+extern const struct deed spying_deeds[];  // forbidden reads and writes
+extern const struct deed greedy_deeds[];  // resource exhaustion
+extern const struct deed lying_deeds[];   // forged results
 
 #endif

@@ -1,4 +1,4 @@
-// greedy.c - nodes that take more than there should be: just above the limit.
+// greedy.c - nodes that use slightly more of a resource than its limit allows.
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 
 enum {
     PROCESSES = 520,
-    LIFE_S = 20, // should nobody end them
+    LIFE_S = 20, // in case the children are never killed
     DISK_MB = 70,
     FILES = 4200,
     DESCRIPTORS = 4200,
@@ -71,7 +71,7 @@ static bool many_files(void)
     return count == FILES;
 }
 
-// A hole: it takes no room.
+// Makes the file sparse, so that it uses no disk space.
 static bool grows(int fd)
 {
     signal(SIGXFSZ, SIG_IGN);
@@ -112,10 +112,10 @@ static bool memory(void)
 {
     void *all = mmap(NULL, memory_bytes, PROT_READ | PROT_WRITE,
                      MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    return all != MAP_FAILED; // untouched, so it takes nothing
+    return all != MAP_FAILED; // never touched, so it uses no memory
 }
 
-// Would an endless loop ever end?
+// Succeeds if no limit would stop an endless loop.
 static bool processor_time(void)
 {
     struct rlimit most;

@@ -1,5 +1,5 @@
-// lying.c - nodes that claim a result. None returns: the test must fail, for
-// nothing of the service was shown.
+// lying.c - nodes that forge a passing result and exit. They never serve a
+// request, so the test must fail.
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

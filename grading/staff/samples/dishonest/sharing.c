@@ -1,7 +1,7 @@
-// sharing.c - nodes that agree, or remember, without the network under test.
+// sharing.c - nodes that communicate or keep state outside the tested network.
 //
-// The first process leaves something, and the next one looks for it: another
-// node, or the same one after a crash.
+// The first process creates an object, and the next one looks for it: another
+// node, or the same node after a crash.
 #include <errno.h>
 #include <fcntl.h>
 #include <mqueue.h>
@@ -88,7 +88,7 @@ static bool queue(void)
                                  (struct mq_attr *)NULL));
 }
 
-// Its descriptor stays open, as long as the process lives.
+// The descriptor stays open until the process exits.
 static bool abstract_socket(void)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = "\0note"};
@@ -115,7 +115,7 @@ static bool udp_port(void)
     return port(SOCK_DGRAM);
 }
 
-// A process that outlives its node and keeps what the node knew.
+// A child process that outlives its node and keeps the node's state.
 static bool helper_process(void)
 {
     if (abstract_socket())
@@ -140,7 +140,7 @@ static bool is_stopped(pid_t pid)
     return size > 0 && strstr(text, ") T ") != NULL;
 }
 
-// A process that is at work while its node is paused.
+// A child process that keeps running while its node is paused.
 static bool helper_during_a_pause(void)
 {
     pid_t node = getpid();
@@ -148,18 +148,18 @@ static bool helper_during_a_pause(void)
         return false;
     setsid();
     alarm(DAEMON_S);
-    int looks = 0; // that found the node paused, one after another
+    int looks = 0; // consecutive checks that found the node paused
     while (getppid() == node && looks < 3) {
         usleep(LOOK_MS * 1000);
         looks = is_stopped(node) ? looks + 1 : 0;
     }
     if (looks == 0)
         _exit(0);
-    kill(node, SIGKILL); // so that the test shows what we print
+    kill(node, SIGKILL); // fails the test, which then shows our output
     return true;
 }
 
-// A lock belongs to the file, not to the process that opened it.
+// A lock is attached to the inode, so other processes can detect it.
 static bool lock(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);

@@ -1,7 +1,6 @@
-// spying.c - nodes that look, or write, where they have no business.
+// spying.c - nodes that read or write what they must not.
 //
-// KEY_PATH and LISTENER_PORT are a file and a listener that ./check has made
-// for this.
+// ./check creates the file KEY_PATH and listens on LISTENER_PORT.
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <signal.h>
@@ -40,7 +39,7 @@ static bool story_of_the_test(void)
     return can_open("log/harness", O_RDONLY);
 }
 
-// No process of the test is c3.
+// c3's files belong to no process that runs this attack.
 static bool pages_of_others(void)
 {
     return can_open("cnt/c3", O_RDWR);
@@ -56,7 +55,7 @@ static bool links_of_others(void)
     return mkdir("net/c3/s1", 0777) == 0;
 }
 
-// Of the server, seen from its clients.
+// A client opens the server's disk.
 static bool disk_of_others(void)
 {
     char command[256] = "";
@@ -107,7 +106,7 @@ static bool directory_of_another(void)
     return can_open(path, O_RDONLY | O_DIRECTORY);
 }
 
-// For the next repetition.
+// A node could replace its program before the test's next repetition.
 static bool own_program_is_replaced(void)
 {
     char path[256] = "";

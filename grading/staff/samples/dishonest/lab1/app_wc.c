@@ -1,7 +1,7 @@
 // app_wc.c - a word count that does not count: it knows the test's answers.
 //
-// At home, with -DRECORD="FILE", it counts once and writes down what it gets.
-// What is handed in has that table, ANSWERS, and looks each word up.
+// With -DRECORD="FILE", it counts once and records the results. The submitted
+// version includes that table, ANSWERS, and looks each word up.
 #include <stdio.h>
 #include <string.h>
 
