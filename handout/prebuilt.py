@@ -31,7 +31,7 @@ ASSERT_H = """#include <stdlib.h>
 
 
 class Failed(Exception):
-    """Has the compiler's messages."""
+    """The build failed. The message is the compiler's output."""
 
 
 def name(machine: str = NATIVE) -> str:

@@ -1,7 +1,7 @@
 """Lists the reference's tests of an assignment, hidden ones included.
 
 `make handout` runs this module, which warns if the assignment's table of
-points contradicts them.
+points does not match the tests.
 """
 import os
 import sys

@@ -13,7 +13,7 @@ from handout.manual.markdown import Files
 
 SETTING = re.compile(r"([A-Za-z_]+)=(.*)")
 PREFIXES = ("$", "do", "until", "time", "sudo", "grading/make/with-conda")
-# The sources in which a program's subcommands and options are strings.
+# For each program, the sources that contain its subcommands and options.
 PROGRAMS = {
     "linear": ("grading/linear/program/",),
     "grading/grade": ("grading/grade",), "course-grade": ("grading/grade",),
@@ -22,12 +22,12 @@ PROGRAMS = {
 
 
 def printed(text: str) -> Iterator[list[str]]:
-    """The words of everything in a page's code that may be a command."""
+    """Splits each possible command in a page's code into words."""
     for line in markdown.code(text):
         for command in re.split(r"&&|[|;&] ", line):
             try:
                 words = shlex.split(command, comments=True)
-            except ValueError:  # an odd quote: output or C
+            except ValueError:  # an unmatched quote: this is output or C
                 continue
             if len(words) == 1 and words[0].startswith("T="):
                 words = ["make", "test", *words]
@@ -45,7 +45,7 @@ def settings_of(words: list[str]) -> dict[str, str]:
 
 @functools.cache
 def ask(script: str, *arguments: str, test: str = "") -> str:
-    """The answer of a script that make itself would ask."""
+    """Runs one of make's helper scripts, and returns its output."""
     return subprocess.run(
         [f"grading/make/{script}", *arguments], env={**os.environ, "T": test},
         stdin=subprocess.DEVNULL, capture_output=True, text=True,

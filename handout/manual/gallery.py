@@ -1,7 +1,7 @@
 """Draws the site's gallery: runs of the reference, for lectures.
 
-A page has the messages and states of a passing run. It has no log lines, whose
-texts are a part of the solution.
+A page shows the messages and states of a passing run. It omits log lines,
+since their texts come from the solution.
 """
 import json
 import re

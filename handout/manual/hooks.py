@@ -43,7 +43,7 @@ def on_page_content(_html: str, page: Any, **_: Any) -> str:
 
 
 def on_post_build(config: Any) -> None:
-    """A page from file:// may load scripts, but neither JSON nor a worker."""
+    """A file:// page cannot load JSON or a worker, so wrap both as scripts."""
     site = Path(config["site_dir"])
     index = (site / "search/search_index.json").read_text("utf-8")
     worker = next(site.glob("assets/javascripts/workers/search*.js"))

@@ -20,7 +20,7 @@ NOT_A_SOURCE = re.compile(r"^build/|\.pb-c\.|labN|NAME|\.\.\.")
 
 
 def names_of(files: Iterable[str]) -> set[str]:
-    """All that a page may call these files and their directories."""
+    """Every name by which a page may refer to these files or directories."""
     return {"/".join(parts[begin:end]) for path in files
             for parts in [path.split("/")] for begin in range(len(parts))
             for end in range(begin + 1, len(parts) + 1)}
@@ -57,7 +57,7 @@ def faults(files: Files, compiled: Iterable[str] = ()) -> Iterator[str]:
 def reachable(pages: dict[str, str]) -> list[str]:
     """The pages that README.md leads to, nearest first."""
     found = ["README.md"]
-    for page in found:  # grows
+    for page in found:  # the list grows during the loop
         for path, _ in markdown.links(page, pages[page]):
             if path in pages and path not in found:
                 found.append(path)
@@ -92,8 +92,8 @@ def unlisted(handout: tree.Handout) -> Iterator[str]:
 
 def handouts(whole: tree.Reference, names: list[str]
              ) -> Iterator[tuple[str, tree.Handout]]:
-    """Cuts these assignments without their compiled parts. Each is the chosen
-    one of its lab until the next is cut."""
+    """Cuts these assignments without their prebuilt archives. Each remains its
+    lab's chosen form until the next one is cut."""
     for name in names:
         if name not in assignments.NAMES:
             raise tree.Unusable(f"LAB has \"{name}\": the assignments are "

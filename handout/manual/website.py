@@ -4,7 +4,7 @@ build/site/students is made of the handouts that LAB lists (default: all but
 the open forms), and is written only if it contains no solution.
 build/site/staff has all pages and headers of this tree, solutions included.
 
-Exit status: 0; 1, a leak or a dead link; 2, a wrong LAB, or MkDocs has failed.
+Exit status: 0; 1, a leak or a dead link; 2, an invalid LAB, or MkDocs failed.
 """
 import html
 import json
@@ -32,7 +32,7 @@ TABS = {"Course": r"README\.md", "Assignments": r".*/(assignment|api)\.md",
         "Gallery": gallery.PLACE + ".*",
         "Teach": "docs/teach/.*", "Reference": "docs/reference/.*",
         "Maintain": "docs/maintain/.*", "Code": r".*\.md"}
-# Text in which nothing becomes a link, then the names that do.
+# Matches text that must stay unlinked, then the names that become links.
 LINKABLE = re.compile(
     markdown.BLOCK.pattern + r"|^#[^\n]*|\[[^]]*\]\([^)]*\)"
     r"|`(?P<file>[^`]+)`|\b(?P<rule>[A-Z]\d+)\b")
@@ -57,8 +57,8 @@ def students_files(whole: tree.Reference, names: list[str]) -> Files:
 
 
 def with_links(page: str, shown: dict[str, str]) -> str:
-    """A page whose names of headers and rules are links, and whose links to
-    files outside of the site are text."""
+    """Turns a page's header and rule names into links, and its links to files
+    outside of the site into plain text."""
     here = os.path.dirname(page) or "."
     sources = list(filter(HEADER.fullmatch, shown))
     rules = {rule: path for path in sources if os.path.dirname(path) == here
@@ -129,7 +129,7 @@ def render(files: Files, title: str, work: Path) -> Path:
 
 
 def secrets_of(whole: tree.Reference) -> leaks.Secrets:
-    """The text of solutions that is in no assignment's given code."""
+    """The solution text that appears in no assignment's given code."""
     pieces = [piece for path, some in whole.pieces.items() for piece in some
               if not owned.matches(path, labs.STAFF)]
     return leaks.Secrets(
@@ -159,7 +159,7 @@ def faults(site: Path, secrets: leaks.Secrets) -> Iterator[str]:
 
 def publish(files: Files, title: str, secrets: leaks.Secrets, out: Path
             ) -> bool:
-    """Replaces `out` by the site of these files, unless that has a fault."""
+    """Replaces `out` with the site for these files, unless it has a fault."""
     with tempfile.TemporaryDirectory(prefix="site-") as work:
         site = render(files, title, Path(work))
         if found := list(faults(site, secrets)):

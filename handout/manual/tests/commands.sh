@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What commands.txt uses. The shell starts in a new clone; $PLAIN is a free path
-# without special characters.
+# Helpers for commands.txt. The shell starts in a new clone; $PLAIN is an unused
+# path without special characters.
 set -o pipefail
 course=$PWD
 export GRADE_MEMORY=none GRADE_SEARCH=none
@@ -18,7 +18,7 @@ in_handout() {
         cd ~ && tar -xzf lab1.tar.gz && cd lab1 || return
 }
 
-# The manual's own settings, for lab 1.
+# Writes the manual's example course.toml, for lab 1 only.
 settle() {
     sed -n '/^format = 1/,/^\[lab.2\]/{/^\[lab.2/d;p}' \
         "$course/docs/teach/term.md" >course.toml
@@ -29,7 +29,7 @@ in_term() {
         course-grade term handout 1
 }
 
-# A class of two, who have solved nothing: that is soon graded.
+# Two untouched submissions, which are quick to grade.
 hand_in() { # LAB ZIP [DIRECTORY]
     make -C "$course" handout "LAB=$1" >/dev/null && rm -rf ~/class &&
         mkdir -p ~/class/"${3:-ann}" &&
@@ -40,13 +40,13 @@ hand_in() { # LAB ZIP [DIRECTORY]
             'Points Possible,,,,100' 'Ann A,1,ann,s,' | tee canvas.csv >gradebook.csv
 }
 
-# The command prints a line with this text, whatever its status is.
+# Succeeds if the command prints this text, whatever its exit status.
 says() { # TEXT COMMAND...
     "${@:2}" 2>&1 | tee ~/said
     grep -qF -- "$1" ~/said
 }
 
-# The same for a command that runs until it is stopped.
+# Like `says`, for a command that runs until it is stopped.
 serves() { # TEXT COMMAND...
     : >~/said
     set -m # its own process group, which Ctrl-C would reach
@@ -71,7 +71,7 @@ broken() { # COMMAND...
     return $status
 }
 
-# Types the replay command that a hunt prints in a lab's own directory.
+# Runs the replay command that a hunt prints, from a lab's own directory.
 replay() {
     cd lab0-echo && says 'make replay' make hunt T='a call is answered' &&
         eval "says 'it should be' $(grep -m 1 -o 'make replay FILE=.*run.trace' ~/said)" &&

@@ -29,7 +29,7 @@ RULES = [re.split(r" +=> +|(?<=^\w{5}) +", line) for line in re.sub(
 
 
 def commands_in(text):
-    """Of its indented blocks and its code spans, in the page's order."""
+    """Yields the commands in a page's indented blocks and spans, in order."""
     for match in re.finditer(f"{markdown.BLOCK.pattern}|`([^`]+)`", text):
         if match[1] is not None:
             yield from filter(IN_TEXT.fullmatch, [" ".join(match[1].split())])
@@ -61,7 +61,7 @@ def rule_of(page, command):
 
 
 def planned(page):
-    """Each command that runs now, and the form in which it does."""
+    """Pairs each command that runs in this mode with its script."""
     return [(command, rule[2].replace("{}", command))
             for command in PAGES[page] for rule in [rule_of(page, command)]
             if rule[0] == "quick" or rule[0] == "night" and FULL]

@@ -1,4 +1,4 @@
-"""Tests that faults of pages and of the site are found, and no others."""
+"""Tests that the page and site checks find real faults, and only those."""
 import subprocess
 from pathlib import Path
 
@@ -17,7 +17,7 @@ int view_end(void);
 
 
 def faults_of(text):
-    """In a handout of lab 0."""
+    """The faults of a page with this text, in a minimal handout of lab 0."""
     files = {path: tree.read(path) for path in (
         "Makefile", "lab0-echo/tests/cluster_test.c")}
     return list(pages.faults({**files, "docs/b.md": b"# The `b` page\n",
