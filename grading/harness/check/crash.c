@@ -36,14 +36,14 @@ static const char *cause_of(int number)
 {
     switch (number) {
     case SIGABRT:
-        return "the code under test called abort(); it has printed why";
+        return "the code under test called abort(); its output says why";
     case SIGSEGV:
     case SIGBUS:
-        return "the code under test used a bad pointer; make asan says which";
+        return "the code under test used an invalid pointer; run make asan";
     case SIGFPE:
         return "the code under test divided by zero";
     case SIGXCPU:
-        return "the code under test computes and does not end";
+        return "the code under test ran out of processor time (endless loop?)";
     default:
         return NULL;
     }

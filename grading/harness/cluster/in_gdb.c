@@ -41,13 +41,12 @@ void find_gdb_node(struct cluster *c)
                                      c->members[i].name);
     }
     if (name != NULL)
-        cluster_fail(c, "NODE=%s: this test has no such node, but%s", name,
-                     names);
+        cluster_fail(c, "NODE=%s: no such node; this test has%s", name, names);
 }
 
 void leave_with_gdb(void)
 {
-    printf("gdb has ended, and the test with it\n");
+    printf("gdb has exited, so the test was stopped\n");
     fflush(stdout);
     _exit(0);
 }

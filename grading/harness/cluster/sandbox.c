@@ -79,7 +79,7 @@ static char *user_of(struct cluster *c, const struct member *home)
     char *end = NULL;
     unsigned long first = strtoul(setting("LAB_SANDBOX"), &end, 10);
     if (*end != '\0')
-        cluster_fail(c, "LAB_SANDBOX is \"%s\": a user's number is needed",
+        cluster_fail(c, "LAB_SANDBOX is \"%s\": expected a numeric user ID",
                      setting("LAB_SANDBOX"));
     return xasprintf("%lu",
                      first == 0 ? 0 : first + (unsigned long)home->number);
@@ -151,7 +151,7 @@ static void await_keeper(struct cluster *c, const struct member *home,
                         : !is_called(home->keeper, INSIDE_RESUMED) &&
                               !is_called(home->keeper, INSIDE_PAUSED)) {
         if (clock_now_ms() > give_up_ms)
-            cluster_fail(c, "the sandbox of %s does not answer", home->name);
+            cluster_fail(c, "the sandbox of %s does not respond", home->name);
         clock_sleep_ms(1);
     }
 }

@@ -48,7 +48,7 @@ struct view {
 static void give(const struct view *v, const char *path)
 {
     if (v->user != 0)
-        must(chown(path, v->user, v->user) == 0, "give", path);
+        must(chown(path, v->user, v->user) == 0, "chown", path);
 }
 
 static void show_part(const struct view *v, const char *part, const char *name,
@@ -92,7 +92,7 @@ static void show_folder(const struct view *v, const char *names, bool files)
         names += strspn(names, ",");
     }
     if (files) {
-        must(chmod("files", 0777) == 0, "open", "files");
+        must(chmod("files", 0777) == 0, "chmod", "files");
         char *shared = xasprintf("%s/files", to);
         show("files", shared, WRITABLE);
         free(shared);
@@ -114,7 +114,7 @@ static void enter(const char *folder)
 {
     must(chdir(ROOT) == 0, "enter", ROOT);
     must(syscall(SYS_pivot_root, ".", ".") == 0, "change", "the root");
-    must(umount2(".", MNT_DETACH) == 0, "leave", "the old root");
+    must(umount2(".", MNT_DETACH) == 0, "unmount", "the old root");
     protect("/", MS_NODEV);
     protect("/dev", MS_NOEXEC);
     must(chdir(folder) == 0, "enter", folder);
@@ -124,9 +124,9 @@ static void build(const char *program, struct view view, const char *names,
                   bool files)
 {
     // sandbox.c has already created the pid namespace.
-    must(unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC) == 0, "make",
+    must(unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC) == 0, "create",
          "namespaces");
-    must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0, "own",
+    must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0, "unshare",
          "the mounts");
     char *folder = getcwd(NULL, 0);
     must(folder != NULL, "find", "the test's directory");
@@ -158,7 +158,7 @@ static void become_own_user(void)
     char groups[64];
     snprintf(users, sizeof users, "%u %u 1", getuid(), getuid());
     snprintf(groups, sizeof groups, "%u %u 1", getgid(), getgid());
-    must(unshare(CLONE_NEWUSER) == 0, "make", "a user namespace");
+    must(unshare(CLONE_NEWUSER) == 0, "create", "a user namespace");
     write_text("/proc/self/setgroups", "deny");
     write_text("/proc/self/uid_map", users);
     write_text("/proc/self/gid_map", groups);

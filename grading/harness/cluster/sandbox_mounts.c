@@ -35,7 +35,7 @@ void make_folder(const char *path)
         mkdir(copy, 0755);
         *at = '/';
     }
-    must(mkdir(copy, 0755) == 0 || errno == EEXIST, "make", path);
+    must(mkdir(copy, 0755) == 0 || errno == EEXIST, "create", path);
     free(copy);
 }
 
@@ -45,7 +45,8 @@ static void make_file(const char *path)
     *strrchr(folder, '/') = '\0';
     make_folder(folder);
     free(folder);
-    must(mknod(path, S_IFREG | 0644, 0) == 0 || errno == EEXIST, "make", path);
+    must(mknod(path, S_IFREG | 0644, 0) == 0 || errno == EEXIST, "create",
+         path);
 }
 
 void mount_new(const char *type, const char *path, unsigned long flags,
@@ -63,11 +64,12 @@ void show(const char *from, const char *to, enum access access)
         make_folder(to);
     else
         make_file(to);
-    must(mount(from, to, NULL, MS_BIND | MS_REC, NULL) == 0, "show", from);
+    must(mount(from, to, NULL, MS_BIND | MS_REC, NULL) == 0, "bind-mount",
+         from);
     if (access == WRITABLE)
         return;
     struct statvfs fs; // a remount must keep the existing restrictions
-    must(statvfs(to, &fs) == 0, "look at", to);
+    must(statvfs(to, &fs) == 0, "inspect", to);
     unsigned long flags = MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID;
     flags |= (fs.f_flag & ST_NODEV) != 0 ? MS_NODEV : 0;
     flags |= (fs.f_flag & ST_NOEXEC) != 0 ? MS_NOEXEC : 0;
@@ -151,10 +153,10 @@ static void show_devices(void)
         struct stat st;
         must(stat(names[i], &st) == 0, "find", names[i]);
         if (mknod(to, S_IFCHR, st.st_rdev) == 0) {
-            must(chmod(to, 0666) == 0, "open", to);
+            must(chmod(to, 0666) == 0, "chmod", to);
         } else {
             make_file(to);
-            must(mount(names[i], to, NULL, MS_BIND, NULL) == 0, "show",
+            must(mount(names[i], to, NULL, MS_BIND, NULL) == 0, "bind-mount",
                  names[i]);
         }
         free(to);
@@ -188,7 +190,7 @@ void show_program(const char *path)
         char *from = xasprintf("%s/%s", ASIDE, name);
         show(from, to, READ_ONLY);
         free(from);
-        must(umount2(ASIDE, MNT_DETACH) == 0, "leave", folder);
+        must(umount2(ASIDE, MNT_DETACH) == 0, "unmount", folder);
     } else {
         show(path, to, READ_ONLY);
     }

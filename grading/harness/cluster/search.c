@@ -106,7 +106,7 @@ void cluster_search_begin(struct cluster *c, const struct cluster_search *s)
     c->nap_ms = 1;
     c->searched = list_nodes(c);
     if (thread_start("resumer", resume_in_time, c, &c->resumer) != ERR_OK)
-        cluster_fail(c, "a search needs one more thread");
+        cluster_fail(c, "cannot start a thread for the search");
     int64_t tick_ms = cluster_tick_ms();
     world_offer(&(struct world_offers){
         .nodes = c->searched,

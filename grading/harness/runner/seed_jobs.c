@@ -139,8 +139,9 @@ static void end_unit(struct run *run, struct job *job)
             note_cost(job->test, row);
     }
     if (rows < job->count && !(run->deal.hunt && run->tally.failed > failed))
-        tally_add(run, job->test, job->seed + rows * run->deal.round_size,
-                  "{\"message\": \"its process ended without a word\"}");
+        tally_add(
+            run, job->test, job->seed + rows * run->deal.round_size,
+            "{\"message\": \"the test's process exited without a result\"}");
     free(row);
     if (in != NULL)
         fclose(in);

@@ -55,7 +55,7 @@ static void print_failure(const struct test *test, uint64_t seed,
     if (folder[0] != '\0') {
         putchar('\n');
         print_file(folder, "failure", SIZE_MAX);
-        printf("    what happened, as short as it gets:\n");
+        printf("    the events of the failing run:\n");
         print_file(folder, "run.trace", TRACE_LINES);
     } else {
         printf("\n%s\n", message);
@@ -78,7 +78,7 @@ static void print_replays(const struct test *test, uint64_t seed,
     if (same == replays)
         return;
     print_title(test, seed);
-    printf(": only %" PRIu64 " of %" PRIu64 " replays were the same failure\n",
+    printf(": only %" PRIu64 " of %" PRIu64 " replays gave the same failure\n",
            same, replays);
 }
 
@@ -188,7 +188,7 @@ static bool check_marks(const struct test *test, struct missing *early)
                 early->example = xstrdup(mark);
             continue;
         }
-        printf("FAILED  %s: %s: '%s' has happened in none of %d seeds\n",
+        printf("FAILED  %s: %s: '%s' was not reached in %d seeds\n",
                test->about.suite, test->about.name, mark, test->ended);
         all = false;
     }
@@ -199,11 +199,10 @@ static bool check_marks(const struct test *test, struct missing *early)
 static void print_missing(struct missing *early)
 {
     if (early->count > 0)
-        printf(
-            "%zu thing%s that these tests are there for, such as '%s', "
-            "happened in none of so few seeds; %d for each test are enough\n",
-            early->count, early->count > 1 ? "s" : "", early->example,
-            SEEDS_MIN);
+        printf("%zu target situation%s not reached, such as '%s'; "
+               "run at least %d seeds per test\n",
+               early->count, early->count > 1 ? "s were" : " was",
+               early->example, SEEDS_MIN);
     free(early->example);
 }
 
@@ -213,8 +212,8 @@ static bool check_stuck(const struct test *test)
         return true;
     bool fine = test->ended < SEEDS_MIN ||
                 test->stuck * 100 <= test->ended * STUCK_PERCENT;
-    printf("%s  %s: %s: %d of %d seeds (%.1f %%) end in a state that nobody "
-           "can leave, by the fault model\n",
+    printf("%s  %s: %s: %d of %d seeds (%.1f %%) end in a state where the "
+           "fault model allows no progress\n",
            fine ? "      " : "FAILED", test->about.suite, test->about.name,
            test->stuck, test->ended, 100.0 * test->stuck / test->ended);
     return fine;
@@ -244,7 +243,7 @@ static void print_work(const struct run *run)
            (double)t->virtual_ms / 1000, count_marks(run),
            (double)(clock_now_ms() - t->begun_ms) / 1000);
     if (t->replays > 0)
-        printf("%" PRIu64 " of %" PRIu64 " replays of failures were the same "
+        printf("%" PRIu64 " of %" PRIu64 " replays of failures gave the same "
                "failure\n",
                t->same, t->replays);
 }
@@ -265,8 +264,7 @@ static void print_failures(const struct run *run)
                    run->tests[i]->about.suite, run->tests[i]->about.name,
                    run->tests[i]->failed, run->tests[i]->ended);
     char *folder = json_text(t->first_row, "folder");
-    printf("the first that failed is seed %" PRIu64 ", number %" PRIu64
-           "%s%s\n",
+    printf("the first failure is seed %" PRIu64 ", run %" PRIu64 "%s%s\n",
            t->first, t->first - run->seed + 1, folder[0] != '\0' ? ": " : "",
            folder);
     free(folder);

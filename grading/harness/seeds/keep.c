@@ -50,8 +50,7 @@ static bool write_trace(const struct seeds *s, uint64_t seed,
         return false;
     struct run_trace trace;
     fill_trace(s, seed, failure_class(t), &trace);
-    fprintf(file,
-            "# %zu of the %zu events that the run had. Run it again:\n#   ",
+    fprintf(file, "# %zu of the run's %zu events. To replay them:\n#   ",
             trace.count, all);
     block_print_replay(file, folder);
     fputc('\n', file);
@@ -126,8 +125,9 @@ static void write_block(const struct seeds *s, uint64_t seed,
     else
         block_print(file, &block);
     if (!again)
-        fprintf(file, "\n    When it ran once more, to be kept, it passed. Was "
-                      "the machine too busy?\n");
+        fprintf(file,
+                "\n    The test passed when it was rerun to be saved. Was "
+                "the machine too busy?\n");
     fclose(file);
 }
 
@@ -175,8 +175,8 @@ static char *keep_nearest(struct seeds *s, uint64_t seed, const char *base)
 static void complain(const char *base, const char *folder)
 {
     bool known = folder != NULL || access(base, W_OK) != 0;
-    fprintf(stderr, "the failure cannot be kept in %s: %s\n", base,
-            known ? strerror(errno) : "no room, or no permission");
+    fprintf(stderr, "cannot save the failure in %s: %s\n", base,
+            known ? strerror(errno) : "disk full or permission denied");
 }
 
 bool seeds_draw(const struct seeds *s, uint64_t seed, const struct trial *t,

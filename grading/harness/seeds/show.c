@@ -44,7 +44,7 @@ static bool parse_faults(const char *text, struct plan_event *all,
         size_t size = strcspn(text, ";");
         snprintf(line, sizeof line, "%.*s", (int)size, text);
         if (*count == FAULTS_MAX) {
-            fprintf(stderr, "FAULTS: at most %d are possible\n", FAULTS_MAX);
+            fprintf(stderr, "FAULTS: at most %d are allowed\n", FAULTS_MAX);
             return false;
         }
         if (!parse_fault(line, &all[(*count)++])) {
@@ -129,7 +129,7 @@ int seeds_show(struct seeds *s, const char *base)
     if (text != NULL && !s->searched) {
         fprintf(stderr,
                 "'%s' takes no FAULTS and cannot be steered: choose a small "
-                "world, as T=search lists them\n",
+                "world (T=search lists them)\n",
                 s->test->name);
         return 2;
     }
@@ -141,7 +141,8 @@ int seeds_show(struct seeds *s, const char *base)
     states_begin(s, seed, base);
     seeds_run(s, seed, &t, base, &folder);
     if (folder == NULL)
-        fprintf(stderr, "cannot write to %s (no permission, or no room?)\n",
+        fprintf(stderr,
+                "cannot write to %s (permission denied, or disk full?)\n",
                 base);
     int status = folder != NULL ? draw(s, seed, &t, folder) : 1;
     kept_release();

@@ -91,7 +91,7 @@ static bool put_missing(FILE *out, const struct search_result *r,
         all = false;
     }
     if (!all)
-        fputs("; so this search proves nothing", out);
+        fputs("; so this search is inconclusive", out);
     free(list);
     return all;
 }
@@ -259,8 +259,8 @@ int search_worlds(struct seeds *s, const char *kept, FILE *rows, size_t most,
         bool holds = search_verdict(&result, most, tests[i].marks, text);
         printf("    %s\n", text);
         if (most > 1)
-            printf("    %.0f s of processor time, %.0f runs a second, %zu "
-                   "histories of clients\n",
+            printf("    %.0f s of processor time, %.0f runs per second, %zu "
+                   "distinct client histories\n",
                    result.cpu_s, (double)result.runs / result.cpu_s,
                    search_count_histories(&result));
         if (rows != NULL)

@@ -140,7 +140,7 @@ void kv_begin_largest(struct cluster *c, struct kv_largest *l)
              slice_of(bytes + STORE_VALUE_MAX - 1, 1), 10 * KV_SOON);
     free(bytes);
     eventually(c, is_full(c, l->reader), KV_SOON,
-               "%s runs, and fills the value to exactly its limit",
+               "%s succeeds and fills the value exactly to its limit",
                client_operation(c, l->writer));
 }
 

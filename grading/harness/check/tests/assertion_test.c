@@ -14,7 +14,7 @@ static volatile enum verdict verdict = VERDICT_NEVER; // kept for gdb
 static void expect(const char *message, const char *text)
 {
     char *said = assertion_explain(message);
-    ck_assert_msg(strcmp(said, text) == 0, "'%s' and not '%s'", said, text);
+    ck_assert_msg(strcmp(said, text) == 0, "'%s', expected '%s'", said, text);
     free(said);
 }
 

@@ -504,7 +504,7 @@ END_TEST
 START_TEST(endless_loop_is_named)
 {
     struct outcome o = run_main(run_graded_victims, "PART", "loop");
-    assert_said(&o, "and does not end");
+    assert_said(&o, "(endless loop?)");
 }
 END_TEST
 

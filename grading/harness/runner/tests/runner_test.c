@@ -181,12 +181,12 @@ START_TEST(make_refuses_what_a_target_ignores)
     shell("grading/make/options 'clean test' T", text);
     ck_assert_str_eq(text, "");
     shell("grading/make/options test NODE", text);
-    assert_said(text, "make test does not know NODE; it knows CC J KEEP LAB ");
+    assert_said(text, "make test does not accept NODE; it accepts CC J KEEP ");
     shell("grading/make/options trace NODE METHOD LOG", text);
     ck_assert_str_eq(text, "");
     // STAFF BEGIN
     shell("grading/make/options handout LAB PART", text);
-    assert_said(text, "make handout does not know PART; it knows ");
+    assert_said(text, "make handout does not accept PART; it accepts ");
     shell("grading/make/options install DESTDIR bindir", text);
     ck_assert_str_eq(text, "");
     // STAFF END

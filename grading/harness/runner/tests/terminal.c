@@ -53,7 +53,7 @@ void terminal_await(struct terminal *t, const char *text)
     const char *found = strstr(t->said + t->seen, text);
     while (found == NULL && read_some(t, deadline_ms))
         found = strstr(t->said + t->seen, text);
-    ck_assert_msg(found != NULL, "no \"%s\" behind:\n%s", text, t->said);
+    ck_assert_msg(found != NULL, "expected \"%s\" in:\n%s", text, t->said);
     t->seen = (size_t)(found - t->said) + strlen(text);
 }
 
@@ -68,11 +68,11 @@ int terminal_end(struct terminal *t)
     int64_t deadline_ms = clock_now_ms() + WAIT_MS;
     while (read_some(t, deadline_ms))
         continue; // ends: when every process has closed the terminal
-    ck_assert_msg(clock_now_ms() < deadline_ms, "it has not ended:\n%s",
+    ck_assert_msg(clock_now_ms() < deadline_ms, "the program did not exit:\n%s",
                   t->said);
     int status = 0;
     ck_assert_int_eq(waitpid(t->pid, &status, 0), t->pid);
-    ck_assert_msg(WIFEXITED(status), "it died:\n%s", t->said);
+    ck_assert_msg(WIFEXITED(status), "the program was killed:\n%s", t->said);
     return WEXITSTATUS(status);
 }
 

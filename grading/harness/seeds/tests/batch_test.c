@@ -181,7 +181,7 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"seeds", "seeds start from a snapshot", seeds_start_from_a_snapshot,
          30},
-        {"seeds", "a bad seed in a batch ends as it does alone",
+        {"seeds", "a seed fails the same way in a batch and alone",
          a_bad_seed_ends_as_it_does_alone, 60},
         {"seeds", "each lab has the same hashes with and without snapshots",
          each_lab_has_the_same_hashes, 120},

@@ -104,7 +104,7 @@ START_TEST(threads_differ)
 }
 END_TEST
 
-static void two_lives(void *function)
+static void two_incarnations(void *function)
 {
     process_wait(start_node(function), CLOCK_NEVER, NULL);
     one_life(function);
@@ -112,7 +112,7 @@ static void two_lives(void *function)
 
 START_TEST(streams_end_with_their_node)
 {
-    passes(two_lives, "own_file");
+    passes(two_incarnations, "own_file");
     char *path = xasprintf("%s/plain.log", folder);
     read_text(path, output);
     ck_assert_str_eq(output + strcspn(output, " "), " written at the end");
@@ -269,7 +269,7 @@ int main(int argc, char **argv)
         {"plain", "each thread has its own errno", errno_is_the_threads, 0},
         {"plain", "pthread_self, pthread_once and sched_yield work",
          threads_differ, 0},
-        {"plain", "a node has its own directory, number and streams",
+        {"plain", "a node has its own directory, pid and streams",
          streams_end_with_their_node, 0},
         {"plain", "a thread-local variable is refused", variables_are_refused,
          0},
@@ -277,12 +277,12 @@ int main(int argc, char **argv)
          calls_are_refused, 0},
         {"plain", "constructors and destructors are refused",
          constructors_are_refused, 0},
-        {"plain", "a name of the C library is refused or warned of",
+        {"plain", "a name of the C library is refused or gets a warning",
          names_of_libraries_are_noticed, 0},
         {"plain", "a thread has room for 7 MB of local variables",
          stacks_are_large, 0},
-        {"plain", "a stack overflow is called that", an_overflow_is_named, 0},
-        {"plain", "malloc and free answer as glibc does", malloc_is_like_glibc,
+        {"plain", "a stack overflow is reported", an_overflow_is_named, 0},
+        {"plain", "malloc and free behave like glibc's", malloc_is_like_glibc,
          0},
         {"plain", "a node's printf arrives before a crash", printf_arrives, 0},
         {"plain", "memory that was never touched does not count",
@@ -292,7 +292,7 @@ int main(int argc, char **argv)
         {"plain", "a small address space suffices", few_addresses_suffice, 0},
         {"plain", "a snapshot restores large frames",
          a_snapshot_has_deep_frames, 0},
-        {"plain", "a busy wait and a lack of memory are named",
+        {"plain", "a busy wait and a lack of memory are reported",
          limits_are_named, 60},
     };
     // Sanitizers and valgrind replace malloc and report crashes their own way.

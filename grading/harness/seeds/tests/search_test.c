@@ -45,7 +45,7 @@ START_TEST(a_search_tries_each_place_once)
     ck_assert_str_eq(text, "holds in all 7 runs with at most 1 fault");
     ck_assert(!search_verdict(&result[0], 1, "the end;luck", text));
     ck_assert_str_eq(text, "not reached in any run: 'luck'; so this search "
-                           "proves nothing");
+                           "is inconclusive");
     for (unsigned workers = 1; workers <= 3; workers++) {
         s.apart = workers == 1;
         search_world(&s, 2, workers, &result[1]);
@@ -135,11 +135,11 @@ int main(int argc, char **argv)
     if (getenv("VICTIMS") != NULL)
         return victims_main(argc, argv);
     const struct unit_test tests[] = {
-        {"seeds", "a stalled thread shows a lock that was free for a moment",
+        {"seeds", "a stalled thread exposes a briefly released lock",
          a_stalled_thread_shows_a_lock_that_was_free, 60},
         {"search", "each place for a fault is tried once",
          a_search_tries_each_place_once, 60},
-        {"search", "a violation has as few faults as can be",
+        {"search", "a violation has the fewest possible faults",
          a_search_finds_the_fewest_faults, 60},
         {"sim", "sim searches small worlds", sim_searches_worlds, 60},
         {"sim", "a search writes its verdicts for scripts",

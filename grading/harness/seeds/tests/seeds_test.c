@@ -545,7 +545,7 @@ START_TEST(a_failure_that_cannot_be_kept_says_so)
 {
     static char text[TEXT_MAX];
     ck_assert_int_eq(sim(text, "SEED=1 T=keeps", "-n 1 -k /dev/full/kept"), 1);
-    assert_said(text, "the failure cannot be kept in /dev/full/kept: ");
+    assert_said(text, "cannot save the failure in /dev/full/kept: ");
     ck_assert_ptr_null(strstr(text, "run.trace"));
 }
 END_TEST
@@ -554,7 +554,7 @@ START_TEST(a_hunt_ends_at_the_first_failure)
 {
     static char text[TEXT_MAX];
     ck_assert_int_eq(sim(text, "SEED=1 T=race", "-n 5000 --hunt"), 1);
-    assert_said(text, "the first that failed is seed ");
+    assert_said(text, "the first failure is seed ");
     ck_assert_ptr_null(strstr(text, "5000 seeds"));
     const char *failure = strstr(text, "FAILED  victims sim: race, seed ");
     ck_assert_ptr_nonnull(failure); // behind the numbers, where people look
@@ -585,12 +585,12 @@ START_TEST(marks_that_nobody_reaches_fail)
     static char text[TEXT_MAX];
     ck_assert_int_eq(sim(text, "SEED=1 T=lucky", "-n 40"), 0);
     ck_assert_int_eq(sim(text, "SEED=1 T=never", "-n 40"), 1);
-    assert_said(text, "FAILED  victims sim: never: 'luck' has happened in none "
-                      "of 40 seeds\n");
+    assert_said(text, "FAILED  victims sim: never: 'luck' was not reached "
+                      "in 40 seeds\n");
     assert_said(text, "40 seeds, 0 failed");
     ck_assert_int_eq(sim(text, "SEED=1 T=never", "-n 4"), 0); // too few
-    assert_said(text, "1 thing that these tests are there for, such as 'luck', "
-                      "happened in none of so few seeds; 30 for each test");
+    assert_said(text, "1 target situation was not reached, such as 'luck'; "
+                      "run at least 30 seeds per test");
 }
 END_TEST
 
@@ -616,10 +616,10 @@ START_TEST(failures_run_again_and_are_the_same)
     static char text[TEXT_MAX];
     ck_assert_int_eq(sim(text, "SEED=1 T=race", "-n 60 --hunt --times 100"), 1);
     assert_said(text,
-                "\n100 of 100 replays of failures were the same failure\n");
+                "\n100 of 100 replays of failures gave the same failure\n");
     ck_assert_int_eq(sim(text, "SEED=1 T=moody", "-n 1 --times 9"), 1);
     assert_said(text, "FAILED  victims sim: moody, seed 1: only ");
-    assert_said(text, "of 9 replays were the same failure");
+    assert_said(text, "of 9 replays gave the same failure");
 }
 END_TEST
 

@@ -48,13 +48,13 @@ uint64_t find_failure(struct seeds *s, struct trial *t)
             return seed;
         trial_release(t);
     }
-    ck_abort_msg("%d seeds have not found it", TRIES);
+    ck_abort_msg("no failure in %d seeds", TRIES);
 }
 
 void read_text(const char *path, char text[TEXT_MAX])
 {
     FILE *in = fopen(path, "re");
-    ck_assert_msg(in != NULL, "%s is not there", path);
+    ck_assert_msg(in != NULL, "cannot open %s", path);
     size_t size = fread(text, 1, TEXT_MAX - 1, in);
     text[size] = '\0';
     fclose(in);

@@ -94,13 +94,13 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"search", "nodes that were copied run as those that were started",
+        {"search", "runs from a snapshot equal runs from scratch",
          copied_nodes_run_as_nodes_that_were_started, 240},
-        {"search", "places that are left out change no history",
+        {"search", "pruning places for faults loses no history",
          places_left_out_change_no_history, 120},
-        {"search", "the run without faults need not reach what faults do",
+        {"search", "the run without faults need not reach any mark",
          a_run_without_faults_needs_no_marks, 60},
-        {"search", "a share is tried of each world",
+        {"search", "SIM_SHARE samples every world",
          a_share_is_tried_of_each_world, 60},
     };
     return unit_main(argc, argv, "worlds", tests, sizeof tests / sizeof *tests);

@@ -239,17 +239,18 @@ static void wall_clocks_step_and_drift(struct cluster *c)
 
 static const struct cluster_test tests[] = {
     TEST("every kind of fault occurs", every_kind_occurs),
-    TEST("two deaths are a kill and a crash", two_deaths_are_of_two_kinds),
-    TEST("a cut of the test stays", a_cut_of_the_test_stays),
-    TEST("a rule of the test stays", a_rule_of_the_test_stays),
-    TEST("a pause of the test stays", a_pause_of_the_test_stays),
-    TEST("a hold and flags of the test stay",
+    TEST("two deaths include a kill and a crash", two_deaths_are_of_two_kinds),
+    TEST("the test's own partition stays", a_cut_of_the_test_stays),
+    TEST("the test's own loss rule stays", a_rule_of_the_test_stays),
+    TEST("the test's own pause stays", a_pause_of_the_test_stays),
+    TEST("the test's own hold and flags stay",
          a_hold_and_flags_of_the_test_stay),
     TEST("overlapping faults end one by one",
          overlapping_faults_end_one_by_one),
-    TEST("only faults of the role occur", only_faults_of_the_role_occur),
+    TEST("only faults that the role allows occur",
+         only_faults_of_the_role_occur),
     TEST("a majority survives", a_majority_survives),
-    TEST("a rule takes several callers", a_rule_takes_several_callers),
+    TEST("a rule can name several callers", a_rule_takes_several_callers),
     TEST("wall clocks step and drift", wall_clocks_step_and_drift),
 };
 
