@@ -37,7 +37,7 @@ $(LIB)/liblinear-history.a: $(LIB)/linear.a $(LIB)/posix.a grading/linear/linear
 
 ifneq ($(filter install,$(MAKECMDGOALS)),)
 $(if $(filter debug release,$(VARIANT)),,$(error VARIANT=$(VARIANT) cannot be \
-    installed: debug and release can))
+    installed; use debug or release))
 endif
 
 .PHONY: install uninstall install-proof deb
@@ -48,10 +48,10 @@ COURSE_PLACE = $(foreach name,prefix bindir libdir includedir datadir mandir \
 ##@ instructors
 ## PREFIX  where the course is installed
 ## DESTDIR a staging directory, for packaging
-install: $(TOOLS) $(COURSE_LIBS) $(LIB)/liblinear-history.a $(filter-out %.so,$(PROGRAMS))  ## install the course for use without this directory: PREFIX=/usr/local DESTDIR=stage
+install: $(TOOLS) $(COURSE_LIBS) $(LIB)/liblinear-history.a $(filter-out %.so,$(PROGRAMS))  ## install the course for use outside this tree: PREFIX=/usr/local DESTDIR=stage
 	@$(COURSE_PLACE) install $(OUT) $(GEN) $(filter-out %.so,$(PROGRAMS))
 
-uninstall:  ## remove what `make install` has written: PREFIX=/usr/local DESTDIR=stage
+uninstall:  ## remove the files that `make install` wrote: PREFIX=/usr/local DESTDIR=stage
 	@$(COURSE_PLACE) uninstall
 
 deb:  ## build Debian packages of the course and of `linear`

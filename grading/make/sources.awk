@@ -82,18 +82,18 @@ function is_in_copy(path) {
 function obstacle(path,    part) {
     if (type[path] != "f") return "it is neither a file nor a link to one"
     if (path ~ /[._](BACKUP|BASE|LOCAL|REMOTE)[._][0-9]+\./)
-        return "git mergetool has left it"
+        return "it is a leftover from git mergetool"
     if (path ~ /\.pb-c\.[ch]$/) return "make generates this file, in build/"
     if (!is_plain(path))
-        return "make needs names of letters, digits and _.+- only"
+        return "its name may contain only letters, digits and _.+-"
     if (size[path] > BYTES_MAX) return "it is larger than 1 MiB"
     if (split(path, part, "/") > DEPTH_MAX + 2)
-        return "it is more than " DEPTH_MAX " directories below the lab's"
+        return "it is more than " DEPTH_MAX " directories deep in the lab"
     if (length(path) > PATH_MAX)
         return "its path has more than " PATH_MAX " characters"
     if (path ~ /\/tests\// && !(directory_of(path) in given_directories))
-        return "tests belong beside ours"
-    if (name_of(path) == "main.c") return "the lab has a main.c already"
+        return "put tests in the same directory as the given tests"
+    if (name_of(path) == "main.c") return "the lab already has a main.c"
     return ""
 }
 
@@ -106,7 +106,7 @@ function sort_by_name(path,    top) {
     else if (!(top in tops))
         set(path, "other", "it is not in " home)
     else if (type[path] == "d" || path ~ /\/\./)
-        set(path, "other", "it is hidden, or a tool keeps its files there")
+        set(path, "other", "it is hidden, or in a tool's directory")
     else if (is_in_copy(path))
         set(path, "other", "it is in a copy of a lab")
     else if (path !~ CODE)
@@ -115,7 +115,7 @@ function sort_by_name(path,    top) {
     else if (top ~ /^lab/ && obstacle(path))
         set(path, "unbuilt", obstacle(path))
     else if (path ~ /\/tests\//)
-        set(path, "local", "grading uses our tests")
+        set(path, "local", "grading uses only the given tests")
     else if (top != top_of(home))
         set(path, "local", "it is not in " home)
     else if (index(path, home) != 1)

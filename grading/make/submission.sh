@@ -27,12 +27,12 @@ say() { # WHAT PATH
     printf '  %-10s %s\n' "$1" "$2"
 }
 
-[ -f MANIFEST ] || refuse "This tree was not handed out (there is no \
-MANIFEST): there is nothing to hand in here."
+[ -f MANIFEST ] || refuse "This directory is not a handout (it has no \
+MANIFEST), so there is nothing to hand in."
 lab=$(awk '$1 == "lab" { print $2; exit }' MANIFEST)
 written=$(awk '$1 == "submit" { $1 = ""; print; exit }' MANIFEST)
-[ -n "${written# }" ] || refuse "There is nothing to write in lab $lab, and \
-nothing to hand in."
+[ -n "${written# }" ] || refuse "Lab $lab has no code for you to write, so \
+there is nothing to hand in."
 archive=submission-lab$lab.tar.gz
 
 scratch=$(mktemp -d)
@@ -48,12 +48,12 @@ LC_ALL=C sha256sum -c --quiet "$scratch/sums" 2>/dev/null |
 untouched=0
 for path in $written; do # these paths contain no spaces
     if [ ! -f "$path" ]; then
-        say missing "$path: the one that was handed out will stand for it"
+        say missing "$path: grading will use the handout's version"
         continue
     elif grep -qxF "$path" "$scratch/changed"; then
         say written "$path"
     else
-        say untouched "$path: it is as it was handed out"
+        say untouched "$path: you have not changed it"
         untouched=$((untouched + 1))
     fi
     echo "$path" >>"$scratch/list"
@@ -76,7 +76,7 @@ tar -chzf ".$archive.$$" --owner=0 --group=0 --hard-dereference \
 mv ".$archive.$$" "$archive"
 echo "$archive: $(($(wc -l <"$scratch/list") - 1)) files and MANIFEST"
 [ "$untouched" -eq 0 ] ||
-    echo "$untouched of them still as handed out: is this the right directory?"
+    echo "$untouched of them unchanged: is this the right directory?"
 
 # Checks the grader's size limits, and #includes that work only on this machine.
 total=0
@@ -84,15 +84,15 @@ while read -r path; do
     bytes=$(wc -c <"$path")
     total=$((total + bytes))
     [ "$bytes" -le $((1 << 20)) ] || fail "$path is larger than 1 MiB"
-    [ "$total" -le $((20 << 20)) ] || fail "its files have more than 20 MiB"
+    [ "$total" -le $((20 << 20)) ] || fail "its files total more than 20 MiB"
     if grep -HnE '^\s*#\s*include\s*["<]/' "$path" | grep -v '["<]/usr/'; then
         fail "$path includes a file by its path on this machine"
     fi
 done <"$scratch/list"
 
-echo "building it as the grading script will, with our files as handed out"
+echo "building it as the grader will, on top of the original handout"
 tree=$scratch/lab$lab
-full="there is no room in ${scratch%/*} (TMPDIR names another directory)"
+full="there is no room in ${scratch%/*} (set TMPDIR to another directory)"
 gzip -t <grading/make/originals.bin ||
     unchecked "copy grading/make/originals.bin from the handout"
 tar -xzf grading/make/originals.bin -C "$scratch" 2>/dev/null || unchecked "$full"
@@ -105,9 +105,9 @@ if ! said=$(LC_ALL=C make -s -C "$tree" graded "LAB=$lab" V=1 2>&1); then
     *"No space left on device"* | *"Disk quota exceeded"*) unchecked "$full" ;;
     esac
     grading/make/deps.sh ensure student "$scratch/ready" ||
-        unchecked "the tools that build it are missing"
+        unchecked "the tools to build it are missing"
     printf '%s\n' "$said" | tail -n 40 >&2
-    fail "it does not build. If \`make test\` does, your solution needs a \
-file or a change that is left out"
+    fail "it does not build. If \`make test\` works, your solution needs a \
+file or a change that was left out"
 fi
 echo "$archive builds: hand it in"

@@ -29,8 +29,8 @@ put() { # FILE PATH
 
 from=$1
 case $from in \~/*) from=$HOME/${from#*/} ;; esac
-[ -f MANIFEST ] || refuse "this tree was not handed out: it has no MANIFEST"
-[ -f "$from" ] || refuse "FROM=$from: name the new handout's .tar.gz"
+[ -f MANIFEST ] || refuse "this directory is not a handout: it has no MANIFEST"
+[ -f "$from" ] || refuse "FROM=$from: expected the new handout's .tar.gz file"
 new=$(mktemp -d)
 trap 'rm -rf "$new"' EXIT
 trap 'exit 1' HUP INT TERM
@@ -39,7 +39,7 @@ tar -xzf - -C "$new" --strip-components=1 <"$from" ||
 [ "$(grep -sE '^(lab|log) ' "$new/MANIFEST")" = "$(grep -E '^(lab|log) ' MANIFEST)" ] ||
     refuse "$from is not a handout of this assignment"
 (cd "$new" && awk '$1 ~ /^(owned|locked)$/ { print $2 "  " $3 }' MANIFEST |
-    sha256sum -c --status 2>/dev/null) || refuse "$from is not a whole handout"
+    sha256sum -c --status 2>/dev/null) || refuse "$from is incomplete or damaged"
 [ "$(edition_of "$new/MANIFEST")" -ge "$(edition_of MANIFEST)" ] ||
     refuse "$from is older than this tree's handout: download the latest one"
 aside=.update/$(sum_of "$new/MANIFEST" | cut -c 1-8)
