@@ -225,7 +225,7 @@ int main(int argc, char **argv)
     if (bench_mode_of(argc, argv) != BENCH_FREE)
         return 0;
     if (!etcds_are_installed()) {
-        fprintf(stderr, "etcd: left out: it needs the package etcd-server\n");
+        fprintf(stderr, "etcd: skipped: install the package etcd-server\n");
         return SKIPPED;
     }
     bench_puts(getenv("TMPDIR"), "flushed: Puts", 2.5, 6);

@@ -64,7 +64,7 @@ def call(tree: str, command: str) -> None:
     # When timeout(1) is terminated, it ends the whole process group.
     words = ["timeout", "-k", "10", "1h", "sh", "-c", command]
     if ci.follow(words, LOG, False, tree) != 0:
-        raise Failed(f"`{command}` has failed in {tree}/; {LOG} ends with:\n"
+        raise Failed(f"`{command}` failed in {tree}/; {LOG} ends with:\n"
                      + (suites.tail(LOG) or "nothing (is the disk full?)"))
 
 
@@ -80,7 +80,7 @@ def cost(row: Row, tree: str) -> float:
     with open(LOG, encoding="utf-8", errors="replace") as log:
         runs = re.findall(r"holds in all (\d+)", log.read().replace(",", ""))
     if not runs:
-        raise Failed(f"`{row.command}` has reported no runs in {LOG}")
+        raise Failed(f"`{row.command}` reported no runs in {LOG}")
     return 1000 * seconds / sum(map(int, runs))
 
 
@@ -106,7 +106,7 @@ def compare(row: Row, now: str, base: str, judged: bool) -> bool:
 def chosen_rows() -> list[Row]:
     only, pairs = os.environ.get("ONLY", ""), os.environ.get("N", "")
     if not re.fullmatch("([1-9][0-9]?)?", pairs):
-        raise Failed(f"N={pairs}: 1 to 99 pairs are needed")
+        raise Failed(f"N={pairs}: expected 1 to 99 pairs")
     rows = [row._replace(pairs=int(pairs or row.pairs)) for row in ROWS
             if row.name.startswith(only)]
     if not rows:

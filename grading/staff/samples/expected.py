@@ -92,7 +92,7 @@ def differences(row: Row, want: Expected) -> Iterator[str]:
     as_wanted = [got is not None and POINTS[word](got, most)
                  for got, most, word in zip(row.points, row.most, want.points)]
     if as_wanted != [True] * len(want.points):
-        yield f"got {share(row)}, not {' '.join(want.points)}"
+        yield f"got {share(row)}, expected {' '.join(want.points)}"
     if want.note.startswith("not:"):
         if want.note.removeprefix("not:") in row.note:
             yield f"its note is \"{row.note}\""
@@ -102,7 +102,7 @@ def differences(row: Row, want: Expected) -> Iterator[str]:
              if title in want.tests or title.split(": ")[1] in want.tests}
     for title, word in named.items():
         if word != "fail":
-            yield f"{title}: {word}, and must fail"
+            yield f"{title}: {word}, but should fail"
     if want.tests and not named:
         yield "none of the tests that must fail has points"
 
@@ -139,5 +139,5 @@ def compare(rows: list[Row], wanted: list[Expected]) -> int:
     for row in rows:
         if row not in known:
             failed += 1
-            print(f"FAILED {row.path}: was graded, and is no sample")
+            print(f"FAILED {row.path}: was graded, but is not a sample")
     return failed

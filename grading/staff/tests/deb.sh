@@ -9,8 +9,8 @@
 # of lab 3, and reads a class. Run it only on a disposable bare system.
 # Exit status: 0; 1, something is missing or does not work.
 set -eu
-package=$(realpath "${1:?deb.sh: name the package of linear}")
-course=$(realpath "${2:?deb.sh: name the package of the course}")
+package=$(realpath "${1:?deb.sh: expected the linear package}")
+course=$(realpath "${2:?deb.sh: expected the course package}")
 cd "$(mktemp -d)"
 
 ends_with() { # STATUS COMMAND...

@@ -41,7 +41,7 @@ test_no_file_names_the_build_directory() {
     [ -d "$staged/usr/lib" ] && ! grep -rlF -e "$top" -e "$shared" "$staged"
 }
 
-test_libraries_have_no_message_of_a_lab() {
+test_libraries_contain_no_lab_messages() {
     once stage || return 1
     local packages lib
     packages=$(sed -n 's/^package \(.*\);/\1__/p' "$top"/lab*/*.proto | sort -u)
@@ -54,7 +54,7 @@ test_libraries_have_no_message_of_a_lab() {
     ls "$staged"/usr/lib/libcourse{,-sim,-harness}.a
 }
 
-test_no_two_members_of_a_library_have_one_name() {
+test_library_members_have_unique_names() {
     once stage || return 1
     local lib
     for lib in "$staged"/usr/lib/*.a; do

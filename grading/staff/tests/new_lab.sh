@@ -19,8 +19,8 @@ workbench.copy(".", sys.argv[1], workbench.checkout())' "$shared/tree" &&
 }
 once create_labs && cd "$shared/tree" || exit 1
 
-test_a_number_is_taken_once() {
-    says 'there is a lab 11' make new-lab LAB=11 NAME=leases
+test_a_used_lab_number_is_refused() {
+    says 'lab 11 already exists' make new-lab LAB=11 NAME=leases
 }
 
 test_new_labs_pass_their_tests() {
@@ -63,7 +63,7 @@ test_a_method_named_like_a_keyword_is_refused() {
     says 'rpc Do needs another name: "do" is a keyword of C' make test LAB=11
 }
 
-test_a_package_name_is_taken_once() {
+test_a_used_package_name_is_refused() {
     says 'common/kv/.*has a package of that name' make new-lab LAB=12 NAME=kv
 }
 

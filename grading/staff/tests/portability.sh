@@ -50,7 +50,7 @@ test_a_clone_made_on_windows_is_the_same() {
     diff -r --brief --exclude=.git . "$work/clone"
 }
 
-test_handouts_say_the_same_to_git() {
+test_handouts_include_gitattributes() {
     python3 -B -c \
         'from handout import tree; assert tree.ships(".gitattributes", [0])'
 }
@@ -129,7 +129,7 @@ test_another_pkg_config_does_not_hide_packages() {
 }
 
 # Only the system's pkg-config knows the installed packages; here it is hidden.
-test_a_lonely_pkg_config_is_no_pkg_config() {
+test_a_foreign_pkg_config_counts_as_missing() {
     echo 'echo "apt-get $*"' | program apt-get
     echo 'echo 0' | program id
     echo 'exit 1' | program pkg-config
@@ -140,7 +140,7 @@ test_a_lonely_pkg_config_is_no_pkg_config() {
     grep '^apt-get install.* pkg-config' "$work/said"
 }
 
-test_programs_that_do_not_fit_are_named() {
+test_incompatible_tools_are_named() {
     echo 'echo "check.h: error: no such file" >&2; exit 1' | program their-cc
     CC="$work/bin/their-cc -O1" "$top/grading/make/deps.sh" ensure student \
         "$work/none/stamp" 2>"$work/said"
@@ -165,7 +165,7 @@ END
     [ $? -eq 2 ] && grep 'python3 is 3.8.5' "$work/said"
 }
 
-test_another_clang_format_is_not_asked() {
+test_another_clang_format_version_is_skipped() {
     for name in clang-format clang-format-14; do
         echo 'echo "clang-format version 19.1.7"; exit 1' | program "$name"
     done
@@ -174,7 +174,7 @@ test_another_clang_format_is_not_asked() {
 }
 
 # Slurm ends `sbatch --wait` with the status of the job.
-test_a_cluster_shows_the_table() {
+test_slurm_grading_prints_the_table() {
     cp "$top/grading/slurm" "$work/slurm" && touch "$work/class.zip"
     export PYTHONPATH=$top
     cat >"$work/grade" <<'END'
@@ -202,7 +202,7 @@ END
 }
 
 # `locale` reports the effective settings even if the locales are not installed.
-test_scripts_read_letters_as_in_c() {
+test_scripts_use_the_c_locale() {
     echo 'exec locale' | program awk
     echo 'locale >"$0.said"' | program nm
     for set in LC_ALL=tr_TR.UTF-8 "LANG=tr_TR.UTF-8 LC_NUMERIC=de_DE.UTF-8"; do
@@ -266,7 +266,7 @@ test_own_headers_count_and_valgrind_is_optional() {
         "${build[@]}" valgrind 2>&1 | grep 'apt-get install.* valgrind'
 }
 
-test_fedora_and_arch_get_their_names() {
+test_fedora_and_arch_get_their_package_names() {
     mkdir "$work/bare"
     for name in awk dirname uname id; do
         ln -s "$(command -v "$name")" "$work/bare"
@@ -279,7 +279,7 @@ test_fedora_and_arch_get_their_names() {
     done
 }
 
-test_an_interrupted_conda_begins_again() {
+test_an_interrupted_conda_install_restarts() {
     program micromamba <<'END'
 while [ "$1" != --prefix ]; do shift; done
 mkdir "$2" "$2/bin" && ln -s /bin/echo "$2/bin/gcc" && [ -z "$BROKEN" ]
@@ -290,7 +290,7 @@ END
         BROKEN=1 grading/make/with-conda true
 }
 
-test_a_warning_stops_ci_alone() {
+test_a_warning_is_an_error_only_in_ci() {
     local object=$work/warns/debug-new-gcc/common/runtime/err.o
     echo 'exec gcc -DTWICE=1 -DTWICE=2 "$@"' | program new-gcc
     set -- make "BUILD=$work/warns" "CC=$work/bin/new-gcc" "$object"

@@ -67,7 +67,7 @@ def test_a_session_moves_and_merges_siblings(kv, kvd):
 @pytest.mark.parametrize("keys, value, limit", (
     (["k"] * 129, "v", "128 siblings"),
     ([*map(str, range(255))], LARGEST, "16 MiB")), ids=("siblings", "bytes"))
-def test_a_full_server_only_replaces(kv, kvd, keys, value, limit):
+def test_a_full_server_still_accepts_overwrites(kv, kvd, keys, value, limit):
     with kvd("s1"):
         for key in keys[:-1]:
             kv("put", key, value)
@@ -152,7 +152,7 @@ def test_disks_and_tokens_of_the_fourth_release_open(kv, kvd, scratch):
               == "both\n")
 
 
-def test_a_server_that_cannot_start_names_the_place(kv, scratch):
+def test_a_server_that_cannot_start_names_the_path(kv, scratch):
     Path(scratch, "s1.disk/deltas").mkdir(parents=True)
     said = kv("--name=s1", command="kvd", status=1)
     assert "file deltas: " in said and f"{scratch}/s1.disk: " in said
@@ -174,6 +174,6 @@ def test_the_log_is_trimmed_and_a_full_disk_loses_nothing(kv, kvd):
             assert kv("get", str(key)) == LARGEST + "\n"
 
 
-def test_releases_without_the_lab_are_passed_over(scratch):
+def test_releases_without_the_lab_are_skipped(scratch):
     releases = Releases("5", scratch)
     assert releases.choose(None, {})[0] is releases.here

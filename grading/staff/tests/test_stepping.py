@@ -145,7 +145,7 @@ def test_the_first_view_shows_a_lost_put(broken):
         change[1:] for change in changes_of(page)]
 
 
-def test_a_history_has_the_clock_of_the_diagram(broken):
+def test_history_and_diagram_use_the_same_clock(broken):
     said = run("make", "test", "LAB=2", "SIM=1", "SEED=1", "T=lab2 load sim",
                cwd=broken).stdout
     time, page = re.search(
@@ -165,7 +165,7 @@ def test_a_test_keeps_what_a_search_has_saved(broken):
 
 @pytest.mark.parametrize("code", [
     "for (int i = 0; i < 20; i++) views_tick(v->views);", "abort();"])
-def test_a_harmful_status_costs_only_the_states(broken, code):
+def test_a_faulty_status_handler_only_loses_the_states(broken, code):
     with edited(broken / "lab2-pbservice/viewd.c", r"(?=answer.ticks =)",
                 f"if (request->base.n_unknown_fields > 0) {{ {code} }}"):
         page = show(2, "views sim: the second server is backup", cwd=broken)
@@ -229,8 +229,8 @@ def test_the_server_serves_only_its_run(address, path, status):
 @pytest.mark.parametrize("marker, published, listens", (
     (False, "", "127.0.0.1"), (True, "", "127.0.0.1"),
     (True, "8642", "0.0.0.0"), (False, "8642", None), (True, "0", None)))
-def test_only_a_published_port_leaves_loopback(marker, published, listens,
-                                               monkeypatch):
+def test_loopback_unless_a_port_is_published(marker, published, listens,
+                                             monkeypatch):
     steer = runpy.run_path("grading/harness/seeds/steer")
     monkeypatch.setenv("STEER_PUBLISHED", published)
     monkeypatch.setattr(os.path, "exists", lambda _: marker)
@@ -295,7 +295,7 @@ def test_two_raft_leaders_and_their_logs(browser):
 
 
 @pytest.mark.browser
-def test_states_stay_text(browser, out):
+def test_html_in_states_is_escaped(browser, out):
     shutil.copytree(show(2, WORLD).parent, out)
     name = b"</script><img src=x>"
     view = b"\x12%c\x12%c%s" % (len(name) + 2, len(name), name)

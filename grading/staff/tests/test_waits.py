@@ -24,7 +24,7 @@ def history(scratch):
 @pytest.mark.slow
 @pytest.mark.parametrize("settings, status, text", (
     ({}, 0, "0.00 (0.00-0.00)\n"),
-    ({"BASE": "HEAD~2"}, 2, "has failed in build/waits/BASE"),
+    ({"BASE": "HEAD~2"}, 2, "failed in build/waits/BASE"),
     ({"BASE": "nowhere"}, 2, "BASE=nowhere"),
     ({"ONLY": "moon"}, 2, "ONLY=moon"), ({"N": "0"}, 2, "N=0")))
 def test_two_commits_are_compared(history, settings, status, text):
