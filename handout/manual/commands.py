@@ -88,7 +88,7 @@ def program_faults(words: list[str]) -> Iterator[str]:
         if re.fullmatch("-*[a-z][a-z-]+", word) and \
                 (place == 1 or word.startswith("--")) and \
                 word.lstrip("-") not in strings_of(words[0]):
-            yield f"{words[0]} does not know {word}"
+            yield f"{words[0]} does not accept {word}"
 
 
 def unresolved(text: str, files: Files) -> Iterator[str]:

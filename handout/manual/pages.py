@@ -31,7 +31,7 @@ def dead_links(page: str, text: str, files: Files) -> Iterator[str]:
         if path not in files:
             yield f"links to {path}, which is missing"
         elif anchor and anchor not in markdown.anchors(files[path].decode()):
-            yield f"links to #{anchor}, which is no heading of {path}"
+            yield f"links to #{anchor}, which is not a heading of {path}"
 
 
 def missing_files(text: str, names: set[str]) -> Iterator[str]:
@@ -96,7 +96,7 @@ def handouts(whole: tree.Reference, names: list[str]
     lab's chosen form until the next one is cut."""
     for name in names:
         if name not in assignments.NAMES:
-            raise tree.Unusable(f"LAB has \"{name}\": the assignments are "
+            raise tree.Unusable(f"unknown LAB \"{name}\"; expected one of "
                                 + ", ".join(assignments.NAMES))
         number, log = assignments.NAMES[name]
         tree.choose(int(number), log)

@@ -123,7 +123,7 @@ def render(files: Files, title: str, work: Path) -> Path:
         env={**suites.environment(), "PYTHONPATH": labs.TOP,
              "PYTHONDONTWRITEBYTECODE": "1"}, check=False)
     if run.returncode != 0:
-        raise tree.Unusable(f"MkDocs (1.4 or later) has failed:\n{run.stderr}")
+        raise tree.Unusable(f"MkDocs (1.4 or later) failed:\n{run.stderr}")
     (work / "site/404.html").unlink()  # its links assume a server's root
     return work / "site"
 
@@ -178,7 +178,7 @@ def main() -> int:
     names = names or [n for n in assignments.NAMES
                       if n not in assignments.OPEN]
     for name, why in assignments.given_away(names).items():
-        raise tree.Unusable(f"LAB has {name}: {why}")
+        raise tree.Unusable(f"LAB includes {name}, but {why}")
     students = students_files(whole, names)
     scenes = gallery.files(names)
     return 0 if publish(

@@ -26,19 +26,19 @@ def faults_of(text):
 
 @pytest.mark.parametrize("good, bad, said", [
     ("[b](b.md)", "[b](../b.md)", "links to b.md"),
-    ("[b](b.md#the-b-page)", "[b](b.md#page)", "no heading"),
+    ("[b](b.md#the-b-page)", "[b](b.md#page)", "not a heading"),
     ("[x](https://example.org/x)", "![x](x.svg)", "links to docs/x.svg"),
     ("[b.md](b.md)", "[old.md](b.md)", "names old.md"),
     ("See tests/cluster_test.c.", "See gone.h.", "names gone.h"),
     ("`lab0-echo/tests/`", "`grading/staff/lint`", "names grading/staff/lint"),
     ("x.c <!-- examples: x.c -->", "x.c <!-- examples: y -->", "names x.c"),
     ("`make -C lab0-echo\ntest`", "`make\nhandout`", "no target handout"),
-    ("`make sim N=3`", "`make test N=3`", "does not know N"),
+    ("`make sim N=3`", "`make test N=3`", "does not accept N"),
     ("```\nmake test LAB=0\n```", "```\nmake test LAB=2\n```", "no lab 2"),
     ("`T='lab0: a call'`", "a\n\n    $ cd x && make test T='key/value'\n",
      "no such test"),
-    ("`lab0 say --name a`", "`lab0 say --nome a`", "does not know --nome"),
-    ("`lab0 status --help`", "`lab0 shout --help`", "does not know shout"),
+    ("`lab0 say --name a`", "`lab0 say --nome a`", "does not accept --nome"),
+    ("`lab0 status --help`", "`lab0 shout --help`", "does not accept shout"),
 ])
 def test_a_fault_is_found(good, bad, said):
     assert faults_of(good) == []
