@@ -82,7 +82,7 @@ struct row {
     struct servers ours, etcds;
     int clients;
     double latencies_ms[MEASUREMENTS]; // each measurement's median, in order
-    int measured, told;
+    int measured, reported;
 };
 
 struct measurement {
@@ -170,7 +170,7 @@ static double rate_of_etcd(void *row)
 static double next_latency(void *row)
 {
     struct row *r = row;
-    return r->latencies_ms[r->told++];
+    return r->latencies_ms[r->reported++];
 }
 
 // `what` labels the row, as in "flushed: Puts".

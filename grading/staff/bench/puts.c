@@ -90,7 +90,7 @@ static void measure(const struct store_load *load)
         clock_sleep_ms(bench_size(MEASURE_MS));
 }
 
-static void tell(const char *what, const char *unit, double value)
+static void report(const char *what, const char *unit, double value)
 {
     bench_tell(&(struct bench){.name = what, .unit = unit}, value, 0);
 }
@@ -130,7 +130,7 @@ static void count_calls(const struct rafts *r, struct store_client *clients,
     process_terminate(strace);
     process_wait(strace, deadline_ms + MEASURE_MS, NULL);
     process_free(strace);
-    tell("a Put: system calls of the leader", "calls", total_of(out) / puts);
+    report("a Put: system calls of the leader", "calls", total_of(out) / puts);
     free(status);
     free(out);
 }
@@ -152,10 +152,10 @@ int main(int argc, char **argv)
     struct costs after = now(load, pid);
     store_load_stop(load);
     double puts = after.puts - before.puts;
-    tell("a Put: thread switches of the leader", "times",
-         (after.switches - before.switches) / puts);
-    tell("a Put: processor time of the leader", "us",
-         (after.seconds - before.seconds) * 1e6 / puts);
+    report("a Put: thread switches of the leader", "times",
+           (after.switches - before.switches) / puts);
+    report("a Put: processor time of the leader", "us",
+           (after.seconds - before.seconds) * 1e6 / puts);
     if (access(STRACE, X_OK) == 0)
         count_calls(&r, clients, pid);
     rafts_stop(&r);

@@ -15,10 +15,10 @@
 
 enum {
     DOWN = 2, // the index of the stopped server
-    PARTS = 10,
+    PHASES = 10,
     CLIENTS = 50,
     PUTS = 1000 * 1000, // in each phase
-    LOOK_MS = 20,
+    SAMPLE_MS = 20,
 };
 
 // --- Calls that take 2 ms --------------------------------------------------
@@ -45,7 +45,7 @@ static void bench_slow_calls(void)
 // --- A server that is down -------------------------------------------------
 
 // The peak usage of the two running servers during one phase, in MB.
-struct kept {
+struct usage {
     double in_memory, on_disk;
 };
 
@@ -54,9 +54,9 @@ static double larger(double a, double b)
     return a > b ? a : b;
 }
 
-static void look(const struct rafts *r, struct kept *most)
+static void sample(const struct rafts *r, struct usage *most)
 {
-    struct kept now = {0, 0};
+    struct usage now = {0, 0};
     for (int i = 0; i < RAFTS; i++) {
         if (i == DOWN)
             continue;
@@ -71,10 +71,10 @@ static void look(const struct rafts *r, struct kept *most)
     most->on_disk = larger(most->on_disk, now.on_disk);
 }
 
-static void tell(const char *what, int part, double value, double first,
-                 double goal)
+static void report(const char *what, int phase, double value, double first,
+                   double goal)
 {
-    char *name = xasprintf("raft, s3 down: %s, %d M Puts", what, part);
+    char *name = xasprintf("raft, s3 down: %s, %d M Puts", what, phase);
     bench_tell(&(struct bench){.name = name, .unit = "MB", .goal = goal}, value,
                first);
     free(name);
@@ -102,24 +102,24 @@ static void bench_server_down(void)
 {
     struct rafts r;
     struct store_client clients[CLIENTS];
-    struct kept first = {0, 0};
+    struct usage first = {0, 0};
     rafts_start(&r, getenv("TMPDIR"), false);
     process_free(r.servers[DOWN]);
     r.servers[DOWN] = NULL;
     for (int i = 0; i < CLIENTS; i++)
         clients[i] = rafts_client(&r);
-    int puts = bench_size(PARTS) * bench_size(PUTS / PARTS);
+    int puts = bench_size(PHASES) * bench_size(PUTS / PHASES);
     struct store_load *load = store_load_start(clients, CLIENTS);
-    for (int part = 1; part <= PARTS; part++) {
-        struct kept most = {0, 0};
-        while (store_load_puts(load) < (uint64_t)part * (uint64_t)puts) {
-            look(&r, &most);
-            clock_sleep_ms(LOOK_MS);
+    for (int phase = 1; phase <= PHASES; phase++) {
+        struct usage most = {0, 0};
+        while (store_load_puts(load) < (uint64_t)phase * (uint64_t)puts) {
+            sample(&r, &most);
+            clock_sleep_ms(SAMPLE_MS);
         }
-        if (part == 1)
+        if (phase == 1)
             first = most;
-        tell("memory", part, most.in_memory, first.in_memory, 1.05);
-        tell("disk", part, most.on_disk, first.on_disk, 1.25);
+        report("memory", phase, most.in_memory, first.in_memory, 1.05);
+        report("disk", phase, most.on_disk, first.on_disk, 1.25);
     }
     store_load_stop(load);
     bench_return(&r);

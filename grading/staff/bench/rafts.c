@@ -31,8 +31,8 @@ const char *rafts_memory(void)
     return memory == NULL ? "/dev/shm" : memory;
 }
 
-static bool ask(struct node *node, const char *name, Raft__RaftStatusReply *out,
-                bool *leads)
+static bool get_status(struct node *node, const char *name,
+                       Raft__RaftStatusReply *out, bool *leads)
 {
     struct rpc_method method = {&raft__raft_inspect__descriptor, "Status"};
     Raft__RaftStatusRequest request = RAFT__RAFT_STATUS_REQUEST__INIT;
@@ -52,14 +52,14 @@ static bool ask(struct node *node, const char *name, Raft__RaftStatusReply *out,
 bool rafts_status(const struct rafts *r, int i, Raft__RaftStatusReply *out)
 {
     bool leads;
-    return ask(r->node, rafts_names[i], out, &leads);
+    return get_status(r->node, rafts_names[i], out, &leads);
 }
 
 bool rafts_leads(struct node *node, const char *name)
 {
     Raft__RaftStatusReply status;
     bool leads = false;
-    return ask(node, name, &status, &leads) && leads;
+    return get_status(node, name, &status, &leads) && leads;
 }
 
 int rafts_leader(const struct rafts *r)

@@ -66,7 +66,7 @@ def main() -> int:
     try:
         with record.waiting_lock(f"{PLACE}.lock"):
             return demo()
-    except (solutions.Bad, OSError) as error:
+    except (solutions.BadSample, OSError) as error:
         said = disk_space.in_words(error) if isinstance(error, OSError) \
             else error
         print(f"demo: {said}", file=sys.stderr)

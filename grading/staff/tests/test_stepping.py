@@ -76,12 +76,12 @@ def test_damaged_records_still_give_a_page(out):
     shutil.copytree(show(2, WORLD).parent, out)
     whole = {path: path.read_bytes() for path in Path(out).glob("log/.*")}
     assert len(whole) == 3
-    dice = random.Random(1)
+    rng = random.Random(1)
     for _ in range(40):
         for path, content in whole.items():
-            damaged = bytearray(content[:dice.randint(1, len(content))])
+            damaged = bytearray(content[:rng.randint(1, len(content))])
             for _ in range(5):
-                damaged[dice.randrange(len(damaged))] = dice.randrange(256)
+                damaged[rng.randrange(len(damaged))] = rng.randrange(256)
             path.write_bytes(damaged)
         page = Path(out, "page.html")
         run("build/debug/bin/trace", out, "--page", page).check_returncode()
