@@ -59,15 +59,16 @@ static bool write_trace(const struct seeds *s, uint64_t seed,
     return fclose(file) == 0 && whole;
 }
 
-// Whether the line begins a crash report. Within a report (`behind`), only an
-// assertion or a deadlock begins a new one: they say more than the other kinds.
-static bool tells_crash(const char *line, bool behind)
+// Whether the line begins a crash report. Within a report (`in_report`), only
+// an assertion or a deadlock begins a new one: they say more than the other
+// kinds.
+static bool begins_report(const char *line, bool in_report)
 {
     return strstr(line, ": Assertion `") != NULL ||
            strncmp(line, "deadlock: ", 10) == 0 ||
-           (!behind && (strncmp(line, "mutex ", 6) == 0 ||
-                        strstr(line, " ends by signal ") != NULL ||
-                        strstr(line, " spins: ") != NULL));
+           (!in_report && (strncmp(line, "mutex ", 6) == 0 ||
+                           strstr(line, " ends by signal ") != NULL ||
+                           strstr(line, " spins: ") != NULL));
 }
 
 // Returns the last crash report in a log: the assertion or lock, and the stack.
@@ -80,7 +81,7 @@ static char *crash_text(const char *path)
     size_t room = 0;
     int lines = 0;
     while (file != NULL && getline(&line, &room, file) > 0) {
-        bool begins = tells_crash(line, lines > 0);
+        bool begins = begins_report(line, lines > 0);
         lines = begins ? 1 : lines > 0 ? lines + 1 : 0;
         if (lines == 0 || lines > CRASH_LINES)
             continue;
@@ -132,7 +133,7 @@ static void write_block(const struct seeds *s, uint64_t seed,
 }
 
 // Removes and frees `folder`. Also removes its two parents if they are empty.
-static void remove_nearest(char *folder)
+static void remove_kept(char *folder)
 {
     if (folder == NULL)
         return;
@@ -147,7 +148,7 @@ static void remove_nearest(char *folder)
 // Saves the run without its last event. It should pass, since a shrunk run
 // needs every event to fail. Returns its directory (owned), or NULL if it fails
 // too.
-static char *keep_nearest(struct seeds *s, uint64_t seed, const char *base)
+static char *keep_passing_run(struct seeds *s, uint64_t seed, const char *base)
 {
     struct sim_record *record = s->record;
     struct sim_record *own = sim_record_new();
@@ -163,7 +164,7 @@ static char *keep_nearest(struct seeds *s, uint64_t seed, const char *base)
     sim_record_use(record);
     sim_record_free(own);
     if (t.verdict != VERDICT_PASS) {
-        remove_nearest(folder);
+        remove_kept(folder);
         folder = NULL;
     }
     trial_release(&t);
@@ -212,11 +213,11 @@ char *seeds_keep(struct seeds *s, const char *base, bool whole, uint64_t seed,
     s->nodes = NULL;
     if (folder != NULL && states_are_wanted(&last))
         states_add(s, seed, folder);
-    char *passes = whole || count == 0 ? NULL : keep_nearest(s, seed, base);
+    char *passes = whole || count == 0 ? NULL : keep_passing_run(s, seed, base);
     s->events = NULL;
     if (folder == NULL || !write_trace(s, seed, &last, all, folder)) {
         complain(base, folder);
-        remove_nearest(folder);
+        remove_kept(folder);
         folder = NULL;
     } else {
         char *logs = xasprintf("%s/log", folder);
@@ -232,7 +233,7 @@ char *seeds_keep(struct seeds *s, const char *base, bool whole, uint64_t seed,
         write_block(s, seed, again ? &last : t, again, folder);
         free(log);
     }
-    remove_nearest(passes);
+    remove_kept(passes);
     kept_release();
     remove(nodes);
     free(nodes);

@@ -67,8 +67,8 @@ struct search {
 
 // --- One run ----------------------------------------------------------------
 
-static void run_alone(struct seeds *s, const struct plan_event *faults,
-                      size_t count, struct trial *t)
+static void run_in_new_process(struct seeds *s, const struct plan_event *faults,
+                               size_t count, struct trial *t)
 {
     s->events = faults;
     s->event_count = count;
@@ -86,7 +86,7 @@ static bool run(struct search *x)
         return repeat_run();
     }
     struct trial t;
-    run_alone(&x->seeds, x->faults, x->count, &t);
+    run_in_new_process(&x->seeds, x->faults, x->count, &t);
     bool passed = t.verdict == VERDICT_PASS;
     trial_release(&t);
     return passed;
@@ -152,7 +152,7 @@ static bool judge(struct search *x, bool passed)
 // Tries all runs with x->level faults that begin with the first `count` of
 // x->faults. Stops and returns false at a violation. Must not allocate memory
 // (snapshot.h).
-static bool search_behind(struct search *x, size_t count)
+static bool search_from(struct search *x, size_t count)
 {
     x->count = count;
     bool passed = run(x);
@@ -168,7 +168,7 @@ static bool search_behind(struct search *x, size_t count)
         if (count == 0 && x->repeated > REPEATED_MAX)
             return true; // a new process continues from x->order
         x->faults[count] = places[i];
-        if (!search_behind(x, count + 1))
+        if (!search_from(x, count + 1))
             return false;
     }
     x->ended = x->ended || count == 0;
@@ -177,12 +177,12 @@ static bool search_behind(struct search *x, size_t count)
 
 // --- Runs from a snapshot ---------------------------------------------------
 
-static bool is_searched; // in the world's process, after the snapshot
+static bool has_snapshot; // in the world's process, after the snapshot
 
 static void search_all(void *search)
 {
     struct search *x = search;
-    search_behind(x, 0);
+    search_from(x, 0);
     x->repeats = false; // no run crashed the process
     _exit(0);
 }
@@ -191,7 +191,7 @@ void search_run_ended(void)
 {
     struct sim_record *r = sim_record();
     r->tested = r->tested == 0 ? r->hash : r->tested;
-    if (is_searched)
+    if (has_snapshot)
         repeat_end_run();
 }
 
@@ -199,9 +199,9 @@ void search_run_ended(void)
 static void repeat(void *search)
 {
     struct search *x = search;
-    if (is_searched)
+    if (has_snapshot)
         return;
-    is_searched = true;
+    has_snapshot = true;
     x->repeats = true;
     repeat_from_here(search_all, x);
     plan_deviate(x->faults, x->count);
@@ -216,7 +216,7 @@ static void search_in_place(struct search *x)
     s.at_offer = repeat;
     s.at_offer_arg = x;
     x->repeated = 0;
-    run_alone(&s, NULL, 0, &t);
+    run_in_new_process(&s, NULL, 0, &t);
     trial_release(&t);
     if (x->repeats) // the current run crashed the process
         note_violation(x);
@@ -237,7 +237,7 @@ static void work(struct search *x, size_t level)
     x->ended = false;
     bool apart = level == 0 || x->seeds.apart || !sim_snapshot_is_possible();
     if (apart)
-        search_behind(x, 0);
+        search_from(x, 0);
     while (!apart && !x->ended && !x->report.violated)
         search_in_place(x);
 }
@@ -290,7 +290,7 @@ static bool work_together(struct search *const *all, unsigned workers,
 static void explain(struct seeds *s, struct search_result *result)
 {
     struct trial t;
-    run_alone(s, result->faults, result->fault_count, &t);
+    run_in_new_process(s, result->faults, result->fault_count, &t);
     const char *message = t.verdict == VERDICT_PASS
                               ? "it has failed, and passes when it runs alone"
                               : t.message;

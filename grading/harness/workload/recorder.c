@@ -174,7 +174,7 @@ static void draw_page(const struct recorder *r,
 }
 
 // Converts stamps to milliseconds, the unit of the test's log and diagram.
-static void name_times(struct recorder *r)
+static void convert_stamps(struct recorder *r)
 {
     struct linear_history *h = &r->h;
     int64_t last = 0;
@@ -216,7 +216,7 @@ static void focus_on(const struct recorder *r,
 static void fail_with(struct recorder *r, const struct linear_report *report)
 {
     struct linear_explanation e;
-    name_times(r);
+    convert_stamps(r);
     linear_explain(&r->h, NULL, report, &e);
     focus_on(r, &e);
     draw_page(r, &e);
