@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/rpc/released.h"
 #include "common/runtime/sanitizer.h"
 
 struct arena_block {
@@ -83,6 +84,13 @@ void arena_init(struct arena *a, size_t limit)
     a->at = a->first;
     a->left = limit;
     a->blocks = NULL;
+}
+
+void arena_overwrite(struct arena *a)
+{
+    released_overwrite(a->first, a->blocks == NULL ? a->used : ARENA_FIRST);
+    for (struct arena_block *b = a->blocks; b != NULL; b = b->next)
+        released_overwrite(b->data, BLOCK_MIN);
 }
 
 void arena_release(struct arena *a)

@@ -32,6 +32,7 @@ struct arena {
 };
 
 void arena_init(struct arena *a, size_t limit);
-void arena_release(struct arena *a); // all memory it gave is gone
+void arena_overwrite(struct arena *a); // as released.h does
+void arena_release(struct arena *a);   // all memory it gave is gone
 
 #endif

@@ -4,10 +4,12 @@
 // silent cut, a reply that a cut ate, a refusal that the fault page hides.
 // Such a call is held: its outcome is fixed and handed over at the deadline.
 #include <assert.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/rpc/node_private.h"
+#include "common/rpc/released.h"
 #include "common/rpc/rpc.h"
 #include "common/rpc/rpc.pb-c.h"
 #include "common/rpc/transport.h"
@@ -15,6 +17,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/log.h"
+#include "common/runtime/stack.h"
 #include "common/runtime/unlocked.h"
 
 enum {
@@ -28,6 +31,7 @@ struct asking {
     char method_name[FAULT_METHOD_MAX]; // "Echo.Say"
     int method_number;                  // in the counter page
     uint64_t id;
+    uint32_t place; // in the caller's code (stack.h)
     int64_t deadline_ms;
     struct buf packed;
     struct slice frame;
@@ -66,9 +70,8 @@ static struct count *count_of(const struct asking *a, const struct peer *peer)
 
 // Notes an event of a call to `peer`; returns the clock's places.
 static size_t note(const struct asking *a, const struct peer *peer,
-                   enum trace_kind kind, enum rpc_reason reason,
-                   struct slice body, const Rpc__ReplyHeader *heard,
-                   uint32_t *after)
+                   enum trace_kind kind, uint32_t reason, struct slice body,
+                   const Rpc__ReplyHeader *heard, uint32_t *after)
 {
     struct trace_head head = {.kind = kind,
                               .source = fault_self(a->node->faults),
@@ -238,6 +241,19 @@ static struct rpc_answer read_reply(const struct asking *a,
     return answer;
 }
 
+static void note_lost_reply(const struct asking *a, const struct peer *peer,
+                            struct slice frame)
+{
+    struct arena arena;
+    arena_init(&arena, wire_arena_limit(WIRE_HEAD_MAX));
+    struct slice body;
+    const Rpc__ReplyHeader *head = (Rpc__ReplyHeader *)wire_open(
+        frame, &rpc__reply_header__descriptor, &arena, &body);
+    if (head != NULL && head->status == RPC__REPLY_HEADER__STATUS__OK)
+        note(a, peer, TRACE_LOST_REPLY, 0, body, NULL, NULL);
+    arena_release(&arena);
+}
+
 // What an exchange that is over means.
 static struct rpc_answer conclude(const struct asking *a,
                                   const struct peer *peer,
@@ -282,7 +298,8 @@ static void finish(const struct asking *a, struct call *c, struct exchange *e,
     } else if (was_sent(e) &&
                fault_is_cut_out(a->node->faults, c->peer->number)) {
         // Nothing comes through a cut, not even the news of the peer's end.
-        note(a, c->peer, TRACE_LOST_REPLY, 0, exchange_reply(e), NULL, NULL);
+        if (exchange_state(e) == EXCHANGE_REPLIED)
+            note_lost_reply(a, c->peer, exchange_reply(e));
         lose(a, c);
         return;
     } else {
@@ -358,8 +375,8 @@ static void start_all(struct gather *g, const char *const *to)
     for (size_t i = 0; i < g->count; i++) {
         g->calls[i] =
             (struct call){.peer = node_peer(a->node, to[i]), .open = true};
-        places = note(a, g->calls[i].peer, TRACE_SEND, 0, wire_body(&a->packed),
-                      NULL, clock);
+        places = note(a, g->calls[i].peer, TRACE_SEND, a->place,
+                      wire_body(&a->packed), NULL, clock);
     }
     seal(a, clock, places);
     for (size_t i = 0; i < g->count; i++) {
@@ -436,14 +453,16 @@ static void refuse_all(struct gather *g, const char *const *to)
     }
 }
 
-static size_t
-gather(struct node *n, const char *const *to, size_t count,
-       const struct rpc_method *method, const ProtobufCMessage *request,
-       int64_t deadline_ms,
-       bool (*each)(void *arg, size_t i, struct rpc_answer *answer), void *arg)
+static size_t gather(struct node *n, const char *const *to, size_t count,
+                     const struct rpc_method *method,
+                     const ProtobufCMessage *request, int64_t deadline_ms,
+                     bool (*each)(void *arg, size_t i,
+                                  struct rpc_answer *answer),
+                     void *arg, const void *caller)
 {
     assert(count >= 1 && count <= RPC_GATHER_MAX);
     struct gather g;
+    g.asking.place = stack_place(caller);
     g.method = method;
     g.count = count;
     g.each = each;
@@ -467,7 +486,8 @@ size_t rpc_gather(struct node *n, const char *const *to, size_t count,
                   void *arg)
 {
     unlocked_check("rpc_gather", NULL, __builtin_return_address(0));
-    return gather(n, to, count, method, request, deadline_ms, each, arg);
+    return gather(n, to, count, method, request, deadline_ms, each, arg,
+                  __builtin_return_address(0));
 }
 
 static bool take_answer(void *arg, size_t i, struct rpc_answer *answer)
@@ -485,14 +505,23 @@ enum rpc_outcome rpc_call(struct node *n, const char *to,
                           struct rpc_answer *answer)
 {
     unlocked_check("rpc_call", NULL, __builtin_return_address(0));
-    gather(n, &to, 1, method, request, deadline_ms, take_answer, answer);
+    gather(n, &to, 1, method, request, deadline_ms, take_answer, answer,
+           __builtin_return_address(0));
     return answer->outcome;
+}
+
+static void release_piece(void *unused, void *piece)
+{
+    (void)unused;
+    released_overwrite(piece, malloc_usable_size(piece));
+    released_free(piece);
 }
 
 void rpc_answer_release(struct rpc_answer *answer)
 {
     if (answer->reply != NULL)
-        protobuf_c_message_free_unpacked(answer->reply, NULL);
+        protobuf_c_message_free_unpacked(
+            answer->reply, &(ProtobufCAllocator){.free = release_piece});
     answer->reply = NULL;
 }
 

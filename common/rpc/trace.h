@@ -34,7 +34,8 @@ enum trace_kind {
     TRACE_LOST_REPLY = 9,
     TRACE_LATE = 10, // the caller gets no reply, the request runs later
     TRACE_LOG = 11,
-    TRACE_CRASH = 12,
+    TRACE_CRASH = 12, // injected, or with reason CRASH_NONE by a signal
+    TRACE_STACK = 13, // a struct stack_note, after a failure
 };
 
 // What an event is about. `source` and `target` are node numbers of the call
@@ -44,7 +45,8 @@ struct trace_head {
     int32_t source;
     int32_t target;
     int32_t method;  // number in the node's counter page; -1: none
-    uint32_t reason; // enum rpc_reason or enum crash_kind, by kind
+    uint32_t reason; // enum rpc_reason or enum crash_kind, by kind; of a
+                     // request or reply that leaves, its stack_place
     uint32_t length; // true length of the message body or line
     uint64_t id;     // the call's; the same at both ends
 };

@@ -5,19 +5,24 @@
 #include "common/runtime/postmortem.h"
 
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include "common/runtime/sanitizer.h"
+#include "common/runtime/stack.h"
 
 enum {
     // Sizes of the handler's own stack: the thread's stack may be exhausted.
     MAIN_HANDLER_STACK = 256 << 10, // a simulation prints a backtrace on it
     HANDLER_STACK = 32 << 10,
     BEYOND = 2 * POSTMORTEM_GUARD, // an overflow faults this close to the stack
+    REGISTER_BYTES = 256, // hold the general registers of x86-64 and arm64
+    HANDLER_S = 10, // the crash may have left a lock that the handler needs
 };
 
 _Thread_local struct postmortem_stack postmortem_stack;
@@ -25,6 +30,7 @@ _Thread_local struct postmortem_stack postmortem_stack;
 static void (*also)(int signal);
 static char *noted;
 static pid_t noting; // forked children must not write to `noted`
+static char last_cause[POSTMORTEM_CAUSE_MAX];
 
 void postmortem_write_lines(void)
 {
@@ -45,10 +51,21 @@ void postmortem_note_to(char shared[POSTMORTEM_CAUSE_MAX])
     noting = getpid();
 }
 
-void postmortem_explain(const char *cause)
+void postmortem_note(const char *cause)
 {
+    snprintf(last_cause, sizeof last_cause, "%s", cause);
     if (noting == getpid())
         snprintf(noted, POSTMORTEM_CAUSE_MAX, "%s", cause);
+}
+
+void postmortem_note_stack(int signal)
+{
+    stack_note_crash(signal, last_cause);
+}
+
+void postmortem_explain(const char *cause)
+{
+    postmortem_note(cause);
     char line[POSTMORTEM_CAUSE_MAX + 1];
     int size =
         snprintf(line, sizeof line, "%.*s\n", POSTMORTEM_CAUSE_MAX - 1, cause);
@@ -81,15 +98,33 @@ static void explain_overflow(const void *address)
     postmortem_explain(cause);
 }
 
+// The pointer that was followed is still in a register.
+static void explain_freed(const ucontext_t *context)
+{
+    if (memmem(&context->uc_mcontext, REGISTER_BYTES, POSTMORTEM_FREED,
+               sizeof POSTMORTEM_FREED) != NULL)
+        postmortem_explain(POSTMORTEM_FREED_CAUSE);
+}
+
 static void handle(int number, siginfo_t *info, void *context)
 {
-    (void)context;
+    // Threads often crash together. The first one ends the process.
+    static atomic_flag is_taken = ATOMIC_FLAG_INIT;
+    static _Thread_local bool is_ours;
+    if (!is_ours && atomic_flag_test_and_set(&is_taken))
+        sleep(HANDLER_S);
+    is_ours = true;
+    alarm(HANDLER_S);
     fflush_unlocked(stdout);
     if (number == SIGSEGV && info->si_code > 0) // not sent by a process
         explain_overflow(info->si_addr);
+    if (number == SIGSEGV || number == SIGBUS)
+        explain_freed(context);
+    postmortem_note_stack(number);
     if (also != NULL)
         also(number);
-    raise(number); // the handler has been reset
+    signal(number, SIG_DFL);
+    raise(number);
 }
 
 void postmortem_watch(void)
@@ -109,7 +144,7 @@ void postmortem_watch(void)
     static const int numbers[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
     struct sigaction ours = {
         .sa_sigaction = handle,
-        .sa_flags = (int)SA_RESETHAND | SA_ONSTACK | SA_SIGINFO,
+        .sa_flags = SA_ONSTACK | SA_SIGINFO,
     };
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
         struct sigaction old;

@@ -1,5 +1,5 @@
 // postmortem.h - crash handling: flushes the output that printf has buffered,
-// and identifies stack overflows.
+// records the stack, and names the cause if it can.
 //
 // For the libraries and the harness. Builds with a sanitizer install no signal
 // handler, because the sanitizer prints its own reports.
@@ -13,6 +13,13 @@ enum {
     POSTMORTEM_GUARD = 128 << 10, // guard area; large frames probe every 64 KB
     POSTMORTEM_CAUSE_MAX = 256,   // bytes, with the final NUL
 };
+
+// What a released request or reply is overwritten with. With its NUL it fills
+// a pointer, which is then invalid.
+#define POSTMORTEM_FREED "[freed]"
+#define POSTMORTEM_FREED_CAUSE                                                 \
+    "a request or reply was used after it had been released; copy what you "   \
+    "keep of a message. make asan shows where it was released"
 
 struct postmortem_stack {
     const char *top; // it grows down from here; NULL: unknown
@@ -40,5 +47,9 @@ void postmortem_note_to(char shared[POSTMORTEM_CAUSE_MAX]);
 
 // Prints why the process is about to end, and copies that to `shared`, if set.
 void postmortem_explain(const char *cause);
+// Only notes it, for a caller that has printed more.
+void postmortem_note(const char *cause);
+// Notes the crash of the calling thread (stack.h), with that cause.
+void postmortem_note_stack(int signal);
 
 #endif

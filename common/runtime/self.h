@@ -14,7 +14,10 @@
 
 enum {
     SELF_NAME_MAX = 32, // bytes, with the final NUL
+    SELF_RELEASED = 64,
 };
+
+struct stack_note;
 
 // Where a node can be made to crash. Written in full in fault pages, traces
 // and messages: do not renumber.
@@ -53,6 +56,10 @@ struct self {
     bool (*is_crash_next)(void *arg, enum crash_kind kind, const char *what);
     enum disk_state (*disk_state)(void *arg);
     void *arg;
+    void (*on_stack)(void *arg, const struct stack_note *note); // stack.h
+    // Memory that is still to be freed (common/rpc/released.h).
+    void *_Atomic released[SELF_RELEASED];
+    atomic_uint released_count;
 };
 
 // This node's. Never NULL, valid until the node ends.

@@ -18,7 +18,9 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/posix/mutex_private.h"
+#include "common/runtime/postmortem.h"
 #include "common/runtime/unlocked.h"
 
 enum {
@@ -29,6 +31,15 @@ enum {
 static _Thread_local struct mutex_impl *held;
 
 static atomic_int blocked;
+
+static _Thread_local const struct mutex_impl *wanted;
+static _Thread_local int64_t wanted_since_ms;
+
+const struct mutex_impl *mutex_impl_wanted(int64_t *since_ms)
+{
+    *since_ms = wanted != NULL ? wanted_since_ms : 0;
+    return wanted;
+}
 
 int mutex_impl_blocked(void)
 {
@@ -95,6 +106,7 @@ static _Noreturn void fail(const struct mutex_impl *m, const char *mistake,
                            const void *place)
 {
     mutex_impl_tell(m, mistake, place);
+    postmortem_note(xasprintf("a mutex was %s", mistake));
     abort();
 }
 
@@ -176,8 +188,12 @@ static int wait_for(struct mutex_impl *m, const void *place)
 void mutex_impl_lock(struct mutex_impl *m, const void *place)
 {
     int failed = pthread_mutex_trylock(&m->lock);
-    if (failed == EBUSY)
+    if (failed == EBUSY) {
+        wanted_since_ms = clock_now_ms();
+        wanted = m;
         failed = wait_for(m, place);
+        wanted = NULL;
+    }
     assert(failed == 0);
     taken(m, place);
 }

@@ -16,6 +16,9 @@ struct sim_code {
     const char *end;
 };
 
+// build/debug/bin/lab2 -> build/debug/sim/lab2.so; owned. NULL: no such file.
+char *sim_code_path(const char *program);
+
 // For a node that runs `program`, build/debug/bin/lab2. Messages of the loader
 // go to stderr.
 struct sim_code sim_code_load(const char *program);

@@ -22,7 +22,6 @@
 enum {
     SPIN_S = 1, // of processor time, times LAB_TIME_SCALE; seen twice
     FRAMES_MAX = 64,
-    TELL_S = 10, // of real time: what has crashed may be malloc itself
 };
 
 static bool is_of_the_system(const void *where)
@@ -33,9 +32,12 @@ static bool is_of_the_system(const void *where)
             strncmp(in.dli_fname, "/usr/lib", 8) == 0);
 }
 
-// Called by handlers of signals. The innermost `skipped` frames are theirs.
+// Called by handlers of signals. The innermost `skipped` frames are theirs. The
+// report of the failure has the stack of a node that records it.
 static __attribute__((noinline)) void print_backtrace(int skipped)
 {
+    if (self_get()->on_stack != NULL)
+        return;
     void *frames[FRAMES_MAX];
     char *places[FRAMES_MAX];
     int count = backtrace(frames, FRAMES_MAX);
@@ -73,6 +75,7 @@ static void look(int number)
     postmortem_explain("cannot be simulated: an endless loop, or a busy wait; "
                        "other threads go on only if the loop "
                        "calls thread_yield() or waits");
+    postmortem_note_stack(SIGABRT);
     fatal_end();
 }
 
@@ -90,7 +93,6 @@ static void watch_spinning(void)
 
 static void tell(int number)
 {
-    alarm(TELL_S);
     sim_heap_use(HEAP_TEST); // a node may have spoiled its own
     fprintf(stderr, "%s ends by signal %d (%s), at %" PRId64 " ms\n",
             sim_thread_text(sim_thread()), number, strsignal(number),

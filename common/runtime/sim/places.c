@@ -11,6 +11,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/sim/code.h"
+#include "common/runtime/symbols.h"
 
 enum {
     PATH_BYTES = 4096,
@@ -64,33 +65,6 @@ const char *place_offset(const void *where)
     return text;
 }
 
-// "lab2-pbservice/viewd.c:71" of the whole path: the name alone may be that
-// of a file in common/, too.
-static const char *with_folder(const char *path)
-{
-    const char *at = path + strlen(path);
-    for (int slashes = 0; at > path; at--)
-        if (at[-1] == '/' && ++slashes == 2)
-            break;
-    return at;
-}
-
-// addr2line -f prints two lines for each address: function, and file:line.
-static char *read_place(FILE *in)
-{
-    char function[256];
-    char line[PATH_BYTES + 64];
-    if (fgets(function, sizeof function, in) == NULL ||
-        fgets(line, sizeof line, in) == NULL || strchr("?:", line[0]) != NULL)
-        return NULL;
-    function[strcspn(function, "\n")] = '\0';
-    char *number = strrchr(line, ':'); // a remark may follow it
-    if (number == NULL)
-        return NULL;
-    number[strcspn(number, " \n")] = '\0';
-    return xasprintf("%s (%s)", with_folder(line), function);
-}
-
 static bool is_in(const struct place *p, const char *file)
 {
     return p->file != NULL && strcmp(p->file, file) == 0;
@@ -100,24 +74,16 @@ static bool is_in(const struct place *p, const char *file)
 static void find_in(const char *file, const struct place *places, size_t count,
                     char **texts)
 {
-    char command[2 * PATH_BYTES + 64 + 20 * PLACES_MAX] =
-        "addr2line 2>/dev/null -f -e ";
-    int used = (int)strlen(command);
-    for (size_t i = 0; i < PATH_BYTES && file[i] != '\0'; i++) {
-        if ((unsigned char)file[i] < 0x80)
-            command[used++] = '\\'; // for the shell
-        command[used++] = file[i];
-    }
+    uint32_t offsets[PLACES_MAX];
+    struct symbol *found = xcalloc(count, sizeof *found);
     for (size_t i = 0; i < count; i++)
-        if (is_in(&places[i], file))
-            used += snprintf(command + used, sizeof command - (size_t)used,
-                             " 0x%zx", places[i].offset);
-    FILE *in = popen(command, "re");
+        offsets[i] = (uint32_t)places[i].offset + 1;
+    symbols_find(file, offsets, count, found);
     for (size_t i = 0; i < count; i++)
-        if (is_in(&places[i], file) && in != NULL)
-            texts[i] = read_place(in);
-    if (in != NULL)
-        pclose(in);
+        if (is_in(&places[i], file) && found[i].file[0] != '\0')
+            texts[i] = xasprintf("%s:%d (%s)", found[i].file, found[i].line,
+                                 found[i].function);
+    free(found);
 }
 
 void places_find(const void *const *where, size_t count, char **texts)

@@ -22,6 +22,7 @@
 #include "common/runtime/sim/coroutine.h"
 #include "common/runtime/sim/plan.h"
 #include "common/runtime/sim/timer.h"
+#include "common/runtime/stack.h"
 
 // What the program gives for nodes to run.
 int node_main(int argc, char **argv) __attribute__((weak));
@@ -79,9 +80,10 @@ struct thread {
     const void *channel; // waits: for any address that its waker knows
     struct thread *wait_next;
     struct sim_timer deadline;
-    const char *what;      // in words
-    const void *where;     // a return address: of its last call of the runtime
-    const void *lab_where; // while it waits: in the node's own code, or NULL
+    const char *what;  // in words
+    const void *where; // a return address: of its last call of the runtime
+    const void *const *frame; // while it waits: that of sim_wait
+    struct stack_task task;
     int64_t since_ns;
     bool woken;              // false: the deadline came
     struct mutex_impl *held; // the mutex that it locked last, of those it holds
@@ -129,6 +131,14 @@ void sim_node_end(struct process *node, struct process_end end);
 _Noreturn void sim_leave(void);
 void sim_on_node_end(void (*hook)(struct process *node)); // the transport's
 bool sim_is_lab(const void *where); // is it in the node program's own code?
+
+// Writes the offsets (stack.h) of up to `max` callers of `frame`, which is in
+// the stack of `t`. Returns how many.
+size_t sim_stack_walk(const struct thread *t, const void *const *frame,
+                      uint32_t *offsets, size_t max);
+// If `t` waits for a mutex: its holder, and in *place where that locked it.
+const struct thread *sim_lock_holder(const struct thread *t,
+                                     const void **place);
 
 // The node goes by this name from now on.
 void sim_node_named(struct process *node);

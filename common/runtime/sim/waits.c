@@ -203,8 +203,8 @@ static void follow(struct picture *p, const struct thread *t)
             follow(p, o);
 }
 
-// The test's own calls, and what they wait for; if there are none, the threads
-// that wait for another one. `all`: all that do not go on.
+// The test's own calls, and what they wait for; if there are none, handlers and
+// the threads that wait for another one. `all`: all that do not go on.
 static void choose(struct picture *p, bool all)
 {
     for (const struct thread *t = sim_threads(); t != NULL && !all; t = t->next)
@@ -214,7 +214,8 @@ static void choose(struct picture *p, bool all)
         return;
     for (const struct thread *t = sim_threads(); t != NULL; t = t->next)
         if (!is_idle(t) && !is_asking(t) && p->count < THREADS_MAX &&
-            (all || (!waits_for(t, "a condition") && !t->node->paused)))
+            (all || (!t->node->paused &&
+                     (t->task.method != NULL || !waits_for(t, "a condition")))))
             p->shown[p->count++] = t;
 }
 
@@ -265,9 +266,13 @@ static void print_picture(FILE *out, struct picture *p)
 {
     const void *where[THREADS_MAX];
     char *places[THREADS_MAX];
-    for (size_t i = 0; i < p->count; i++)
-        where[i] = p->shown[i]->lab_where != NULL ? p->shown[i]->lab_where
-                                                  : p->shown[i]->where;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct thread *t = p->shown[i];
+        uint32_t offset = 0;
+        if (t->state == THREAD_WAITING && t->node->code.begin != NULL)
+            sim_stack_walk(t, t->frame, &offset, 1);
+        where[i] = offset != 0 ? t->node->code.begin + offset : t->where;
+    }
     places_find(where, p->count, places);
     for (size_t i = 0; i < p->count; i++) {
         const struct thread *t = p->shown[i];

@@ -1,0 +1,67 @@
+// stack.h - where a thread is, recorded for the report of a failure.
+//
+// For the libraries and the harness. A note holds only offsets in the node's
+// program; symbols.h turns them into files and lines after the failure.
+#ifndef COMMON_RUNTIME_STACK_H
+#define COMMON_RUNTIME_STACK_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct process;
+
+enum {
+    STACK_FRAMES = 32,
+};
+
+// Stored in traces: do not change the layout.
+struct stack_note {
+    int64_t deadline_ms; // of the call that the thread handles
+    int64_t since_ms;    // when it began to wait; 0: unknown
+    int32_t signal;      // that ends the node; 0: the thread has not crashed
+    int32_t thread;      // its number
+    int32_t holder;      // of the mutex that it waits for; 0: there is none
+    uint32_t locked_at;  // where the holder locked that mutex
+    uint32_t frames[STACK_FRAMES]; // innermost first; 0: the end
+    char name[16];
+    char waits_for[16]; // "a condition"; "": unknown
+    char handles[64];   // "Echo.Say"; "": it is not in a handler
+    char cause[256];    // of the crash; "": only the signal is known
+};
+
+// The call that a thread handles.
+struct stack_task {
+    const char *method; // borrowed; NULL: none
+    int64_t deadline_ms;
+};
+
+struct stack_task *stack_task(void); // of the calling thread
+
+// The offset of a return address, which is in the caller's stack. In a
+// simulation, that of the innermost frame in the node's program. 0: unknown.
+uint32_t stack_place(const void *address);
+
+// The file that offsets refer to in a node that runs `program`; owned.
+char *stack_file(const char *program);
+
+// Passes a note of the calling thread, which has crashed, to its node's
+// on_stack (self.h). For signal handlers.
+void stack_note_crash(int signal, const char *cause);
+
+// From now on this node answers stack_ask.
+void stack_listen(void);
+
+// Makes each thread of the node pass a note to on_stack. Returns how many notes
+// may still be on their way.
+size_t stack_ask(struct process *node);
+
+// For the two back ends: fills in the frames of the calling thread.
+// `offset_of` gives 0 for an address that is to be left out.
+void stack_unwind(struct stack_note *note,
+                  uint32_t (*offset_of)(const void *address));
+// The offset of an address in this process's own program; 0: it is outside.
+uint32_t stack_program_offset(const void *address);
+// Copies a task into a note.
+void stack_note_task(struct stack_note *note, const struct stack_task *task);
+
+#endif

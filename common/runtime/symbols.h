@@ -1,0 +1,20 @@
+// symbols.h - turns offsets in a program into files, lines and functions.
+//
+// It runs addr2line, which is slow: call it only after a failure.
+#ifndef COMMON_RUNTIME_SYMBOLS_H
+#define COMMON_RUNTIME_SYMBOLS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct symbol {
+    char file[128]; // from the root of the tree, if it is in it; "": unknown
+    char function[64];
+    int line;
+};
+
+// Each offset is that of a return address.
+void symbols_find(const char *program, const uint32_t *offsets, size_t count,
+                  struct symbol *out);
+
+#endif
