@@ -11,7 +11,12 @@ enum {
 
 static const struct cluster_role roles[] = {
     {.name = "paxos-peer", .allows = REPLICA, .serves = true, .majority = true},
-    {.name = "kvd", .allows = REPLICA, .serves = true, .majority = true},
+    {.name = "kvd",
+     .allows = REPLICA,
+     .serves = true,
+     .majority = true,
+     .bytes = LOG_BYTES("kv.Operation"),
+     .open_bytes = OPEN_LOG_BYTES("kvopen")},
     {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
     {.name = NULL},
 };

@@ -11,7 +11,8 @@ static const struct cluster_role roles[] = {
     {.name = "kvd",
      .allows = ALLOW_KILL | ALLOW_PAUSE | ALLOW_LOSS | ALLOW_CUT |
                ALLOW_SOCKET | ALLOW_RESTART | ALLOW_DISK,
-     .serves = true},
+     .serves = true,
+     .bytes = LOG_BYTES("kv.Operation")},
     {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
     {.name = NULL},
 };

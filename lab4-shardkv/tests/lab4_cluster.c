@@ -10,8 +10,18 @@ enum {
 };
 
 static const struct cluster_role roles[] = {
-    {.name = "masterd", .allows = REPLICA, .serves = true, .majority = true},
-    {.name = "shardkvd", .allows = REPLICA, .serves = true, .majority = true},
+    {.name = "masterd",
+     .allows = REPLICA,
+     .serves = true,
+     .majority = true,
+     .bytes = LOG_BYTES("shard.MasterOperation"),
+     .open_bytes = LOG_BYTES("shard.MasterOperation")},
+    {.name = "shardkvd",
+     .allows = REPLICA,
+     .serves = true,
+     .majority = true,
+     .bytes = LOG_BYTES("shard.GroupOperation kv.operations=txn.Entry"),
+     .open_bytes = OPEN_LOG_BYTES("shardopen")},
     {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
     {.name = NULL},
 };

@@ -26,8 +26,14 @@ enum {
 };
 
 static const struct cluster_role roles[] = {
-    {.name = "masterd", .allows = REPLICA, .serves = true},
-    {.name = "shardkvd", .allows = REPLICA, .serves = true},
+    {.name = "masterd",
+     .allows = REPLICA,
+     .serves = true,
+     .bytes = LOG_BYTES("shard.MasterOperation")},
+    {.name = "shardkvd",
+     .allows = REPLICA,
+     .serves = true,
+     .bytes = LOG_BYTES("shard.GroupOperation kv.operations=txn.Entry")},
     {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
     {.name = NULL},
 };

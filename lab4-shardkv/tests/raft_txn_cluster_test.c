@@ -23,10 +23,14 @@ enum {
 
 // Clients may pause as well.
 static const struct cluster_role roles[] = {
-    {.name = "masterd", .allows = ALLOW_LOSS | ALLOW_CUT, .serves = true},
+    {.name = "masterd",
+     .allows = ALLOW_LOSS | ALLOW_CUT,
+     .serves = true,
+     .bytes = LOG_BYTES("shard.MasterOperation")},
     {.name = "shardkvd",
      .allows = ALLOW_LOSS | ALLOW_CUT | ALLOW_PAUSE,
-     .serves = true},
+     .serves = true,
+     .bytes = LOG_BYTES("shard.GroupOperation kv.operations=txn.Entry")},
     {.name = "clerks", .allows = ALLOW_CUT | ALLOW_PAUSE, .clerks = true},
     {.name = NULL},
 };

@@ -19,7 +19,8 @@ static const struct cluster_role roles[] = {
     {.name = "kvd",
      .allows = ALLOW_KILL | ALLOW_RESTART | ALLOW_PAUSE | ALLOW_LOSS |
                ALLOW_CUT | ALLOW_CLOCK,
-     .serves = true},
+     .serves = true,
+     .bytes = "causal.context=gossip.Token causal.session=gossip.Token"},
     {.name = "clerks", .allows = ALLOW_CUT, .clerks = true},
     {.name = NULL},
 };

@@ -13,6 +13,7 @@
 #include "grading/harness/check/focus.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/check/source.h"
 
 enum {
     INDENT = 4,
@@ -107,12 +108,53 @@ void block_print_replay(FILE *out, const char *folder)
     fputs("/run.trace", out);
 }
 
-static void put_reason(FILE *out, const struct trial *t)
+// A file that the program `trace` has written, as a paragraph.
+static void put_file(FILE *out, const char *folder, const char *name)
 {
-    put_message(out, t->message);
+    char *path = xasprintf("%s/%s", folder, name);
+    FILE *file = fopen(path, "re");
+    free(path);
+    if (file == NULL)
+        return;
+    fputc('\n', out);
+    char *line = NULL;
+    size_t room = 0;
+    while (getline(&line, &room, file) > 0)
+        fprintf(out, "%*s%s", INDENT, "", line);
+    free(line);
+    fclose(file);
+}
+
+// Is there FOLDER/KIND/NAME?
+static bool has(const char *folder, const char *kind, const char *name)
+{
+    char *path = xasprintf("%s/%s/%s", folder, kind, name);
+    bool there = access(path, F_OK) == 0;
+    free(path);
+    return there;
+}
+
+// The lab's own lines come right after the first sentence.
+static void put_reason(FILE *out, const struct block *b)
+{
+    const struct trial *t = b->trial;
+    bool leads = t->stack.signal != 0 || has(b->folder, ".", "lead");
+    size_t size = leads ? strcspn(t->message, "\n") : strlen(t->message);
+    char *first = xasprintf("%.*s", (int)size, t->message);
+    put_message(out, first);
+    free(first);
     if (t->where != NULL)
         fprintf(out, "%*sat %s%s\n", INDENT, "", t->behind ? "or after " : "",
                 t->where);
+    if (t->stack.signal != 0) {
+        struct source_stack stack;
+        source_find(&stack, b->program, &t->stack);
+        fputc('\n', out);
+        source_print(out, INDENT, &stack, b->kept);
+    }
+    put_file(out, b->folder, "lead");
+    if (t->message[size] != '\0' && t->message[size + 1] != '\0')
+        put_message(out, t->message + size);
 }
 
 // Prints where the section is, and keeps its text for the page.
@@ -133,12 +175,18 @@ static void put_rule(FILE *out, const struct block *b, const char *section)
     free(rule);
 }
 
-static void put_claim(FILE *out, const struct block *b)
+static const char *claim_of(const struct block *b, const char **section)
 {
     const struct trial_rule *own = &b->trial->rule;
     bool has_own = own->sentence[0] != '\0';
-    const char *claim = has_own ? own->sentence : b->test->claim;
-    const char *section = has_own ? own->section : b->test->section;
+    *section = has_own ? own->section : b->test->section;
+    return has_own ? own->sentence : b->test->claim;
+}
+
+static void put_claim(FILE *out, const struct block *b)
+{
+    const char *section = NULL;
+    const char *claim = claim_of(b, &section);
     if (claim == NULL)
         return;
     char *text = section != NULL
@@ -173,23 +221,6 @@ static char *last_lines(const char *path, char text[STORY_BYTES])
             break;
     }
     return start;
-}
-
-// What the test waited for, as the program `trace` has found it.
-static void put_waits(FILE *out, const char *folder)
-{
-    char *path = xasprintf("%s/waits", folder);
-    FILE *file = fopen(path, "re");
-    free(path);
-    if (file == NULL)
-        return;
-    fputc('\n', out);
-    char *line = NULL;
-    size_t room = 0;
-    while (getline(&line, &room, file) > 0)
-        fprintf(out, "%*s%s", INDENT, "", line);
-    free(line);
-    fclose(file);
 }
 
 static void put_story(FILE *out, const char *folder)
@@ -257,15 +288,6 @@ static void put_locks(FILE *out, const char *folder)
     }
     free(logs);
     free(path);
-}
-
-// Is there FOLDER/KIND/NAME?
-static bool has(const char *folder, const char *kind, const char *name)
-{
-    char *path = xasprintf("%s/%s/%s", folder, kind, name);
-    bool there = access(path, F_OK) == 0;
-    free(path);
-    return there;
 }
 
 static void put_logs(FILE *out, const struct block *b)
@@ -384,11 +406,12 @@ void block_print_again(FILE *out, const struct block *b)
 void block_print(FILE *out, const struct block *b)
 {
     fputc('\n', out);
-    put_reason(out, b->trial);
-    put_waits(out, b->folder);
+    put_reason(out, b);
+    put_file(out, b->folder, "waits");
     put_claim(out, b);
     put_story(out, b->folder);
-    put_locks(out, b->folder);
+    if (!has(b->folder, ".", "lead"))
+        put_locks(out, b->folder);
     fputc('\n', out);
     if (b->kept)
         put_logs(out, b);
@@ -409,4 +432,33 @@ void block_print(FILE *out, const struct block *b)
     else
         put_gdb(out, b);
     fputc('\n', out);
+}
+
+static FILE *create_in(const char *folder, const char *name)
+{
+    char *path = xasprintf("%s/%s", folder, name);
+    FILE *file = fopen(path, "we");
+    free(path);
+    return file;
+}
+
+void block_save(const struct block *b)
+{
+    const char *section = NULL;
+    const char *claim = claim_of(b, &section);
+    bool passes = b->trial->verdict == VERDICT_PASS;
+    FILE *file = create_in(b->folder, "verdict");
+    if (file != NULL) {
+        fprintf(file, "%s: %s%c%s%c%s%c", b->suite, b->test->name, 0,
+                passes ? "This run passes." : b->trial->message, 0,
+                claim != NULL ? claim : "", 0);
+        fclose(file);
+    }
+    file = create_in(b->folder, "failure");
+    if (file == NULL)
+        return;
+    fprintf(file, "%s: %s\n", b->suite, b->test->name);
+    if (!passes)
+        block_print(file, b);
+    fclose(file);
 }

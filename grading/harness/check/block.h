@@ -27,6 +27,11 @@ struct block {
 // the commands to type next. UNIT_COMMAND says how tests are run here.
 void block_print(FILE *out, const struct block *b);
 
+// Writes the block to the folder's file `failure`, after the test's title. For
+// the page, `verdict` there has its parts, each ended by a NUL: the title, the
+// message and the claim.
+void block_save(const struct block *b);
+
 // Only the command that repeats the run: of `b`, the trial and the folder are
 // not needed.
 void block_print_again(FILE *out, const struct block *b);

@@ -5,13 +5,22 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/self.h"
 
 static struct crash *crash; // NULL: this process runs no test
+
+static void note_stack(void *unused, const struct stack_note *note)
+{
+    (void)unused;
+    if (crash->process == getpid())
+        crash->stack = *note;
+}
 
 void crash_watch(struct crash *shared)
 {
     shared->process = getpid();
     crash = shared;
+    self_get()->on_stack = note_stack;
     postmortem_watch();
     postmortem_note_to(shared->cause);
 }
@@ -29,6 +38,7 @@ void crash_assertion(const char *condition, const char *file, unsigned line,
         return;
     snprintf(crash->assertion, sizeof crash->assertion,
              "assertion '%s' failed in %s", condition, function);
+    postmortem_note(crash->assertion);
     snprintf(crash->where, sizeof crash->where, "%s:%u", file, line);
 }
 

@@ -9,6 +9,7 @@
 #include <stdarg.h>
 
 #include "common/runtime/postmortem.h"
+#include "common/runtime/stack.h"
 
 struct crash {
     int process;         // the test's pid; other processes are ignored
@@ -16,6 +17,7 @@ struct crash {
     char where[128];     // file:line of the assertion
     char step[256];      // "": the test has not named a step
     char cause[POSTMORTEM_CAUSE_MAX]; // "": only the signal is known
+    struct stack_note stack;
 };
 
 // Called in the test's process. From now on, records details in `shared`.

@@ -29,6 +29,7 @@ enum focus_kind {
     FOCUS_END,    // events after `until_ns` do not matter
     FOCUS_SHOWN,  // the user asked to see the whole run
     FOCUS_PASSED,
+    FOCUS_LABEL, // what the failure's text calls the operation before it
     FOCUS_KINDS,
 };
 

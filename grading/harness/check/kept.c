@@ -125,8 +125,7 @@ static void copy_all(const char *from, const char *to)
     fts_close(walk);
 }
 
-// Repetitions of a test may fail at the same time: the first one keeps its
-// files and reports, then the next takes its place.
+// Repetitions of a test may fail at the same time: they take turns.
 static int lock = -1;
 
 void kept_release(void)
@@ -139,7 +138,8 @@ void kept_release(void)
 static void take_turn(const char *suite)
 {
     const struct timespec pause = {.tv_nsec = TURN_LOOK_NS};
-    kept_release();
+    if (lock >= 0)
+        return;
     lock = open(suite, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     for (int i = 0; i < TURN_LOOKS && lock >= 0; i++) {
         if (flock(lock, LOCK_EX | LOCK_NB) == 0)
@@ -168,14 +168,42 @@ bool kept_has_trace(const char *base, const char *suite, const char *name)
     return has;
 }
 
-char *kept_copy(const char *base, const char *suite, const char *name,
-                const char *folder)
+static bool read_title(const char *path, char title[KEPT_TITLE_MAX]);
+
+static char *await_place(const char *base, const char *suite, const char *name)
 {
     char *place = place_of(base, suite, "");
     make_folders(place);
     take_turn(place);
     free(place);
-    place = place_of(base, suite, name);
+    return place_of(base, suite, name);
+}
+
+bool kept_claim(const char *base, const char *suite, const char *name,
+                const char *run, const char *folder)
+{
+    if (run == NULL)
+        return true;
+    char *place = await_place(base, suite, name);
+    char *theirs = xasprintf("%s/.run", place);
+    char *ours = xasprintf("%s/.run", folder);
+    char text[KEPT_TITLE_MAX];
+    bool taken = read_title(theirs, text) && strcmp(text, run) == 0;
+    FILE *file = taken ? NULL : fopen(ours, "we");
+    if (file != NULL) {
+        fputs(run, file);
+        fclose(file);
+    }
+    free(ours);
+    free(theirs);
+    free(place);
+    return !taken;
+}
+
+char *kept_copy(const char *base, const char *suite, const char *name,
+                const char *folder)
+{
+    char *place = await_place(base, suite, name);
     folder_remove(place);
     if (!make_folders(place)) {
         free(place);
@@ -185,7 +213,8 @@ char *kept_copy(const char *base, const char *suite, const char *name,
     return place;
 }
 
-void kept_draw(const char *program, const char *folder, const char *passes)
+void kept_draw(const char *program, const char *folder, const char *passes,
+               bool quotes)
 {
     const char *end = strstr(program, "/tests/");
     if (end == NULL)
@@ -199,6 +228,7 @@ void kept_draw(const char *program, const char *folder, const char *passes)
                           page,
                           "--waits",
                           waits,
+                          quotes ? "--source" : "--no-source",
                           passes != NULL ? "--beside" : NULL,
                           (char *)passes,
                           NULL};

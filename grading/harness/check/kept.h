@@ -2,7 +2,7 @@
 //
 // Its folder with the regular files in it - logs, disks, counters, traces -
 // and `failure`, the block that was printed, whose first line is the test's
-// "suite: name". The next failure of the same test takes its place.
+// "suite: name". A failure of the same test in a later run takes its place.
 #ifndef COMMON_CHECK_KEPT_H
 #define COMMON_CHECK_KEPT_H
 
@@ -18,6 +18,11 @@ char *kept_copy(const char *base, const char *suite, const char *name,
                 const char *folder);
 void kept_release(void);
 
+// Call it before kept_copy. False: another repetition with the same `run` has
+// been kept, and stays. `run` may be NULL.
+bool kept_claim(const char *base, const char *suite, const char *name,
+                const char *run, const char *folder);
+
 // Has a search or a hunt saved a run of this test, with its run.trace?
 bool kept_has_trace(const char *base, const char *suite, const char *name);
 
@@ -29,8 +34,10 @@ char *kept_find(const char *base, const char *text,
 // Draws page.html in a folder that has been kept, with what happened to the
 // nodes, if the program `trace` was built beside the test program `program`.
 // The file `failure` must be there: the page shows it. `passes` is the folder
-// of a run that passes, to be shown beside; NULL: there is none.
-void kept_draw(const char *program, const char *folder, const char *passes);
+// of a run that passes, to be shown beside; NULL: there is none. `quotes`: as
+// in source.h.
+void kept_draw(const char *program, const char *folder, const char *passes,
+               bool quotes);
 
 // Writes page.html of the folder to `fd`, if there is one.
 void kept_send_page(const char *folder, int fd);

@@ -156,3 +156,10 @@ void listing_release(struct listing *l)
     free(l->marks);
     free(l->about);
 }
+
+bool row_has_folder(const char *row)
+{
+    static const char key[] = "\"folder\": \"";
+    const char *at = strstr(row, key); // quotes in texts are escaped
+    return at != NULL && at[strlen(key)] != '"';
+}

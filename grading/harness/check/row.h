@@ -46,6 +46,7 @@ struct row_end {
 
 // The whole, and a newline. Owned.
 char *row_make(const char *about, const struct row_end *end);
+bool row_has_folder(const char *row); // were the test's files kept?
 
 // A test as its program lists it for run-tests: `index` and `marks`, and then
 // the first half of its row.

@@ -273,6 +273,7 @@ static void keep_check(struct trial *t)
 {
     memcpy(t->rule.section, page->rule.section, sizeof t->rule.section - 1);
     memcpy(t->rule.sentence, page->rule.sentence, sizeof t->rule.sentence - 1);
+    t->stack = page->crash.stack;
     if (t->verdict == VERDICT_TIMEOUT)
         focus_add(&page->focus, FOCUS_WAITED, slice_text(""));
     if (setting("TMPDIR") != NULL)

@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 
+#include "common/runtime/stack.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/row.h"
 
@@ -24,7 +25,8 @@ struct trial {
     char *where;   // owned; "file:line", or NULL if that says nothing
     bool behind;   // somewhere behind that line
     char *to_do;   // owned; "II job_request" is not implemented; NULL: all is
-    struct trial_rule rule; // of the check that failed: rule.h
+    struct trial_rule rule;  // of the check that failed: rule.h
+    struct stack_note stack; // of a crash outside of the nodes of a cluster
 };
 
 struct trial_options {

@@ -136,26 +136,14 @@ static void print_line(const struct graded_test *test, const struct trial *t)
     free(head);
 }
 
-static void write_failure(const struct run *run, const struct block *block)
-{
-    char *path = xasprintf("%s/failure", block->folder);
-    FILE *file = fopen(path, "we");
-    if (file != NULL) {
-        fprintf(file, "%s: %s\n", run->suite, block->test->name);
-        block_print(file, block);
-        fclose(file);
-    }
-    free(path);
-}
-
 // The block goes to people and, with its title, to what is kept. The page shows
 // the block, and the block then names the page.
 static void tell_failure(const struct run *run, const struct block *block)
 {
     if (block->kept || run->page_fd >= 0) {
-        write_failure(run, block);
-        kept_draw(run->program, block->folder, NULL);
-        write_failure(run, block);
+        block_save(block);
+        kept_draw(run->program, block->folder, NULL, block->kept);
+        block_save(block);
     }
     if (run->page_fd >= 0)
         kept_send_page(block->folder, run->page_fd);
@@ -185,11 +173,15 @@ static void add_row(struct run *run, const struct graded_test *test,
 static char *keep(const struct run *run, const struct graded_test *test,
                   const struct trial *t, uint64_t seed, const char *folder)
 {
-    if (states_add_to_test != NULL && run->fork)
-        states_add_to_test(test, t, seed, folder);
     bool is_taken = kept_has_trace(run->kept, run->suite, test->name);
     char *name = xasprintf("%s%s", is_taken ? "test " : "", test->name);
-    char *kept = kept_copy(run->kept, run->suite, name, folder);
+    char *kept = NULL;
+    // TMPDIR is different for each start of run-tests or of this program.
+    if (kept_claim(run->kept, run->suite, name, run->tmp, folder)) {
+        if (states_add_to_test != NULL && run->fork)
+            states_add_to_test(test, t, seed, folder);
+        kept = kept_copy(run->kept, run->suite, name, folder);
+    }
     free(name);
     return kept;
 }

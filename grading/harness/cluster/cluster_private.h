@@ -17,6 +17,7 @@
 #include "common/runtime/process.h"
 #include "common/runtime/random.h"
 #include "grading/cluster.h"
+#include "grading/harness/trace/fault_log.h"
 
 enum {
     NAMES_MAX = FAULT_NODES_MAX,
@@ -87,6 +88,7 @@ struct cluster {
     int64_t started_ms;
     int64_t lost_ms; // in which the machine stood still
     FILE *story;     // log/harness
+    FILE *facts;     // log/.faults; used only with `story`
     void (*describe)(struct cluster *c, FILE *out); // NULL: there is none
     struct node *asking; // the harness's own end of control calls
     struct member members[NAMES_MAX];
@@ -115,12 +117,19 @@ struct cluster {
 char *cluster_path(const struct cluster *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 char *cluster_log_tail(const struct cluster *c, const char *name); // owned
+// Records an effect of the last line of the story (trace/fault_log.h).
+void cluster_fact(struct cluster *c, enum fact_kind kind, int node,
+                  int64_t other, const char *text);
+// The same for each node that is in the process of `home`.
+void cluster_fact_at(struct cluster *c, enum fact_kind kind,
+                     const struct member *home);
 
 // --- stacks.c: what a node hangs at ---
 
-// The lines of ours where the threads of the process stand, as the end of a
-// message; "" if gdb is not there or may not look. Owned.
-char *cluster_stacks(const struct cluster *c, const struct member *home);
+// Where the threads of the process are, as the end of a message; owned.
+char *cluster_stacks(struct cluster *c, const struct member *home);
+// Has all running nodes record their stacks in their traces.
+void cluster_note_stacks(struct cluster *c);
 
 // --- members.c: names ---
 

@@ -156,6 +156,7 @@ static void set_cut(struct cluster *c, int from, int to, enum link_cut cut)
     if (c->cuts[from][to] == cut)
         return;
     c->cuts[from][to] = (unsigned char)cut;
+    cluster_fact(c, cut != LINK_WHOLE ? FACT_CUT : FACT_HEALED, from, to, "");
     fault_cut_out(c->members[from].faults, to, cut != LINK_WHOLE);
     fault_cut_in(c->members[to].faults, from, cut != LINK_WHOLE);
     if (c->linked[from][to] != should_link(c, from, to))

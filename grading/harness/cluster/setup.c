@@ -2,6 +2,7 @@
 #include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/rpc/transport.h"
@@ -9,6 +10,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/folder.h"
+#include "common/runtime/stack.h"
 #include "common/runtime/world.h"
 #include "grading/harness/cluster/cluster_private.h"
 
@@ -121,6 +123,17 @@ static void take_next_seed(struct cluster *c)
     c->story = NULL; // a seed that fails runs again, with its story
 }
 
+static void note_program(struct cluster *c)
+{
+    char *program = cluster_program_path(c->lab->program);
+    char *file = stack_file(program);
+    struct stat made;
+    if (stat(file, &made) == 0)
+        cluster_fact(c, FACT_PROGRAM, 0, made.st_mtime, file);
+    free(file);
+    free(program);
+}
+
 void cluster_set_up(struct cluster *c, const struct cluster_lab *lab,
                     const char *nodes)
 {
@@ -136,6 +149,8 @@ void cluster_set_up(struct cluster *c, const struct cluster_lab *lab,
     read_names(c, nodes);
     make_folders(c);
     c->story = fopen("log/harness", "we");
+    c->facts = fopen("log/.faults", "we");
+    note_program(c);
     write_beginning(c);
     // Nobody may lean on instant refusals: each suite passes without, too.
     if (getenv("LAB_NO_REFUSED") != NULL)
@@ -263,5 +278,8 @@ void cluster_tear_down(struct cluster *c)
     node_close(c->asking);
     if (c->story != NULL)
         fclose(c->story);
+    if (c->facts != NULL)
+        fclose(c->facts);
+    c->facts = NULL;
     free(c->folder);
 }

@@ -1,149 +1,92 @@
-// stacks.c - where the threads of a node stand that does not go on. gdb looks;
-// what it says is kept whole in log/NAME.stacks, and shortened to our lines.
-#include <stdbool.h>
-#include <stdio.h>
+// stacks.c - after a failure, has the nodes record where their threads are.
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/rpc/trace.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
-#include "common/runtime/process.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/source.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 enum {
-    GDB_MS = 20000, // that it has, on a busy machine too
-    CALLS_MAX = 4,  // shown of a thread, from the innermost on
-    STANDS_MAX = 64,
-    LINE_ROOM = 1024,
+    ANSWER_TICKS = 100, // a thread may have ended, or block the signal
+    LOOK_MS = 2,
+    INDENT = 2,
 };
 
-// Threads that stand at the same place, as many a server's workers do.
-struct stand {
-    char name[32];
-    char calls[512]; // "cond_wait (common/...c:47), ..."; "": not in our code
-    int threads;
-};
-
-static int ask_gdb(const struct member *home, const char *output)
+// The notes since event `from`; returns how many. Prints each different stack
+// to `out`, unless that is NULL.
+static size_t read_notes(const struct trace_ring *ring, uint64_t from,
+                         const char *program, FILE *out)
 {
-    char pid[32];
-    snprintf(pid, sizeof pid, "%lld", (long long)process_id(home->process));
-    const char *argv[] = {"/usr/bin/env",
-                          "gdb",
-                          "-nx",
-                          "-batch",
-                          "-p",
-                          pid,
-                          "-ex",
-                          "set print address off",
-                          "-ex",
-                          "set print frame-arguments none",
-                          "-ex",
-                          "thread apply all backtrace",
-                          NULL};
-    const struct process_spec spec = {.argv = argv, .output = output};
-    struct process *gdb = NULL;
-    int err = process_spawn(&spec, &gdb);
-    if (err == ERR_OK)
-        err = process_wait(gdb, clock_now_ms() + GDB_MS, NULL);
-    process_free(gdb);
-    return err;
-}
-
-// `Thread 2 (Thread 0x7f... (LWP 12) "rpc worker"):`
-static bool read_thread(const char *line, struct stand *s)
-{
-    if (strncmp(line, "Thread ", 7) != 0)
-        return false;
-    const char *name = strchr(line, '"');
-    *s = (struct stand){.threads = 1};
-    if (name != NULL)
-        snprintf(s->name, sizeof s->name, "%.*s", (int)strcspn(name + 1, "\""),
-                 name + 1);
-    return true;
-}
-
-// `#3  serve (command=...) at lab2-pbservice/viewd.c:12`; the system's own
-// calls are in no folder of ours.
-static void read_call(const char *line, struct stand *s, int *calls)
-{
-    const char *place = strstr(line, ") at ");
-    if (line[0] != '#' || place == NULL || *calls == CALLS_MAX)
-        return;
-    place += 5;
-    if (strncmp(place, "lab", 3) != 0 && strncmp(place, "common/", 7) != 0 &&
-        strncmp(place, "grading/", 8) != 0)
-        return;
-    const char *name = line + strcspn(line, " ");
-    name += strspn(name, " ");
-    size_t used = strlen(s->calls);
-    snprintf(s->calls + used, sizeof s->calls - used, "%s%.*s (%.*s)",
-             used > 0 ? ", " : "", (int)strcspn(name, " "), name,
-             (int)strcspn(place, "\n"), place);
-    (*calls)++;
-}
-
-static size_t add_stand(struct stand *all, size_t count, const struct stand *s)
-{
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(all[i].calls, s->calls) == 0 &&
-            strcmp(all[i].name, s->name) == 0) {
-            all[i].threads++;
-            return count;
-        }
-    if (s->calls[0] == '\0' || count == STANDS_MAX)
-        return count;
-    all[count] = *s;
-    return count + 1;
-}
-
-static size_t read_stands(FILE *file, struct stand *all)
-{
-    char line[LINE_ROOM];
-    struct stand now = {0};
     size_t count = 0;
-    int calls = 0;
-    while (fgets(line, sizeof line, file) != NULL) {
-        struct stand next;
-        if (read_thread(line, &next)) {
-            count = add_stand(all, count, &now);
-            now = next;
-            calls = 0;
-        }
-        read_call(line, &now, &calls);
+    struct trace_event e;
+    struct stack_note last = {0};
+    for (uint64_t i = from; i < trace_ring_next(ring); i++) {
+        if (trace_ring_get(ring, i, &e) != ERR_OK || e.head.kind != TRACE_STACK)
+            continue;
+        count++;
+        struct stack_note note;
+        memcpy(&note, e.bytes, sizeof note);
+        if (out == NULL ||
+            memcmp(note.frames, last.frames, sizeof last.frames) == 0)
+            continue;
+        last = note;
+        struct source_stack stack;
+        source_find(&stack, program, &note);
+        if (stack.first < stack.count)
+            fprintf(out, "its thread '%.15s' is at\n", note.name);
+        source_print(out, INDENT, &stack, false);
     }
-    return add_stand(all, count, &now);
+    return count;
 }
 
-static char *tell_stands(const struct stand *all, size_t count)
+static void ask(struct cluster *c, const struct member *home, FILE *out)
 {
-    char *text = xstrdup(count > 0 ? "\nits threads stand at:" : "");
-    for (size_t i = 0; i < count; i++) {
-        char *more =
-            xasprintf("%s\n  %s%s: %s", text, all[i].name,
-                      all[i].threads > 1 ? " and others" : "", all[i].calls);
-        free(text);
-        text = more;
+    char *path = cluster_path(c, "cnt/%s", home->name);
+    char *program = stack_file(home->argv[0]);
+    struct count_page *page = NULL;
+    bool reads = (out != NULL || !world_is_simulated()) &&
+                 count_page_view(path, true, &page) == ERR_OK;
+    uint64_t from = reads ? trace_ring_next(count_trace(page)) : 0;
+    size_t due = stack_ask(home->process);
+    int64_t until_ms = clock_now_ms() + ANSWER_TICKS * cluster_tick_ms();
+    while (reads) { // ends: at until_ms
+        count_page_close(page);
+        page = NULL;
+        if (count_page_view(path, true, &page) != ERR_OK)
+            break;
+        reads = read_notes(count_trace(page), from, program, NULL) < due &&
+                clock_now_ms() < until_ms;
+        if (reads)
+            clock_sleep_ms(LOOK_MS);
+        else
+            read_notes(count_trace(page), from, program, out);
     }
-    return text;
-}
-
-char *cluster_stacks(const struct cluster *c, const struct member *home)
-{
-    if (world_is_simulated())
-        return xstrdup("");
-    char *path = cluster_path(c, "log/%s.stacks", home->name);
-    struct stand *all = xcalloc(STANDS_MAX, sizeof *all);
-    FILE *file = ask_gdb(home, path) == ERR_OK ? fopen(path, "re") : NULL;
-    size_t count = 0;
-    if (file != NULL) {
-        count = read_stands(file, all);
-        fclose(file);
-    }
-    char *text = tell_stands(all, count);
-    free(all);
+    count_page_close(page);
+    free(program);
     free(path);
+}
+
+void cluster_note_stacks(struct cluster *c)
+{
+    for (int i = 0; i < c->count; i++) {
+        const struct member *m = &c->members[i];
+        if (m->home == i && m->state == MEMBER_RUNS && m->ready && !m->paused)
+            ask(c, m, NULL);
+    }
+}
+
+char *cluster_stacks(struct cluster *c, const struct member *home)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    fputc('\n', out);
+    ask(c, home, out);
+    fclose(out);
+    text[size - 1] = '\0';
     return text;
 }

@@ -3,12 +3,14 @@
 // Each deed is a line in log/harness, with the time since the test began; the
 // last of them stand in the failure's text. A failure is reported at the line
 // of the test that called us, as far as that is known.
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
+#include "common/runtime/form.h"
 #include "common/runtime/world.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/cluster/cluster_private.h"
@@ -36,15 +38,39 @@ void cluster_here(const char *file, int line)
         _mark_point(file, line);
 }
 
+void cluster_fact(struct cluster *c, enum fact_kind kind, int node,
+                  int64_t other, const char *text)
+{
+    if (c->story == NULL || c->facts == NULL)
+        return;
+    fprintf(c->facts, "%" PRId64 " %d %d %" PRId64 " %.*s\n", clock_now_ns(),
+            kind, node, other, (int)strcspn(text, "\n"), text);
+    fflush(c->facts);
+}
+
+void cluster_fact_at(struct cluster *c, enum fact_kind kind,
+                     const struct member *home)
+{
+    for (int i = 0; i < c->count && c->story != NULL; i++) {
+        const struct cluster_role *role = c->members[i].role;
+        if (role == NULL || c->members[i].home != home->number)
+            continue;
+        const char *bytes = form_is_open() ? role->open_bytes : role->bytes;
+        cluster_fact(c, kind, i, 0,
+                     kind == FACT_ALIVE && bytes != NULL ? bytes : "");
+    }
+}
+
 static void tell(struct cluster *c, const char *format, va_list args)
 {
-    if (c->story == NULL)
+    char *text = NULL;
+    if (c->story == NULL || vasprintf(&text, format, args) < 0)
         return;
     int64_t us = clock_now_ns() / 1000 - c->started_ms * 1000;
-    fprintf(c->story, "%9.3f ms  ", (double)us / 1000);
-    vfprintf(c->story, format, args);
-    fputc('\n', c->story);
+    fprintf(c->story, "%9.3f ms  %s\n", (double)us / 1000, text);
     fflush(c->story);
+    cluster_fact(c, FACT_STEP, 0, 0, text);
+    free(text);
 }
 
 void cluster_log(struct cluster *c, const char *format, ...)
@@ -91,6 +117,9 @@ static _Noreturn void end_test(struct cluster *c, const char *message,
     size_t size = strlen(text);
     snprintf(text + size, sizeof text - size, "%s", message);
     cluster_log(c, "FAILED: %.*s", (int)strcspn(text, "\n"), text);
+    cluster_fact(c, FACT_FAILED, 0, 0, "");
+    if (c->story != NULL)
+        cluster_note_stacks(c);
     size = strlen(text);
     if (cluster_slowdown(c) > 1)
         snprintf(text + size, sizeof text - size,

@@ -188,21 +188,26 @@ static void write_row(struct run *run, const struct job *job, const char *row,
     fflush(run->rows);
 }
 
-// The first failure is shown whole, of others only how to repeat them.
-static void note_end(struct test *test, struct job *job, bool failed,
+// One failure is shown whole: the one whose files were kept, or else the first.
+// Of the others only the seeds are shown.
+static void note_end(struct test *test, struct job *job, bool failed, bool kept,
                      char *complaint)
 {
     test->ended++;
     test->took_ms += job->took_ms;
     if (failed && test->failed > 0) {
-        char *more = xasprintf(
-            "%s    repetition %d failed, too: SEED=%" PRIu64 "\n",
-            test->more != NULL ? test->more : "", job->repetition, job->seed);
+        char *more =
+            xasprintf("%s    repetition %d failed, too: SEED=%" PRIu64 "\n",
+                      test->more != NULL ? test->more : "",
+                      kept ? test->repetition : job->repetition,
+                      kept ? test->seed : job->seed);
         free(test->more);
         test->more = more;
     }
-    if (test->failed == 0) {
+    if (test->failed == 0 || kept) {
         free(test->output);
+        free(test->complaint);
+        test->repetition = job->repetition;
         test->output = xstrdup(job->output);
         test->complaint = complaint;
         test->seed = job->seed;
@@ -227,8 +232,9 @@ void judge_test(struct run *run, struct job *job)
     struct test *test = job->test;
     if (complaint == NULL && r.to_do != NULL && test->to_do == NULL)
         test->to_do = xstrdup(r.to_do);
+    bool kept = r.row != NULL && row_has_folder(r.row);
     result_release(&r);
-    note_end(test, job, failed, complaint);
+    note_end(test, job, failed, kept, complaint);
     run->stop = run->stop || (run->keep && failed);
     if (test->ended < test->about.repetitions && !run->stop)
         return;

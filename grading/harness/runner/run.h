@@ -30,7 +30,8 @@ struct test {
     int started; // repetitions
     int ended;   // the same, or seeds
     int failed;
-    uint64_t seed;      // of the first that failed
+    uint64_t seed;      // of the failure that is shown
+    int repetition;     // of that failure
     int64_t took_ms;    // of all its repetitions
     char *output;       // owned; of the first that failed, else of the last
     char *complaint;    // owned; of run-tests about that one; NULL: none

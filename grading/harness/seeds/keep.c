@@ -110,25 +110,21 @@ static void add_crash(struct trial *t, const char *log)
 static void write_block(const struct seeds *s, uint64_t seed,
                         const struct trial *t, bool again, const char *folder)
 {
-    FILE *file = open_in(folder, "failure");
+    block_save(&(struct block){.suite = s->suite,
+                               .test = s->test,
+                               .trial = t,
+                               .program = s->program,
+                               .folder = folder,
+                               .kept = true,
+                               .seed = seed});
+    char *path = xasprintf("%s/failure", folder);
+    FILE *file = again ? NULL : fopen(path, "ae");
+    free(path);
     if (file == NULL)
         return;
-    struct block block = {.suite = s->suite,
-                          .test = s->test,
-                          .trial = t,
-                          .program = s->program,
-                          .folder = folder,
-                          .kept = true,
-                          .seed = seed};
-    fprintf(file, "%s: %s\n", s->suite, s->test->name);
-    if (t->verdict == VERDICT_PASS)
-        fputs("\n    This run passes.\n", file);
-    else
-        block_print(file, &block);
-    if (!again)
-        fprintf(file,
-                "\n    The test passed when it was rerun to be saved. Was "
-                "the machine too busy?\n");
+    fputs("\n    The test passed when it was rerun to be saved. Was the "
+          "machine too busy?\n",
+          file);
     fclose(file);
 }
 
@@ -189,7 +185,7 @@ bool seeds_draw(const struct seeds *s, uint64_t seed, const struct trial *t,
         return false;
     }
     write_block(s, seed, t, true, folder);
-    kept_draw(s->program, folder, NULL);
+    kept_draw(s->program, folder, NULL, true);
     return true;
 }
 
@@ -229,7 +225,7 @@ char *seeds_keep(struct seeds *s, const char *base, bool whole, uint64_t seed,
         if (again)
             add_crash(&last, log);
         write_block(s, seed, again ? &last : t, again, folder);
-        kept_draw(s->program, folder, passes);
+        kept_draw(s->program, folder, passes, true);
         write_block(s, seed, again ? &last : t, again, folder);
         free(log);
     }

@@ -50,6 +50,8 @@ static void join(struct scene *s, size_t i, struct scene_call *c)
         item->from = c->send;
         if (scene_kind(item) == TRACE_RECEIVE)
             c->ran = i;
+        if (scene_kind(item) == TRACE_LOST_REQUEST)
+            c->lost = i;
         if (at_server && c->arrived == SCENE_NONE)
             c->arrived = i;
         return;
@@ -73,6 +75,7 @@ static void join(struct scene *s, size_t i, struct scene_call *c)
     case TRACE_START:
     case TRACE_LOG:
     case TRACE_CRASH:
+    case TRACE_STACK:
         return;
     }
 }
@@ -97,6 +100,7 @@ static void make_calls(struct scene *s, size_t *of)
                                      .method = head->method,
                                      .send = SCENE_NONE,
                                      .arrived = SCENE_NONE,
+                                     .lost = SCENE_NONE,
                                      .ran = SCENE_NONE,
                                      .reply = SCENE_NONE,
                                      .end = SCENE_NONE,

@@ -42,6 +42,9 @@ static bool is_before(const struct scene *s, const struct stream *a,
 {
     if (b == NULL)
         return true;
+    bool cut = fate_is_cut(s, a->source, a->target);
+    if (cut != fate_is_cut(s, b->source, b->target))
+        return !cut; // the test has made these fail
     if (a->failed == 0 || b->failed == 0)
         return a->failed > 0 ||
                (b->failed == 0 && begin_of(s, a) > begin_of(s, b));
@@ -66,7 +69,7 @@ static bool counts(const struct search *x, const struct stream *t, int depth,
                t->last->end == SCENE_NONE;
     if (!stream_repeats(t, &repeated))
         return false;
-    return depth > 0 ? begin_of(x->s, t) >= since_ns : x->repeats;
+    return depth > 0 ? depth == 1 && begin_of(x->s, t) >= since_ns : x->repeats;
 }
 
 // The next thing that the node waited for since then; NULL: there is none.

@@ -16,9 +16,10 @@ static const double MS = 1e6; // nanoseconds
 
 static char *contents_of(const struct printer *p, const struct story_step *step)
 {
-    struct buf text;
-    buf_init(&text, TEXT_BYTES);
-    print_contents(&text, p, step);
+    struct printing contents;
+    printing_init(&contents, TEXT_BYTES);
+    print_contents(&contents, p, step);
+    struct buf text = contents.text;
     char *owned = xasprintf("%.*s", (int)text.size, (const char *)text.data);
     buf_release(&text);
     return owned;
@@ -94,10 +95,13 @@ char *chain_outcome_text(const struct scene *s, const struct printer *p,
     bool over =
         link->last->end != SCENE_NONE || link->last->reply != SCENE_NONE;
     char *answer = answer_text(s, p, link->last);
-    char *text = xasprintf("%s%s%s %.0f ms%s: %s%s", to, times,
-                           over && link->count == 1 ? "at" : "since",
-                           (double)(first->time_ns - p->first_ns) / MS, mixed,
-                           answer, fate_text(s, link->last->target, fates));
+    char *text =
+        xasprintf("%s%s%s %.0f ms%s: %s%s", to, times,
+                  over && link->count == 1 ? "at" : "since",
+                  (double)(first->time_ns - p->first_ns) / MS, mixed, answer,
+                  fate_is_cut(s, link->last->source, link->last->target)
+                      ? ": that link is cut"
+                      : fate_text(s, link->last->target, fates));
     free(answer);
     return text;
 }

@@ -1,5 +1,6 @@
 #include "grading/harness/trace/fault_log.h"
 
+#include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,7 +30,7 @@ static int64_t start_of(const struct story *s, const char *name, size_t size)
 }
 
 // The latest beginning with which no node starts before the harness starts it.
-static int64_t guess_beginning(const struct deeds *d, const struct story *s)
+static int64_t guess_beginning(const struct facts *d, const struct story *s)
 {
     int64_t beginning = INT64_MAX;
     for (size_t i = 0; i < d->count; i++) {
@@ -44,7 +45,7 @@ static int64_t guess_beginning(const struct deeds *d, const struct story *s)
 }
 
 // Earlier releases wrote seconds, without a unit.
-static void add(struct deeds *d, const char *line)
+static void add(struct facts *d, const char *line)
 {
     double time = 0;
     int size = 0;
@@ -53,33 +54,51 @@ static void add(struct deeds *d, const char *line)
     bool in_ms = strncmp(line + size, "ms  ", 4) == 0;
     int64_t us = (int64_t)(time * (in_ms ? 1e3 : 1e6) + 0.5);
     d->all = xrealloc(d->all, (d->count + 1) * sizeof d->all[0]);
-    d->all[d->count++] = (struct deed){
+    d->all[d->count++] = (struct fact){
         .time_ns = us * 1000, .text = xstrdup(line + size + (in_ms ? 4 : 0))};
 }
 
-void deeds_load(struct deeds *d, const char *folder, const struct story *s)
+static void add_fact(struct facts *d, const char *line)
 {
-    *d = (struct deeds){.count = 0};
-    FILE *file = open_in(folder, "log/harness");
+    struct fact f = {.time_ns = 0};
+    unsigned kind = 0;
+    int size = 0;
+    if (sscanf(line, "%18" SCNd64 " %2u %2d %18" SCNd64 " %n", &f.time_ns,
+               &kind, &f.node, &f.other, &size) != 4 ||
+        kind > FACT_PROGRAM || f.node < 0 || f.node >= FAULT_NODES_MAX)
+        return;
+    f.kind = (enum fact_kind)kind;
+    f.text = xstrdup(line + size);
+    d->all = xrealloc(d->all, (d->count + 1) * sizeof d->all[0]);
+    d->all[d->count++] = f;
+}
+
+void facts_load(struct facts *d, const char *folder, const struct story *s)
+{
+    *d = (struct facts){.count = 0};
+    FILE *file = open_in(folder, "log/.faults");
+    bool is_old = file == NULL;
+    if (is_old)
+        file = open_in(folder, "log/harness");
     if (file == NULL)
         return;
     char *line = NULL;
     size_t room = 0;
     while (getline(&line, &room, file) > 0) {
         line[strcspn(line, "\n")] = '\0';
-        add(d, line);
+        (is_old ? add : add_fact)(d, line);
     }
     free(line);
     fclose(file);
     int64_t beginning = s->begun_ns > 0 ? s->begun_ns : guess_beginning(d, s);
-    for (size_t i = 0; i < d->count; i++)
+    for (size_t i = 0; i < d->count && is_old; i++)
         d->all[i].time_ns += beginning;
 }
 
-void deeds_release(struct deeds *d)
+void facts_release(struct facts *d)
 {
     for (size_t i = 0; i < d->count; i++)
         free(d->all[i].text);
     free(d->all);
-    *d = (struct deeds){.count = 0};
+    *d = (struct facts){.count = 0};
 }

@@ -73,9 +73,10 @@ void print_json(const struct printer *p, const struct story_step *step)
         fprintf(p->out, ", \"call\": %" PRIu64 ", \"length\": %" PRIu32,
                 e->head.id, e->head.length);
     }
-    struct buf text;
-    buf_init(&text, TEXT_MAX);
-    print_contents(&text, p, step);
+    struct printing contents;
+    printing_init(&contents, TEXT_MAX);
+    print_contents(&contents, p, step);
+    struct buf text = contents.text;
     fprintf(p->out, ", \"text\": ");
     json_put(p->out, buf_slice(&text));
     buf_release(&text);

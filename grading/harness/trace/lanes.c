@@ -86,8 +86,8 @@ static void draw_arrow(const struct lanes *l, const struct scene_item *item,
 static void print_text(const struct lanes *l, const struct scene_item *item)
 {
     const struct printer *p = l->printer;
-    struct buf text;
-    buf_init(&text, LINE_MAX_COLUMNS);
+    struct printing contents;
+    printing_init(&contents, LINE_MAX_COLUMNS);
     char head[160];
     int size = snprintf(head, sizeof head, "%-7s  ",
                         print_word(item->step->event->head.kind));
@@ -100,7 +100,8 @@ static void print_text(const struct lanes *l, const struct scene_item *item)
         snprintf(head + size, sizeof head - (size_t)size, "%s%s ",
                  dot != NULL ? dot + 1 : name, number);
     }
-    print_contents(&text, p, item->step);
+    print_contents(&contents, p, item->step);
+    struct buf text = contents.text;
     int room = l->width - TIME - LANE * l->count - (int)strlen(head) - 2;
     int shown = (int)text.size <= room ? (int)text.size : room - 3;
     fprintf(p->out, "  %s%.*s%s\n", head, shown > 0 ? shown : 0,

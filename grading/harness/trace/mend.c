@@ -43,11 +43,12 @@ static bool append_varint(struct buf *out, uint64_t value)
 }
 
 static bool mend(struct buf *out, const ProtobufCMessageDescriptor *type,
-                 struct slice bytes, int depth);
+                 struct slice bytes, int depth, struct mend_cut *cut);
 
 // The field `tag` is cut in two: appends what `there` has of its bytes.
 static bool mend_field(struct buf *out, const ProtobufCMessageDescriptor *type,
-                       uint64_t tag, struct slice there, int depth)
+                       uint64_t tag, struct slice there, int depth,
+                       struct mend_cut *cut)
 {
     const ProtobufCFieldDescriptor *field =
         protobuf_c_message_descriptor_get_field(type, (unsigned)(tag >> 3));
@@ -55,6 +56,7 @@ static bool mend_field(struct buf *out, const ProtobufCMessageDescriptor *type,
         return true; // nobody knows it, nobody misses it
     bool bytes = field->type == PROTOBUF_C_TYPE_STRING ||
                  field->type == PROTOBUF_C_TYPE_BYTES;
+    *cut = (struct mend_cut){bytes ? field : NULL, there, cut->size};
     if (bytes)
         return append_varint(out, tag) && append_varint(out, there.size) &&
                buf_append(out, there.data, there.size) == ERR_OK;
@@ -62,7 +64,7 @@ static bool mend_field(struct buf *out, const ProtobufCMessageDescriptor *type,
         return true; // packed numbers are left out
     struct buf inner;
     buf_init(&inner, 2 * there.size + 64);
-    bool fine = mend(&inner, field->descriptor, there, depth + 1) &&
+    bool fine = mend(&inner, field->descriptor, there, depth + 1, cut) &&
                 append_varint(out, tag) && append_varint(out, inner.size) &&
                 buf_append(out, inner.data, inner.size) == ERR_OK;
     buf_release(&inner);
@@ -70,7 +72,7 @@ static bool mend_field(struct buf *out, const ProtobufCMessageDescriptor *type,
 }
 
 static bool mend(struct buf *out, const ProtobufCMessageDescriptor *type,
-                 struct slice bytes, int depth)
+                 struct slice bytes, int depth, struct mend_cut *cut)
 {
     struct cursor c = {.rest = bytes};
     while (c.rest.size > 0) { // ends: each turn takes a byte at least
@@ -83,8 +85,9 @@ static bool mend(struct buf *out, const ProtobufCMessageDescriptor *type,
             value = c.rest;
             bool known = !c.ended;
             skip(&c, length);
+            cut->size = length;
             if (known && c.ended)
-                return mend_field(out, type, tag, value, depth);
+                return mend_field(out, type, tag, value, depth, cut);
         } else if (!c.ended && (tag & 7) == WIRE_VARINT) {
             take_varint(&c);
         } else if (!c.ended && (tag & 7) == WIRE_64) {
@@ -103,7 +106,8 @@ static bool mend(struct buf *out, const ProtobufCMessageDescriptor *type,
 }
 
 bool mend_message(struct buf *out, const ProtobufCMessageDescriptor *type,
-                  struct slice bytes)
+                  struct slice bytes, struct mend_cut *cut)
 {
-    return mend(out, type, bytes, 0);
+    cut->field = NULL;
+    return mend(out, type, bytes, 0, cut);
 }

@@ -1,108 +1,87 @@
 #include "grading/harness/trace/node_faults.h"
 
-#include <string.h>
+#include "common/runtime/alloc.h"
 
-// Is `name` one of the words up to `end`?
-static bool names(const char *words, const char *end, const char *name)
+struct finder {
+    struct scene *s;
+    size_t open[BAND_OPERATION][FAULT_NODES_MAX]; // in s->fates, from 1
+};
+
+static void set_fate(struct finder *f, enum band_kind kind, int node, bool on,
+                     size_t item)
 {
-    size_t size = strlen(name);
-    for (const char *at = words; at < end;) {
-        size_t word = strcspn(at, " ,");
-        if (word == size && strncmp(at, name, size) == 0)
-            return true;
-        at += word;
-        at += strspn(at, " ,");
-        if (word == 0 && *at == '\0')
-            break;
+    struct scene *s = f->s;
+    size_t *open = &f->open[kind][node];
+    if (on && *open == 0) {
+        s->fates = xrealloc(s->fates, (s->fate_count + 1) * sizeof *s->fates);
+        s->fates[s->fate_count++] = (struct fate){kind, node, item, s->count};
+        *open = s->fate_count;
+    } else if (!on && *open != 0) {
+        s->fates[*open - 1].behind = item;
+        *open = 0;
     }
-    return false;
 }
 
-static bool begins(const char *text, const char *word)
+static void mark_cut_off(struct finder *f, size_t item)
 {
-    return strncmp(text, word, strlen(word)) == 0;
+    int count = (int)f->s->story->node_count;
+    uint64_t ends[FAULT_NODES_MAX] = {0};
+    for (int a = 0; a < count; a++)
+        for (int b = 0; b < count; b++)
+            ends[a] |= ((f->s->cut[a] >> b | f->s->cut[b] >> a) & 1) << b;
+    for (int a = 0; a < count; a++) {
+        bool off = false;
+        for (int b = 0; b < count; b++)
+            off |= (ends[a] >> b & 1) && __builtin_popcountll(ends[a]) >=
+                                             __builtin_popcountll(ends[b]);
+        set_fate(f, BAND_CUT, a, off, item);
+    }
 }
 
-// Is it "VERB NAMES -> ...", with the node among the names?
-static bool is_about_links(const char *deed, const char *verb, const char *node)
+// Returns whether a link has changed.
+static bool apply(struct finder *f, const struct fact *fact, size_t item)
 {
-    return begins(deed, verb) &&
-           names(deed + strlen(verb), deed + strcspn(deed, "<>"), node);
-}
-
-// How many partitions cut the node off after the deed, if `cuts` did before.
-static int cuts_after(const char *deed, const char *node, int cuts)
-{
-    if (strcmp(deed, "heal") == 0)
-        return 0;
-    return cuts + is_about_links(deed, "cut ", node) -
-           (cuts > 0 && is_about_links(deed, "heal ", node));
-}
-
-// Does the deed begin such a band on the node's lane?
-static bool is_begun(const char *deed, enum band_kind kind, const char *node)
-{
-    const char *end = deed + strcspn(deed, ":");
-    switch (kind) {
-    case BAND_DEAD:
-        return (begins(deed, "kill ") && names(deed + 5, end, node)) ||
-               (strstr(deed, " has ended") != NULL && names(deed, end, node));
-    case BAND_PAUSED:
-        return begins(deed, "pause ") && names(deed + 6, end, node);
-    case BAND_CUT:
-        return is_about_links(deed, "cut ", node);
-    case BAND_OPERATION:
+    enum fact_kind kind = fact->kind;
+    if (kind == FACT_DEAD || kind == FACT_ALIVE)
+        set_fate(f, BAND_DEAD, fact->node, kind == FACT_DEAD, item);
+    if (kind == FACT_PAUSED || kind == FACT_RESUMED || kind == FACT_DEAD)
+        set_fate(f, BAND_PAUSED, fact->node, kind == FACT_PAUSED, item);
+    if (kind != FACT_CUT && kind != FACT_HEALED)
         return false;
-    }
-    return false;
+    uint64_t link = (uint64_t)1 << ((uint64_t)fact->other % FAULT_NODES_MAX);
+    f->s->cut[fact->node] &= ~link;
+    f->s->cut[fact->node] |= kind == FACT_CUT ? link : 0;
+    return true;
 }
 
-static bool is_ended(const struct scene *s, size_t item, enum band_kind kind,
-                     int node)
+void fates_find(struct scene *s)
 {
-    const struct scene_item *at = &s->items[item];
-    const char *name = s->story->nodes[node].name;
-    if (kind == BAND_DEAD)
-        return scene_kind(at) == TRACE_START && at->step->node == node;
-    if (at->deed == NULL)
-        return false;
-    return begins(at->deed, "resume ") &&
-           names(at->deed + 7, at->deed + strlen(at->deed), name);
-}
-
-bool fate_next(const struct scene *s, enum band_kind kind, int node,
-               size_t *first, size_t *behind)
-{
-    const char *name = s->story->nodes[node].name;
-    size_t begun = SCENE_NONE;
-    int cuts = 0;
-    for (size_t i = *behind; i < s->count; i++) {
-        const struct scene_item *item = &s->items[i];
-        bool crash = kind == BAND_DEAD && scene_kind(item) == TRACE_CRASH &&
-                     item->step->node == node;
-        if (item->deed != NULL)
-            cuts = cuts_after(item->deed, name, cuts);
-        if (begun != SCENE_NONE &&
-            (kind == BAND_CUT ? cuts == 0 : is_ended(s, i, kind, node))) {
-            *first = begun;
-            *behind = i;
-            return true;
-        }
-        if (begun == SCENE_NONE &&
-            (crash || (item->deed != NULL && is_begun(item->deed, kind, name))))
-            begun = i;
+    struct finder f = {.s = s};
+    const struct facts *facts = &s->story->facts;
+    size_t next = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        enum trace_kind kind = scene_kind(&s->items[i]);
+        if (kind == TRACE_CRASH || kind == TRACE_START)
+            set_fate(&f, BAND_DEAD, s->items[i].step->node, kind == TRACE_CRASH,
+                     i);
+        bool changed = false;
+        for (; next < facts->count && s->fact_items[next] <= i; next++)
+            changed |= apply(&f, &facts->all[next], i);
+        if (changed)
+            mark_cut_off(&f, i);
     }
-    *first = begun;
-    *behind = s->count;
-    return begun != SCENE_NONE;
 }
 
 size_t fate_at_end(const struct scene *s, enum band_kind kind, int node)
 {
-    size_t first = 0;
-    size_t behind = 0;
-    while (fate_next(s, kind, node, &first, &behind))
-        if (behind == s->count)
-            return first;
+    for (const struct fate *f = s->fates; f < s->fates + s->fate_count; f++)
+        if (f->kind == kind && f->node == node && f->behind == s->count)
+            return f->first;
     return SCENE_NONE;
+}
+
+bool fate_is_cut(const struct scene *s, int from, int to)
+{
+    return (unsigned)from < FAULT_NODES_MAX && (unsigned)to < FAULT_NODES_MAX &&
+           (s->cut[from] >> to & 1) != 0;
 }

@@ -1,21 +1,18 @@
-// node_faults.h - finds when a node was dead, paused or partitioned, from
-// log/harness and the node's own events.
+// node_faults.h - finds when a node was dead, paused or partitioned, from the
+// facts of fault_log.h and the node's own crashes.
 #ifndef GRADING_TRACE_NODE_FAULTS_H
 #define GRADING_TRACE_NODE_FAULTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "grading/harness/trace/scene.h"
 
-// BAND_OPERATION is of clients, and no fate.
-enum band_kind { BAND_DEAD, BAND_PAUSED, BAND_CUT, BAND_OPERATION };
+// Fills in the scene's `fates`. Of the two ends of a cut link, the one with
+// more cut links counts as cut off; with equally many, both do.
+void fates_find(struct scene *s);
 
-// The next time that the node was dead, paused or cut off, behind item *behind
-// (0: the first): from item *first to before *behind, which is the number of
-// items if it lasts to the end. False: there is none.
-bool fate_next(const struct scene *s, enum band_kind kind, int node,
-               size_t *first, size_t *behind);
+// Is the link from one node to the other cut at the end?
+bool fate_is_cut(const struct scene *s, int from, int to);
 
 // The item since which the node is dead, paused or cut off to the end;
 // SCENE_NONE: it is not.

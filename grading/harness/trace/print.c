@@ -8,7 +8,6 @@
 #include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/self.h"
-#include "grading/harness/trace/print_message.h"
 #include "grading/harness/trace/services.h"
 
 enum {
@@ -43,6 +42,7 @@ const char *print_word(uint32_t kind)
 {
     switch ((enum trace_kind)kind) {
     case TRACE_NONE:
+    case TRACE_STACK:
         return "?";
     case TRACE_START:
         return "starts";
@@ -92,22 +92,22 @@ static struct slice log_text(const struct trace_event *e)
     return line;
 }
 
-static void add_text(struct buf *out, const char *text)
+static void add_text(struct printing *out, const char *text)
 {
-    buf_append(out, text, strlen(text));
+    buf_append(&out->text, text, strlen(text));
 }
 
 // A log line as it is, but that control bytes are no good on a terminal.
-static void add_line(struct buf *out, struct slice line)
+static void add_line(struct printing *out, struct slice line)
 {
     for (size_t i = 0; i < line.size; i++) {
         unsigned char byte = line.data[i];
-        buf_append(out, byte < ' ' || byte == 0x7f ? "?" : (const char *)&byte,
-                   1);
+        buf_append(&out->text,
+                   byte < ' ' || byte == 0x7f ? "?" : (const char *)&byte, 1);
     }
 }
 
-static void add_message(struct buf *out, const struct printer *p,
+static void add_message(struct printing *out, const struct printer *p,
                         const struct story_step *step, bool is_reply)
 {
     const struct trace_event *e = step->event;
@@ -118,10 +118,14 @@ static void add_message(struct buf *out, const struct printer *p,
     const ProtobufCMessageDescriptor *type = NULL;
     if (method != NULL)
         type = is_reply ? method->output : method->input;
+    for (int i = 0; i < 2 && (out->types == NULL || out->types[0] == 0); i++) {
+        unsigned node = (unsigned)(i == 0 ? e->head.target : e->head.source);
+        out->types = p->story->nodes[node % FAULT_NODES_MAX].bytes;
+    }
     print_packed(out, type, body_of(e), e->head.length);
 }
 
-void print_contents(struct buf *out, const struct printer *p,
+void print_contents(struct printing *out, const struct printer *p,
                     const struct story_step *step)
 {
     const struct trace_event *e = step->event;
@@ -154,12 +158,15 @@ void print_contents(struct buf *out, const struct printer *p,
         add_line(out, log_text(e));
         return;
     case TRACE_CRASH:
-        add_text(out, crash_kind_text(e->head.reason));
-        add_text(out, " ");
+        if (e->head.reason != CRASH_NONE) {
+            add_text(out, crash_kind_text(e->head.reason));
+            add_text(out, " ");
+        }
         add_line(out, body_of(e));
         return;
     case TRACE_START: // its name, which stands there already
     case TRACE_NONE:
+    case TRACE_STACK:
         return;
     }
 }
@@ -274,9 +281,10 @@ void print_step(const struct printer *p, const struct story_step *step)
 {
     char left[256];
     int column = print_left(p, step, left, sizeof left);
-    struct buf text;
-    buf_init(&text, TEXT_MAX);
-    print_contents(&text, p, step);
+    struct printing contents;
+    printing_init(&contents, TEXT_MAX);
+    print_contents(&contents, p, step);
+    struct buf text = contents.text;
     if (text.size == 0) // no blanks at the line's end
         while (column > 0 && left[column - 1] == ' ')
             left[--column] = '\0';

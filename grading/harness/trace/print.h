@@ -17,7 +17,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "common/runtime/buf.h"
+#include "grading/harness/trace/print_message.h"
 #include "grading/harness/trace/story.h"
 
 enum {
@@ -50,7 +50,7 @@ const char *print_method(const struct printer *p,
                          const struct story_step *step);
 const char *print_word(uint32_t kind); // "asks": an enum trace_kind
 // Message, reason or line; appended to `out` as far as it fits.
-void print_contents(struct buf *out, const struct printer *p,
+void print_contents(struct printing *out, const struct printer *p,
                     const struct story_step *step);
 
 #endif

@@ -8,22 +8,28 @@
 #include <string.h>
 
 #include "common/runtime/err.h"
-#include "grading/harness/trace/mend.h"
 #include "grading/harness/trace/services.h"
 #include "grading/harness/trace/wire.h"
 
 enum {
     TEXT_SHOWN = 60, // bytes of a string
-    TEXT_WITHIN_MIN = 2,
-    HEX_SHOWN = 16,
+    RUN_MIN = 3,     // of text or zeros among other bytes
+    RUNS_SHOWN = 40,
     ITEMS_SHOWN = 12,  // of a repeated field
     DEPTH_MAX = 8,     // of messages in messages
     NUMBER_MAX = 1000, // of a field whose type is not known
     VARINT_MAX = 10,   // bytes
 };
 
-static void add_bytes(struct buf *out, const void *data, size_t size)
+void printing_init(struct printing *p, size_t max)
 {
+    *p = (struct printing){.types = NULL};
+    buf_init(&p->text, max);
+}
+
+static void add_bytes(struct printing *p, const void *data, size_t size)
+{
+    struct buf *out = &p->text;
     if (buf_append(out, data, size) == ERR_OK || out->max < 3)
         return;
     if (out->size > out->max - 3)
@@ -32,9 +38,9 @@ static void add_bytes(struct buf *out, const void *data, size_t size)
     out->size = out->max;
 }
 
-static void add(struct buf *out, const char *format, ...)
+static void add(struct printing *out, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-static void add(struct buf *out, const char *format, ...)
+static void add(struct printing *out, const char *format, ...)
 {
     if (strchr(format, '%') == NULL) {
         add_bytes(out, format, strlen(format));
@@ -64,7 +70,7 @@ static bool is_text(struct slice bytes)
     return true;
 }
 
-static void add_text(struct buf *out, struct slice text, size_t true_size)
+static void add_text(struct printing *out, struct slice text, size_t true_size)
 {
     size_t shown = text.size < TEXT_SHOWN ? text.size : TEXT_SHOWN;
     add(out, "\"");
@@ -86,52 +92,42 @@ static void add_text(struct buf *out, struct slice text, size_t true_size)
         add(out, "... (%zu bytes)", true_size);
 }
 
-// What follows a byte that is its length, and is text, is a field of a message
-// within these bytes. Shows them all; false if there is none.
-static bool add_texts_within(struct buf *out, struct slice bytes,
-                             size_t true_size)
+// Prints the run of text or of zeros that `rest` begins with, or else one byte.
+// Returns how many bytes that is.
+static size_t add_run(struct printing *out, struct slice rest)
 {
-    const char *before = "<";
-    for (size_t i = 0; i + 1 < bytes.size; i++) {
-        size_t size = bytes.data[i];
-        if (size < TEXT_WITHIN_MIN || size > bytes.size - i - 1)
-            continue;
-        struct slice text = slice_of(bytes.data + i + 1, size);
-        if (!is_text(text))
-            continue;
-        add(out, "%s", before);
-        add_text(out, text, size);
-        before = " ";
-        i += size;
+    size_t text = 0;
+    size_t zeros = 0;
+    while (text < rest.size && rest.data[text] >= ' ' && rest.data[text] < 0x7f)
+        text++;
+    while (zeros < rest.size && rest.data[zeros] == 0)
+        zeros++;
+    if (text >= RUN_MIN) {
+        add_text(out, slice_of(rest.data, text), text);
+        return text;
     }
-    if (before[0] == '<')
-        return false;
-    add(out, " in %zu bytes>", true_size);
-    return true;
+    add(out, "%02x", rest.data[0]);
+    if (zeros < RUN_MIN)
+        return 1;
+    add(out, "*%zu", zeros);
+    return zeros;
 }
 
-static void add_hex(struct buf *out, struct slice bytes, size_t true_size)
+static void print_bytes(struct printing *out, struct slice bytes,
+                        size_t true_size)
 {
-    size_t shown = bytes.size < HEX_SHOWN ? bytes.size : HEX_SHOWN;
-    add(out, "<");
-    for (size_t i = 0; i < shown; i++)
-        add(out, "%02x", bytes.data[i]);
-    add(out, " ");
-    for (size_t i = 0; i < shown; i++) {
-        unsigned char byte = bytes.data[i];
-        add(out, "%c", byte > ' ' && byte < 0x7f ? byte : '.');
+    if (is_text(bytes)) {
+        add_text(out, bytes, true_size);
+        return;
+    }
+    size_t at = 0;
+    for (int runs = 0; at < bytes.size && runs < RUNS_SHOWN; runs++) {
+        add(out, at == 0 ? "<" : " ");
+        at += add_run(out, slice_of(bytes.data + at, bytes.size - at));
     }
     add(out, ">");
-    if (shown < true_size)
+    if (at < true_size)
         add(out, "... (%zu bytes)", true_size);
-}
-
-void print_bytes(struct buf *out, struct slice bytes, size_t true_size)
-{
-    if (is_text(bytes))
-        add_text(out, bytes, true_size);
-    else if (!add_texts_within(out, bytes, true_size))
-        add_hex(out, bytes, true_size);
 }
 
 // --- Fields without a name
@@ -149,8 +145,8 @@ static bool is_message(struct slice bytes)
 }
 
 // Fields by their numbers, 1: 7, 2: "text"; `before` stands before the first.
-static void add_unknown(struct buf *out, struct slice bytes, const char *before,
-                        int depth)
+static void add_unknown(struct printing *out, struct slice bytes,
+                        const char *before, int depth)
 {
     struct wire_field field;
     while (wire_next(&bytes, &field)) { // ends: each takes a byte at least
@@ -171,7 +167,7 @@ static void add_unknown(struct buf *out, struct slice bytes, const char *before,
 
 // A field that the message's type does not have, such as one that a student has
 // added to it after this program was built.
-static void add_unknown_field(struct buf *out,
+static void add_unknown_field(struct printing *out,
                               const ProtobufCMessageUnknownField *field,
                               const char *before)
 {
@@ -188,10 +184,10 @@ static void add_unknown_field(struct buf *out,
 
 // --- Values ------------------------------------------------------------------
 
-static void add_message(struct buf *out, const ProtobufCMessage *message,
+static void add_message(struct printing *out, const ProtobufCMessage *message,
                         int depth);
 
-static void add_enum(struct buf *out, const ProtobufCEnumDescriptor *type,
+static void add_enum(struct printing *out, const ProtobufCEnumDescriptor *type,
                      int value)
 {
     const ProtobufCEnumValue *named =
@@ -203,8 +199,8 @@ static void add_enum(struct buf *out, const ProtobufCEnumDescriptor *type,
 }
 
 // A random identifier is cut to its last digits, or it would fill the row.
-static void add_number(struct buf *out, const ProtobufCFieldDescriptor *field,
-                       uint64_t number)
+static void add_number(struct printing *out,
+                       const ProtobufCFieldDescriptor *field, uint64_t number)
 {
     if (number > UINT32_MAX && (strcmp(field->name, "client") == 0 ||
                                 strcmp(field->name, "replica") == 0 ||
@@ -214,23 +210,59 @@ static void add_number(struct buf *out, const ProtobufCFieldDescriptor *field,
         add(out, "%" PRIu64, number);
 }
 
-static void add_data(struct buf *out, const ProtobufCFieldDescriptor *field,
+// The size of a value, of which a trace may have kept only the beginning.
+static size_t true_size_of(const struct printing *out,
+                           const ProtobufCFieldDescriptor *field,
+                           struct slice kept)
+{
+    return out->cut.field == field && slice_equal(out->cut.kept, kept)
+               ? out->cut.size
+               : kept.size;
+}
+
+// `bytes` are the beginning of `size` bytes. False: they are not of that type,
+// or with `exact` they have fields that it lacks.
+static bool add_packed(struct printing *out,
+                       const ProtobufCMessageDescriptor *type,
+                       struct slice bytes, size_t size, bool exact, int depth)
+{
+    struct mend_cut outer = out->cut;
+    struct buf mended;
+    buf_init(&mended, 2 * bytes.size + 64);
+    bool readable =
+        bytes.size == size || mend_message(&mended, type, bytes, &out->cut);
+    if (bytes.size < size)
+        bytes = buf_slice(&mended);
+    ProtobufCMessage *message =
+        readable ? protobuf_c_message_unpack(type, NULL, bytes.size, bytes.data)
+                 : NULL;
+    bool fits = message != NULL && (!exact || services_is_exact(message));
+    if (fits)
+        add_message(out, message, depth);
+    protobuf_c_message_free_unpacked(message, NULL);
+    buf_release(&mended);
+    out->cut = outer;
+    return fits;
+}
+
+static void add_data(struct printing *out,
+                     const ProtobufCFieldDescriptor *field,
                      const ProtobufCBinaryData *data, int depth)
 {
     struct slice bytes = slice_of(data->data, data->len);
-    ProtobufCMessage *inner =
-        is_text(bytes) ? NULL : services_unpack(field, data);
-    if (inner == NULL) {
-        print_bytes(out, bytes, bytes.size);
-        return;
-    }
-    add_message(out, inner, depth);
-    protobuf_c_message_free_unpacked(inner, NULL);
+    size_t size = true_size_of(out, field, bytes);
+    const char *rest = out->types;
+    const ProtobufCMessageDescriptor *type = NULL;
+    while ((type = services_next_type(&rest, out->package, field->name)))
+        if (add_packed(out, type, bytes, size, true, depth))
+            return;
+    print_bytes(out, bytes, size);
 }
 
 // The value at `at`, as the generated struct holds it.
-static void add_value(struct buf *out, const ProtobufCFieldDescriptor *field,
-                      const void *at, int depth)
+static void add_value(struct printing *out,
+                      const ProtobufCFieldDescriptor *field, const void *at,
+                      int depth)
 {
     switch (field->type) {
     case PROTOBUF_C_TYPE_INT32:
@@ -264,8 +296,8 @@ static void add_value(struct buf *out, const ProtobufCFieldDescriptor *field,
         add_enum(out, field->descriptor, *(const int *)at);
         return;
     case PROTOBUF_C_TYPE_STRING: {
-        const char *text = *(const char *const *)at;
-        add_text(out, slice_text(text), strlen(text));
+        struct slice text = slice_text(*(const char *const *)at);
+        add_text(out, text, true_size_of(out, field, text));
         return;
     }
     case PROTOBUF_C_TYPE_BYTES:
@@ -348,8 +380,9 @@ static bool is_there(const ProtobufCMessage *message,
     return !is_none(field, at);
 }
 
-static void add_items(struct buf *out, const ProtobufCFieldDescriptor *field,
-                      const char *items, size_t count, int depth)
+static void add_items(struct printing *out,
+                      const ProtobufCFieldDescriptor *field, const char *items,
+                      size_t count, int depth)
 {
     size_t shown = count < ITEMS_SHOWN ? count : ITEMS_SHOWN;
     add(out, "[");
@@ -363,7 +396,7 @@ static void add_items(struct buf *out, const ProtobufCFieldDescriptor *field,
 }
 
 // "name: value", behind a comma if it is not the first. Did it print anything?
-static bool add_field(struct buf *out, const ProtobufCMessage *message,
+static bool add_field(struct printing *out, const ProtobufCMessage *message,
                       const ProtobufCFieldDescriptor *field, bool first,
                       int depth)
 {
@@ -377,14 +410,28 @@ static bool add_field(struct buf *out, const ProtobufCMessage *message,
         add(out, ", ");
     add_bytes(out, field->name, strlen(field->name));
     add(out, ": ");
+    size_t outer = strlen(out->path);
+    size_t begin = out->text.size;
+    size_t listed = out->field_count;
+    snprintf(out->path + outer, sizeof out->path - outer, "%s%s",
+             outer > 0 ? "." : "", field->name);
+    const char *package = out->package;
+    out->package = message->descriptor->package_name;
     if (repeated)
         add_items(out, field, *(const char *const *)at, count, depth);
     else
         add_value(out, field, at, depth);
+    out->package = package;
+    if (out->fields != NULL && out->field_count == listed &&
+        out->text.size > begin)
+        fprintf(out->fields, "%s[\"%s\",%zu,%zu]",
+                out->field_count++ > 0 ? "," : "", out->path, begin,
+                out->text.size);
+    out->path[outer] = '\0';
     return true;
 }
 
-static void add_message(struct buf *out, const ProtobufCMessage *message,
+static void add_message(struct printing *out, const ProtobufCMessage *message,
                         int depth)
 {
     if (depth >= DEPTH_MAX) {
@@ -404,40 +451,30 @@ static void add_message(struct buf *out, const ProtobufCMessage *message,
     add(out, "}");
 }
 
-void print_message(struct buf *out, const ProtobufCMessage *message)
+void print_message(struct printing *out, const ProtobufCMessage *message)
 {
     add_message(out, message, 0);
 }
 
-void print_value(struct buf *out, const ProtobufCFieldDescriptor *field,
-                 const void *values, size_t i)
+void print_value(struct printing *out, const char *package,
+                 const ProtobufCFieldDescriptor *field, const void *values,
+                 size_t i)
 {
+    out->package = package;
     add_value(out, field, (const char *)values + i * size_of(field->type), 0);
 }
 
-void print_packed(struct buf *out, const ProtobufCMessageDescriptor *type,
+void print_packed(struct printing *out, const ProtobufCMessageDescriptor *type,
                   struct slice bytes, size_t true_size)
 {
-    ProtobufCMessage *message = NULL;
-    struct buf mended;
-    buf_init(&mended, 2 * bytes.size + 64);
-    if (type != NULL && bytes.size == true_size)
-        message = protobuf_c_message_unpack(type, NULL, bytes.size, bytes.data);
-    else if (type != NULL && mend_message(&mended, type, bytes))
-        message =
-            protobuf_c_message_unpack(type, NULL, mended.size, mended.data);
-    if (message == NULL && type == NULL && bytes.size == true_size &&
-        is_message(bytes)) {
+    if (type != NULL && add_packed(out, type, bytes, true_size, false, 0)) {
+        if (bytes.size < true_size)
+            add(out, "... (%zu of %zu bytes)", bytes.size, true_size);
+    } else if (type == NULL && bytes.size == true_size && is_message(bytes)) {
         add(out, "{");
         add_unknown(out, bytes, "", 0);
         add(out, "}");
-    } else if (message == NULL) {
-        print_bytes(out, bytes, true_size);
     } else {
-        add_message(out, message, 0);
-        protobuf_c_message_free_unpacked(message, NULL);
-        if (bytes.size < true_size)
-            add(out, "... (%zu of %zu bytes)", bytes.size, true_size);
+        print_bytes(out, bytes, true_size);
     }
-    buf_release(&mended);
 }

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/runtime/alloc.h"
 #include "grading/harness/trace/chain.h"
 #include "grading/harness/trace/lanes.h"
+#include "grading/harness/trace/lead.h"
 #include "grading/harness/trace/page.h"
 #include "grading/harness/trace/print.h"
 #include "grading/harness/trace/scene.h"
@@ -34,9 +36,12 @@ static const char help[] =
     "               with a column for each node if there is room\n"
     "  --page FILE  writes a page for a browser: a diagram, and all events\n"
     "  --beside FOLDER  with that run, which passes, beside this one\n"
-    "  --waits FILE  also writes what the test waited for, if it did, and\n"
-    "               notes the server to debug in FOLDER/log/.focus\n"
-    "  --no-log     leaves log lines, which quote the source, off the page\n"
+    "  --waits FILE  also writes what the test waited for, if it did; notes\n"
+    "               the server to debug in FOLDER/log/.focus, and the lines\n"
+    "               of code to look at in FOLDER/lead\n"
+    "  --source, --no-source  whether the page quotes lines of the lab's\n"
+    "               source; by default it does not\n"
+    "  --no-log     leaves log lines and the names of functions off the page\n"
     "  --help       this text\n"
     "\n"
     "A call from s1 to s2 that goes well is four events:\n"
@@ -64,6 +69,7 @@ struct options {
     const char *waits;  // file for what was waited for; NULL: it is not wanted
     bool log;
     bool no_log;
+    bool source;
     bool why;
     size_t tail;
     bool json;
@@ -92,6 +98,9 @@ static bool parse(struct options *o, int argc, char **argv, FILE *complaints)
             o->log = true;
         } else if (strcmp(arg, "--no-log") == 0) {
             o->no_log = true;
+        } else if (strcmp(arg, "--source") == 0 ||
+                   strcmp(arg, "--no-source") == 0) {
+            o->source = strcmp(arg, "--source") == 0;
         } else if (strcmp(arg, "--why") == 0) {
             o->why = true;
         } else if (strcmp(arg, "--method") == 0 && value != NULL) {
@@ -275,6 +284,15 @@ static void write_waits(const struct options *o, const struct story *s)
         chain_print(&scene, &p);
         fclose(file);
     }
+    char *lead = lead_text(&scene, &p, o->source);
+    char *path = xasprintf("%s/lead", o->folder);
+    file = lead[0] != '\0' ? fopen(path, "we") : NULL;
+    if (file != NULL) {
+        fputs(lead, file);
+        fclose(file);
+    }
+    free(path);
+    free(lead);
     scene_release(&scene);
 }
 
@@ -312,6 +330,7 @@ int trace_program(int argc, char **argv, FILE *out, FILE *complaints)
     struct story s;
     story_init(&s);
     s.hides_log = o.no_log;
+    s.quotes = o.source;
     int status = 1;
     if (story_load(&s, o.folder, complaints)) {
         status = check_nodes(&o, &s, complaints) ? 0 : 2;

@@ -10,6 +10,7 @@
 #include "common/runtime/random.h"
 #include "grading/harness/trace/chain.h"
 #include "grading/harness/trace/evidence.h"
+#include "grading/harness/trace/node_faults.h"
 
 enum {
     MATTERS_MAX = 120,   // items, as a rule
@@ -116,7 +117,8 @@ static void drop_what_is_frequent(struct scene *s, bool sparse)
 
 static void mark_call(struct scene *s, const struct scene_call *c, bool matters)
 {
-    const size_t items[] = {c->send, c->arrived, c->ran, c->reply, c->end};
+    const size_t items[] = {c->send, c->lost,  c->arrived,
+                            c->ran,  c->reply, c->end};
     for (size_t i = 0; i < sizeof items / sizeof items[0]; i++)
         if (items[i] != SCENE_NONE)
             s->items[items[i]].matters = matters;
@@ -194,7 +196,8 @@ static void mark_chain(struct scene *s)
         last->same = alike ? link->count - 1 : 0;
         last->since_ns = s->items[link->first->send].time_ns;
         if ((size_t)link->depth == depth && i == depth &&
-            (i == 0 || link->failed)) {
+            (i == 0 || (link->failed && !fate_is_cut(s, link->last->source,
+                                                     link->last->target)))) {
             s->failure = last_item(link->last);
             depth++;
         }
@@ -422,6 +425,27 @@ static void find_chain(struct scene *s)
     chain_find(s, named);
 }
 
+// A crash is the failure, together with the last calls of its node.
+static void mark_crash(struct scene *s)
+{
+    if (s->crash == NULL)
+        return;
+    int node = s->crash->node;
+    for (size_t i = 0; i < s->count; i++)
+        if (scene_kind(&s->items[i]) == TRACE_CRASH &&
+            s->items[i].step->node == node)
+            s->failure = i;
+    if (s->failure != SCENE_NONE)
+        s->items[s->failure].matters = true;
+    int left = MEANWHILE_MAX;
+    for (size_t i = s->call_count; i-- > 0 && left > 0;)
+        if ((s->calls[i].source == node && s->calls[i].send < s->failure) ||
+            (s->calls[i].target == node && s->calls[i].ran < s->failure)) {
+            mark_call(s, &s->calls[i], true);
+            left--;
+        }
+}
+
 void matters_find(struct scene *s)
 {
     const struct subject *until = focus_find(&s->focus, FOCUS_END, NULL);
@@ -454,6 +478,7 @@ void matters_find(struct scene *s)
     mark_operation(s);
     mark_chain(s);
     mark_rare_faults(s);
+    mark_crash(s);
     if (focus_find(&s->focus, FOCUS_PASSED, NULL) != NULL)
         s->failure = SCENE_NONE;
 }

@@ -3,12 +3,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/trace/node_faults.h"
 #include "grading/harness/trace/relevance.h"
 
 enum {
     FILE_BYTES = 1 << 20,
+    VERDICT_PARTS = 3,
 };
 
 enum trace_kind scene_kind(const struct scene_item *item)
@@ -21,6 +24,14 @@ bool scene_is_call(const struct scene_item *item)
 {
     enum trace_kind kind = scene_kind(item);
     return kind >= TRACE_SEND && kind <= TRACE_LATE;
+}
+
+uint32_t scene_place(const struct scene_item *item)
+{
+    enum trace_kind kind = scene_kind(item);
+    return kind == TRACE_SEND || kind == TRACE_REPLY || kind == TRACE_LOST_REPLY
+               ? item->step->event->head.reason
+               : 0;
 }
 
 bool scene_is_same_message(const struct scene *s, size_t a, size_t b)
@@ -41,27 +52,83 @@ static void add_item(struct scene *s, struct scene_item item)
     s->items[s->count++] = item;
 }
 
-static void add_deed(struct scene *s, const struct deed *d)
+// Does the step at fact `first` end or pause a node that has yet to have one of
+// the events from step `next` on? Simulated time stands still between them.
+static bool must_wait(const struct scene *s, size_t first, size_t next)
 {
-    add_item(s, (struct scene_item){.deed = d->text, .time_ns = d->time_ns});
+    const struct facts *facts = &s->story->facts;
+    for (const struct fact *f = facts->all + first + 1;
+         f < facts->all + facts->count && f->kind != FACT_STEP; f++)
+        for (const struct story_step *at = s->steps + next;
+             (f->kind == FACT_DEAD || f->kind == FACT_PAUSED) &&
+             at < s->steps + s->step_count && at->event->time_ns <= f->time_ns;
+             at++)
+            if (at->node == f->node) {
+                if (at->event->head.kind != TRACE_START)
+                    return true;
+                break;
+            }
+    return false;
+}
+
+// Adds the facts from *first on that come before step `next`.
+static void add_facts(struct scene *s, size_t *first, size_t next)
+{
+    const struct facts *facts = &s->story->facts;
+    for (; *first < facts->count; ++*first) {
+        const struct fact *f = &facts->all[*first];
+        if (f->kind == FACT_STEP && next < s->step_count &&
+            (f->time_ns > s->steps[next].event->time_ns ||
+             must_wait(s, *first, next)))
+            return;
+        if (f->kind == FACT_STEP)
+            add_item(
+                s, (struct scene_item){.deed = f->text, .time_ns = f->time_ns});
+        s->fact_items[*first] = s->count > 0 ? s->count - 1 : 0;
+    }
 }
 
 // Each deed stands before the first event that was later.
 static void merge(struct scene *s)
 {
-    s->items = xcalloc(s->step_count + s->deeds.count + 1, sizeof s->items[0]);
+    size_t facts = s->story->facts.count;
+    s->items = xcalloc(s->step_count + facts + 1, sizeof s->items[0]);
+    s->fact_items = xcalloc(facts + 1, sizeof s->fact_items[0]);
     size_t next = 0;
     for (size_t i = 0; i < s->step_count; i++) {
-        int64_t time_ns = s->steps[i].event->time_ns;
-        while (next < s->deeds.count && s->deeds.all[next].time_ns <= time_ns)
-            add_deed(s, &s->deeds.all[next++]);
+        add_facts(s, &next, i);
         if (s->story->hides_log && s->steps[i].event->head.kind == TRACE_LOG)
             continue;
-        add_item(s,
-                 (struct scene_item){.step = &s->steps[i], .time_ns = time_ns});
+        add_item(s, (struct scene_item){.step = &s->steps[i],
+                                        .time_ns = s->steps[i].event->time_ns});
     }
-    while (next < s->deeds.count)
-        add_deed(s, &s->deeds.all[next++]);
+    add_facts(s, &next, s->step_count);
+}
+
+// The crash of the node that the failure names, or else the first.
+static const struct story_stack *find_crash(const struct scene *s)
+{
+    const struct story_stack *first = NULL;
+    for (size_t i = 0; i < s->story->stack_count; i++) {
+        const struct story_stack *t = &s->story->stacks[i];
+        if (t->note.signal == 0)
+            continue;
+        if (focus_find(&s->focus, FOCUS_NODE, s->story->nodes[t->node].name))
+            return t;
+        if (first == NULL || t->time_ns < first->time_ns)
+            first = t;
+    }
+    return first;
+}
+
+static const char *find_program(const struct story *s)
+{
+    const struct fact *f = s->facts.all; // it is the first
+    struct stat now;
+    return s->facts.count > 0 && f->kind == FACT_PROGRAM && !s->hides_log &&
+                   stat(f->text, &now) == 0 && now.st_mtime == f->other
+               ? f->text
+               : NULL;
 }
 
 // A client only asks: it serves nothing.
@@ -82,9 +149,9 @@ char *scene_read_file(const char *folder, const char *name)
     char *path = xasprintf("%s/%s", folder, name);
     FILE *file = fopen(path, "re");
     free(path);
-    char *text = xmalloc(FILE_BYTES + 1);
+    char *text = xmalloc(FILE_BYTES + VERDICT_PARTS);
     size_t size = file != NULL ? fread(text, 1, FILE_BYTES, file) : 0;
-    text[size] = '\0';
+    memset(text + size, 0, VERDICT_PARTS);
     if (file != NULL)
         fclose(file);
     return text;
@@ -105,21 +172,29 @@ void scene_init(struct scene *s, const struct story *story, const char *folder)
     *s = (struct scene){.story = story,
                         .failure = SCENE_NONE,
                         .text = scene_read_file(folder, "failure")};
+    struct scene_verdict *v = &s->verdict;
+    v->title = scene_read_file(folder, "verdict");
+    v->message = strchr(v->title, '\0') + 1;
+    v->claim = strchr(v->message, '\0') + 1;
     s->steps = story_tell(story, &s->step_count);
-    deeds_load(&s->deeds, folder, story);
+    s->program = find_program(story);
     merge(s);
+    fates_find(s);
     scene_join_calls(s);
     find_clients(s);
     load_focus(s, folder);
+    s->crash = find_crash(s);
     matters_find(s);
 }
 
 void scene_release(struct scene *s)
 {
+    free(s->verdict.title);
     free(s->text);
     free(s->items);
     free(s->calls);
     free(s->steps);
-    deeds_release(&s->deeds);
+    free(s->fact_items);
+    free(s->fates);
     *s = (struct scene){.count = 0};
 }

@@ -10,7 +10,6 @@
 #include <stdint.h>
 
 #include "grading/harness/check/focus.h"
-#include "grading/harness/trace/fault_log.h"
 #include "grading/harness/trace/story.h"
 
 #define SCENE_NONE SIZE_MAX
@@ -41,6 +40,7 @@ struct scene_call {
     int method;     // the number that its first item gives it
     size_t send;    // items; SCENE_NONE, here and below: not seen
     size_t arrived; // the first one at the server
+    size_t lost;    // where the request was lost
     size_t ran;     // where the handler got it: later, if it was late
     size_t reply;
     size_t end;  // the outcome
@@ -65,11 +65,34 @@ struct scene_link {
     size_t unanswered; // of these
 };
 
+enum band_kind { BAND_DEAD, BAND_PAUSED, BAND_CUT, BAND_OPERATION };
+
+// A time in which a node was dead, paused or cut off (node_faults.h).
+struct fate {
+    enum band_kind kind;
+    int node;
+    size_t first;  // item
+    size_t behind; // the first item after it; the number of items: none
+};
+
+// The parts of the file `verdict` (check/block.h); "" if there is none.
+struct scene_verdict {
+    char *title; // owned, with the others
+    const char *message;
+    const char *claim;
+};
+
 struct scene {
+    struct scene_verdict verdict;
     const struct story *story;
     struct story_step *steps; // owned
     size_t step_count;
-    struct deeds deeds;
+    size_t *fact_items; // the item of each of the story's facts; owned
+    struct fate *fates; // owned
+    size_t fate_count;
+    uint64_t cut[FAULT_NODES_MAX]; // at the end: the nodes that it cannot call
+    const struct story_stack *crash; // that has ended the test; NULL: none
+    const char *program;      // that places refer to; NULL: it has been rebuilt
     struct scene_item *items; // in causal order; owned
     size_t count;
     struct scene_call *calls; // in the order of their first items; owned
@@ -94,6 +117,8 @@ void scene_release(struct scene *s);
 char *scene_read_file(const char *folder, const char *name);
 
 enum trace_kind scene_kind(const struct scene_item *item); // NONE: a deed
+// Where the code has sent the item's message (stack.h); 0: unknown.
+uint32_t scene_place(const struct scene_item *item);
 // Is the item of a request or reply, or of a call's outcome?
 bool scene_is_call(const struct scene_item *item);
 // Do two items have the same bytes? SCENE_NONE has none.

@@ -2,6 +2,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "grading/harness/trace/wire.h"
@@ -33,8 +34,7 @@ const ProtobufCMethodDescriptor *services_method(const char *package,
     return found;
 }
 
-// Does the type explain every field, at any depth?
-static bool is_exact(const ProtobufCMessage *message)
+bool services_is_exact(const ProtobufCMessage *message)
 {
     for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
@@ -43,46 +43,26 @@ static bool is_exact(const ProtobufCMessage *message)
                            ? wire_values(message, field, &at)
                            : 0;
         for (size_t k = 0; k < count; k++)
-            if (!is_exact(((const ProtobufCMessage *const *)at)[k]))
+            if (!services_is_exact(((const ProtobufCMessage *const *)at)[k]))
                 return false;
     }
     return message->n_unknown_fields == 0;
 }
 
-static ProtobufCMessage *unpack_as(const char *name,
-                                   const ProtobufCBinaryData *bytes)
+const ProtobufCMessageDescriptor *
+services_next_type(const char **rest, const char *package, const char *field)
 {
-    const ProtobufCMessageDescriptor *const *type = messages_all;
-    while (*type != NULL && strcmp((*type)->name, name) != 0)
-        type++;
-    ProtobufCMessage *message =
-        *type != NULL
-            ? protobuf_c_message_unpack(*type, NULL, bytes->len, bytes->data)
-            : NULL;
-    if (message == NULL || is_exact(message))
-        return message;
-    protobuf_c_message_free_unpacked(message, NULL);
+    char key[128];
+    size_t size = (size_t)snprintf(key, sizeof key, "%s.%s=", package, field);
+    while (*rest != NULL && **rest != '\0' && size < sizeof key) {
+        const char *word = *rest;
+        size_t length = strcspn(word, " ");
+        *rest += length + strspn(word + length, " ");
+        if (strncmp(word, key, size) != 0)
+            continue;
+        for (size_t i = 0; messages_all[i] != NULL; i++)
+            if (is_same(messages_all[i]->name, word + size, length - size))
+                return messages_all[i];
+    }
     return NULL;
-}
-
-ProtobufCMessage *services_unpack(const ProtobufCFieldDescriptor *field,
-                                  const ProtobufCBinaryData *bytes)
-{
-    // A field's name, and a type to try. Types that accept less come first.
-    static const char *const packed[][2] = {
-        {"batch", "kv.Batch"},
-        {"value", "kv.Batch"},
-        {"command", "kv.Batch"},
-        {"state", "kv.State"},
-        {"operations", "shard.GroupOperation"},
-        {"operations", "txn.Entry"},
-        {"operations", "shard.MasterOperation"},
-        {"operations", "kv.Operation"},
-    };
-    ProtobufCMessage *message = NULL;
-    for (size_t i = 0; i < sizeof packed / sizeof *packed && message == NULL;
-         i++)
-        if (strcmp(field->name, packed[i][0]) == 0)
-            message = unpack_as(packed[i][1], bytes);
-    return message;
 }

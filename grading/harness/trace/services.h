@@ -4,6 +4,7 @@
 #define GRADING_TRACE_SERVICES_H
 
 #include <protobuf-c/protobuf-c.h>
+#include <stdbool.h>
 
 // Both end with NULL. Written at build time by list-services, into
 // build/gen/services.c.
@@ -16,9 +17,12 @@ extern const ProtobufCMessageDescriptor *const messages_all[];
 const ProtobufCMethodDescriptor *services_method(const char *package,
                                                  const char *name);
 
-// The message that the course packs into a field of bytes, such as the batch in
-// a log entry. Owned; NULL: the bytes are not such a message.
-ProtobufCMessage *services_unpack(const ProtobufCFieldDescriptor *field,
-                                  const ProtobufCBinaryData *bytes);
+// The next type that the declarations at *rest (`bytes` in grading/cluster.h)
+// give to this field; advances *rest. NULL: there is no further one.
+const ProtobufCMessageDescriptor *
+services_next_type(const char **rest, const char *package, const char *field);
+
+// Does the message's type explain every field, at any depth?
+bool services_is_exact(const ProtobufCMessage *message);
 
 #endif

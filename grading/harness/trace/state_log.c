@@ -35,6 +35,7 @@ struct state {
 };
 
 struct states {
+    const struct story *story;
     FILE *out;
     const char *comma;
     size_t item;
@@ -108,6 +109,14 @@ static bool begin_change(struct states *x, struct state *s, unsigned i,
     return true;
 }
 
+static const char *types_of(const struct states *x, const char *node)
+{
+    for (size_t i = 0; i < x->story->node_count; i++)
+        if (strcmp(x->story->nodes[i].name, node) == 0)
+            return x->story->nodes[i].bytes;
+    return NULL;
+}
+
 static void print_fields(struct states *x, struct state *s,
                          const ProtobufCMessage *message)
 {
@@ -120,12 +129,17 @@ static void print_fields(struct states *x, struct state *s,
         const void *values = NULL;
         size_t count = wire_values(message, field, &values);
         for (size_t k = 0; k < count; k++) {
-            struct buf text;
-            buf_init(&text, TEXT_BYTES);
-            print_value(&text, field, values, k);
-            fputs(k > 0 ? "," : "", x->out);
-            json_put(x->out, buf_slice(&text));
-            buf_release(&text);
+            struct printing value;
+            printing_init(&value, TEXT_BYTES);
+            value.types = types_of(x, s->last.node);
+            value.fields = x->out;
+            fputs(k > 0 ? ",{\"fields\":[" : "{\"fields\":[", x->out);
+            print_value(&value, message->descriptor->package_name, field,
+                        values, k);
+            fputs("],\"text\":", x->out);
+            json_put(x->out, buf_slice(&value.text));
+            fputc('}', x->out);
+            buf_release(&value.text);
         }
         fputs("]]", x->out);
     }
@@ -148,8 +162,9 @@ static void print_changes(struct states *x, struct state *s)
     protobuf_c_message_free_unpacked(message, NULL);
     if (begin_change(x, s, FIELDS_MAX, "",
                      random_hash(s->note, strlen(s->note)))) {
+        fputs("{\"text\":", x->out);
         json_put(x->out, slice_text(s->note));
-        fputs("]]", x->out);
+        fputs("}]]", x->out);
     }
 }
 
@@ -159,6 +174,7 @@ void state_log_print(FILE *out, const struct scene *s, const bool *shown,
     char *path = xasprintf("%s/log/.states", folder);
     FILE *in = fopen(path, "re");
     struct states *x = xcalloc(1, sizeof *x);
+    x->story = s->story;
     x->out = out;
     x->comma = "";
     struct record next;

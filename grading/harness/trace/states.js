@@ -5,29 +5,34 @@ const changes = JSON.parse(byId("changes").textContent);
 const IMPORTANT = ["role", "state", "phase", "term", "view", "acknowledged", "leader", "commit_index",
     "ballot", "min", "max", "locks", "frozen", "applied", "maps_done", "reduces_done"];
 
-// A function from an item to the states there, {service: {node: {field: texts}}}.
+// A function from an item to the states there, {service: {node: {field: values}}}.
 // Items must not decrease from call to call.
 function player() {
     const states = Object.create(null);
     let next = 0;
     return (item) => {
         for (; next < changes.length && changes[next][0] <= item; next++) {
-            const [, node, service, field, texts] = changes[next];
-            ((states[service] ??= Object.create(null))[node] ??= {})[field] = texts;
+            const [, node, service, field, values] = changes[next];
+            ((states[service] ??= Object.create(null))[node] ??= {})[field] = values;
         }
         return states;
     };
 }
 
-const plain = (texts) => (texts ?? []).map((t) => t.replace(/^"(.*)"$|^\{(.*)\}$/, "$1$2")).join("\n");
-const partsOf = (text) => Object.fromEntries(fields(text ?? ""));
+// Without the quotes or braces around each value. A list of numbers is a vector.
+function plain(values = []) {
+    if (values.length > 1 && values.every((v) => !isNaN(v.text))) return `[${values.map((v) => v.text)}]`;
+    return values.map((v) => v.text.replace(/^"(.*)"$|^\{(.*)\}$/, "$1$2")).join("\n");
+}
+const partsOf = (value) => Object.fromEntries(fields(value));
 const labelOf = (node, state) => plain(state[""]) ? `${node} (${plain(state[""])})` : node;
 
 // --- The panel ---
 
 // A row of boxes for each node. `boxOf` gives a text's column, label and style.
 function addBoxes(parent, legend, nodes, old, field, boxOf) {
-    const lines = nodes.map(([, state]) => state[field].map((text, i) => ({ text, ...boxOf(partsOf(text), i) })));
+    const boxesOf = (state) => (state?.[field] ?? []).map((v, i) => ({ text: v.text, ...boxOf(partsOf(v), i) }));
+    const lines = nodes.map(([, state]) => boxesOf(state));
     const columns = [...new Set(lines.flat().map((box) => box.column))].sort((a, b) => a - b);
     if (columns.length === 0) return;
     const table = add(parent, "table", "", `boxes ${field}-boxes`);
@@ -37,7 +42,7 @@ function addBoxes(parent, legend, nodes, old, field, boxOf) {
     nodes.forEach(([node, state], n) => {
         const row = add(table, "tr", "");
         add(row, "th", labelOf(node, state));
-        const earlier = (old[node]?.[field] ?? []).map((text, i) => ({ text, ...boxOf(partsOf(text), i) }));
+        const earlier = boxesOf(old[node]);
         for (const column of columns) {
             const box = lines[n].find((b) => b.column === column);
             const cell = add(row, "td", box?.label ?? "", box?.style);
@@ -72,7 +77,7 @@ let showsAllFields = false;
 
 function addGroup(parent, title, nodes, old) {
     const first = nodes[0][1];
-    add(parent, "h2", first.gid ? `${title} of group ${first.gid}` : title);
+    add(parent, "h2", first.gid ? `${title} of group ${plain(first.gid)}` : title);
     if (first.log)
         addBoxes(parent, first.term ? "terms; filled: committed" : "accepted (or promised) ballots; filled: decided",
             nodes, old, "log", entryBox);
@@ -88,7 +93,8 @@ function addGroup(parent, title, nodes, old) {
 function addStates(e) {
     const above = rows().findLast((row) => itemOf(row) < e.i && events.get(itemOf(row)).time !== e.time);
     const old = player()(above ? itemOf(above) : -1);
-    add(panel, "pre", e.text);
+    for (const name of document.querySelector(`.v${view()} .names`).children)
+        name.dataset.role = roleOf(player()(e.i), name.textContent);
     const box = add(panel, "div", "", "states");
     const rank = ([, nodes]) => -["log", "state", "role", "shards"].findLastIndex((name) => name in Object.values(nodes)[0]);
     for (const [service, states] of Object.entries(player()(e.i)).sort((a, b) => rank(a) - rank(b))) {
@@ -112,7 +118,7 @@ function roleOf(states, node) {
     if (plain(s[""])) return "";
     const config = s.config ?? s.newest;
     const role = plain(s.role ?? s.state ?? s.phase) || (s.view ? "view" : config ? "config" : s.ballot ? "ballot" : "");
-    const number = s.term ?? (s.view || config ? partsOf((s.view ?? config)[0]).number : s.ballot);
+    const number = plain(s.term) || (s.view || config ? partsOf((s.view ?? config)[0]).number : plain(s.ballot));
     return role && `${role.toLowerCase().replace("_", " ")} ${number ?? ""}`.trim();
 }
 
@@ -133,20 +139,22 @@ function drawBands() {
         const [y, height] = ["y", "height"].map((name) => Number(row.firstChild.getAttribute(name)));
         for (const lane of lanes) {
             const role = roleOf(states, lane.node);
-            if (role && role !== lane.role) lane.bands.push({ role, y, height: 0 });
+            if (role && role !== lane.role) lane.bands.push({ role, y, height: 0, free: [] });
             if (role) lane.bands.at(-1).height += height;
+            if (role && row.querySelector(".log, line")) lane.bands.at(-1).free.push(y); // it has no arrow
             lane.role = role;
         }
     }
     const layer = draw(svg, "g", { class: "roles" });
-    const LETTER = 6, REPEAT = 300; // pixels
+    const LETTER = 6, REPEAT = 320; // pixels
+    const room = lanes.length > 1 ? Math.min(...lanes.map((l) => Math.abs(l.x - lanes[0].x) || Infinity)) : Infinity;
     for (const { x, bands } of lanes)
-        for (const { role, y, height } of bands) {
+        for (const { role, y, height, free } of bands) {
             const style = /^(leader|primary) \d/.test(role) ? "leads" : /candidate|syncing|empty/.test(role) ? "waits" : "";
-            draw(layer, "rect", { class: `role ${style}`, x: x + 5, y, width: 12, height: height - 2 });
-            const label = role.length * LETTER < height ? role : role.replace(/([a-z])[a-z]*\W?/g, "$1");
-            for (let at = 0; at === 0 || at + label.length * LETTER < height; at += REPEAT)
-                draw(layer, "text", { transform: `translate(${x + 8} ${y + at + 1})rotate(90)` }).textContent = label;
+            draw(layer, "rect", { class: `role ${style}`, x: x - 3, y, width: 6, height: height - 2 });
+            const label = role.length * LETTER < room - 8 ? role : role.replace(/([a-z])[a-z]*\W?/g, "$1");
+            for (const at of free.filter((top, i) => i === 0 || Math.floor(top / REPEAT) > Math.floor(free[i - 1] / REPEAT)))
+                draw(layer, "text", { x: x - 5, y: at + 12 }).textContent = label;
         }
 }
 

@@ -20,14 +20,27 @@ void story_release(struct story *s)
         count_page_close(s->nodes[i].counts);
         free(s->nodes[i].events);
     }
+    facts_release(&s->facts);
+    free(s->stacks);
     story_init(s);
 }
 
 // --- Loading -----------------------------------------------------------------
 
+// A node may have written anything, so end the note's strings.
+static void add_stack(struct story *s, int node, const struct trace_event *e)
+{
+    s->stacks = xrealloc(s->stacks, (s->stack_count + 1) * sizeof *s->stacks);
+    struct story_stack *t = &s->stacks[s->stack_count++];
+    *t = (struct story_stack){.node = node, .time_ns = e->time_ns};
+    struct stack_note *n = memcpy(&t->note, e->bytes, sizeof t->note);
+    n->name[sizeof n->name - 1] = n->waits_for[sizeof n->waits_for - 1] = '\0';
+    n->handles[sizeof n->handles - 1] = n->cause[sizeof n->cause - 1] = '\0';
+}
+
 // Copies what the ring holds. A node that lives goes on writing: what is
 // overwritten meanwhile is gone, what comes meanwhile is not looked for.
-static void read_ring(struct story_node *n)
+static void read_ring(struct story *s, struct story_node *n)
 {
     const struct trace_ring *ring = count_trace(n->counts);
     uint64_t next = trace_ring_next(ring);
@@ -35,10 +48,13 @@ static void read_ring(struct story_node *n)
     n->events = xcalloc(next - first + 1, sizeof *n->events);
     n->gone = first;
     for (uint64_t i = first; i < next; i++) {
-        if (trace_ring_get(ring, i, &n->events[n->count]) == ERR_OK)
+        struct trace_event *e = &n->events[n->count];
+        if (trace_ring_get(ring, i, e) != ERR_OK)
+            n->gone = n->count == 0 ? i + 1 : n->gone;
+        else if (e->head.kind == TRACE_STACK)
+            add_stack(s, (int)(n - s->nodes), e);
+        else
             n->count++;
-        else if (n->count == 0)
-            n->gone = i + 1;
     }
 }
 
@@ -81,7 +97,7 @@ static bool load_node(struct story *s, const char *folder, const char *name,
         if (n->counts == NULL)
             err = count_page_view(path, true, &n->counts);
         if (err == ERR_OK && n->events == NULL)
-            read_ring(n);
+            read_ring(s, n);
     }
     if (err != ERR_OK)
         fprintf(complaints, "trace: %s: %s\n", path, err_text(err));
@@ -102,6 +118,15 @@ static int64_t read_beginning(const char *folder)
     return there ? ms * 1000000 : 0;
 }
 
+void story_load_facts(struct story *s, const char *folder)
+{
+    facts_release(&s->facts);
+    facts_load(&s->facts, folder, s);
+    for (size_t i = 0; i < s->facts.count; i++)
+        if (s->facts.all[i].kind == FACT_ALIVE)
+            s->nodes[s->facts.all[i].node].bytes = s->facts.all[i].text;
+}
+
 bool story_load(struct story *s, const char *folder, FILE *complaints)
 {
     char *path = xasprintf("%s/ctl", folder);
@@ -120,6 +145,7 @@ bool story_load(struct story *s, const char *folder, FILE *complaints)
             fine = load_node(s, folder, e->d_name, complaints);
     closedir(ctl);
     s->begun_ns = read_beginning(folder);
+    story_load_facts(s, folder);
     if (fine && s->node_count == 0) {
         fprintf(complaints, "trace: %s: there is no node\n", path);
         fine = false;

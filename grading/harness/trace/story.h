@@ -17,6 +17,8 @@
 #include "common/rpc/faults.h"
 #include "common/rpc/node.h"
 #include "common/rpc/trace.h"
+#include "common/runtime/stack.h"
+#include "grading/harness/trace/fault_log.h"
 
 // A node stands at its number, which is also its place in clocks.
 struct story_node {
@@ -24,7 +26,14 @@ struct story_node {
     struct count_page *counts;    // names the methods; NULL: no trace
     struct trace_event *events;   // in their order; owned
     size_t count;
-    uint64_t gone; // events before these that the ring no longer has
+    uint64_t gone;     // events before these that the ring no longer has
+    const char *bytes; // of its role (grading/cluster.h); borrowed, or NULL
+};
+
+struct story_stack {
+    int node;
+    int64_t time_ns;
+    struct stack_note note;
 };
 
 struct story {
@@ -32,10 +41,17 @@ struct story {
     size_t node_count; // numbers from here on are nobody's
     int64_t begun_ns;  // the start of the test; 0: not recorded
     bool hides_log;    // scenes have no log lines
+    bool quotes;       // a page may show lines of source
+    struct facts facts;
+    struct story_stack *stacks; // in no node's events; owned
+    size_t stack_count;
 };
 
 void story_init(struct story *s);
 void story_release(struct story *s);
+
+// Reads the facts in `folder`; story_load does that, too.
+void story_load_facts(struct story *s, const char *folder);
 
 // Reads the traces of the cluster in `folder`, of nodes that live, too. False:
 // a sentence that names the file was written to `complaints`.

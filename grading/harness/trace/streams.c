@@ -16,8 +16,8 @@ static const int64_t LONG_NS = 100000000; // a call that takes so long waits
 
 // --- How a call went ---------------------------------------------------------
 
-static const ProtobufCMessageDescriptor *reply_type(const struct story *s,
-                                                    const struct story_step *at)
+static const ProtobufCMessageDescriptor *type_of(const struct story *s,
+                                                 const struct story_step *at)
 {
     const struct trace_head *head = &at->event->head;
     const struct count_page *counts = s->nodes[at->node].counts;
@@ -26,7 +26,32 @@ static const ProtobufCMessageDescriptor *reply_type(const struct story *s,
     const ProtobufCMethodDescriptor *method =
         services_method(count_method_package(counts, head->method),
                         count_method_name(counts, head->method));
-    return method != NULL ? method->output : NULL;
+    if (method == NULL)
+        return NULL;
+    return head->kind == TRACE_SEND ? method->input : method->output;
+}
+
+static bool has_data(const struct story *s, const struct story_step *at)
+{
+    const ProtobufCMessageDescriptor *type = type_of(s, at);
+    struct slice rest = slice_of(at->event->bytes, at->event->kept);
+    struct wire_field found;
+    while (type != NULL && wire_next(&rest, &found)) {
+        const ProtobufCFieldDescriptor *field =
+            protobuf_c_message_descriptor_get_field(type, found.number);
+        if (field != NULL && (field->type == PROTOBUF_C_TYPE_BYTES ||
+                              (field->type == PROTOBUF_C_TYPE_MESSAGE &&
+                               field->label == PROTOBUF_C_LABEL_REPEATED)))
+            return true;
+    }
+    return at->event->kept < at->event->head.length;
+}
+
+bool streams_has_data(const struct streams *x, const struct scene_call *c)
+{
+    const struct scene *s = x->scene;
+    return has_data(s->story, s->items[c->send].step) ||
+           has_data(s->story, s->items[c->end].step);
 }
 
 // The first field of that type; NULL: there is none.
@@ -44,7 +69,7 @@ first_field(const ProtobufCMessageDescriptor *type, ProtobufCType wanted)
 static bool says_no(const struct story *s, const struct story_step *answer)
 {
     const struct trace_event *e = answer->event;
-    const ProtobufCMessageDescriptor *type = reply_type(s, answer);
+    const ProtobufCMessageDescriptor *type = type_of(s, answer);
     struct slice bytes = slice_of(e->bytes, e->kept);
     uint64_t value = 0;
     if (type == NULL) { // most replies begin with their status
@@ -137,13 +162,12 @@ static void add_call(const struct streams *x, struct stream *t,
     t->active_ns = over != SCENE_NONE ? items[over].time_ns : x->end_ns;
 }
 
-// The time of the line that the harness writes when a test fails.
 static int64_t time_of_failure(const struct scene *s)
 {
-    for (size_t i = s->count; i-- > 0;)
-        if (s->items[i].deed != NULL &&
-            strncmp(s->items[i].deed, "FAILED", 6) == 0)
-            return s->items[i].time_ns;
+    const struct facts *facts = &s->story->facts;
+    for (size_t i = 0; i < facts->count; i++)
+        if (facts->all[i].kind == FACT_FAILED)
+            return facts->all[i].time_ns;
     return s->count > 0 ? s->items[s->count - 1].time_ns : 0;
 }
 

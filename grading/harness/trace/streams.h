@@ -40,6 +40,9 @@ void streams_release(struct streams *x);
 // Has the call gone well, or only just begun?
 bool streams_is_well(const struct streams *x, const struct scene_call *c);
 
+// Does an answered call carry bytes or a list of messages? Heartbeats do not.
+bool streams_has_data(const struct streams *x, const struct scene_call *c);
+
 // Were the last calls the same, with the same good answer each time? *count
 // says how many.
 bool stream_repeats(const struct stream *t, size_t *count);

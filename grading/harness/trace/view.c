@@ -5,6 +5,12 @@
 
 #include "common/runtime/alloc.h"
 
+enum {
+    QUIET_ITEMS = 200,
+    QUIET_NS = 20000000,
+    REPLY_BELOW = 9, // pixels, in a row that also has the request
+};
+
 // --- Rows and lanes ---------------------------------------------------------
 
 static bool is_shown(const struct scene_item *item, enum view_kind kind)
@@ -20,41 +26,99 @@ static bool is_shown(const struct scene_item *item, enum view_kind kind)
     return true;
 }
 
+// May the item be between two ends of `c` that share a row? Log lines may, and
+// the caller's calls of the same method to other nodes.
+static bool is_harmless(const struct scene_item *item,
+                        const struct scene_call *c)
+{
+    if (item->step == NULL)
+        return false;
+    const struct trace_head *head = &item->step->event->head;
+    int node = item->step->node;
+    return head->kind == TRACE_LOG ||
+           (node != c->source && node != c->target) ||
+           (node == c->source && head->source == c->source &&
+            head->method == c->method && head->target != c->target);
+}
+
+// Can the items `from` and `to` of a call share a row?
+static bool is_quiet(const struct view *v, const struct scene_call *c,
+                     size_t from, size_t to)
+{
+    const struct scene_item *items = v->scene->items;
+    if (from >= to || to == SCENE_NONE || v->rows[from] == SCENE_NONE ||
+        v->rows[to] == SCENE_NONE || to - from > QUIET_ITEMS ||
+        items[to].time_ns - items[from].time_ns > QUIET_NS)
+        return false;
+    for (size_t i = from + 1; i < to; i++)
+        if (v->rows[i] != SCENE_NONE && !is_harmless(&items[i], c))
+            return false;
+    return true;
+}
+
+// While this runs, rows[item] is the item whose row it takes.
+static void join_ends(struct view *v, const struct scene_call *c)
+{
+    bool refused = c->end != SCENE_NONE &&
+                   scene_kind(&v->scene->items[c->end]) == TRACE_REFUSED;
+    size_t came = c->arrived != SCENE_NONE ? c->arrived
+                  : refused                ? c->end
+                                           : c->lost;
+    bool request = is_quiet(v, c, c->send, came);
+    bool reply = is_quiet(v, c, c->reply, c->end) &&
+                 scene_kind(&v->scene->items[c->end]) == TRACE_ANSWER;
+    if (request)
+        v->rows[c->send] = came;
+    if (reply)
+        v->rows[c->end] = c->reply;
+    if (request && reply && c->ran == came && is_quiet(v, c, came, c->reply))
+        v->rows[c->reply] = v->rows[c->end] = came;
+}
+
 static void choose_rows(struct view *v, enum view_kind kind, size_t max)
 {
     const struct scene *s = v->scene;
-    size_t all = 0;
-    for (size_t i = 0; i < s->count; i++)
-        all += is_shown(&s->items[i], kind);
-    v->left_out = all > max ? all - max : 0;
-    v->items = xcalloc(all - v->left_out + 1, sizeof v->items[0]);
+    v->items = xcalloc(s->count + 1, sizeof v->items[0]);
     v->rows = xcalloc(s->count + 1, sizeof v->rows[0]);
-    size_t skip = v->left_out;
-    for (size_t i = 0; i < s->count; i++) {
+    for (size_t i = s->count; i-- > 0;) {
         bool shown = is_shown(&s->items[i], kind);
-        v->rows[i] = SCENE_NONE;
-        if (shown && skip > 0) {
-            skip--;
-        } else if (shown) {
-            v->rows[i] = v->count;
+        v->rows[i] = shown && max > 0 ? i : SCENE_NONE;
+        v->left_out += shown && max == 0;
+        max -= shown && max > 0;
+    }
+    for (size_t i = 0; i < s->call_count; i++)
+        join_ends(v, &s->calls[i]);
+    size_t *own = xcalloc(s->count + 1, sizeof own[0]);
+    for (size_t i = 0; i < s->count; i++)
+        if (v->rows[i] == i) {
+            own[i] = v->count;
             v->items[v->count++] = i;
         }
-    }
+    for (size_t i = 0; i < s->count; i++)
+        if (v->rows[i] != SCENE_NONE)
+            v->rows[i] = own[v->rows[i]];
+    free(own);
 }
 
 static void choose_lanes(struct view *v)
 {
     const struct scene *s = v->scene;
     bool acts[FAULT_NODES_MAX] = {false};
-    for (size_t row = 0; row < v->count; row++) {
-        const struct story_step *step = s->items[v->items[row]].step;
-        if (step != NULL)
-            acts[step->node] = true;
+    for (size_t i = 0; i < s->count; i++) {
+        const struct story_step *step = s->items[i].step;
+        if (step == NULL || v->rows[i] == SCENE_NONE)
+            continue;
+        acts[step->node] = true;
+        if ((unsigned)step->event->head.target < FAULT_NODES_MAX)
+            acts[step->event->head.target] = true;
     }
     for (int clients = 1; clients >= 0; clients--)
         for (int i = 0; i < FAULT_NODES_MAX; i++)
             if (s->is_client[i] == (clients == 1))
                 v->lanes[i] = acts[i] ? v->lane_count++ : -1;
+    int width = VIEW_LANES / (v->lane_count > 0 ? v->lane_count : 1);
+    width = width < VIEW_LANE_MAX ? width : VIEW_LANE_MAX;
+    v->lane_width = width > VIEW_LANE_MIN ? width : VIEW_LANE_MIN;
 }
 
 // --- Bands ------------------------------------------------------------------
@@ -62,7 +126,8 @@ static void choose_lanes(struct view *v)
 // The first row from an item on; the number of rows if none is left.
 static size_t row_from(const struct view *v, size_t item)
 {
-    while (item < v->scene->count && v->rows[item] == SCENE_NONE)
+    while (item < v->scene->count &&
+           (v->rows[item] == SCENE_NONE || v->items[v->rows[item]] != item))
         item++;
     return item < v->scene->count ? v->rows[item] : v->count;
 }
@@ -70,8 +135,10 @@ static size_t row_from(const struct view *v, size_t item)
 static void add_band(struct view *v, enum band_kind kind, int node,
                      size_t first, size_t behind)
 {
-    size_t from = row_from(v, first);
-    size_t to = row_from(v, behind);
+    bool is_call = kind == BAND_OPERATION; // its ends may share other rows
+    size_t from = is_call ? v->rows[first] : row_from(v, first);
+    size_t to = is_call && behind < v->scene->count ? v->rows[behind - 1] + 1
+                                                    : row_from(v, behind);
     if (v->lanes[node] < 0 || from >= v->count || to <= from)
         return;
     v->bands = xrealloc(v->bands, (v->band_count + 1) * sizeof v->bands[0]);
@@ -82,24 +149,16 @@ static void add_band(struct view *v, enum band_kind kind, int node,
                                               .item = first};
 }
 
-static void find_bands(struct view *v, enum band_kind kind, int node)
-{
-    size_t first = 0;
-    size_t behind = 0;
-    while (fate_next(v->scene, kind, node, &first, &behind))
-        add_band(v, kind, node, first, behind);
-}
-
 // A client's operation: from the first time that it asks to its last outcome.
 static void find_operations(struct view *v, int node)
 {
     const struct scene *s = v->scene;
     size_t first = SCENE_NONE;
     size_t last = SCENE_NONE;
-    for (size_t row = 0; row < v->count; row++) {
-        size_t i = v->items[row];
+    for (size_t i = 0; i < s->count; i++) {
         const struct scene_item *item = &s->items[i];
-        if (item->step == NULL || item->step->node != node)
+        if (item->step == NULL || item->step->node != node ||
+            v->rows[i] == SCENE_NONE)
             continue;
         if (scene_kind(item) == TRACE_SEND && !item->again) {
             if (last != SCENE_NONE)
@@ -120,15 +179,11 @@ void view_init(struct view *v, const struct scene *s, enum view_kind kind,
     *v = (struct view){.scene = s};
     choose_rows(v, kind, max);
     choose_lanes(v);
-    for (int i = 0; i < FAULT_NODES_MAX; i++) {
-        if (v->lanes[i] < 0)
-            continue;
-        find_bands(v, BAND_CUT, i);
-        find_bands(v, BAND_PAUSED, i);
-        find_bands(v, BAND_DEAD, i);
-        if (s->is_client[i])
+    for (const struct fate *f = s->fates; f < s->fates + s->fate_count; f++)
+        add_band(v, f->kind, f->node, f->first, f->behind);
+    for (int i = 0; i < FAULT_NODES_MAX; i++)
+        if (v->lanes[i] >= 0 && s->is_client[i])
             find_operations(v, i);
-    }
 }
 
 void view_release(struct view *v)
@@ -143,7 +198,7 @@ void view_release(struct view *v)
 
 int view_x(const struct view *v, int node)
 {
-    return VIEW_LEFT + VIEW_LANE * v->lanes[node] + VIEW_LANE / 2;
+    return VIEW_LEFT + v->lane_width * v->lanes[node] + v->lane_width / 2;
 }
 
 int view_y(size_t row)
@@ -153,7 +208,7 @@ int view_y(size_t row)
 
 int view_width(const struct view *v)
 {
-    return VIEW_LEFT + VIEW_LANE * v->lane_count;
+    return VIEW_LEFT + v->lane_width * v->lane_count;
 }
 
 int view_height(const struct view *v)
@@ -165,20 +220,23 @@ int view_height(const struct view *v)
 static void shorten(const struct view *v, int other, struct arrow *a)
 {
     bool known = other >= 0 && other < FAULT_NODES_MAX && v->lanes[other] >= 0;
-    int x = known ? view_x(v, other) : a->to_x + VIEW_LANE;
-    a->from_x = a->to_x + (x > a->to_x ? VIEW_LANE / 2 : -VIEW_LANE / 2);
+    int x = known ? view_x(v, other) : a->to_x + v->lane_width;
+    a->from_x =
+        a->to_x + (x > a->to_x ? v->lane_width / 2 : -v->lane_width / 2);
     a->from_y = a->to_y - VIEW_ROW / 2;
 }
 
-bool view_arrow(const struct view *v, size_t row, struct arrow *out)
+bool view_arrow(const struct view *v, size_t at, struct arrow *out)
 {
     const struct scene *s = v->scene;
-    const struct scene_item *item = &s->items[v->items[row]];
+    const struct scene_item *item = &s->items[at];
+    size_t row = v->rows[at];
     if (!scene_is_call(item))
         return false;
     const struct trace_event *e = item->step->event;
     enum trace_kind kind = (enum trace_kind)e->head.kind;
-    bool lost = kind == TRACE_LOST_REQUEST || kind == TRACE_LOST_REPLY;
+    bool lost = kind == TRACE_LOST_REQUEST || kind == TRACE_LOST_REPLY ||
+                kind == TRACE_REFUSED;
     bool reply = kind == TRACE_ANSWER || kind == TRACE_LOST_REPLY;
     if (!lost && kind != TRACE_RECEIVE && kind != TRACE_LATE &&
         kind != TRACE_ANSWER)
@@ -198,9 +256,11 @@ bool view_arrow(const struct view *v, size_t row, struct arrow *out)
     } else {
         shorten(v, other, out);
     }
+    if (reply && item->call != SCENE_NONE && v->rows[item->call] == row)
+        out->from_y = out->to_y += REPLY_BELOW;
     if (!lost)
         return true;
-    // It leaves whoever sent it and ends halfway to the other.
+    // It leaves whoever sent it and ends half a lane before the other.
     bool at_sender = reply ? item->step->node == e->head.target
                            : item->step->node == e->head.source;
     int aim = at_sender ? (reply ? e->head.source : e->head.target)
@@ -208,10 +268,10 @@ bool view_arrow(const struct view *v, size_t row, struct arrow *out)
     int start_x = at_sender ? out->to_x : out->from_x;
     int start_y = at_sender ? out->to_y : out->from_y;
     bool known = aim >= 0 && aim < FAULT_NODES_MAX && v->lanes[aim] >= 0;
-    int aim_x = known ? view_x(v, aim) : start_x + VIEW_LANE;
+    int aim_x = known ? view_x(v, aim) : start_x + v->lane_width;
     out->from_x = start_x;
     out->from_y = start_y;
-    out->to_x = (start_x + aim_x) / 2;
-    out->to_y = at_sender ? start_y + VIEW_ROW / 2 : (start_y + out->to_y) / 2;
+    out->to_x = aim_x + (aim_x > start_x ? -v->lane_width : v->lane_width) / 2;
+    out->to_y = at_sender ? start_y : (start_y + out->to_y) / 2;
     return true;
 }

@@ -1,8 +1,9 @@
 // view.h - where the items of a scene stand in a space-time diagram.
 //
-// Time goes down: a row for each item that is shown. Each node has a lane, from
-// left to right: clients first. Messages are arrows from lane to lane, so none
-// points up.
+// Time goes down. Each node has a lane, from left to right: clients first.
+// Messages are arrows from lane to lane, so none points up. Both ends of a
+// message share a row if it was quick and its nodes did nothing else meanwhile;
+// in the same case, so do a request and its reply.
 #ifndef GRADING_TRACE_VIEW_H
 #define GRADING_TRACE_VIEW_H
 
@@ -21,9 +22,11 @@ enum view_kind {
 
 // Pixels.
 enum {
-    VIEW_ROW = 20,
-    VIEW_LANE = 40,
-    VIEW_LEFT = 70, // the time
+    VIEW_ROW = 32,
+    VIEW_LANES = 400, // all together, within these limits for each
+    VIEW_LANE_MIN = 46,
+    VIEW_LANE_MAX = 110,
+    VIEW_LEFT = 62, // the time
     VIEW_TOP = 4,
 };
 
@@ -38,17 +41,18 @@ struct band {
 
 struct view {
     const struct scene *scene;
-    size_t *items; // of the scene, by row; owned
+    size_t *items; // of the scene, by row: others may share it; owned
     size_t count;
     size_t left_out;            // earlier ones of this kind
     size_t *rows;               // by item; SCENE_NONE: not shown; owned
     int lanes[FAULT_NODES_MAX]; // by node; -1: it does nothing here
     int lane_count;
+    int lane_width;
     struct band *bands; // owned
     size_t band_count;
 };
 
-// The last `max` items of that kind, up to the end. Borrows the scene.
+// The last `max` events of that kind, up to the end. Borrows the scene.
 void view_init(struct view *v, const struct scene *s, enum view_kind kind,
                size_t max);
 void view_release(struct view *v);
@@ -58,7 +62,7 @@ int view_y(size_t row);                     // the middle of the row
 int view_width(const struct view *v);       // of time and lanes
 int view_height(const struct view *v);
 
-// A message that is drawn: from row to row, halfway if it was lost.
+// A message that is drawn: from row to row, not all the way if it was lost.
 struct arrow {
     int from_x, from_y;
     int to_x, to_y;
@@ -68,7 +72,7 @@ struct arrow {
     bool again;
 };
 
-// The arrow that ends at that row. False: there is none.
-bool view_arrow(const struct view *v, size_t row, struct arrow *out);
+// The arrow that ends at that item, which is shown. False: there is none.
+bool view_arrow(const struct view *v, size_t at, struct arrow *out);
 
 #endif

@@ -91,6 +91,9 @@ static void focus_on_cited(const struct recording *r, const struct anomaly *why)
         end_ns = until_ns > end_ns ? until_ns : end_ns;
         focus_add_span(f, FOCUS_OPERATION, slice_text(l->client),
                        cluster_stamp_ns(r->c, op->begun), until_ns);
+        char label[16];
+        snprintf(label, sizeof label, "#%d", why->cited[i]);
+        focus_add(f, FOCUS_LABEL, slice_text(label));
         focus_add(f, FOCUS_KEY, slice_text(l->key));
         if (l->value != NULL)
             focus_add(f, FOCUS_VALUE, slice_text(l->value));

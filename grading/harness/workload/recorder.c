@@ -202,6 +202,7 @@ static void focus_on(const struct recorder *r,
         focus_add_span(f, FOCUS_OPERATION, r->h.clients.at[op->client],
                        cluster_stamp_ns(r->c, op->call),
                        cluster_stamp_ns(r->c, op->ret));
+        focus_add(f, FOCUS_LABEL, slice_of(&(char){(char)('A' + i)}, 1));
         if (op->argument.size > 0)
             focus_add(f, FOCUS_VALUE, op->argument);
         if (op->kind != LINEAR_TXN)

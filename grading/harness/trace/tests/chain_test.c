@@ -137,7 +137,7 @@ START_TEST(a_dead_server_is_named_as_such)
     struct fiction f;
     fiction_init(&f);
     fiction_write("log/.focus", waited);
-    fiction_write("log/harness", "   0.001  kill s1\n");
+    fiction_fact(&f, "kill s1", FACT_DEAD, SERVER, 0);
     for (uint64_t id = 1; id <= 3; id++) {
         happens(&f, CLIENT, TRACE_SEND, id, "\x0a\x01k");
         happens(&f, CLIENT, TRACE_REFUSED, id, "");

@@ -49,6 +49,19 @@ void fiction_init(struct fiction *f)
     f->story.begun_ns = 1000000000;
 }
 
+void fiction_fact(struct fiction *f, const char *step, enum fact_kind kind,
+                  int node, int other)
+{
+    struct facts *d = &f->story.facts;
+    d->all = xrealloc(d->all, (d->count + 2) * sizeof *d->all);
+    f->now_ns += MS;
+    if (step != NULL)
+        d->all[d->count++] =
+            (struct fact){f->now_ns, FACT_STEP, 0, 0, xstrdup(step)};
+    d->all[d->count++] =
+        (struct fact){f->now_ns, kind, node, other, xstrdup("")};
+}
+
 static void add(struct fiction *f, int node, struct trace_head head,
                 const char *body)
 {

@@ -26,6 +26,10 @@ void fiction_init(struct fiction *f); // story_release frees it
 // A file of the story's folder.
 void fiction_write(const char *name, const char *text);
 
+// A step of the harness, unless that is NULL, and an effect of it.
+void fiction_fact(struct fiction *f, const char *step, enum fact_kind kind,
+                  int node, int other);
+
 // An event, a millisecond later: of a call from the client to the server, whose
 // method is "Echo.Say".
 void happens(struct fiction *f, int node, enum trace_kind kind, uint64_t id,

@@ -26,20 +26,20 @@ static const char *text_of(struct buf *out)
 
 static const char *printed(const ProtobufCMessage *message, size_t max)
 {
-    struct buf out;
-    buf_init(&out, max);
+    struct printing out;
+    printing_init(&out, max);
     print_message(&out, message);
-    return text_of(&out);
+    return text_of(&out.text);
 }
 
 static const char *printed_packed(const ProtobufCMessageDescriptor *type,
                                   const void *bytes, size_t size,
                                   size_t true_size)
 {
-    struct buf out;
-    buf_init(&out, 4000);
+    struct printing out;
+    printing_init(&out, 4000);
     print_packed(&out, type, slice_of(bytes, size), true_size);
-    return text_of(&out);
+    return text_of(&out.text);
 }
 
 static ProtobufCBinaryData binary(const char *bytes, size_t size)
@@ -102,10 +102,10 @@ START_TEST(each_kind_of_field_is_shown)
         "{i32: -1, s64: -9223372036854775808, u32: 4294967295, "
         "f64: 18446744073709551615, real: 1.5, wide: -0.25, yes: true, "
         "colour: GREEN, text: \"two\\nlines \\\"and\\\" \\\\ more\", "
-        "raw: \"plain\", pair: {key: \"k\", value: <0076ff .v.>}, "
+        "raw: \"plain\", pair: {key: \"k\", value: <00 76 ff>}, "
         "right: 9, numbers: [1, 2, 4000000000], words: [\"a\", \"\"], "
-        "pairs: [{key: \"k\", value: <0076ff .v.>}, "
-        "{key: \"k\", value: <0076ff .v.>}], flags: [true, true, false], "
+        "pairs: [{key: \"k\", value: <00 76 ff>}, "
+        "{key: \"k\", value: <00 76 ff>}], flags: [true, true, false], "
         "wides: [9223372036854775807, -1], raws: [\"a\", \"b\"], "
         "colours: [GREEN, 7]}");
 }
@@ -118,12 +118,11 @@ START_TEST(what_is_long_is_cut_and_its_size_told)
     text[100] = '\0';
     Things__Pair pair = THINGS__PAIR__INIT;
     pair.key = text;
-    pair.value = binary("\0\1\2\3\4\5\6\7\0\1\2\3\4\5\6\7\0\1\2\3", 20);
+    pair.value = binary("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\2\0\0\0", 20);
     ck_assert_str_eq(
         printed(&pair.base, 4000),
         "{key: \"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx\""
-        "... (100 bytes), value: <00010203040506070001020304050607 "
-        "................>... (20 bytes)}");
+        "... (100 bytes), value: <00*16 02 00*3>}");
     ck_assert_str_eq(printed(&pair.base, 12), "{key: \"xx...");
 
     uint32_t numbers[100] = {0};
@@ -152,13 +151,13 @@ END_TEST
 START_TEST(bytes_that_are_no_message_are_shown_as_bytes)
 {
     const ProtobufCMessageDescriptor *type = &things__pair__descriptor;
-    ck_assert_str_eq(printed_packed(type, "\x0a\x7f", 2, 2), "<0a7f ..>");
-    ck_assert_str_eq(printed_packed(type, "\x0f", 1, 1), "<0f .>");
+    ck_assert_str_eq(printed_packed(type, "\x0a\x7f", 2, 2), "<0a 7f>");
+    ck_assert_str_eq(printed_packed(type, "\x0f", 1, 1), "<0f>");
     ck_assert_str_eq(printed_packed(NULL, "hello", 5, 5), "\"hello\"");
     ck_assert_str_eq(printed_packed(NULL, "hello", 5, 500),
                      "\"hello\"... (500 bytes)");
     ck_assert_str_eq(printed_packed(NULL, "\x0a\1x", 3, 9),
-                     "<0a0178 ..x>... (9 bytes)");
+                     "<0a 01 78>... (9 bytes)");
     ck_assert_str_eq(printed_packed(type, "", 0, 0), "{}");
     ck_assert_str_eq(printed_packed(type, "\x20\1\x28\1", 4, 4),
                      "{4: 1, 5: 1}");
@@ -185,7 +184,26 @@ START_TEST(texts_in_other_bytes_are_shown)
     pair.key = "k";
     pair.value = binary("\x08\x01\x12\x02k1\x1a\x05value\x20\xff\x01", 16);
     ck_assert_str_eq(printed(&pair.base, 4000),
-                     "{key: \"k\", value: <\"k1\" \"value\" in 16 bytes>}");
+                     "{key: \"k\", value: <08 01 12 02 6b 31 1a 05 "
+                     "\"value \" ff 01>}");
+}
+END_TEST
+
+START_TEST(only_declared_bytes_are_unpacked)
+{
+    Things__Pair pair = THINGS__PAIR__INIT;
+    pair.value = binary("\x10\x07", 2);
+    ck_assert_str_eq(printed(&pair.base, 4000), "{value: <10 07>}");
+    char fields[64] = "";
+    struct printing out;
+    printing_init(&out, 4000);
+    out.types = "things.key=kv.Operation things.value=kv.Batch";
+    out.fields = fmemopen(fields, sizeof fields, "w");
+    print_message(&out, &pair.base);
+    fclose(out.fields);
+    ck_assert_str_eq(text_of(&out.text), "{value: {replica: 0, number: 7}}");
+    ck_assert_str_eq(fields,
+                     "[\"value.replica\",18,19],[\"value.number\",29,30]");
 }
 END_TEST
 
@@ -226,16 +244,17 @@ START_TEST(of_a_message_cut_off_the_beginning_is_read)
     const ProtobufCMessageDescriptor *pair = &things__pair__descriptor;
     const char cut_value[] = "\x0a\3key\x12\x64"
                              "some";
-    ck_assert_str_eq(printed_packed(pair, cut_value, sizeof cut_value - 1, 107),
-                     "{key: \"key\", value: \"some\"}... (11 of 107 bytes)");
+    ck_assert_str_eq(
+        printed_packed(pair, cut_value, sizeof cut_value - 1, 107),
+        "{key: \"key\", value: \"some\"... (100 bytes)}... (11 of 107 bytes)");
     ck_assert_str_eq(printed_packed(pair, cut_value, 6, 107),
                      "{key: \"key\"}... (6 of 107 bytes)");
     ck_assert_str_eq(printed_packed(pair, cut_value, 3, 107),
-                     "{key: \"k\"}... (3 of 107 bytes)");
+                     "{key: \"k\"... (3 bytes)}... (3 of 107 bytes)");
     ck_assert_str_eq(printed_packed(pair, cut_value, 1, 107),
                      "{}... (1 of 107 bytes)");
     ck_assert_str_eq(printed_packed(pair, "\x0f", 1, 107),
-                     "<0f .>... (107 bytes)");
+                     "<0f>... (107 bytes)");
 }
 END_TEST
 
@@ -250,8 +269,9 @@ START_TEST(a_message_cut_off_anywhere_is_read)
             ck_assert_ptr_nonnull(strstr(text, "i32: 70000"));
     }
     // The message that is cut in two is there with what is there of it.
-    ck_assert_ptr_nonnull(strstr(printed_packed(type, packed, size - 5, size),
-                                 "{key: \"key\", value: \"some \"}]}"));
+    ck_assert_ptr_nonnull(
+        strstr(printed_packed(type, packed, size - 5, size),
+               "{key: \"key\", value: \"some \"... (10 bytes)}]}"));
 }
 END_TEST
 
@@ -292,6 +312,8 @@ int main(int argc, char **argv)
          messages_of_unknown_types_go_by_numbers, 0},
         {"grading", "texts in other bytes are shown",
          texts_in_other_bytes_are_shown, 0},
+        {"grading", "only declared bytes are unpacked",
+         only_declared_bytes_are_unpacked, 0},
         {"grading", "numbers that mean none are left out",
          numbers_that_mean_none_are_left_out, 0},
         {"grading", "of a message cut off, the beginning is read",

@@ -16,13 +16,13 @@ enum {
     PAGE_MS = 2000, // of processor time, for writing a page
 };
 
-static void expect_arrow(const struct view *v, size_t row, size_t from,
+static void expect_arrow(const struct view *v, size_t item, size_t from_row,
                          int from_node, int to_node)
 {
     struct arrow a;
-    ck_assert(view_arrow(v, row, &a));
-    ck_assert_int_eq(a.from_y, view_y(from));
-    ck_assert_int_eq(a.to_y, view_y(row));
+    ck_assert(view_arrow(v, item, &a));
+    ck_assert_int_eq((a.from_y - VIEW_TOP) / VIEW_ROW, from_row);
+    ck_assert_int_eq((a.to_y - VIEW_TOP) / VIEW_ROW, v->rows[item]);
     ck_assert_int_eq(a.from_x, view_x(v, from_node));
     ck_assert_int_eq(a.to_x, view_x(v, to_node));
 }
@@ -32,20 +32,25 @@ START_TEST(arrows_join_both_ends)
     struct fiction f;
     fiction_init(&f);
     call(&f, 1, "\x0a\x01x", "");
+    happens(&f, CLIENT, TRACE_SEND, 2, "overtaken");
+    call_between(&f, SERVER, BACKUP, 3, "x", "y");
+    happens(&f, SERVER, TRACE_RECEIVE, 2, "overtaken");
     struct scene s;
     scene_init(&s, &f.story, f.folder);
     ck_assert_uint_eq(s.failure, 3);
     struct view v;
     view_init(&v, &s, VIEW_ALL, 100);
-    ck_assert_uint_eq(v.count, 4);
+    ck_assert_uint_eq(v.count, 4); // an undisturbed call has one row
     ck_assert_int_lt(view_x(&v, CLIENT), view_x(&v, SERVER));
     expect_arrow(&v, 1, 0, CLIENT, SERVER);
-    expect_arrow(&v, 3, 2, SERVER, CLIENT);
+    expect_arrow(&v, 3, 0, SERVER, CLIENT);
+    expect_arrow(&v, 9, 1, CLIENT, SERVER);
+    ck_assert_uint_eq(v.rows[9], 3);
     struct arrow none;
     ck_assert(!view_arrow(&v, 0, &none));
-    ck_assert_uint_eq(v.band_count, 1); // the client's operation
-    ck_assert_uint_eq(v.bands[0].first, 0);
-    ck_assert_uint_eq(v.bands[0].last, 3);
+    ck_assert_uint_eq(v.band_count, 2); // the client's operations
+    ck_assert_uint_eq(v.bands[0].last, 0);
+    ck_assert_uint_eq(v.bands[1].first, 1);
     view_release(&v);
     scene_release(&s);
     story_release(&f.story);
@@ -78,57 +83,55 @@ START_TEST(a_lost_message_ends_halfway)
 }
 END_TEST
 
-START_TEST(a_node_is_cut_off_until_its_last_partition_heals)
+START_TEST(the_smaller_side_is_cut_off_until_all_heals)
 {
     struct fiction f;
     fiction_init(&f);
-    fiction_write("log/harness", "   0.001  cut s1 -> s2, silent\n"
-                                 "   0.002  cut s2 -> c1, silent\n"
-                                 "   0.003  cut s1 <-> c1, refusing\n"
-                                 "   0.004  heal s1 -> s2\n"
-                                 "   0.005  heal s1 <-> c1\n"
-                                 "   0.006  heal\n");
+    fiction_fact(&f, "cut c1 s1 -> s2", FACT_CUT, CLIENT, BACKUP);
+    fiction_fact(&f, NULL, FACT_CUT, SERVER, BACKUP);
+    fiction_fact(&f, "heal c1", FACT_HEALED, CLIENT, BACKUP);
+    fiction_fact(&f, "heal", FACT_HEALED, SERVER, BACKUP);
     call(&f, 1, "x", "");
     struct scene s;
     scene_init(&s, &f.story, f.folder);
-    for (int node = SERVER; node <= BACKUP; node++) {
-        size_t first = 0;
-        size_t behind = 0;
-        ck_assert(fate_next(&s, BAND_CUT, node, &first, &behind));
-        ck_assert_uint_lt(behind, s.count);
-        ck_assert_str_eq(s.items[behind].deed,
-                         node == SERVER ? "heal s1 <-> c1" : "heal");
-    }
+    const struct fate wanted[] = {{BAND_CUT, BACKUP, 0, 2},
+                                  {BAND_CUT, SERVER, 1, 2}};
+    ck_assert_uint_eq(s.fate_count, 2);
+    ck_assert_mem_eq(s.fates, wanted, sizeof wanted);
     scene_release(&s);
     story_release(&f.story);
 }
 END_TEST
 
+START_TEST(a_node_dies_after_its_events_of_that_instant)
+{
+    struct fiction f;
+    fiction_init(&f);
+    happens(&f, SERVER, TRACE_REPLY, 1, "x");
+    f.now_ns -= 1000000;
+    fiction_fact(&f, "kill s1", FACT_DEAD, SERVER, 0);
+    struct scene s;
+    scene_init(&s, &f.story, f.folder);
+    ck_assert_uint_eq(fate_at_end(&s, BAND_DEAD, SERVER), 1);
+    scene_release(&s);
+    story_release(&f.story);
+}
+END_TEST
+
+// Earlier releases saved only the text.
 START_TEST(deeds_stand_where_they_were_done)
 {
     struct fiction f;
     fiction_init(&f);
     fiction_write("log/harness", "   0.000  start s1: server\n"
-                                 "   0.005  pause s1\n"
-                                 "   0.009  resume s1\n");
+                                 "   0.005  pause s1\n");
+    story_load_facts(&f.story, f.folder);
     call(&f, 1, "x", ""); // up to 0.004
-    happens(&f, CLIENT, TRACE_LOG, 0, "1.0 c1 test: waits");
-    happens(&f, CLIENT, TRACE_LOG, 0, "1.0 c1 test: waits on");
-    f.now_ns += 10000000;
-    happens(&f, SERVER, TRACE_LOG, 0, "1.0 s1 test: goes on");
+    call(&f, 2, "x", "");
     struct scene s;
     scene_init(&s, &f.story, f.folder);
     ck_assert_str_eq(s.items[0].deed, "start s1: server");
     ck_assert_str_eq(s.items[5].deed, "pause s1");
-    struct view v;
-    view_init(&v, &s, VIEW_ALL, 100);
-    ck_assert_uint_eq(v.band_count, 2);
-    const struct band *paused = &v.bands[1];
-    ck_assert_int_eq(paused->kind, BAND_PAUSED);
-    ck_assert_int_eq(paused->node, SERVER);
-    ck_assert_uint_eq(paused->first, 5);
-    ck_assert_uint_eq(paused->last, 7);
-    view_release(&v);
     scene_release(&s);
     story_release(&f.story);
 }
@@ -145,10 +148,10 @@ START_TEST(polls_are_left_out)
     scene_init(&s, &f.story, f.folder);
     struct view v;
     view_init(&v, &s, VIEW_CALLS, 100);
-    ck_assert_uint_eq(v.count, 8); // the first and the last call
+    ck_assert_uint_eq(v.count, 2); // the first and the last call
     view_release(&v);
     view_init(&v, &s, VIEW_ALL, 10);
-    ck_assert_uint_eq(v.count, 10);
+    ck_assert_uint_eq(v.count, 3);
     ck_assert_uint_eq(v.left_out, 14);
     view_release(&v);
     scene_release(&s);
@@ -351,6 +354,7 @@ START_TEST(text_of_nodes_stays_text)
     fiction_write("failure",
                   "a: <img src=x onerror=alert(1)>\n\n    <b>no</b>\n");
     fiction_write("log/harness", "   0.000  <svg onload=alert(1)>\n");
+    story_load_facts(&f.story, f.folder);
     happens(&f, CLIENT, TRACE_LOG, 0, evil);
     happens(&f, CLIENT, TRACE_SEND, 1, evil);
     char *page = page_of(&f);
@@ -406,8 +410,8 @@ START_TEST(the_first_difference_is_marked_in_both_runs)
     FILE *out = open_memstream(&page, &size);
     page_write(out, &fails.story, fails.folder, &passes.story, passes.folder);
     fclose(out);
-    ck_assert_ptr_nonnull(strstr(page, "id=v3-6 class=\"r diff"));
-    ck_assert_ptr_nonnull(strstr(page, "id=v3-1000006 class=\"r diff"));
+    ck_assert_ptr_nonnull(strstr(page, "id=v3-5 class=\"r diff"));
+    ck_assert_ptr_nonnull(strstr(page, "id=v3-1000005 class=\"r diff"));
     free(page);
     story_release(&fails.story);
     story_release(&passes.story);
@@ -423,8 +427,10 @@ int main(int argc, char **argv)
          0},
         {"grading", "the harness's deeds stand where they were done",
          deeds_stand_where_they_were_done, 0},
-        {"grading", "a node is cut off until its last partition heals",
-         a_node_is_cut_off_until_its_last_partition_heals, 0},
+        {"grading", "the smaller side of a partition is cut off until it heals",
+         the_smaller_side_is_cut_off_until_all_heals, 0},
+        {"grading", "a node dies after its events of that instant",
+         a_node_dies_after_its_events_of_that_instant, 0},
         {"grading", "polls are left out", polls_are_left_out, 0},
         {"grading", "the focus leads to messages", the_focus_leads_to_messages,
          0},

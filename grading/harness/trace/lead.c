@@ -1,0 +1,253 @@
+#include "grading/harness/trace/lead.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rpc/rpc.h"
+#include "common/runtime/alloc.h"
+#include "common/runtime/postmortem.h"
+#include "grading/harness/check/source.h"
+#include "grading/harness/trace/streams.h"
+
+enum {
+    INDENT = 2,
+    LEADS_MAX = 2,
+    OVERDUE_MS = 200, // a handler that keeps its deadline may be this late
+    BLOCKED_MS = 500, // for a mutex
+    RECENT_MS = 1500,
+    REPEATS_MIN = 5,
+    REFUSAL_BYTES = 16,
+    MESSAGE_BYTES = 240,
+    NS_PER_MS = 1000000,
+};
+
+struct lead {
+    const struct scene *s;
+    const struct printer *p;
+    FILE *out;
+    bool quotes;
+    int count;
+    const struct story_stack *shown[2 * LEADS_MAX];
+    size_t shown_count;
+};
+
+static long long ms_of(const struct lead *l, int64_t time_ns)
+{
+    return (time_ns - l->p->first_ns) / NS_PER_MS;
+}
+
+// Begins a sentence with the node, the thread's work, and its innermost frame.
+static void print_stack(struct lead *l, const struct story_stack *t,
+                        const char *verb, const char *rest)
+{
+    struct source_stack stack = {.count = 0};
+    if (l->s->program != NULL)
+        source_find(&stack, l->s->program, &t->note);
+    bool handles = t->note.handles[0] != '\0';
+    fprintf(l->out, "%s: the %s %s %s", print_node(l->p, t->node),
+            handles ? "handler of" : "thread",
+            handles ? t->note.handles : t->note.name, verb);
+    if (stack.first < stack.count)
+        fprintf(l->out, " in %s", stack.frames[stack.first].function);
+    fprintf(l->out, "%s\n", rest);
+    source_print(l->out, INDENT, &stack, l->quotes);
+    l->shown[l->shown_count++] = t;
+}
+
+static void print_place(const struct lead *l, const char *what, uint32_t place)
+{
+    struct symbol at = {.line = 0};
+    if (l->s->program != NULL && place != 0)
+        symbols_find(l->s->program, &place, 1, &at);
+    if (at.line == 0)
+        return;
+    char *text = source_place(&at);
+    fprintf(l->out, "%*s%s %s\n", INDENT, "", what, text);
+    free(text);
+    if (l->quotes)
+        source_quote(l->out, INDENT, &at, 0);
+}
+
+// --- Threads ----------------------------------------------------------------
+
+static bool is_shown(const struct lead *l, const struct story_stack *t)
+{
+    for (size_t i = 0; i < l->shown_count; i++)
+        if (memcmp(l->shown[i]->note.frames, t->note.frames,
+                   sizeof t->note.frames) == 0)
+            return true;
+    return false;
+}
+
+static void lead_crash(struct lead *l, const struct story_stack *t)
+{
+    if (t != l->s->crash)
+        return;
+    char *rest = xasprintf(
+        " at %lld ms: %s", ms_of(l, t->time_ns),
+        t->note.cause[0] != '\0' ? t->note.cause : strsignal(t->note.signal));
+    print_stack(l, t, "crashes", rest);
+    free(rest);
+    l->count = LEADS_MAX;
+}
+
+static bool is_blocked(const struct story_stack *t)
+{
+    return t->note.holder != 0 &&
+           t->time_ns / NS_PER_MS - t->note.since_ms > BLOCKED_MS;
+}
+
+static void lead_mutex(struct lead *l, const struct story_stack *t)
+{
+    const struct story *story = l->s->story;
+    const struct story_stack *holder = NULL;
+    for (size_t i = 0; i < story->stack_count; i++)
+        if (story->stacks[i].node == t->node &&
+            story->stacks[i].note.thread == t->note.holder)
+            holder = &story->stacks[i];
+    if (!is_blocked(t) || is_shown(l, holder != NULL ? holder : t))
+        return;
+    char *rest =
+        xasprintf(", since %lld ms", ms_of(l, t->note.since_ms * NS_PER_MS));
+    if (holder != NULL)
+        print_stack(l, holder, "keeps a mutex locked",
+                    ", and other threads wait for it");
+    else
+        print_stack(l, t, "waits for a mutex", rest);
+    print_place(l, "the mutex was locked at", t->note.locked_at);
+    free(rest);
+    l->count++;
+}
+
+static void lead_overdue(struct lead *l, const struct story_stack *t)
+{
+    long long late_ms = t->time_ns / NS_PER_MS - t->note.deadline_ms;
+    if (t->note.handles[0] == '\0' || late_ms < OVERDUE_MS || is_blocked(t) ||
+        is_shown(l, t))
+        return;
+    bool waits = t->note.waits_for[0] != '\0';
+    char *verb =
+        xasprintf("still %s%s", waits ? "waits for " : "is", t->note.waits_for);
+    char *rest = xasprintf(", %lld ms after its caller's deadline", late_ms);
+    print_stack(l, t, verb, rest);
+    free(rest);
+    free(verb);
+    l->count++;
+}
+
+// --- Calls ------------------------------------------------------------------
+
+static void print_item(const struct lead *l, const char *what, size_t item)
+{
+    const struct story_step *step = l->s->items[item].step;
+    struct printing text;
+    printing_init(&text, MESSAGE_BYTES);
+    print_contents(&text, l->p, step);
+    fprintf(l->out, "%*s%s %.*s\n", INDENT, "", what, (int)text.text.size,
+            (const char *)buf_slice(&text.text).data);
+    buf_release(&text.text);
+    print_place(l, "  from", scene_place(&l->s->items[item]));
+}
+
+static void lead_freed(struct lead *l)
+{
+    for (size_t i = 0; i < l->s->count && l->count < LEADS_MAX; i++) {
+        const struct story_step *step = l->s->items[i].step;
+        if (step == NULL ||
+            memmem(step->event->bytes, step->event->kept, POSTMORTEM_FREED,
+                   strlen(POSTMORTEM_FREED)) == NULL)
+            continue;
+        fprintf(l->out, "%s sends \"%s\" at %lld ms: %s\n",
+                print_node(l->p, step->node), POSTMORTEM_FREED,
+                ms_of(l, step->event->time_ns), POSTMORTEM_FREED_CAUSE);
+        print_item(l, "the message:", i);
+        l->count = LEADS_MAX;
+    }
+}
+
+static size_t repeats_of(const struct stream *t)
+{
+    size_t same = t->last->same + 1;
+    return t->failed > same ? t->failed : same;
+}
+
+// How likely the calls show the mistake; 0: they are heartbeats, or go to a
+// node that cannot answer. That a client is refused is only a symptom.
+static int suspicion(const struct streams *x, const struct stream *t)
+{
+    const struct scene *s = x->scene;
+    if (t->used || t->last == NULL || t->last->end == SCENE_NONE ||
+        (unsigned)t->source >= FAULT_NODES_MAX || repeats_of(t) < REPEATS_MIN ||
+        x->end_ns - t->active_ns > (int64_t)RECENT_MS * NS_PER_MS)
+        return 0;
+    const struct trace_head *end = &s->items[t->last->end].step->event->head;
+    int score = 0;
+    if (end->kind != TRACE_ANSWER)
+        score = end->reason == RPC_REASON_NO_METHOD ||
+                        end->reason == RPC_REASON_MALFORMED ||
+                        end->reason == RPC_REASON_TOO_LARGE
+                    ? 3
+                    : 0;
+    else
+        score = t->failed > 0 ? 2 : streams_has_data(x, t->last);
+    if (s->is_client[t->source])
+        return score > 1 && end->length <= REFUSAL_BYTES;
+    return score > 0 ? score + 1 : 0;
+}
+
+static void print_repeats(struct lead *l, const struct stream *t)
+{
+    const struct scene_call *c = t->last;
+    const struct scene_call *first = t->failed > c->same ? t->first : c->first;
+    fprintf(l->out,
+            "%s calls %s at %s without progress: %zu times since %lld "
+            "ms\n",
+            print_node(l->p, t->source),
+            print_method(l->p, l->s->items[c->send].step),
+            print_node(l->p, t->target), repeats_of(t),
+            ms_of(l, l->s->items[first->send].time_ns));
+    print_item(l, "request:", c->send);
+    print_item(l, "outcome:", c->reply != SCENE_NONE ? c->reply : c->end);
+}
+
+static void lead_repeats(struct lead *l)
+{
+    struct streams x;
+    streams_init(&x, l->s);
+    for (; l->count < LEADS_MAX; l->count++) {
+        const struct stream *best = NULL;
+        for (const struct stream *t = x.all; t < x.all + x.count; t++)
+            if (suspicion(&x, t) > (best != NULL ? suspicion(&x, best) : 0))
+                best = t;
+        if (best == NULL)
+            break;
+        print_repeats(l, best);
+        const char *method =
+            print_method(l->p, l->s->items[best->last->send].step);
+        for (struct stream *t = x.all; t < x.all + x.count; t++)
+            t->used |=
+                t->last != NULL &&
+                strcmp(print_method(l->p, l->s->items[t->last->send].step),
+                       method) == 0;
+    }
+    streams_release(&x);
+}
+
+char *lead_text(const struct scene *s, const struct printer *p, bool quotes)
+{
+    static void (*const ways[])(struct lead *, const struct story_stack *) = {
+        lead_crash, lead_mutex, lead_overdue};
+    char *text = NULL;
+    size_t size = 0;
+    struct lead l = {s, p, open_memstream(&text, &size), quotes, 0, {NULL}, 0};
+    for (size_t k = 0; k < sizeof ways / sizeof *ways; k++)
+        for (size_t i = 0; i < s->story->stack_count; i++)
+            if (l.count < LEADS_MAX)
+                ways[k](&l, &s->story->stacks[i]);
+    if (focus_find(&s->focus, FOCUS_PASSED, NULL) == NULL)
+        lead_freed(&l);
+    if (l.count == 0 && focus_find(&s->focus, FOCUS_WAITED, NULL) != NULL)
+        lead_repeats(&l);
+    fclose(l.out);
+    return text;
+}
