@@ -70,8 +70,14 @@ void sim_note_bytes(const void *data, size_t size)
     r->hash = random_mix(r->hash, hash);
     r->messages++;
     r->bytes += size;
-    if (notes != NULL)
-        fprintf(notes, "message of %zu bytes, %016" PRIx64 "\n", size, hash);
+    if (notes == NULL)
+        return;
+    fprintf(notes, "message of %zu bytes, %016" PRIx64 ", header ", size, hash);
+    uint32_t header = 0; // as in common/rpc/wire.h
+    memcpy(&header, data, size < sizeof header ? 0 : sizeof header);
+    for (size_t i = sizeof header; i < size && i < sizeof header + header; i++)
+        fprintf(notes, "%02x", ((const unsigned char *)data)[i]);
+    fputc('\n', notes);
 }
 
 void sim_note_to(FILE *out)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/process.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
@@ -148,7 +149,9 @@ static void put_reason(FILE *out, const struct block *b)
                 t->where);
     if (t->stack.signal != 0) {
         struct source_stack stack;
-        source_find(&stack, b->program, &t->stack);
+        char *program = process_own_path();
+        source_find(&stack, program, &t->stack);
+        free(program);
         fputc('\n', out);
         source_print(out, INDENT, &stack, b->kept);
     }

@@ -124,6 +124,7 @@ int seeds_show(struct seeds *s, const char *base)
 {
     static struct plan_event faults[FAULTS_MAX];
     const char *text = setting("FAULTS");
+    s->notes = setting("SIM_NOTES_TO"); // for tests of the page
     s->searched = s->test->faults > 0;
     s->events = s->searched ? faults : NULL;
     if (text != NULL && !s->searched) {

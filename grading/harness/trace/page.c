@@ -124,6 +124,19 @@ static void put_places(const struct page *p)
     }
 }
 
+// page.js copies a message from the event of its sender, if that comes first.
+static bool has_text_of_sender(const struct page *p,
+                               const struct scene_item *item)
+{
+    enum trace_kind kind = scene_kind(item);
+    size_t i = (size_t)(item - p->scene.items);
+    int view = 0;
+    while (view < VIEWS - 1 && p->views[view].rows[i] == SCENE_NONE)
+        view++;
+    return (kind == TRACE_RECEIVE || kind == TRACE_ANSWER) && item->from < i &&
+           p->views[view].rows[item->from] != SCENE_NONE;
+}
+
 static void put_event(const struct page *p, size_t i)
 {
     const struct scene_item *item = &p->scene.items[i];
@@ -131,9 +144,11 @@ static void put_event(const struct page *p, size_t i)
     fprintf(p->out, "{\"i\":%zu,\"time\":\"%s\",\"title\":", i + p->offset,
             w->time);
     json_put(p->out, slice_text(w->title));
-    fputs(",\"text\":", p->out);
-    json_put(p->out, buf_slice(&w->text));
-    fprintf(p->out, ",\"fields\":[%s]", w->fields);
+    if (!has_text_of_sender(p, item)) {
+        fputs(",\"text\":", p->out);
+        json_put(p->out, buf_slice(&w->text));
+        fprintf(p->out, ",\"fields\":[%s]", w->fields);
+    }
     size_t symbol = symbol_of(p, scene_place(item));
     if (symbol < p->symbol_count && p->offset == 0)
         fprintf(p->out, ",\"place\":%zu", symbol);

@@ -423,7 +423,7 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
         add_value(out, field, at, depth);
     out->package = package;
     if (out->fields != NULL && out->field_count == listed &&
-        out->text.size > begin)
+        out->text.size > begin && (outer == 0 || !out->outermost))
         fprintf(out->fields, "%s[\"%s\",%zu,%zu]",
                 out->field_count++ > 0 ? "," : "", out->path, begin,
                 out->text.size);

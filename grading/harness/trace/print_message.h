@@ -21,6 +21,7 @@ struct printing {
     // Gets ["a.b",BEGIN,END] for each innermost field, with commas between: its
     // place in the text. NULL: not wanted.
     FILE *fields;
+    bool outermost; // list the outermost fields instead
     // Private:
     size_t field_count;
     char path[128];

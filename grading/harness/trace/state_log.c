@@ -133,6 +133,7 @@ static void print_fields(struct states *x, struct state *s,
             printing_init(&value, TEXT_BYTES);
             value.types = types_of(x, s->last.node);
             value.fields = x->out;
+            value.outermost = true;
             fputs(k > 0 ? ",{\"fields\":[" : "{\"fields\":[", x->out);
             print_value(&value, message->descriptor->package_name, field,
                         values, k);

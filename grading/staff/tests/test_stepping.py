@@ -1,6 +1,7 @@
 """Tests make show, make steer, the states of nodes and the quiet terminal."""
 import contextlib
 import glob
+import html
 import http.client
 import json
 import os
@@ -75,7 +76,7 @@ def test_fault_pages_of_the_first_releases_open(out):
 def test_damaged_records_still_give_a_page(out):
     shutil.copytree(show(2, WORLD).parent, out)
     whole = {path: path.read_bytes() for path in Path(out).glob("log/.*")}
-    assert len(whole) == 3
+    assert len(whole) == 4
     rng = random.Random(1)
     for _ in range(40):
         for path, content in whole.items():
@@ -134,15 +135,17 @@ def test_the_first_view_shows_a_lost_put(broken):
     first = page.read_text().split("</section>")[0]
     assert "c1 asks s1: Put" in first
     assert "server 0 0 s2" in (page.parent / "log/.focus").read_text()
-    assert re.search(r"Forward .*operations: \[{kind: PUT", first)
+    assert re.search(r"Forward.*operations: \[{kind: PUT", first)
     assert re.search(r'class="r fail".*NO_KEY', first)
     time = re.search(r"(\d+\.\d)\d+ ms  kill s1", said)[1]
     assert re.search(rf">{time}\d</text>.*kill s1", first)
     path, line = re.search(r"rule +(\S+):(\d+)", said).groups()
     heading = Path(path).read_text().splitlines()[int(line) - 1]
     assert f"section {heading.lstrip('# ')}</summary>" in first
-    assert ["s2", "ServerInspect", "state", ["PRIMARY"]] in [
-        change[1:] for change in changes_of(page)]
+    assert ["s2", "ServerInspect", "state", "PRIMARY"] in [
+        [*change[1:4], change[4][0]["text"]] for change in changes_of(page)
+        if change[4]]
+    assert re.search(r'"places":.*forward.c:\d+ \(handle_forward\)', first)
 
 
 def test_history_and_diagram_use_the_same_clock(broken):
@@ -150,9 +153,70 @@ def test_history_and_diagram_use_the_same_clock(broken):
                cwd=broken).stdout
     time, page = re.search(
         r"(?s)certain from millisecond (\d+).*?(\S+/page.html)", said).groups()
-    failed = re.search(r'class="r fail".*?>([\d.]+)</text>.* is answered',
+    failed = re.search(r'class="r fail".*?>([\d.]+)</text>.*(repl|answered)',
                        (broken / page).read_text())
     assert abs(float(failed[1]) - int(time)) < 2
+
+
+def lead_of(tree, test, *more):
+    """What the terminal says, and the page up to its diagram."""
+    said = run("make", "test", "LAB=2", "SEED=1", f"T={test}", *more,
+               cwd=tree).stdout
+    page = (tree / re.search(r"\S+/page.html", said)[0]).read_text()
+    return said, page.split("id=views>")[0], page
+
+
+@pytest.mark.parametrize("suite", ["lab2", "lab2 sim"])
+@pytest.mark.parametrize("code, words", [
+    ("*(volatile int *)0 = 0", "crashes in view_ping"),
+    ("mutex_lock(&v->lock)", "a mutex was locked a second time"),
+    ("for (;;) clock_sleep_ms(100000)", "keeps a mutex locked in view_ping"),
+    ("mutex_unlock(&v->lock); clock_sleep_ms(100000)",
+     "after its caller's deadline"),
+    ("static const Pb__PingRequest *old; if (old) (void)*(volatile int *)"
+     "old->base.descriptor; old = request", "used after it had been released")])
+def test_a_failure_leads_to_the_line(broken, suite, code, words):
+    path = broken / "lab2-pbservice/viewd.c"
+    with edited(path, r"(void view_ping.*?mutex_lock\S*)", rf"\1\n{code};"):
+        line = path.read_text().splitlines().index(f"{code};") + 1
+        said, top, page = lead_of(broken, f"{suite}: the backup takes over")
+    for text in said, top:
+        assert words in html.unescape(text)
+        assert f"lab2-pbservice/viewd.c:{line} (view_ping)" in text
+        assert code[:20] in html.unescape(text)
+    if "crashes" in top:
+        assert re.search(r'class="r bad fail".*views CRASH', page)
+
+
+def test_a_report_for_the_grader_quotes_no_source(broken, out):
+    program = "build/debug/tests/lab2-pbservice/pb_cluster_test-sim"
+    with edited(broken / "lab2-pbservice/viewd.c",
+                r"(void view_ping.*?mutex_lock\S*)", r"\1 abort(); // secret\n"), \
+            open(out, "w+") as page:
+        run("make", program, "all", "LAB=2", cwd=broken)
+        said = subprocess.run(
+            [program], cwd=broken, pass_fds=[page.fileno()], text=True,
+            capture_output=True, check=False, env=suites.environment(
+                UNIT_RUN="0", UNIT_PAGE=f"fd:{page.fileno()}")).stdout
+    for text in said, Path(out).read_text():
+        assert "(view_ping)" in text and "secret" not in text
+
+
+def test_a_call_without_progress_is_named(broken):
+    with edited(broken / "lab2-pbservice/transfer.c",
+                r"(void handle_transfer.*?)(reply\(&(\w+))",
+                r"\1\3.done = false; \2"):
+        said, top, _ = lead_of(broken, TAKEOVER)
+    for text in said, top:
+        assert "s1 calls Replica.Transfer at s2 without progress" in text
+        assert "(handle_transfer)" in text
+
+
+def test_the_page_is_of_the_repetition_that_is_shown(broken):
+    said, top, _ = lead_of(broken, "lab2 load sim: anything happens")
+    assert "failed, too" in said
+    assert re.search(r"again .*SEED=(\d+)", said)[1] == \
+        re.search(r"again .*SEED=(\d+)", top)[1]
 
 
 def test_a_test_keeps_what_a_search_has_saved(broken):
@@ -276,7 +340,7 @@ def test_select_read_add_a_fault_and_go_back(browser, address, out):
     assert "undo pause s1" in text_of(browser, ".chosen")
     select(browser, "stale: true")
     assert re.search(r"state\t\w+\tPRIMARY\t", text_of(browser, ".states"))
-    assert "primary 3" in text_of(browser, ".v1")
+    assert browser.find_elements("css selector", "[data-role='primary 3']")
     Path(out).write_text(browser.execute_script("return traceText"))
     assert "\nthe same run" in "\n" + run(
         "build/debug/bin/sim", "--replay", out).stdout
@@ -289,7 +353,7 @@ def test_select_read_add_a_fault_and_go_back(browser, address, out):
 @pytest.mark.browser
 def test_two_raft_leaders_and_their_logs(browser):
     browser.get(show("3-raft", "the leader is cut off").as_uri())
-    select(browser, "c2 is answered")
+    select(browser, "replies to c2")
     assert "leader\tfollower\tleader" in text_of(browser, ".states")
     assert "s1\t1\t1\t1\t\ns2\t1\t1\t2\t2" in text_of(browser, ".log-boxes")
 
@@ -310,7 +374,8 @@ def test_html_in_states_is_escaped(browser, out):
 @pytest.mark.browser
 def test_ten_thousand_events_stay_usable(browser):
     browser.get(show(4, "txn sim: transfers while servers crash").as_uri())
-    assert browser.execute_script("return rows().length") >= 10000
+    assert browser.execute_script(
+        "return rows().flatMap(itemsOf).length") >= 10000
     browser.execute_cdp_cmd("Performance.enable",
                             {"timeDomain": "threadTicks"})
     browser.find_element("tag name", "body").send_keys("n" * 5)

@@ -297,7 +297,7 @@ START_TEST(a_circle_through_a_call_is_shown)
     assert_said(text, "a circle:");
     assert_said(text, "its request to s is in the hands of");
     ck_assert_ptr_null(strstr(text, "test/idler"));
-    assert_said(text, "locked at tests/victims.c:");
+    assert_said(text, "locked at grading/harness/seeds/tests/victims.c:");
     assert_said(text, "1 thread waits for a mutex locked at ");
     assert_said(text,
                 "(call_ourselves) by test/caller, which waits for a reply");
@@ -534,7 +534,7 @@ START_TEST(what_fails_once_is_told_as_well)
     char *options = xasprintf("-n 3 -k %s/kept", tmp);
     ck_assert_int_eq(sim(text, settings, options), 1);
     assert_said(text, "never again");
-    assert_said(text, "it passed");
+    assert_said(text, "passed when it was rerun");
     assert_said(text, "3 seeds, 1 failed");
     free(options);
     free(settings);

@@ -174,10 +174,10 @@ START_TEST(each_kind_of_event_is_readable)
         "the deadline passed\n"
         "c1    c1 -> s2      LOST     Master.Heartbeat  #1     the request\n"
         "s2    c1 -> s2      LOST     Master.Heartbeat  #1     the request "
-        "<0e .>\n"
+        "<0e>\n"
         "s2    c1 <- s2      LOST     Master.Heartbeat  #1     the reply "
         "{wanted: true}\n"
-        "s2    c1 -> s2      LATE     Master.Heartbeat  #1     <0f .>\n"
+        "s2    c1 -> s2      LATE     Master.Heartbeat  #1     <0f>\n"
         "s2    log  paxos: slot 7: decided?\n"
         "s2    CRASH  after the handler and before the reply of Kv.Put\n");
     free(text);
@@ -203,7 +203,7 @@ START_TEST(a_long_message_is_wrapped_and_its_length_told)
     trace_note(c.traces[2], &head, slice_text("\1abc\xff"), NULL, 0, NULL);
     char *text = told(0, (char *[]){c.folder, NULL});
     ck_assert_ptr_nonnull(strstr(text, "(512 of 3000 bytes)"));
-    ck_assert_ptr_nonnull(strstr(text, "<01616263ff .abc.>"));
+    ck_assert_ptr_nonnull(strstr(text, "<01 \"abc\" ff>"));
     for (char *line = strtok(text, "\n"); line != NULL;
          line = strtok(NULL, "\n"))
         ck_assert_uint_le(strlen(line), 104);

@@ -16,13 +16,13 @@ enum {
     PAGE_MS = 2000, // of processor time, for writing a page
 };
 
-static void expect_arrow(const struct view *v, size_t item, size_t from_row,
+static void expect_arrow(const struct view *v, size_t item, int from_row,
                          int from_node, int to_node)
 {
     struct arrow a;
     ck_assert(view_arrow(v, item, &a));
     ck_assert_int_eq((a.from_y - VIEW_TOP) / VIEW_ROW, from_row);
-    ck_assert_int_eq((a.to_y - VIEW_TOP) / VIEW_ROW, v->rows[item]);
+    ck_assert_int_eq((a.to_y - VIEW_TOP) / VIEW_ROW, (int)v->rows[item]);
     ck_assert_int_eq(a.from_x, view_x(v, from_node));
     ck_assert_int_eq(a.to_x, view_x(v, to_node));
 }
