@@ -13,7 +13,8 @@
 struct cluster;
 
 enum {
-    KV_SOON = 400, // ticks: the time limit of an operation
+    KV_SOON = 400,   // ticks: the time limit of an operation
+    KV_OUTAGE = 600, // ticks: a pause that keeps doubling grows too long
 };
 
 // Begins an operation of `client`, which retries for `ticks`.
@@ -56,6 +57,10 @@ void kv_append(struct cluster *c, const char *client, const char *key,
 // machine delays one of them; a service that waits for a timeout delays each.
 void kv_put_promptly(struct cluster *c, const char *client, const char *key,
                      int count, int ticks);
+// An Append that the test's faults hold up for KV_OUTAGE ticks. Then all rules
+// and partitions end, and it must be answered within `ticks`.
+void kv_append_after_outage(struct cluster *c, const char *client,
+                            const char *key, const char *value, int ticks);
 // A Get must return this value; NULL: there must be no such key.
 void kv_expect(struct cluster *c, const char *client, const char *key,
                const char *value);
@@ -74,8 +79,8 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
 void kv_put_awkward(struct cluster *c, const char *client);
 void kv_expect_awkward(struct cluster *c, const char *client);
 
-// The largest value. kv_begin_largest leaves `writer` retrying an Append that
-// has run and has filled the value to its limit: its replies are lost.
+// The largest value, under a longest key. kv_begin_largest leaves `writer`
+// retrying an Append that has filled the value: its replies are lost.
 // kv_end_largest expects the original answer, not TOO_LARGE. Then it checks
 // that a duplicate of a refused Append never runs.
 struct kv_largest {
@@ -85,6 +90,12 @@ struct kv_largest {
 };
 void kv_begin_largest(struct cluster *c, struct kv_largest *l);
 void kv_end_largest(struct cluster *c, const struct kv_largest *l);
+
+// Almost 100 sessions append to a new key, and two of them close. `direct`, a
+// clerk of the role "direct", sends for all. kv_expect_sessions sends each
+// Append again: none may run, and an open session gets its original answer.
+void kv_fill_sessions(struct cluster *c, const char *direct, const char *key);
+void kv_expect_sessions(struct cluster *c, const char *direct, const char *key);
 
 // --- Many at once ----------------------------------------------------------
 
@@ -157,6 +168,10 @@ void load_leave(struct load *l);
 #define kv_expect_awkward(...) CLUSTER_AT(kv_expect_awkward(__VA_ARGS__))
 #define kv_begin_largest(...) CLUSTER_AT(kv_begin_largest(__VA_ARGS__))
 #define kv_end_largest(...) CLUSTER_AT(kv_end_largest(__VA_ARGS__))
+#define kv_fill_sessions(...) CLUSTER_AT(kv_fill_sessions(__VA_ARGS__))
+#define kv_expect_sessions(...) CLUSTER_AT(kv_expect_sessions(__VA_ARGS__))
+#define kv_append_after_outage(...)                                            \
+    CLUSTER_AT(kv_append_after_outage(__VA_ARGS__))
 #define kv_expect_waiting(...) CLUSTER_AT(kv_expect_waiting(__VA_ARGS__))
 #define kv_put(...) CLUSTER_AT(kv_put(__VA_ARGS__))
 #define kv_append(...) CLUSTER_AT(kv_append(__VA_ARGS__))

@@ -23,7 +23,8 @@ static Kv__Answer *direct_run(void *clerk, const Kv__Operation *operation,
 {
     struct direct *d = clerk;
     Kv__Operation op = *operation;
-    kv_number(&d->session, &op);
+    if (op.client == 0) // else the test has chosen the session and the number
+        kv_number(&d->session, &op);
     *attempts = 1;
     return kv_call(&d->caller, d->server, &op, deadline_ms, NULL);
 }

@@ -34,7 +34,8 @@ static void driven_run(Kv__Clerk_Service *service,
     struct driven *d = (struct driven *)service;
     Kv__ClerkReply answer = KV__CLERK_REPLY__INIT;
     const Kv__Operation *op = request->operation;
-    if (op == NULL || op->kind < KV__KIND__GET || op->kind > KV__KIND__APPEND)
+    if (op == NULL || op->kind < KV__KIND__GET ||
+        op->kind > (op->client != 0 ? KV__KIND__CLOSE : KV__KIND__APPEND))
         return;
     struct witness witness;
     witness_init(&witness, d->node);

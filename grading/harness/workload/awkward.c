@@ -99,7 +99,7 @@ void kv_expect_awkward(struct cluster *c, const char *client)
 
 // --- The largest value -----------------------------------------------------
 
-static const char largest[] = "largest";
+static char largest[STORE_KEY_MAX + 1]; // its key
 
 // Returns STORE_VALUE_MAX + 1 bytes that include every byte value. Owned.
 static unsigned char *make_bytes(void)
@@ -124,7 +124,7 @@ static bool is_full(struct cluster *c, const char *reader)
 void kv_begin_largest(struct cluster *c, struct kv_largest *l)
 {
     unsigned char *bytes = make_bytes();
-    struct slice key = slice_text(largest);
+    struct slice key = slice_text(memset(largest, 'L', STORE_KEY_MAX));
     run(c, l->reader, KV__KIND__PUT,
         (struct pair){key, slice_of(bytes, STORE_VALUE_MAX - 1)},
         KV__STATUS__OK);
@@ -176,4 +176,66 @@ void kv_end_largest(struct cluster *c, const struct kv_largest *l)
         (struct pair){slice_text(largest), slice_of(bytes, STORE_VALUE_MAX)});
     free(bytes);
     expect_refusal_to_be_final(c, l);
+}
+
+// --- Many sessions ---------------------------------------------------------
+
+enum {
+    SESSIONS = 96, // lab 2 allows 100 clients, with those of the test
+    CLOSED = 2,    // the first ones
+};
+
+// One try of the only operation of a session, or of its Close. True: it is
+// answered OK. The ids differ in their high bits alone.
+static bool try_as(struct cluster *c, const char *direct, size_t session,
+                   Kv__Kind kind, const char *key)
+{
+    static const struct rpc_method method = {&kv__clerk__descriptor, "Run"};
+    Kv__Operation op = KV__OPERATION__INIT;
+    op.kind = kind;
+    op.key = (ProtobufCBinaryData){strlen(key), (uint8_t *)key};
+    op.value = (ProtobufCBinaryData){kind == KV__KIND__APPEND, (uint8_t *)"x"};
+    op.client = (uint64_t)session << 57 | 1;
+    op.sequence = kind == KV__KIND__APPEND;
+    Kv__ClerkRequest request = KV__CLERK_REQUEST__INIT;
+    request.operation = &op;
+    request.timeout_ms = (uint32_t)(4 * LATE * cluster_tick_ms());
+    client_begin(c, direct, &method, &request.base);
+    client_describe(c, direct, "%s of %s in session %zu of %d",
+                    kind == KV__KIND__APPEND ? "Append" : "Close", key,
+                    session + 1, SESSIONS);
+    const Kv__Answer *answer = kv_end(c, direct);
+    return answer != NULL && answer->status == KV__STATUS__OK;
+}
+
+// The Append of each session finds one byte of each session before it.
+static void append_as(struct cluster *c, const char *direct, size_t session,
+                      const char *key, const char *complaint)
+{
+    eventually(c, try_as(c, direct, session, KV__KIND__APPEND, key), KV_SOON,
+               "the Append of %s in session %zu of %d is answered OK", direct,
+               session + 1, SESSIONS);
+    size_t found = kv_done(c, direct)->value.len;
+    if (found != session)
+        cluster_fail(c, "%s: expected an old value of %zu bytes; got %zu (%s)",
+                     client_operation(c, direct), session, found, complaint);
+}
+
+void kv_fill_sessions(struct cluster *c, const char *direct, const char *key)
+{
+    for (size_t i = 0; i < SESSIONS - 1; i++) {
+        append_as(c, direct, i, key, "each Append runs once");
+        if (i < CLOSED)
+            try_as(c, direct, i, KV__KIND__CLOSE, key);
+    }
+}
+
+void kv_expect_sessions(struct cluster *c, const char *direct, const char *key)
+{
+    for (size_t i = CLOSED; i < SESSIONS - 1; i++)
+        append_as(c, direct, i, key, "a retry gets the original answer");
+    for (size_t i = 0; i < CLOSED; i++) // the answer does not matter
+        try_as(c, direct, i, KV__KIND__APPEND, key);
+    append_as(c, direct, SESSIONS - 1, key,
+              "a duplicate must not run after the Close of its session");
 }

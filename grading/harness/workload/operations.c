@@ -185,6 +185,20 @@ void kv_append(struct cluster *c, const char *client, const char *key,
     kv_done(c, client);
 }
 
+void kv_append_after_outage(struct cluster *c, const char *client,
+                            const char *key, const char *value, int ticks)
+{
+    kv_begin(c, client, KV__KIND__APPEND, key, slice_text(value),
+             KV_OUTAGE + 2 * KV_SOON);
+    never(c, false, KV_OUTAGE);
+    cluster_clear(c);
+    cluster_heal(c);
+    eventually(c, !kv_runs(c, client), ticks,
+               "%s is answered, after an outage of %d ticks has ended",
+               client_operation(c, client), KV_OUTAGE);
+    kv_done(c, client);
+}
+
 void kv_put_promptly(struct cluster *c, const char *client, const char *key,
                      int count, int ticks)
 {
