@@ -16,6 +16,7 @@ enum {
     BRIEF = 40, // for what takes no time, except on a busy machine
     PROMPT = 4, // for each of many operations: less than a server's timeout
     LATE = 10,  // less than a clerk waits for a server
+    STEPS = 3,  // calls to a peer at which an operation is interrupted
     CLIENTS = 16,
     MANY = 20, // operations of each of many clients
 };
@@ -223,6 +224,44 @@ static void a_server_that_resumes_returns_no_stale_value(struct cluster *c)
     expect_without_s1(c, "a", "4");
 }
 
+// d1 appends "x" at s1, which can only call s2, and is called by no server.
+// True: s2 holds back its reply to call number `nth`.
+static bool hold_reply_to_s1(struct cluster *c, int nth, const char *key,
+                             int ticks)
+{
+    cluster_partition(c, "s1", "s3", CUT_REFUSE);
+    cluster_cut(c, "s2 s3", "s1", CUT_REFUSE);
+    never(c, false, 2); // messages under way arrive
+    cluster_hold_at(c, "s2", CRASH_BEFORE_REPLY, NULL, (uint64_t)nth);
+    kv_begin(c, "d1", KV__KIND__APPEND, key, slice_text("x"), ticks);
+    for (int i = 0; i < LATE && !cluster_is_held(c, "s2") && kv_runs(c, "d1");
+         i++)
+        never(c, false, 1);
+    return cluster_is_held(c, "s2");
+}
+
+// A Get waits at s1 behind an Append, which was chosen before a Put at s2. If
+// s2 replies with a lock held, that Put does not end in time.
+static void get_behind_a_chosen_append(struct cluster *c, int nth)
+{
+    char text[] = {(char)('0' + nth), '\0'};
+    bool held = hold_reply_to_s1(c, nth, "x", KV_SOON);
+    if (held)
+        kv_begin_put(c, "d2", "b", text);
+    bool put = held && client_wait(c, "d2", LATE) != CLIENT_RUNNING;
+    if (put)
+        kv_begin_get(c, "d3", "b");
+    never(c, false, 1);
+    cluster_release(c, "s2");
+    never(c, false, 1);
+    cluster_heal(c);
+    kv_done(c, "d1");
+    if (held)
+        kv_done(c, "d2");
+    if (put)
+        kv_expect_answer(c, kv_end(c, "d3"), text);
+}
+
 // s3 has missed a Get of c1, and then receives one with the same bytes. Each is
 // the first request at its server, so a counter does not tell them apart.
 static void a_repeated_get_returns_the_new_value(struct cluster *c)
@@ -235,6 +274,12 @@ static void a_repeated_get_returns_the_new_value(struct cluster *c)
     cluster_heal(c);
     cluster_cut(c, "c1", "s1 s2", CUT_REFUSE);
     kv_expect(c, "c1", "a", "new");
+    start_clerks(c, "d1 d3", "s1");
+    start_clerks(c, "d2", "s2");
+    for (int nth = 1; nth <= STEPS; nth++) {
+        kv_put(c, "d1", "b", "old");
+        get_behind_a_chosen_append(c, nth);
+    }
     expect_without_s1(c, "a", "new");
 }
 
@@ -377,24 +422,56 @@ static void go_on_without_s3(struct cluster *c, char *value)
     }
 }
 
+static bool finds(struct cluster *c, const char *client, const char *key)
+{
+    kv_begin_get(c, client, key);
+    const Kv__Answer *answer = kv_end(c, client);
+    return answer != NULL && answer->found;
+}
+
+// An Append times out at s1 when s2 may have accepted it. It runs at both
+// servers, or at neither.
+static void give_up_an_append(struct cluster *c, int nth)
+{
+    char key[] = {'k', (char)('0' + nth), '\0'};
+    kv_put(c, "d1", "b", "1"); // s1 is up to date
+    hold_reply_to_s1(c, nth, key, LATE);
+    cluster_partition(c, "s1", "s2", CUT_SILENT);
+    cluster_release(c, "s2");
+    kv_end(c, "d1");
+    never(c, false, 2); // the deadline also passes at s1
+    bool has_run = finds(c, "d2", key);
+    cluster_heal(c);
+    if (has_run || finds(c, "d1", key))
+        kv_expect(c, has_run ? "d1" : "d2", key, "x");
+}
+
 // At first s3 is cut off. Then it receives calls, but cannot make any: it
 // learns of later instances, and its replies say which ones it still needs.
 static void missed_operations_are_recovered(struct cluster *c)
 {
     begin(c);
     start_directs(c);
-    char value[3 * 2 * MANY + 1] = "";
+    for (int nth = 1; nth <= STEPS; nth++)
+        give_up_an_append(c, nth);
+    enum { APPENDS = 3 * 2 * MANY, PUTS = 10 * MANY };
+    char value[APPENDS + 1] = "";
     kv_put(c, "d3", "a", value);
     cluster_cut(c, "s3", "s1 s2", CUT_SILENT);
     cluster_cut(c, "s1 s2", "s3", CUT_SILENT);
     unsigned inbound = cluster_last_fault(c);
     go_on_without_s3(c, value);
+    put_many(c, "d1", PUTS);
     cluster_undo(c, inbound);
     go_on_without_s3(c, value);
     go_on_without_s3(c, value);
     cluster_kill(c, "s1");
     cluster_heal(c);
-    kv_expect(c, "d3", "a", value);
+    kv_begin(c, "d3", KV__KIND__GET, "a", slice_of(NULL, 0), 2 * KV_SOON);
+    eventually(c, !kv_runs(c, "d3"), ticks_to_recover(SOON, APPENDS + PUTS),
+               "s3, which has missed %d operations, answers the Get of d3",
+               APPENDS + PUTS);
+    kv_expect_answer(c, kv_end(c, "d3"), value);
 }
 
 // --- Quorums ---------------------------------------------------------------
@@ -520,6 +597,8 @@ static void clients_continue_after_a_partition(struct cluster *c)
     kv_expect(c, "c2", "a", "132");
     cluster_cut(c, "c1", "s1", CUT_SILENT);
     kv_append(c, "c1", "a", "4"); // at another server
+    if (form_is_open())           // and c1 stays there
+        kv_put_promptly(c, "c1", "prompt", MANY, OPEN_RECOVERY + MANY);
     expect_without_s1(c, "a", "1324");
 }
 
@@ -540,6 +619,10 @@ static void service_resumes_at_once_after_a_partition(struct cluster *c)
                "the Appends of d1, d2 and d3 have ended");
     for (size_t k = 0; k < 3; k++)
         kv_done(c, direct[k]);
+    if (form_is_open()) {
+        cluster_partition(c, "s1 s2 s3", "s1 s2 s3", CUT_REFUSE);
+        kv_append_after_outage(c, "c1", "b", "1", OPEN_RECOVERY + 1);
+    }
     expect_without_s1(c, "a", "1xxx");
 }
 
@@ -555,6 +638,12 @@ static void a_retry_at_another_server_runs_once(struct cluster *c)
     kv_expect(c, "c2", "a", "12");
     cluster_clear(c);
     kv_append(c, "c1", "a", "3");
+    if (form_is_open()) {
+        cluster_start_clerks(c, "d1", "--role direct --server s1");
+        cluster_start_clerks(c, "d3", "--role direct --server s3");
+        kv_fill_sessions(c, "d1", "b");
+        kv_expect_sessions(c, "d3", "b");
+    }
     expect_without_s1(c, "a", "123");
 }
 
@@ -595,13 +684,6 @@ static void lost_messages_change_nothing(struct cluster *c)
     kv_expect(c, "c2", "a", wanted);
     cluster_clear(c);
     expect_without_s1(c, "a", wanted);
-}
-
-static bool finds(struct cluster *c, const char *client, const char *key)
-{
-    kv_begin_get(c, client, key);
-    const Kv__Answer *answer = kv_end(c, client);
-    return answer != NULL && answer->found;
 }
 
 static void a_late_put_overwrites_nothing(struct cluster *c)
@@ -921,7 +1003,8 @@ static const struct cluster_test tests[] = {
          "A server that was paused answers with the operations of that time."),
     TEST("2.2", 1, GRADED_SAFETY, "a repeated Get returns the new value",
          a_repeated_get_returns_the_new_value,
-         "A server does not mistake a client's earlier Get for its new one.",
+         "A server does not mistake a client's earlier Get for its new one. A "
+         "Get that waits behind another request returns no stale value.",
          .form = FORM_OPEN),
     TEST("2.2", 1, GRADED_SAFETY, "clients write at all servers at once",
          clients_write_at_all_servers_at_once,
@@ -947,7 +1030,8 @@ static const struct cluster_test tests[] = {
     TEST("2.3", 2, GRADED_SAFETY, "missed operations are recovered",
          missed_operations_are_recovered,
          "A server whose requests have timed out in a partition can still "
-         "learn all that it has missed.",
+         "learn all that it has missed, in time. An operation that has timed "
+         "out runs at all servers, or at none.",
          .form = FORM_OPEN),
     TEST("2.4", 2, GRADED_SAFETY, "a minority gives no answers",
          a_minority_gives_no_answers,
