@@ -178,6 +178,9 @@ static void each_term_has_one_leader(struct cluster *c)
     let_all_compete(&terms, true);
     for (int i = 0; i < CONTESTS; i++)
         let_all_compete(&terms, false);
+    struct raft_view last = await_leader(c, NULL);
+    watch_terms(&terms);
+    cluster_kill(c, last.leader); // a fixed leader never has a rival
     await_leader(c, NULL);
     watch_terms(&terms);
     cluster_expect_ge(c, terms.seen, 1, "terms in which a server was leader");
