@@ -124,7 +124,7 @@ void await_transit(struct cluster *c, const char *from, const char *to,
 void never_serving(struct cluster *c, const char *server, unsigned shard,
                    int ticks);
 
-// Waits until every live server of these groups has the newest configuration,
+// Waits until each running server of these groups has the newest configuration,
 // and serves exactly the shards that this assigns to its group. Frozen shards
 // do not matter. await_mostly_settled: more than half of each group, since a
 // server that was partitioned away catches up only when its group's log grows.

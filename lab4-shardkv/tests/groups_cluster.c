@@ -458,7 +458,7 @@ static int count_settled(struct cluster *c, char group, const struct owners *o,
     for (int i = 1; i <= REPLICAS; i++) {
         char name[8];
         server_name(group, i, name, sizeof name);
-        if (cluster_has_ended(c, name))
+        if (cluster_has_ended(c, name) || cluster_is_paused(c, name))
             continue;
         ++*alive;
         settled += is_settled(c, name, o);

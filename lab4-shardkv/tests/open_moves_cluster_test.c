@@ -106,11 +106,10 @@ enum call_end {
     LOST,     // its caller will send it again
 };
 
-// Isolates the server that makes call number `step` of a move.
-static struct straggler strand_caller(struct cluster *c, unsigned shard,
-                                      int step, enum call_end end)
+static struct straggler strand(struct cluster *c, const struct server *server,
+                               enum call_end end)
 {
-    struct straggler s = {.server = move_until(c, shard, step).caller};
+    struct straggler s = {.server = server};
     cluster_partition(c, s.server->name, s.server->peers, CUT_REFUSE);
     s.from_peers = cluster_last_fault(c);
     cluster_cut(c, "k1 k2", s.server->name, CUT_REFUSE);
@@ -119,6 +118,13 @@ static struct straggler strand_caller(struct cluster *c, unsigned shard,
     cluster_partition(c, s.server->name, s.server->others, CUT_REFUSE);
     s.from_others = cluster_last_fault(c);
     return s;
+}
+
+// Isolates the server that makes call number `step` of a move.
+static struct straggler strand_caller(struct cluster *c, unsigned shard,
+                                      int step, enum call_end end)
+{
+    return strand(c, move_until(c, shard, step).caller, end);
 }
 
 // --- Values ----------------------------------------------------------------
@@ -210,16 +216,23 @@ static void a_shard_survives_the_crash_of_its_first_receiver(struct cluster *c)
     expect_values(c, shard, 'x', 1);
 }
 
-// For a while every call runs, but every reply is lost.
+// For a long time every call runs, but every reply is lost. Many sessions move
+// with the shard.
 static void a_move_outlasts_lost_replies(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
     write_values(c, shard, 'x', 1);
+    char key[KEY_SIZE];
+    nth_key_in(shard, VALUES + 1, key);
+    start_direct(c, "d1", "a1");
+    start_direct(c, "d2", "b1");
+    kv_fill_sessions(c, "d1", key);
     cluster_flags(c, FAULT_FAST_LOSS);
     lose_between(c, 0, 100);
     move(c, shard, 'b');
-    never(c, false, 2 * WHILE);
-    cluster_clear(c);
+    kv_append_after_outage(c, "k1", key_in(shard), "2", SOON);
+    await_mostly_settled(c, "ab");
+    kv_expect_sessions(c, "d2", key);
     expect_values(c, shard, 'x', 1);
 }
 
@@ -260,6 +273,27 @@ static void a_repeated_step_of_a_move_changes_nothing(struct cluster *c)
     repeat_during_a_move(c, shard);
 }
 
+// One server of each group is still in the first move when the second begins.
+// They reach each other, and then the one that is called reaches its own group.
+static void meet_in_an_old_move(struct cluster *c, unsigned shard)
+{
+    struct straggler s = strand_caller(c, shard, 1, LOST);
+    struct straggler called =
+        strand(c, &servers[(s.server - servers + REPLICAS) % SERVERS], LOST);
+    return_to_a(c, shard);
+    write_values(c, shard, 'm', 1);
+    unsigned partition = prepare_move(c, shard);
+    cluster_partition(c, s.server->peers, s.server->others, CUT_REFUSE);
+    cluster_partition(c, s.server->name, called.server->peers, CUT_REFUSE);
+    cluster_undo(c, partition);
+    cluster_undo(c, s.from_others);
+    cluster_undo(c, called.from_others);
+    never(c, false, WHILE / 4);
+    cluster_undo(c, called.from_peers);
+    never(c, false, WHILE);
+    expect_values(c, shard, 'm', 1);
+}
+
 // The shard has moved to b and back, and is about to move again. Then a server
 // that is still in the first move reaches the other group.
 static void requests_of_an_old_move_change_nothing(struct cluster *c)
@@ -276,6 +310,7 @@ static void requests_of_an_old_move_change_nothing(struct cluster *c)
         never(c, false, LONG);
         expect_values(c, shard, (char)('0' + step), 1);
     }
+    meet_in_an_old_move(c, shard);
 }
 
 // b3 misses a whole move to b and back. In the next move it reaches a before it
@@ -363,7 +398,7 @@ static void a_gid_has_64_bits(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define NODES                                                                  \
-    MASTERS " " GROUP_A " " GROUP_B " " GROUP_C " z1 z2 z3 adm k1 k2 k3"
+    MASTERS " " GROUP_A " " GROUP_B " " GROUP_C " z1 z2 z3 adm k1 k2 k3 d1 d2"
 #define TEST(section, points, ...)                                             \
     CLUSTER_TEST("4b", 90, NODES, section, points, GRADED_SAFETY, __VA_ARGS__, \
                  .form = FORM_OPEN)
@@ -378,8 +413,8 @@ static const struct cluster_test tests[] = {
          "A shard is not lost with the only server of its new group that has "
          "received it."),
     TEST("2.4", 1, "a move outlasts lost replies", a_move_outlasts_lost_replies,
-         "A shard arrives, though for a while all replies between the groups "
-         "are lost."),
+         "A shard arrives with all its sessions, though for a long time all "
+         "replies between the groups are lost."),
     TEST("2.4", 2, "a repeated step of a move changes nothing",
          a_repeated_step_of_a_move_changes_nothing,
          "A server that continues a move that others have finished undoes "
