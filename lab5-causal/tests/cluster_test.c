@@ -18,17 +18,20 @@ static void replaces_what_was_read(struct cluster *c)
     END(r);
 }
 
+// In the last partition calls fail at once, and for so long that a pause that
+// keeps doubling exceeds the time for convergence.
 static void both_sides_are_kept(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, NO_SESSIONS);
-    for (int round = 0; round < 2; round++) {
-        run_isolate(r);
+    for (int round = 0; round < 3; round++) {
+        cluster_partition(c, r->names, r->names,
+                          round < 2 ? CUT_SILENT : CUT_REFUSE);
         for (int s = 1; s <= r->servers; s++) {
             GET(r, s, s, 1);
             PUT(r, s, s, 1);
             cluster_step_clock(c, server_names[s], (int64_t)-round * HOUR_MS);
         }
-        never(c, false, 30);
+        never(c, false, round < 2 ? 30 : 3 * SOON);
         SETTLE(r);
     }
     END(r);
@@ -55,7 +58,7 @@ static void replaced_values_stay_away(struct cluster *c)
     END(r);
 }
 
-// The servers form a chain.
+// The servers form a chain. On the way back its links are slow.
 static void writes_are_passed_on(struct cluster *c)
 {
     struct run *r = run_begin(c, 5, NO_SESSIONS);
@@ -63,6 +66,11 @@ static void writes_are_passed_on(struct cluster *c)
     cluster_partition(c, "s2", "s4 s5", CUT_SILENT);
     cluster_partition(c, "s3", "s5", CUT_SILENT);
     AWAIT(r, 5, 5, PUT(r, 1, 1, 1));
+    cluster_inject(c, &(struct cluster_rule){.at = r->names,
+                                             .from = r->names,
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = 5,
+                                             .delay_max_ticks = 5});
     AWAIT(r, 1, 1, PUT(r, 5, 5, 1));
     END(r);
 }
@@ -186,7 +194,7 @@ static void a_writer_starves_no_write(struct cluster *c)
 // reach s3 from its peers, and are read there after a restart.
 static void the_limits_are_reached(struct cluster *c)
 {
-    enum { SIBLINGS = 128, LARGE_VALUES = 8 };
+    enum { SIBLINGS = 128, LARGE_VALUES = 8, LARGE_KEYS = 40 };
     struct run *r = run_begin(c, 3, NO_SESSIONS);
     cluster_partition(c, "s1 s2", "s3", CUT_REFUSE);
     for (int i = 0; i < SIBLINGS; i++)
@@ -196,6 +204,8 @@ static void the_limits_are_reached(struct cluster *c)
     r->padding = VALUE_BYTES_MAX;
     for (int i = 0; i < LARGE_VALUES; i++)
         PUT(r, 2, 1 + i % 2, 1);
+    for (int i = 0; i < LARGE_KEYS; i++) // over 3 MB in all
+        PUT(r, 2, 1, 2 + i);
     SETTLE(r);
     run_isolate(r);
     run_reboot(r, 3);
@@ -203,6 +213,8 @@ static void the_limits_are_reached(struct cluster *c)
     GET(r, 3, 3, LONG_KEY + 1);
     GET(r, 3, 3, LONG_KEY);
     PUT(r, 3, 3, LONG_KEY);
+    GET(r, 1, 1, LONG_KEY); // s1, which made the siblings, merges them too
+    PUT(r, 1, 1, LONG_KEY);
     END(r);
 }
 
@@ -275,6 +287,13 @@ static void writes_carry_their_past(struct cluster *c)
         GET(r, 2 + s, s, 2);
         GET(r, 2 + s, s, 1);
     }
+    // c0, which has no session, replaces a value that s2 lacks. A session that
+    // has only used s2 is still served there.
+    PUT(r, 0, 1, 3);
+    GET(r, 0, 1, 3);
+    PUT(r, 0, 2, 3);
+    GET(r, 5, 2, 3);
+    GET(r, 5, 2, 3);
     END(r);
 }
 
@@ -297,16 +316,42 @@ static void no_answer_before_its_question(struct cluster *c)
     END(r);
 }
 
+// c1 writes k0 to k7 in turn, at s1 and s2 in turn.
+static void write_without_s3(struct run *r, int puts)
+{
+    cluster_partition(r->c, "s1 s2", "s3", CUT_REFUSE);
+    for (int i = 0; i < puts; i++) {
+        GET(r, 1, 1 + i % 2, i % 8);
+        PUT(r, 1, 1 + i % 2, i % 8);
+    }
+}
+
+// s3 catches up from s1, until the second call in each direction fails.
+static void interrupt_catching_up(struct run *r)
+{
+    struct cluster *c = r->c;
+    write_without_s3(r, 8);
+    unsigned partition = cluster_last_fault(c);
+    AWAIT(r, 1, 1, r->count - 1);
+    cluster_partition(c, "s2", "s1 s3", CUT_REFUSE);
+    cluster_hold_at(c, "s1", CRASH_BEFORE_HANDLER, NULL, 2);
+    cluster_hold_at(c, "s3", CRASH_BEFORE_HANDLER, NULL, 2);
+    cluster_undo(c, partition);
+    never(c, false, 10);
+    run_isolate(r);
+    cluster_release(c, "s1");
+    cluster_release(c, "s3");
+    never(c, false, 60); // the calls time out
+    for (int key = 7; key >= 0; key--)
+        GET(r, 3, 3, key);
+}
+
 // A long chain of dependent writes reaches s3 slowly, while c3 reads there.
 static void catching_up_is_causal(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, WITH_SESSIONS);
     r->padding = 16000;
-    cluster_partition(c, "s1 s2", "s3", CUT_REFUSE);
-    for (int i = 0; i < 24; i++) {
-        GET(r, 1, 1 + i % 2, i % 8);
-        PUT(r, 1, 1 + i % 2, i % 8);
-    }
+    write_without_s3(r, 24);
     between_servers(c, (struct cluster_rule){.delay_percent = 100,
                                              .delay_min_ticks = 1,
                                              .delay_max_ticks = 3});
@@ -316,6 +361,8 @@ static void catching_up_is_causal(struct cluster *c)
             GET(r, 3, 3, key);
         never(c, false, 1);
     }
+    SETTLE(r);
+    interrupt_catching_up(r);
     END(r);
 }
 
