@@ -7,6 +7,7 @@
 #include <utlist.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/err.h"
 #include "common/runtime/random.h"
 
 // SOLUTION BEGIN 5b
@@ -254,7 +255,7 @@ static uint64_t checksum_of(const char *key, const struct vector *vector)
 }
 
 ProtobufCBinaryData seal_token(const struct replica *r, struct vector vector,
-                               const char *key, uint8_t bytes[TOKEN_BYTES_MAX])
+                               const char *key, uint8_t bytes[SEALED_BYTES_MAX])
 {
     struct vector births;
     for (unsigned i = 0; i < SERVERS_MAX; i++)
@@ -309,5 +310,34 @@ bool unseal_token(const struct replica *r, unsigned me,
             return false;
     }
     return out->at[me] <= r->have.at[me];
+}
+
+size_t replica_weight(const struct replica *r)
+{
+    size_t sum = 0;
+    for (int i = 0; i < SERVERS_MAX; i++)
+        sum += r->weights[i];
+    return sum;
+}
+
+int replica_replay(void *replica, struct slice record)
+{
+    Gossip__Delta *d = gossip__delta__unpack(NULL, record.size, record.data);
+    bool valid = d != NULL && delta_is_valid(d);
+    if (valid)
+        replica_absorb(replica, d);
+    gossip__delta__free_unpacked(d, NULL);
+    return valid ? ERR_OK : ERR_PROTO;
+}
+
+Gossip__PullRequest replica_pull(const struct replica *r, unsigned peer,
+                                 struct vector *have)
+{
+    Gossip__PullRequest request = GOSSIP__PULL_REQUEST__INIT;
+    vector_merge(have, &r->have);
+    request.have = have->at;
+    request.yours = r->have.at[peer];
+    request.lineage = replica_lineage(r, peer, request.yours);
+    return request;
 }
 // SOLUTION END

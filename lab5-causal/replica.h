@@ -3,9 +3,9 @@
 #ifndef LAB5_REPLICA_H
 #define LAB5_REPLICA_H
 
+#include "common/runtime/buf.h"
 #include "lab5-causal/clocks.h"
 #include "lab5-causal/peer.pb-c.h"
-#include "lab5-causal/server.h"
 
 // SOLUTION BEGIN 5b
 // A write is named by its dot: its origin server and its number there. Rules:
@@ -28,6 +28,8 @@ enum {
     OWN_SIBLINGS_MAX = 128, // of one key
     OWN_BYTES_MAX = 16 << 20,
     WRITE_OVERHEAD = 256, // bytes charged per write beyond key and value
+    SEALED_BYTES_MAX = 128,
+    DOUBLINGS_MAX = 9, // a page then has 32 MiB
 };
 
 struct sibling {
@@ -69,12 +71,35 @@ Gossip__Delta replica_delta(struct replica *r, const struct vector *theirs,
 void delta_release(Gossip__Delta *d);
 bool delta_is_valid(const Gossip__Delta *d);
 void replica_absorb(struct replica *r, const Gossip__Delta *d); // copies
+int replica_replay(void *replica, struct slice delta); // absorbs a packed one
+size_t replica_weight(const struct replica *r);        // the bytes in all logs
+
+// A request to `peer`. It merges the replica's vector into *have, and borrows
+// it.
+Gossip__PullRequest replica_pull(const struct replica *r, unsigned peer,
+                                 struct vector *have);
+
+// How many times as large as the first page the requested one is.
+static inline size_t pull_growth(const Gossip__PullRequest *q)
+{
+    return (size_t)1 << (q->doublings < DOUBLINGS_MAX ? q->doublings
+                                                      : DOUBLINGS_MAX);
+}
+
+// If the caller has more writes of `me` than `me` has, `me` just pulls them.
+static inline bool replica_has_reused_dots(const struct replica *r, unsigned me,
+                                           const Gossip__PullRequest *q)
+{
+    return q->yours <= r->have.at[me] &&
+           q->lineage != replica_lineage(r, me, q->yours);
+}
 
 // Packs a context or a session as a Token. A context's checksum includes its
 // key: the context of another key would replace values that its client has
 // never read. A session has the empty key. The result borrows `bytes`.
 ProtobufCBinaryData seal_token(const struct replica *r, struct vector vector,
-                               const char *key, uint8_t bytes[TOKEN_BYTES_MAX]);
+                               const char *key,
+                               uint8_t bytes[SEALED_BYTES_MAX]);
 // False: the token is damaged, or has writes that server `me` of this store has
 // never made. An empty token stands for the zero vector.
 bool unseal_token(const struct replica *r, unsigned me,

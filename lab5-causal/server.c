@@ -49,21 +49,10 @@ struct server {
 enum {
     GOSSIP_TICKS = 2,
     GOSSIP_TIMEOUT_TICKS = 20,
-    DOUBLINGS_MAX = 9, // a page then has 32 MiB
     JOURNAL_SLACK_BYTES = 256 << 10,
 };
 
 // --- The disk --------------------------------------------------------------
-
-static int replay_delta(void *replica, struct slice record)
-{
-    Gossip__Delta *d = gossip__delta__unpack(NULL, record.size, record.data);
-    bool valid = d != NULL && delta_is_valid(d);
-    if (valid)
-        replica_absorb(replica, d);
-    gossip__delta__free_unpacked(d, NULL);
-    return valid ? ERR_OK : ERR_PROTO;
-}
 
 static void journal_delta(struct journal *j, const Gossip__Delta *d)
 {
@@ -73,10 +62,7 @@ static void journal_delta(struct journal *j, const Gossip__Delta *d)
 // Rewrites the journal when most of it is replaced writes.
 static void trim_journal(struct journal *j, struct replica *r)
 {
-    size_t live = 0;
-    for (int i = 0; i < SERVERS_MAX; i++)
-        live += r->weights[i];
-    if (journal_size(j) < 2 * live + JOURNAL_SLACK_BYTES)
+    if (journal_size(j) < 2 * replica_weight(r) + JOURNAL_SLACK_BYTES)
         return;
     Gossip__Delta all = replica_delta(r, &(struct vector){{0}}, SIZE_MAX);
     journal_restart(j);
@@ -105,22 +91,6 @@ static bool commit_delta_locked(struct server *s, const Gossip__Delta *d)
 
 // --- Anti-entropy ----------------------------------------------------------
 
-static size_t page_bytes(uint32_t doublings)
-{
-    return (size_t)RPC_TICK_BYTES
-           << (doublings < DOUBLINGS_MAX ? doublings : DOUBLINGS_MAX);
-}
-
-// A peer that has more of our writes than we have is no problem: we pull them.
-static bool has_reused_dots_locked(struct server *s,
-                                   const Gossip__PullRequest *request)
-{
-    mutex_assert_held(&s->lock);
-    unsigned me = s->spec->me;
-    return request->yours <= s->replica.have.at[me] &&
-           request->lineage != replica_lineage(&s->replica, me, request->yours);
-}
-
 static void gossip_pull(Gossip__Peer_Service *service,
                         const Gossip__PullRequest *request,
                         Gossip__Delta_Closure reply, void *call)
@@ -128,15 +98,15 @@ static void gossip_pull(Gossip__Peer_Service *service,
     struct server *s = SERVER_OF(service, peer);
     struct vector theirs = vector_from(request->have, request->n_have);
     mutex_lock(&s->lock);
-    if (has_reused_dots_locked(s, request)) {
+    if (replica_has_reused_dots(&s->replica, s->spec->me, request)) {
         log_error("store",
                   "stopping: this disk was deleted or restored from a copy, "
                   "and has new Puts under the numbers of earlier ones that a "
                   "peer has; see lab5-causal/README.md");
         node_cancel(s->spec->node);
     } else {
-        Gossip__Delta news =
-            replica_delta(&s->replica, &theirs, page_bytes(request->doublings));
+        Gossip__Delta news = replica_delta(
+            &s->replica, &theirs, RPC_TICK_BYTES * pull_growth(request));
         reply(&news, call);
         delta_release(&news);
     }
@@ -161,15 +131,11 @@ static void gossip_status(Gossip__PeerInspect_Service *service,
 static Gossip__PullRequest next_pull(struct puller *p, struct vector *have)
 {
     struct server *s = p->server;
-    unsigned peer = (unsigned)(p - s->pullers);
-    Gossip__PullRequest request = GOSSIP__PULL_REQUEST__INIT;
     *have = p->pages.have;
     mutex_lock(&s->lock);
-    vector_merge(have, &s->replica.have);
-    request.yours = s->replica.have.at[peer];
-    request.lineage = replica_lineage(&s->replica, peer, request.yours);
+    Gossip__PullRequest request =
+        replica_pull(&s->replica, (unsigned)(p - s->pullers), have);
     mutex_unlock(&s->lock);
-    request.have = have->at;
     request.n_have = s->spec->count;
     request.doublings = p->doublings;
     return request;
@@ -196,8 +162,7 @@ static void gossip_round(void *puller)
     for (bool more = true; more;) { // ends: at the last page, or a failed call
         struct vector have;
         Gossip__PullRequest request = next_pull(p, &have);
-        size_t ticks =
-            GOSSIP_TIMEOUT_TICKS + page_bytes(p->doublings) / RPC_TICK_BYTES;
+        size_t ticks = GOSSIP_TIMEOUT_TICKS + pull_growth(&request);
         int64_t timeout_ms = (int64_t)ticks * spec->tick_ms;
         struct rpc_answer answer;
         rpc_call(spec->node, p->peer, &pull, &request.base,
@@ -294,7 +259,7 @@ static void handle_put(Causal__Store_Service *service,
     mutex_lock(&s->lock);
     bool known = !admit_request(s, request, &answer) ||
                  originate_locked(s, request, &answer);
-    uint8_t session[TOKEN_BYTES_MAX];
+    uint8_t session[SEALED_BYTES_MAX];
     answer.session = seal_token(&s->replica, s->replica.have, "", session);
     mutex_unlock(&s->lock);
     if (known)
@@ -319,7 +284,7 @@ static void handle_get(Causal__Store_Service *service,
         answer.values = xrealloc(answer.values, size);
         answer.values[answer.n_values++] = v->value;
     }
-    uint8_t context[TOKEN_BYTES_MAX], session[TOKEN_BYTES_MAX];
+    uint8_t context[SEALED_BYTES_MAX], session[SEALED_BYTES_MAX];
     answer.context =
         seal_token(r, replica_context(r, request->key), request->key, context);
     answer.session = seal_token(r, r->have, "", session);
@@ -343,7 +308,7 @@ int server_start(const struct server_spec *spec, struct server **out)
         (Gossip__PeerInspect_Service)GOSSIP__PEER_INSPECT__INIT(gossip_);
     services[count++] = &s->peer.base;
     mutex_init(&s->lock);
-    err = journal_open(spec->disk, "deltas", replay_delta, &s->replica,
+    err = journal_open(spec->disk, "deltas", replica_replay, &s->replica,
                        &s->journal);
     for (unsigned i = 0; i < spec->count && err == ERR_OK; i++) {
         struct puller *p = &s->pullers[i];
