@@ -48,9 +48,14 @@ int replica_serve(struct replica *r, ProtobufCService *const *services,
     all[count] = r->log.service;
     all[count + 1] = r->log.inspect;
     int err = rpc_server_start(r->node, NULL, all, count + 2, &r->server);
-    ProtobufCService *const asked[] = {inspect, r->log.inspect};
+    ProtobufCService *asked[RPC_SERVICES_MAX] = {inspect, r->log.inspect};
+    size_t asked_count = 2;
+    for (size_t i = 0; i < count; i++)
+        if (services[i] != inspect &&
+            strstr(services[i]->descriptor->short_name, "Inspect") != NULL)
+            asked[asked_count++] = services[i];
     if (err == ERR_OK)
-        err = rpc_server_control(r->node, asked, 2, &r->control);
+        err = rpc_server_control(r->node, asked, asked_count, &r->control);
     return err;
 }
 

@@ -28,7 +28,8 @@ int replica_new(struct node *n, const struct engine_spec *spec,
                 const struct state_machine *machine, struct replica **out);
 
 // Serves `services` and the engine's services. `inspect`, one of `services`, is
-// also served to tests at the node's control server. Returns ERR_OK, or the
+// also served to tests at the node's control server, as are others with
+// "Inspect" in their names. Returns ERR_OK, or the
 // error of rpc_server_start.
 int replica_serve(struct replica *r, ProtobufCService *const *services,
                   size_t count, ProtobufCService *inspect);
