@@ -273,6 +273,17 @@ static void sessions_move(struct cluster *c)
         TRY_GET(r, client, 3, 1);
         GET(r, client, 2, 1);
     }
+    r->timeout_ticks = 4;
+    int prompt[2] = {0, 0};
+    for (int i = 0; i < 20; i++) {
+        int op = run_try(r, i % 2, 2, 3, 2);
+        prompt[i % 2] += r->ops[op].outcome != UNKNOWN;
+    }
+    if (prompt[0] < 5 || prompt[1] < 5)
+        cluster_fail(c,
+                     "s3 lacks the past of c2, and says so to %d of 10 Gets "
+                     "and %d of 10 Puts within 4 ticks",
+                     prompt[0], prompt[1]);
     END(r);
 }
 
