@@ -1,9 +1,9 @@
 """Tries each check (sim_checks.py) on the reference, on this machine.
 
 The simulation depends on the compiler, C library and kernel more than real
-processes do. Where it is broken, every submission seems to have a bug, or none
-does. So each release's reference runs each check first, like a submission. A
-pass is cached beside the release's trees, which are per compiler, until the
+processes do. Where it is broken, every submission seems to have a bug. So the
+release's reference runs a check when a submission first fails one of its runs.
+A pass is cached beside the release's trees, which are per compiler, until the
 machine restarts. A failure is not cached.
 """
 import hashlib

@@ -141,6 +141,13 @@ def test_check(place, check):
     shutil.rmtree(place)
 
 
+@pytest.mark.parametrize("check", FINDINGS)
+def test_correct_work_needs_no_run_of_the_reference(place, check):
+    m = Machine(place, check)
+    shutil.rmtree(f"{place}/class/bob")
+    assert m.grade("out") == ([], False) and m.tried == 0
+
+
 def test_compilers(place):
     """Uses a gcc that fortifies, and that rejects old C by default."""
     def tree():
