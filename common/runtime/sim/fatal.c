@@ -75,7 +75,7 @@ static void look(int number)
     postmortem_explain("cannot be simulated: an endless loop, or a busy wait; "
                        "other threads go on only if the loop "
                        "calls thread_yield() or waits");
-    postmortem_note_stack(SIGABRT);
+    postmortem_note_stack(SIGVTALRM);
     fatal_end();
 }
 

@@ -1,22 +1,19 @@
 #include "grading/harness/trace/lead.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/postmortem.h"
 #include "grading/harness/check/source.h"
-#include "grading/harness/trace/streams.h"
+#include "grading/harness/trace/node_faults.h"
 
 enum {
     INDENT = 2,
     LEADS_MAX = 2,
     OVERDUE_MS = 200, // a handler that keeps its deadline may be this late
     BLOCKED_MS = 500, // for a mutex
-    RECENT_MS = 1500,
-    REPEATS_MIN = 5,
-    REFUSAL_BYTES = 16,
     MESSAGE_BYTES = 240,
     NS_PER_MS = 1000000,
 };
@@ -86,7 +83,7 @@ static void lead_crash(struct lead *l, const struct story_stack *t)
     char *rest = xasprintf(
         " at %lld ms: %s", ms_of(l, t->time_ns),
         t->note.cause[0] != '\0' ? t->note.cause : strsignal(t->note.signal));
-    print_stack(l, t, "crashes", rest);
+    print_stack(l, t, t->note.signal == SIGVTALRM ? "spins" : "crashes", rest);
     free(rest);
     l->count = LEADS_MAX;
 }
@@ -165,72 +162,18 @@ static void lead_freed(struct lead *l)
     }
 }
 
-static size_t repeats_of(const struct stream *t)
+static void lead_repeats(struct lead *l, const struct scene_link *series)
 {
-    size_t same = t->last->same + 1;
-    return t->failed > same ? t->failed : same;
-}
-
-// How likely the calls show the mistake; 0: they are heartbeats, or go to a
-// node that cannot answer. That a client is refused is only a symptom.
-static int suspicion(const struct streams *x, const struct stream *t)
-{
-    const struct scene *s = x->scene;
-    if (t->used || t->last == NULL || t->last->end == SCENE_NONE ||
-        (unsigned)t->source >= FAULT_NODES_MAX || repeats_of(t) < REPEATS_MIN ||
-        x->end_ns - t->active_ns > (int64_t)RECENT_MS * NS_PER_MS)
-        return 0;
-    const struct trace_head *end = &s->items[t->last->end].step->event->head;
-    int score = 0;
-    if (end->kind != TRACE_ANSWER)
-        score = end->reason == RPC_REASON_NO_METHOD ||
-                        end->reason == RPC_REASON_MALFORMED ||
-                        end->reason == RPC_REASON_TOO_LARGE
-                    ? 3
-                    : 0;
-    else
-        score = t->failed > 0 ? 2 : streams_has_data(x, t->last);
-    if (s->is_client[t->source])
-        return score > 1 && end->length <= REFUSAL_BYTES;
-    return score > 0 ? score + 1 : 0;
-}
-
-static void print_repeats(struct lead *l, const struct stream *t)
-{
-    const struct scene_call *c = t->last;
-    const struct scene_call *first = t->failed > c->same ? t->first : c->first;
+    const struct scene_call *c = series->last;
+    bool is_dead = fate_at_end(l->s, BAND_DEAD, c->target) != SCENE_NONE;
     fprintf(l->out,
-            "%s calls %s at %s without progress: %zu times since %lld "
-            "ms\n",
-            print_node(l->p, t->source),
+            "%s calls %s at %s%s without progress: %zu times since %lld ms\n",
+            print_node(l->p, c->source),
             print_method(l->p, l->s->items[c->send].step),
-            print_node(l->p, t->target), repeats_of(t),
-            ms_of(l, l->s->items[first->send].time_ns));
+            print_node(l->p, c->target), is_dead ? ", which is dead," : "",
+            series->count, ms_of(l, l->s->items[series->first->send].time_ns));
     print_item(l, "request:", c->send);
     print_item(l, "outcome:", c->reply != SCENE_NONE ? c->reply : c->end);
-}
-
-static void lead_repeats(struct lead *l)
-{
-    struct streams x;
-    streams_init(&x, l->s);
-    for (; l->count < LEADS_MAX; l->count++) {
-        const struct stream *best = NULL;
-        for (const struct stream *t = x.all; t < x.all + x.count; t++)
-            if (suspicion(&x, t) > (best != NULL ? suspicion(&x, best) : 0))
-                best = t;
-        if (best == NULL)
-            break;
-        print_repeats(l, best);
-        const char *method =
-            print_method(l->p, l->s->items[best->last->send].step);
-        for (struct stream *t = x.all; t < x.all + x.count; t++)
-            t->used |=
-                t->last != NULL &&
-                strcmp(print_method(l->p, l->s->items[t->last->send].step),
-                       method) == 0;
-    }
-    streams_release(&x);
 }
 
 char *lead_text(const struct scene *s, const struct printer *p, bool quotes)
@@ -246,8 +189,8 @@ char *lead_text(const struct scene *s, const struct printer *p, bool quotes)
                 ways[k](&l, &s->story->stacks[i]);
     if (focus_find(&s->focus, FOCUS_PASSED, NULL) == NULL)
         lead_freed(&l);
-    if (l.count == 0 && focus_find(&s->focus, FOCUS_WAITED, NULL) != NULL)
-        lead_repeats(&l);
+    for (size_t i = 0; i < s->repeat_count && l.count == 0; i++)
+        lead_repeats(&l, &s->repeats[i]);
     fclose(l.out);
     return text;
 }

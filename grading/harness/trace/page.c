@@ -158,7 +158,7 @@ static void put_event(const struct page *p, size_t i)
                 print_word(item->step->event->head.kind));
         put_clock(p, item->step->event);
     }
-    if (scene_is_call(item)) {
+    if (item->step != NULL && scene_is_call(item)) {
         fprintf(p->out, ",\"bytes\":%" PRIu32 ",\"method\":",
                 item->step->event->head.length);
         json_put(p->out, slice_text(print_method(&p->printer, item->step)));

@@ -135,9 +135,8 @@ void page_put_explanation(const struct page *p)
     }
     const char *more = strchrnul(p->scene.verdict.message, '\n');
     if (more[0] != '\0' && more[1] != '\0') {
-        bool waited = p->lead[0] != '\0' || p->scene.link_count > 0;
         fprintf(p->out, "<details%s><summary>what the test saw</summary><pre>",
-                waited ? "" : " open");
+                p->lead[0] != '\0' ? "" : " open");
         put_lines(p->out, more + 1);
         fputs("</pre></details>\n", p->out);
     }

@@ -204,6 +204,18 @@ static void mark_chain(struct scene *s)
     }
 }
 
+static void mark_repeats(struct scene *s)
+{
+    for (size_t i = s->repeat_count; i-- > 0;) {
+        const struct scene_link *series = &s->repeats[i];
+        mark_call(s, series->first, true);
+        mark_call(s, series->last, true);
+        s->failure = series->last->end;
+        s->items[s->failure].same = series->count - 1;
+        s->items[s->failure].since_ns = s->items[series->first->send].time_ns;
+    }
+}
+
 // --- Background -------------------------------------------------------------
 
 // The last outcome that a client was told, or the last thing that went wrong:
@@ -423,6 +435,7 @@ static void find_chain(struct scene *s)
                    focus_find(&s->focus, FOCUS_OPERATION, name) != NULL;
     }
     chain_find(s, named);
+    scene_find_repeats(s);
 }
 
 // A crash is the failure, together with the last calls of its node.
@@ -477,6 +490,7 @@ void matters_find(struct scene *s)
         mark_last_polls(s, end);
     mark_operation(s);
     mark_chain(s);
+    mark_repeats(s);
     mark_rare_faults(s);
     mark_crash(s);
     if (focus_find(&s->focus, FOCUS_PASSED, NULL) != NULL)

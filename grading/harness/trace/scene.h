@@ -50,6 +50,7 @@ struct scene_call {
 
 enum {
     SCENE_LINKS_MAX = 12,
+    SCENE_REPEATS_MAX = 2,
 };
 
 // Calls of a method from one node to another that something waits for, up to
@@ -98,6 +99,8 @@ struct scene {
     struct scene_call *calls; // in the order of their first items; owned
     size_t call_count;
     struct scene_link links[SCENE_LINKS_MAX];
+    struct scene_link repeats[SCENE_REPEATS_MAX]; // calls without progress
+    size_t repeat_count;
     size_t link_count;  // 0: nothing waited
     bool is_idle;       // no node waited: the links are the last calls
     size_t failure;     // the item that shows it; SCENE_NONE: there is none
@@ -126,5 +129,7 @@ bool scene_is_same_message(const struct scene *s, size_t a, size_t b);
 
 // calls.c: fills in `calls`, and in the items what is known of their calls.
 void scene_join_calls(struct scene *s);
+// In repeats.c. Fills in `repeats`, at most one for each method.
+void scene_find_repeats(struct scene *s);
 
 #endif

@@ -152,9 +152,9 @@ function drawBands() {
         for (const { role, y, height, free } of bands) {
             const style = /^(leader|primary) \d/.test(role) ? "leads" : /candidate|syncing|empty/.test(role) ? "waits" : "";
             draw(layer, "rect", { class: `role ${style}`, x: x - 3, y, width: 6, height: height - 2 });
-            const label = role.length * LETTER < room - 8 ? role : role.replace(/([a-z])[a-z]*\W?/g, "$1");
+            if (role.length * LETTER > room) continue; // the lane's heading has it
             for (const at of free.filter((top, i) => i === 0 || Math.floor(top / REPEAT) > Math.floor(free[i - 1] / REPEAT)))
-                draw(layer, "text", { x: x - 5, y: at + 12 }).textContent = label;
+                draw(layer, "text", { x: x - 5, y: at + 12 }).textContent = role;
         }
 }
 

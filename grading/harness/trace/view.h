@@ -24,7 +24,7 @@ enum view_kind {
 enum {
     VIEW_ROW = 32,
     VIEW_LANES = 400, // all together, within these limits for each
-    VIEW_LANE_MIN = 46,
+    VIEW_LANE_MIN = 34,
     VIEW_LANE_MAX = 110,
     VIEW_LEFT = 62, // the time
     VIEW_TOP = 4,

@@ -199,7 +199,7 @@ static bool try_as(struct cluster *c, const char *direct, size_t session,
     op.sequence = kind == KV__KIND__APPEND;
     Kv__ClerkRequest request = KV__CLERK_REQUEST__INIT;
     request.operation = &op;
-    request.timeout_ms = (uint32_t)(4 * LATE * cluster_tick_ms());
+    request.timeout_ms = (uint32_t)(cluster_tick_ms() * 4 * LATE);
     client_begin(c, direct, &method, &request.base);
     client_describe(c, direct, "%s of %s in session %zu of %d",
                     kind == KV__KIND__APPEND ? "Append" : "Close", key,
