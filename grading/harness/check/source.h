@@ -1,11 +1,11 @@
 // source.h - prints a stack from its innermost frame in a lab's code.
 //
-//     lab5-causal/server.c:88 (pull)
-//          87      struct delta *d = answer.reply;
-//       >  88      apply(s, d->writes);
+//     lab6-locks/server.c:88 (grant)
+//          87      struct lock *l = find(s, name);
+//       >  88      l->owner = client;
 //          89  }
-//     from lab5-causal/server.c:120 (gossip_round)
-//       > 120      pull(s, peer);
+//     from lab6-locks/server.c:120 (serve_client)
+//       > 120      grant(s, name, client);
 #ifndef GRADING_CHECK_SOURCE_H
 #define GRADING_CHECK_SOURCE_H
 

@@ -1,5 +1,6 @@
 #include "grading/harness/runner/seed_jobs.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -81,6 +82,7 @@ static bool is_wanted(const struct run *run, uint64_t number)
 static uint64_t share_of(const struct run *run, const struct test *t,
                          uint64_t most)
 {
+    assert(run->test_count > 0);
     uint64_t all = 0;
     for (size_t i = 0; i < run->test_count; i++)
         all += run->tests[i]->seed_cost;

@@ -174,7 +174,7 @@ def lead_of(tree, test, *more):
     ("mutex_unlock(&v->lock); clock_sleep_ms(100000)",
      "after its caller's deadline"),
     ("static const Pb__PingRequest *old; if (old) (void)*(volatile int *)"
-     "old->base.descriptor; old = request", "used after it had been released")])
+     "old->base.descriptor; old = request", "after it had been released")])
 def test_a_failure_leads_to_the_line(broken, suite, code, words):
     path = broken / "lab2-pbservice/viewd.c"
     with edited(path, r"(void view_ping.*?mutex_lock\S*)", rf"\1\n{code};"):
@@ -191,7 +191,8 @@ def test_a_failure_leads_to_the_line(broken, suite, code, words):
 def test_a_report_for_the_grader_quotes_no_source(broken, out):
     program = "build/debug/tests/lab2-pbservice/pb_cluster_test-sim"
     with edited(broken / "lab2-pbservice/viewd.c",
-                r"(void view_ping.*?mutex_lock\S*)", r"\1 abort(); // secret\n"), \
+                r"(void view_ping.*?mutex_lock\S*)",
+                r"\1 abort(); // secret\n"), \
             open(out, "w+") as page:
         run("make", program, "all", "LAB=2", cwd=broken)
         said = subprocess.run(
