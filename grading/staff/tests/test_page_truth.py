@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.staff.tests.test_stepping import changes_of, show
+from grading.staff.tests.builders import changes_of, show
 
 pytestmark = pytest.mark.slow
 RUNS = [("0", "lab0 sim: lost messages are retried"),

@@ -3,7 +3,6 @@ import contextlib
 import glob
 import html
 import http.client
-import json
 import os
 import pty
 import random
@@ -17,6 +16,7 @@ from pathlib import Path
 
 import pytest
 
+from grading.staff.tests.builders import changes_of, run, show
 from grading.support import suites, workbench
 from handout.manual import website
 
@@ -24,22 +24,6 @@ pytestmark = pytest.mark.slow
 WORLD = "three servers, one client after the other"
 PAUSE = "pause s1:before-the-handler-of-KeyValue.Append #1 = 300"
 TAKEOVER = "lab2 sim: the backup takes over"
-
-
-def run(*words, cwd=None, **env):
-    return subprocess.run(words, cwd=cwd, env={**suites.environment(), **env},
-                          capture_output=True, text=True, check=False)
-
-
-def show(lab, test, *more, cwd="."):
-    done = run("make", "show", f"LAB={lab}", f"T={test}", *more, cwd=cwd)
-    assert done.returncode == 0, done.stderr
-    return Path(cwd, re.search(r"\S+/page.html", done.stdout)[0]).resolve()
-
-
-def changes_of(page):
-    return json.loads(re.search(r"(?s)id=changes>(.*?)</script>",
-                                page.read_text())[1])
 
 
 # --- States ------------------------------------------------------------------
