@@ -10,7 +10,7 @@
 // Overwrites up to 4 KiB. The start must be aligned to eight bytes.
 void released_overwrite(void *memory, size_t size);
 
-// As free(), but delayed, so that the next message does not take the memory.
+// Like free(), but delayed, so that the next message does not reuse the memory.
 void released_free(void *memory);
 
 #endif

@@ -16,17 +16,17 @@ enum {
 
 // Stored in traces: do not change the layout.
 struct stack_note {
-    int64_t deadline_ms; // of the call that the thread handles
-    int64_t since_ms;    // when it began to wait; 0: unknown
-    int32_t signal;      // that ends the node; 0: the thread has not crashed
-    int32_t thread;      // its number
-    int32_t holder;      // of the mutex that it waits for; 0: there is none
+    int64_t deadline_ms; // deadline of the call that the thread handles
+    int64_t since_ms;    // when the thread began to wait; 0 if unknown
+    int32_t signal;      // the fatal signal; 0 if the thread has not crashed
+    int32_t thread;      // the thread's number
+    int32_t holder;      // the thread holding the awaited mutex; 0 if none
     uint32_t locked_at;  // where the holder locked that mutex
-    uint32_t frames[STACK_FRAMES]; // innermost first; 0: the end
+    uint32_t frames[STACK_FRAMES]; // offsets, innermost first; 0 ends the list
     char name[16];
     char waits_for[16]; // "a condition"; "": unknown
     char handles[64];   // "Echo.Say"; "": it is not in a handler
-    char cause[256];    // of the crash; "": only the signal is known
+    char cause[256];    // the crash's cause; "" if only the signal is known
 };
 
 // The call that a thread handles.
@@ -35,10 +35,10 @@ struct stack_task {
     int64_t deadline_ms;
 };
 
-struct stack_task *stack_task(void); // of the calling thread
+struct stack_task *stack_task(void); // returns the calling thread's task
 
-// The offset of a return address, which is in the caller's stack. In a
-// simulation, that of the innermost frame in the node's program. 0: unknown.
+// Returns the offset of a return address on the caller's stack; in a
+// simulation, of the innermost frame in the node's program. 0 if unknown.
 uint32_t stack_place(const void *address);
 
 // The file that offsets refer to in a node that runs `program`; owned.

@@ -8,12 +8,12 @@
 #include <stdint.h>
 
 struct symbol {
-    char file[128]; // from the root of the tree, if it is in it; "": unknown
+    char file[128]; // relative to the tree's root if inside it; "" if unknown
     char function[64];
     int line;
 };
 
-// Each offset is that of a return address.
+// Sets out[i] to the symbol of offsets[i], the offset of a return address.
 void symbols_find(const char *program, const uint32_t *offsets, size_t count,
                   struct symbol *out);
 

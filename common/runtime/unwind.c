@@ -28,7 +28,7 @@ struct walk {
 static _Unwind_Reason_Code add_frame(struct _Unwind_Context *frame, void *walk)
 {
     struct walk *w = walk;
-    int interrupted = 0; // by a signal: the address is not a return address
+    int interrupted = 0; // set if a signal interrupted this frame mid-function
     uintptr_t address = _Unwind_GetIPInfo(frame, &interrupted);
     uint32_t offset = w->offset_of((const void *)(address + !!interrupted));
     if (offset != 0)

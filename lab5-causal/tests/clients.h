@@ -12,7 +12,7 @@ enum {
     CLIENTS = 6,
     KEYS = 64,
     LONG_KEY = KEYS - 2,   // this key and the next differ in their 256th byte
-    EMPTY = -1,            // a padding: the value is "", once in a test
+    EMPTY = -1,            // as `padding`: a Put writes ""; use once per test
     SOON = 200,            // ticks: the timeout for expected events
     HOUR_MS = 3600 * 1000, // skew between neighboring servers' clocks
 };
@@ -23,10 +23,10 @@ struct token {
 };
 
 struct user {
-    int running, previous; // operations, or NONE
+    int running, previous; // indexes of operations, or NONE
     unsigned servers;      // a bit for each server that its session has used
     struct token session;
-    int read[KEYS]; // its last Get of each key, whose context its Puts carry
+    int read[KEYS]; // each key's last Get; this client's Puts carry its context
     struct token contexts[KEYS];
 };
 
@@ -37,9 +37,9 @@ struct run {
     bool sessions;               // clients send their session tokens
     int timeout_ticks;           // ticks until a client gives up
     int padding;                 // bytes that are added to each value
-    int *paddings;               // of each operation
+    int *paddings;               // each operation's padding
     struct recording *recording;
-    struct op *ops; // of the recording
+    struct op *ops; // the recording's operations
     int count;
     struct user users[CLIENTS + 1]; // c0 reads at the end, without a session
 };

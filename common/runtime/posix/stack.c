@@ -1,4 +1,4 @@
-// stack.c - between processes, a signal makes each thread describe itself.
+// stack.c - with real processes, a signal makes each thread record its stack.
 #include "common/runtime/stack.h"
 
 #include <dirent.h>

@@ -1,4 +1,4 @@
-// stack.c - in a simulation, frame pointers lead through a waiting thread.
+// stack.c - in a simulation, a waiting thread's frame pointers give its stack.
 #include "common/runtime/stack.h"
 
 #include <stdio.h>

@@ -69,7 +69,7 @@ def save(out: str, state: State) -> None:
 
 def in_words(parts: dict[str, float | None], manual: list[str],
              total: float | None) -> str:
-    """Formats a total; while manual points are missing, the tests' points."""
+    """Formats the total, or the test points if manual points are missing."""
     tests = total_of([got for part, got in parts.items()
                       if part not in manual])
     if total is None and tests is not None and None in parts.values():
@@ -113,8 +113,8 @@ def of_book(book: Book) -> dict[str, Shown]:
 
 
 def last_shown(book: Book) -> State:
-    """Loads the grades last shown. Earlier releases kept them only in
-    results.json, and counted a team's submission with the newest date."""
+    """Loads the grades last shown. Earlier releases stored them only in
+    results.json, and used a team's most recent submission."""
     if os.path.exists(f"{book.out}/{FILE}"):
         return load(book.out)
     try:
@@ -164,8 +164,8 @@ def sentence(old: Shown, new: Shown) -> str:
 
 def compare(old: dict[str, Shown],
             new: dict[str, Shown]) -> tuple[list[str], list[str]]:
-    """Describes the changed grades and the new ones. A stranger who is now in
-    the class list is recognized by the attempt."""
+    """Describes changed and new grades. A submitter who has since been added
+    to the class list is matched by attempt label."""
     gone = {uid: one for uid, one in old.items() if uid not in new}
     strangers: dict[str, list[str]] = {}
     for uid, one in gone.items():

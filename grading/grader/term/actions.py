@@ -68,7 +68,7 @@ def check_files(term: Term) -> None:
 
 @contextlib.contextmanager
 def locked(term: Term, name: str) -> Iterator[None]:
-    """Locks the lab's deadlines, so that no edition changes mid-grading."""
+    """Locks the lab's grade directories, so tests cannot change mid-run."""
     with contextlib.ExitStack() as locks:
         for each in term.deadlines_of(term.lab(name)):
             locks.enter_context(grading_dir.lock(each.out))
@@ -192,7 +192,7 @@ def tests(term: Term, args: Namespace, name: str, file: str = "") -> int:
 
 
 def hand_out(term: Term, edition: Edition) -> None:
-    """Saves the edition before its handout, so no handout lacks a record."""
+    """Records this version of the lab first, so each handout has a record."""
     known = editions.history(term, edition.name)
     packed = publish.handout(term, edition,
                              len(known) + ([edition] != known[-1:]))

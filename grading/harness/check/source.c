@@ -7,7 +7,7 @@
 
 enum {
     FRAMES_SHOWN = 4,
-    LINES_AROUND = 2, // of the first frame
+    LINES_AROUND = 2, // source lines shown around the first frame
     LINE_COLUMNS = 100,
 };
 

@@ -83,7 +83,7 @@ static uint64_t run_some(struct seeds *s, uint64_t first, uint64_t step,
     batch->count = count;
     struct trial t;
     seeds_run(s, first, &t, NULL, NULL);
-    // A seed that has reached a stub may run to its end, but does not pass.
+    // A run that hits an unimplemented stub may finish, but does not pass.
     uint64_t passed = t.verdict == VERDICT_UNSOLVED ? 0 : batch->passed;
     struct seed_outcome pass = {.verdict = verdict_text(VERDICT_PASS)};
     for (uint64_t i = 0; i < passed; i++)

@@ -1,5 +1,5 @@
-// calls.c - joins the events of a scene into calls: both ends of a message, and
-// what a caller asks again and again.
+// calls.c - groups a scene's events into calls, pairs each send with its
+// receipt, and detects retries and polls.
 #include <stdlib.h>
 #include <uthash.h>
 
@@ -7,8 +7,8 @@
 #include "common/runtime/random.h"
 #include "grading/harness/trace/scene.h"
 
-// Finds a call by `key`, which is mixed of its caller, its number and its
-// server; or the last call of a method from one node to another.
+// A hash table entry. The key hashes either a call's caller, number and server,
+// or a method and two nodes (to find their latest call).
 struct entry {
     uint64_t key;
     struct scene_call *call;
@@ -35,7 +35,7 @@ static uint64_t ends_of(const struct trace_head *head)
     return ((uint64_t)(head->source + 1) << 32) | (uint64_t)(head->target + 1);
 }
 
-// Joins the item at `i` with what is known of its call.
+// Records item `i` in its call, and links it to the call's earlier items.
 static void join(struct scene *s, size_t i, struct scene_call *c)
 {
     struct scene_item *item = &s->items[i];
@@ -80,7 +80,7 @@ static void join(struct scene *s, size_t i, struct scene_call *c)
     }
 }
 
-// Makes the calls, and says in `of` which one each item is of, by number.
+// Creates the calls, and sets of[i] to the index of item i's call.
 static void make_calls(struct scene *s, size_t *of)
 {
     struct entry *table = NULL;
@@ -119,8 +119,8 @@ static bool is_answered(const struct scene *s, const struct scene_call *c)
            scene_kind(&s->items[c->end]) == TRACE_ANSWER;
 }
 
-// Marks the items of the call `c`, behind `before`, which was of the same
-// method between the same nodes.
+// Marks `c` as a retry or a poll if it repeats `before`, the previous call of
+// the same method between the same nodes.
 static void compare(struct scene *s, struct scene_call *c,
                     const struct scene_call *before)
 {

@@ -4,10 +4,10 @@
 #include "grading/harness/trace/streams.h"
 
 enum {
-    EACH_MAX = 3,   // calls of the first nodes; one less with each step
-    DEPTH_MAX = 3,  // steps
-    FAILED_MIN = 3, // calls that show that something is wrong
-    ANY = -1,       // node
+    EACH_MAX = 3,   // links per node at depth 0; one fewer per level
+    DEPTH_MAX = 3,  // levels in the chain
+    FAILED_MIN = 3, // failed calls needed to indicate a problem
+    ANY = -1,       // matches any node
 };
 
 static const int64_t RECENT_NS = 1000000000; // before the failure
@@ -15,9 +15,9 @@ static const int64_t RECENT_NS = 1000000000; // before the failure
 struct search {
     struct scene *s;
     struct streams streams;
-    bool named;   // the first nodes are those that the failure names
-    bool repeats; // calls count that go well, and are repeated
-    bool callers; // so do those of others to the first node
+    bool named;   // start at the nodes that the failed check names
+    bool repeats; // include repeated successful calls
+    bool callers; // include other nodes' calls to the starting node
     bool visited[FAULT_NODES_MAX];
 };
 
@@ -33,10 +33,10 @@ static int64_t begin_of(const struct scene *s, const struct stream *t)
     return s->items[first->send].time_ns;
 }
 
-// The order in which a node's calls are shown. Those that fail come first: the
-// most frequent failures before others, and calls to a dead or paused node
-// after all of these. If none fails, the call that began last comes first: it
-// is the least likely to go on all the time.
+// Orders a node's streams for display. Failing streams come first, by number of
+// failures, with those to a dead or paused node last among them. Of the other
+// streams, the newest comes first: it is least likely to be periodic background
+// traffic.
 static bool is_before(const struct scene *s, const struct stream *a,
                       const struct stream *b)
 {
@@ -44,7 +44,7 @@ static bool is_before(const struct scene *s, const struct stream *a,
         return true;
     bool cut = fate_is_cut(s, a->source, a->target);
     if (cut != fate_is_cut(s, b->source, b->target))
-        return !cut; // the test has made these fail
+        return !cut; // a cut link's failures are expected
     if (a->failed == 0 || b->failed == 0)
         return a->failed > 0 ||
                (b->failed == 0 && begin_of(s, a) > begin_of(s, b));
@@ -54,8 +54,8 @@ static bool is_before(const struct scene *s, const struct stream *a,
     return a->failed > b->failed;
 }
 
-// May the node have waited for these calls? If no caller is named, a few
-// failures say little.
+// Could this stream have blocked the node? Unless the failed check names the
+// caller, a few failures are not enough evidence.
 static bool counts(const struct search *x, const struct stream *t, int depth,
                    int64_t since_ns)
 {
@@ -72,7 +72,7 @@ static bool counts(const struct search *x, const struct stream *t, int depth,
     return depth > 0 ? depth == 1 && begin_of(x->s, t) >= since_ns : x->repeats;
 }
 
-// The next thing that the node waited for since then; NULL: there is none.
+// Returns the next stream that blocked the node since `since_ns`, or NULL.
 static struct stream *next_of(struct search *x, int node, int depth,
                               int64_t since_ns)
 {
@@ -87,7 +87,7 @@ static struct stream *next_of(struct search *x, int node, int depth,
     return best;
 }
 
-// Its last call since then, however that went.
+// Returns the node's latest unused stream since `since_ns`, failing or not.
 static struct stream *last_of(struct search *x, int node, int64_t since_ns)
 {
     struct stream *latest = NULL;
@@ -125,8 +125,8 @@ static void add_link(struct search *x, struct stream *t, int depth, bool beside)
     s->links[s->link_count++] = link;
 }
 
-// The same request went to other nodes as well: how they answered tells what
-// the caller still lacks.
+// Adds the other streams that carried the same request: their replies show
+// which answers the caller still lacks.
 static void add_beside(struct search *x, const struct stream *t, int depth)
 {
     const struct scene_item *items = x->s->items;
@@ -142,7 +142,7 @@ static void add_beside(struct search *x, const struct stream *t, int depth)
 static void follow(struct search *x, int node, int depth, int64_t since_ns,
                    bool answered);
 
-// Adds the calls, and what their servers waited for meanwhile.
+// Adds the stream, and the calls that blocked its servers meanwhile.
 static void add_calls(struct search *x, struct stream *t, int depth)
 {
     struct scene *s = x->s;
@@ -160,8 +160,8 @@ static void add_calls(struct search *x, struct stream *t, int depth)
     }
 }
 
-// Adds what the node has waited for since then; or its last call, if it has not
-// answered and nothing shows why. Ends: each node has its turn once.
+// Adds the streams that blocked the node since `since_ns`, or else, if it has
+// not replied, its last call. Ends: each node is visited once.
 static void follow(struct search *x, int node, int depth, int64_t since_ns,
                    bool answered)
 {
@@ -181,7 +181,7 @@ static void follow(struct search *x, int node, int depth, int64_t since_ns,
     }
 }
 
-// Where nothing has failed, a client that hangs may have what others wait for.
+// If no call failed, a dead or paused client may be blocking the others.
 static void add_gone(struct search *x)
 {
     struct scene *s = x->s;
@@ -196,7 +196,7 @@ static void add_gone(struct search *x)
     }
 }
 
-// If no node waited for another: the last calls.
+// Adds the run's last calls, for when no node waited for another.
 static void add_last(struct search *x)
 {
     for (int i = 0; i < EACH_MAX; i++) {
@@ -211,7 +211,7 @@ static void add_last(struct search *x)
 
 void chain_find(struct scene *s, const bool *named)
 {
-    // Who may have waited, from the most likely on.
+    // The groups of nodes that may have been blocked, most likely first.
     static const struct {
         bool clients;
         bool named;

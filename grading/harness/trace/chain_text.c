@@ -1,4 +1,4 @@
-// chain_text.c - the links of a chain in words.
+// chain_text.c - formats the links of a chain as text.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,8 +8,8 @@
 #include "grading/harness/trace/node_faults.h"
 
 enum {
-    INDENT = 2,       // of what a link waits for
-    TEXT_BYTES = 400, // of a message
+    INDENT = 2,       // columns per level
+    TEXT_BYTES = 400, // limit per message
 };
 
 static const double MS = 1e6; // nanoseconds
@@ -106,7 +106,7 @@ char *chain_outcome_text(const struct scene *s, const struct printer *p,
     return text;
 }
 
-// At most PRINT_COLUMNS wide.
+// Prints `text`, truncated to PRINT_COLUMNS, and frees it.
 static void print_line(FILE *out, int indent, char *text)
 {
     int room = PRINT_COLUMNS - indent;

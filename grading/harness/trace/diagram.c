@@ -1,4 +1,4 @@
-// diagram.c - a view as SVG that needs no script, and the words in its rows.
+// diagram.c - draws a view, with its rows' text, as SVG that needs no script.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,9 +8,9 @@
 #include "grading/harness/trace/page_private.h"
 
 enum {
-    TEXT_BYTES = 1200, // of an event, for page.js
-    ROW_BYTES = 400,   // of an event, in its row
-    CHARACTER = 8,     // pixels, at most
+    TEXT_BYTES = 1200, // limit on an event's text for page.js
+    ROW_BYTES = 400,   // limit on an event's text in its row
+    CHARACTER = 8,     // maximum width of a character, in pixels
     ROW_ITEMS = 4,
 };
 
@@ -24,7 +24,7 @@ static const char *short_method(const struct page *p,
     return dot != NULL ? dot + 1 : name;
 }
 
-// What the failure's text calls the operation that the call belongs to, or "".
+// Returns the failure message's label for the call's operation, or "".
 static const char *label_of(const struct scene *s,
                             const struct scene_item *item)
 {
@@ -191,7 +191,7 @@ static void put_line(const struct page *p, int x, int y, size_t item,
     fputs("</text>", p->out);
 }
 
-// A message that has arrived says the same as when it left.
+// Writes a row's text. A message's send and receipt share one line.
 static void put_lines(const struct page *p, const struct view *v, size_t row,
                       const size_t *items, size_t count)
 {

@@ -19,7 +19,7 @@ void evidence_read(struct evidence *e, const struct focus *f)
     }
 }
 
-// A whole field has its length before it; a part of a longer value has not.
+// Matches only whole fields, recognized by the tag and length before them.
 static bool has_field(struct slice message, struct slice value)
 {
     const unsigned char *from = message.data;
@@ -70,7 +70,7 @@ bool evidence_slot(const struct story *s, const struct story_step *request,
         method != NULL ? slot_field(method->input) : NULL;
     if (field == NULL)
         return false;
-    *slot = 0; // which is not sent
+    *slot = 0; // protobuf omits a field whose value is 0
     wire_find_number(slice_of(e->bytes, e->kept), field->id, slot);
     return true;
 }

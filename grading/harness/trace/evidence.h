@@ -1,8 +1,8 @@
 // evidence.h - recognizes the messages that concern a failed check.
 //
-// The messages with its keys or values show how these got to a client. In a
-// replicated log, so do those about the same slots, where another value may
-// have won.
+// Messages with the check's keys or values show how those reached a client. In
+// a replicated log, so do messages about the same slots, where another value
+// may have been chosen.
 #ifndef GRADING_TRACE_EVIDENCE_H
 #define GRADING_TRACE_EVIDENCE_H
 
@@ -25,14 +25,14 @@ struct evidence {
     size_t slot_count;
 };
 
-// The slots and values of the focus; without values, its keys.
+// Collects the focus's slots and values, or its keys if it has no values.
 void evidence_read(struct evidence *e, const struct focus *f);
 
 // Does the message have one of the values in a field?
 bool evidence_has(const struct evidence *e, const struct trace_event *event);
 
-// The slot of a log that a request is about: its field `instance`, `slot` or
-// `index`. False: it has none.
+// Gets a request's log slot from its field `instance`, `slot` or `index`.
+// Returns false if it has no such field.
 bool evidence_slot(const struct story *s, const struct story_step *request,
                    uint64_t *slot);
 

@@ -17,7 +17,7 @@ static FILE *open_in(const char *folder, const char *name)
     return file;
 }
 
-// When the node was started, -1 if its trace no longer says so.
+// Returns the node's start time, or -1 if its trace no longer has that event.
 static int64_t start_of(const struct story *s, const char *name, size_t size)
 {
     for (size_t i = 0; i < s->node_count; i++) {
@@ -29,7 +29,7 @@ static int64_t start_of(const struct story *s, const char *name, size_t size)
     return -1;
 }
 
-// The latest beginning with which no node starts before the harness starts it.
+// Returns the latest time origin at which no node starts before its start step.
 static int64_t guess_beginning(const struct facts *d, const struct story *s)
 {
     int64_t beginning = INT64_MAX;

@@ -1,4 +1,4 @@
-// fault_log.h - what the harness did to a cluster, as data in log/.faults.
+// fault_log.h - reads the harness's actions and their effects from log/.faults.
 //
 // Each line is "TIME_NS KIND NODE OTHER TEXT", all but the last in decimal. A
 // FACT_STEP has the text of a line of log/harness; the facts after it are its
@@ -19,9 +19,9 @@ enum fact_kind {
     FACT_DEAD = 3,
     FACT_PAUSED = 4,
     FACT_RESUMED = 5,
-    FACT_CUT = 6, // the calls of NODE to OTHER
+    FACT_CUT = 6, // calls from NODE to OTHER are blocked
     FACT_HEALED = 7,
-    FACT_PROGRAM = 8, // TEXT: the file of stack.h; OTHER: its time, in seconds
+    FACT_PROGRAM = 8, // TEXT: stack_file(); OTHER: its mtime, in seconds
 };
 
 struct fact {
@@ -33,13 +33,13 @@ struct fact {
 };
 
 struct facts {
-    struct fact *all; // in their order; owned
+    struct fact *all; // in file order; owned
     size_t count;
 };
 
-// None if there is no such file. `s` is the story of the same folder: by the
-// starts of its nodes the times are matched in traces of older releases, which
-// do not say when log/harness begins.
+// Loads no facts if the file is missing. `s` is the run recorded in `folder`.
+// Older releases did not record when log/harness begins, so its times are
+// aligned with the nodes' start events in `s`.
 void facts_load(struct facts *d, const char *folder, const struct story *s);
 void facts_release(struct facts *d);
 

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 enum {
-    LANE = 5,        // columns
+    LANE = 5,        // columns per lane
     TIME = 12,       // columns before the lanes
-    TEXT_LEAST = 50, // columns behind them
+    TEXT_LEAST = 50, // minimum columns after the lanes
     LINE_MAX_COLUMNS = 400,
 };
 
@@ -61,7 +61,7 @@ static int middle(const struct lanes *l, int node)
     return known ? LANE * l->columns[node] + 2 : -1;
 }
 
-// The message that leaves here, or was lost: up to its target, or to a cross.
+// Draws the arrow of a sent message, or of a lost one, which ends in a cross.
 static void draw_arrow(const struct lanes *l, const struct scene_item *item,
                        char *line)
 {
@@ -82,7 +82,7 @@ static void draw_arrow(const struct lanes *l, const struct scene_item *item,
     line[from] = 'o';
 }
 
-// "asks     Say #7 {...}", cut at the end of the line.
+// Prints text such as "asks Say #7 {...}", truncated to the line's width.
 static void print_text(const struct lanes *l, const struct scene_item *item)
 {
     const struct printer *p = l->printer;

@@ -1,12 +1,12 @@
-// lanes.h - what matters to a failure, for a terminal: a column for each node.
+// lanes.h - prints the relevant items for a terminal, with a column per node.
 //
 //        time    c1   s1   s2
 //       1.204    o--->|    |    asks     Say #7 {text: "hi"}
 //       1.350    |<...o    |    replies  Say #7 {text: "hi"}
 //       2.010    o--x |    |    LOST     Say the request
 //
-// A message is one line, at the time when it was sent; that it arrived is not
-// shown, and can be seen in the list of all events.
+// Each message is one line, at its send time. Its arrival appears only in the
+// list of all events.
 #ifndef GRADING_TRACE_LANES_H
 #define GRADING_TRACE_LANES_H
 
@@ -20,13 +20,13 @@
 struct lanes {
     const struct scene *scene; // borrowed
     const struct printer *printer;
-    int columns[FAULT_NODES_MAX]; // by node; -1: nothing of it matters
+    int columns[FAULT_NODES_MAX]; // each node's column; -1 if it has none
     int count;
-    int width; // of a line
+    int width; // line width, in characters
 };
 
-// False: the terminal behind `out` is too narrow for so many nodes; 100 columns
-// count if there is none.
+// Returns false if the printer's terminal is too narrow for the nodes. Assumes
+// 100 columns if the output is not a terminal.
 bool lanes_init(struct lanes *l, const struct scene *s,
                 const struct printer *p);
 

@@ -13,7 +13,7 @@ enum {
     INDENT = 2,
     LEADS_MAX = 2,
     OVERDUE_MS = 200, // a handler that keeps its deadline may be this late
-    BLOCKED_MS = 500, // for a mutex
+    BLOCKED_MS = 500, // a longer wait for a mutex counts as blocked
     MESSAGE_BYTES = 240,
     NS_PER_MS = 1000000,
 };

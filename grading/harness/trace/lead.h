@@ -11,8 +11,8 @@
 #include "grading/harness/trace/print.h"
 #include "grading/harness/trace/scene.h"
 
-// Paragraphs, each of which begins with one sentence; owned. "": there is
-// nothing to say. `quotes`: with lines of source (check/source.h).
+// Returns paragraphs that each begin with a summary sentence, or ""; owned. If
+// `quotes`, they include source lines (check/source.h).
 char *lead_text(const struct scene *s, const struct printer *p, bool quotes);
 
 #endif

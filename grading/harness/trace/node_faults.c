@@ -4,7 +4,7 @@
 
 struct finder {
     struct scene *s;
-    size_t open[BAND_OPERATION][FAULT_NODES_MAX]; // in s->fates, from 1
+    size_t open[BAND_OPERATION][FAULT_NODES_MAX]; // 1 + index in s->fates; or 0
 };
 
 static void set_fate(struct finder *f, enum band_kind kind, int node, bool on,

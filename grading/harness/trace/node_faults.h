@@ -7,15 +7,15 @@
 
 #include "grading/harness/trace/scene.h"
 
-// Fills in the scene's `fates`. Of the two ends of a cut link, the one with
-// more cut links counts as cut off; with equally many, both do.
+// Fills in the scene's fault intervals. Of a cut link's two ends, the one with
+// more cut links counts as partitioned; in a tie, both do.
 void fates_find(struct scene *s);
 
 // Is the link from one node to the other cut at the end?
 bool fate_is_cut(const struct scene *s, int from, int to);
 
-// The item since which the node is dead, paused or cut off to the end;
-// SCENE_NONE: it is not.
+// Returns the first item of the node's fault interval of this kind that lasts
+// to the end of the run, or SCENE_NONE.
 size_t fate_at_end(const struct scene *s, enum band_kind kind, int node);
 
 #endif

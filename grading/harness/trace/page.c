@@ -1,6 +1,6 @@
-// page.c - from top to bottom: what the test says; the diagram in three views,
-// of what matters, of all calls but polls, and of all events, each as SVG that
-// needs no script; and the events as JSON, for page.js.
+// page.c - the page has, in order: the test's failure message; three views
+// (relevant items, all but polls, all events), each as SVG that needs no
+// script; and the events as JSON, for page.js.
 #include "grading/harness/trace/page.h"
 
 #include <inttypes.h>
@@ -18,7 +18,7 @@
 
 enum {
     HALVINGS = 10,
-    SHOWN_TIMES = 10, // as many rows and bytes, if the whole run was asked for
+    SHOWN_TIMES = 10, // multiplies the row and byte limits for `make show`
     SYMBOLS_MAX = 256,
 };
 
@@ -32,7 +32,7 @@ static const struct {
     {VIEW_ALL, "all events", 2000},
 };
 
-// The style sheet and the scripts, as the linker puts them in.
+// The style sheet and the scripts, which the linker embeds.
 #define LINKED(name)                                                           \
     extern const char name##_start[] __asm__(                                  \
         "_binary_grading_harness_trace_" #name "_start");                      \
@@ -45,7 +45,7 @@ LINKED(page_js);
 LINKED(states_js);
 LINKED(steer_js);
 
-// Items of the run that is shown beside have their numbers behind the others.
+// Added to the item numbers of the passing run, to keep them distinct.
 static const size_t BESIDE = 1000000;
 
 static bool has(const struct page *p, enum focus_kind kind)
@@ -177,7 +177,7 @@ static void put_event(const struct page *p, size_t i)
     fputc('}', p->out);
 }
 
-// Is the first view that shows the item one of these?
+// Is the first view that shows the item in the range `first` to `last`?
 static bool is_shown(const struct page *p, size_t item, int first, int last)
 {
     for (int i = 0; i <= last; i++)
@@ -198,7 +198,7 @@ static void put_events(const struct page *p, int first, int last,
     }
 }
 
-// What the first view needs: the page answers before the rest has come.
+// Writes the first view's data, so the page responds while it is still loading.
 static void put_data(const struct page *p)
 {
     fputs("<script type=\"application/json\" id=data>{\"nodes\":[", p->out);
@@ -246,7 +246,7 @@ static void put_states(const struct page *p, const char *folder)
     free(shown);
 }
 
-// The possible faults of a small world, and the run as a trace.
+// Writes the faults that can be added to a small world, and the run's trace.
 static void put_offers(const struct page *p, const char *folder)
 {
     char *offers = scene_read_file(folder, "log/.offers");
@@ -356,7 +356,7 @@ static bool is_same(const struct trace_event *a, const struct trace_event *b)
            memcmp(a->bytes, b->bytes, a->kept) == 0;
 }
 
-// Where the runs part, in both.
+// Finds, in each run, the first event that differs from the other run.
 static void find_difference(struct page *a, struct page *b)
 {
     size_t i = next_event(&a->scene, 0);

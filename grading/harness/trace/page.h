@@ -1,4 +1,4 @@
-// page.h - a failure as one HTML file: see page.c for what is on it.
+// page.h - writes a failure as one HTML file; page.c lists its contents.
 #ifndef GRADING_TRACE_PAGE_H
 #define GRADING_TRACE_PAGE_H
 
@@ -8,13 +8,13 @@
 #include "grading/harness/trace/story.h"
 
 enum {
-    PAGE_BYTES = 5000000, // at most, unless `make show` draws it
+    PAGE_BYTES = 5000000, // size limit; larger for `make show`
 };
 
-// Writes the page of the story `s`, which was read from `folder`; the file
-// `failure` there says what the test found wrong. It needs no network and no
-// other file. `passes`, if it is not NULL, is the nearest run that passes, from
-// a folder of its own: it is shown beside, with the first difference marked.
+// Writes a self-contained page for the run `s`, which was read from `folder`;
+// the file `failure` there has the test's failure message. `passes`, unless
+// NULL, is the nearest passing run, read from `passes_folder`. The two runs are
+// shown side by side, with the first difference marked.
 void page_write(FILE *out, const struct story *s, const char *folder,
                 const struct story *passes, const char *passes_folder);
 

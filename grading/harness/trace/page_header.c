@@ -34,8 +34,7 @@ static void put_tagged(FILE *out, const char *open, struct slice text,
     fputs(close, out);
 }
 
-// The section of the assignment (check/rule.h), so that the page needs no other
-// file.
+// Embeds the assignment's section (check/rule.h), so the page is standalone.
 static void put_rule(FILE *out, const char *folder)
 {
     char *rule = scene_read_file(folder, "rule");
@@ -98,7 +97,7 @@ static void put_owned(FILE *out, const char *open, char *text,
     free(text);
 }
 
-// Each call leads to its row in the first view.
+// Writes the chain; each call links to its row in the first view.
 static void put_waits(const struct page *p)
 {
     const struct scene *s = &p->scene;
@@ -128,7 +127,7 @@ void page_put_explanation(const struct page *p)
               "<div class=lead>",
               p->out);
         for (const char *at = p->lead; *at != '\0';
-             at += strcspn(at, "\n") + 1) // each line has its end
+             at += strcspn(at, "\n") + 1) // every line ends in a newline
             put_tagged(p->out, *at == ' ' ? "<pre>" : "<p>", first_line(at),
                        *at == ' ' ? "</pre>" : "</p>");
         fputs("</div></details>\n", p->out);

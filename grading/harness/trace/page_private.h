@@ -1,6 +1,6 @@
 // page_private.h - what page.c, page_header.c and diagram.c share.
 //
-// Whatever comes from a node goes through words_put or json_put.
+// All text from a node must be escaped with words_put or json_put.
 #ifndef GRADING_TRACE_PAGE_PRIVATE_H
 #define GRADING_TRACE_PAGE_PRIVATE_H
 
@@ -12,7 +12,7 @@ enum {
     VIEWS = 3,
 };
 
-// What an item says, printed once for all views and the script.
+// An item's text, formatted once for all views and the script.
 struct words {
     char *time, *title; // owned; NULL: not printed yet
     struct buf text;
@@ -21,16 +21,16 @@ struct words {
 
 struct page {
     FILE *out;
-    size_t offset;    // 0 or BESIDE
-    size_t different; // the first item that the other run has not; SCENE_NONE
+    size_t offset;    // added to item numbers: 0 or BESIDE
+    size_t different; // first item that differs between runs, or SCENE_NONE
     struct printer printer;
     struct scene scene;
     struct view views[VIEWS];
-    struct words *words;         // of each item; owned
-    int places[FAULT_NODES_MAX]; // of nodes in the JSON; -1: not in it
-    char *lead;                  // owned
-    uint32_t *offsets;           // of places in the code; owned
-    struct symbol *symbols;      // of each; owned
+    struct words *words;         // each item's text; owned
+    int places[FAULT_NODES_MAX]; // each node's index in the JSON, or -1
+    char *lead;                  // the result of lead_text; owned
+    uint32_t *offsets;           // distinct code locations; owned
+    struct symbol *symbols;      // the symbol of each offset; owned
     size_t symbol_count;
 };
 
@@ -40,7 +40,7 @@ void diagram_put(const struct page *p, int number, const struct view *v);
 void diagram_put_legend(FILE *out); // with the shapes that diagrams refer to
 
 // --- page_header.c ---
-// The head of the document, the verdict, and all that the test says.
+// Writes the document's head, the verdict and the test's whole report.
 void page_put_header(const struct page *p, const char *folder,
                      struct slice style);
 void page_put_explanation(const struct page *p); // the top of the side panel

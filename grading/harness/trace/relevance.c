@@ -13,22 +13,22 @@
 #include "grading/harness/trace/node_faults.h"
 
 enum {
-    MATTERS_MAX = 120,   // items, as a rule
-    BACKGROUND_MAX = 40, // beside those that concern the check
-    EACH_MAX = 128,      // of a sort
-    RARE_MAX = 8,        // lost or late messages in a run
-    MEANWHILE_MAX = 6,   // calls of a node while a request is under way
-    POLLS_SHOWN = 3,     // at the end of a series
+    MATTERS_MAX = 120,   // soft limit on relevant items
+    BACKGROUND_MAX = 40, // soft limit on background items
+    EACH_MAX = 128,      // limit on items per sort
+    RARE_MAX = 8,        // lost or late messages are shown up to this count
+    MEANWHILE_MAX = 6,   // limit on a node's calls shown during a request
+    POLLS_SHOWN = 3,     // polls shown at the end of a series
     CALL_ITEMS = 4,      // request and reply, at both ends
 };
 
-// Items that say the same but for numbers: calls of a method between two nodes
-// with the same outcome; a log line. The last ones of each sort tell enough.
+// A class of similar items: calls with the same method, nodes and outcome, or
+// log lines that differ only in digits. Only the last few are shown.
 struct sort {
     uint64_t key;
     size_t count;
     size_t polls;
-    size_t left; // to be shown
+    size_t left; // number of items still to be shown
     UT_hash_handle hh;
 };
 
@@ -66,8 +66,8 @@ static struct sort *sort_of(struct sort **all, struct sort *fresh,
     return found;
 }
 
-// Leaves `each` items of a sort at most; how many are left. `sparse`: none of
-// heartbeats.
+// Gives each sort a quota of at most `each` items, and returns the total. If
+// `sparse`, heartbeats get none.
 static size_t deal_out(struct sort *all, size_t each, bool sparse)
 {
     size_t sum = 0;
@@ -86,7 +86,7 @@ static void drop_what_is_frequent(struct scene *s, bool sparse)
 {
     struct sort *all = NULL;
     struct sort *memory = xcalloc(s->count + 1, sizeof memory[0]);
-    // Of each item: in `memory`. A deed has none.
+    // sorts[i] is the index in `memory` of item i's sort; actions have none.
     const struct scene_item *const items = s->items;
     size_t *sorts = xcalloc(s->count + 1, sizeof sorts[0]);
     for (size_t i = 0; i < s->count; i++) {
@@ -141,7 +141,7 @@ static bool is_retry(const struct scene *s, const struct scene_call *c,
                scene_kind(&s->items[last_item(before)]);
 }
 
-// Of equal calls in a row, the first stays, and the last says how many it had.
+// Keeps the first and last of a series of equal calls; the last gets the count.
 static void fold_retries(struct scene *s)
 {
     const struct scene_call *latest[FAULT_NODES_MAX][FAULT_NODES_MAX] = {
@@ -166,7 +166,7 @@ static void fold_retries(struct scene *s)
     }
 }
 
-// Where a series of polls is shown to begin, shows its end and its pace too.
+// If a series' first poll is shown, marks its last polls too, to show the rate.
 static void mark_last_polls(struct scene *s, size_t end)
 {
     size_t *shown = xcalloc(s->call_count + 1, sizeof shown[0]);
@@ -183,7 +183,7 @@ static void mark_last_polls(struct scene *s, size_t end)
     free(shown);
 }
 
-// The failure is where the first way through the chain ends, or goes well.
+// Marks the chain's calls. The failure is its first branch's last failed link.
 static void mark_chain(struct scene *s)
 {
     size_t depth = 0;
@@ -218,8 +218,8 @@ static void mark_repeats(struct scene *s)
 
 // --- Background -------------------------------------------------------------
 
-// The last outcome that a client was told, or the last thing that went wrong:
-// whichever was later, among what matters. `counted`: a server's outcome too.
+// Returns the last relevant item that is a failed call, a crash or a reply to a
+// client (to any node, if `counted`); or else the last relevant event.
 static size_t find_failure(const struct scene *s, bool counted)
 {
     size_t last = SCENE_NONE;
@@ -253,7 +253,7 @@ static bool is_between_servers(const struct scene *s,
     return source >= 0 && !s->is_client[source];
 }
 
-// The method of a call about a slot of a log; NULL: there is no such call.
+// Returns the method of some call about a log slot, or NULL.
 static const char *find_log(const struct scene *s)
 {
     uint64_t slot = 0;
@@ -264,8 +264,8 @@ static const char *find_log(const struct scene *s)
     return NULL;
 }
 
-// Servers that call each other for another service, too, stand on their log:
-// the test is about what they do with it.
+// If servers also call each other for another service, the test is about that
+// service, so the calls of the underlying replicated log are hidden.
 static void drop_log_beneath(struct scene *s)
 {
     const char *log = find_log(s);
@@ -281,8 +281,8 @@ static void drop_log_beneath(struct scene *s)
             s->items[i].matters = false;
 }
 
-// What happened besides, before item `end`. Calls of the methods in `covered`
-// (NULL: none is) are left out, and then those of clients too.
+// Marks background items before item `end`. Unless `covered` is NULL, omits
+// clients' calls and the calls of the methods in `covered`.
 static void mark_background(struct scene *s, size_t end,
                             const struct focus *covered)
 {
@@ -299,7 +299,7 @@ static void mark_background(struct scene *s, size_t end,
              focus_find(covered, FOCUS_METHOD, method_of(s, item)) != NULL))
             item->matters = false;
         if (scene_is_call(item) && s->link_count > 0 && covered != NULL)
-            item->matters = false; // the chain says more
+            item->matters = false; // the chain is more informative
     }
     fold_retries(s);
     drop_what_is_frequent(s, covered != NULL || s->link_count > 0);
@@ -330,7 +330,7 @@ static bool is_fault(const struct scene_item *item)
            kind == TRACE_LATE;
 }
 
-// A run that was searched or shrunk has only the faults that its failure needs.
+// Marks faults if there are few, as in a run that was searched or shrunk.
 static void mark_rare_faults(struct scene *s)
 {
     size_t count = 0;
@@ -348,7 +348,7 @@ static void mark_rare_faults(struct scene *s)
         const struct scene_call *c = &s->calls[i];
         if (c->ran == SCENE_NONE || c->ran == c->arrived)
             continue;
-        mark_call(s, c, true); // it was late, and these calls overtook it
+        mark_call(s, c, true); // a late call; also mark those that overtook it
         mark_meanwhile(s, c->source, c->send, c->ran,
                        method_of(s, &s->items[c->ran]));
     }
@@ -469,7 +469,7 @@ void matters_find(struct scene *s)
     if (focus_find(&s->focus, FOCUS_WAITED, NULL) != NULL)
         find_chain(s);
 
-    // Subjects and background are thinned apart: neither displaces the other.
+    // Subjects and background are limited separately, so both are shown.
     struct focus covered = {.count = 0};
     mark_subjects(s, end, &covered);
     s->failure =

@@ -13,7 +13,7 @@
 
 #include "grading/harness/trace/scene.h"
 
-// Marks them, and finds the item that shows the failure.
+// Marks the relevant items, and finds the item where the failure appears.
 void matters_find(struct scene *s);
 
 #endif

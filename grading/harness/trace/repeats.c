@@ -15,7 +15,7 @@ enum evidence_of_livelock {
     HEALTHY,
     SAME_DATA,   // the same payload is sent and accepted again and again
     DEAD_TARGET, // the caller tries no other node
-    REJECTED,    // the server answers no
+    REJECTED,    // the server rejects the request
     CANNOT_WORK, // the method is unknown, or a message is invalid
 };
 

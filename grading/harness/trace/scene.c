@@ -52,8 +52,8 @@ static void add_item(struct scene *s, struct scene_item item)
     s->items[s->count++] = item;
 }
 
-// Does the step at fact `first` end or pause a node that has yet to have one of
-// the events from step `next` on? Simulated time stands still between them.
+// Does the action at fact `first` kill or pause a node that still has an event
+// at the same simulated time, at step `next` or later?
 static bool must_wait(const struct scene *s, size_t first, size_t next)
 {
     const struct facts *facts = &s->story->facts;
@@ -88,7 +88,7 @@ static void add_facts(struct scene *s, size_t *first, size_t next)
     }
 }
 
-// Each deed stands before the first event that was later.
+// Merges actions and events: each action precedes the first later event.
 static void merge(struct scene *s)
 {
     size_t facts = s->story->facts.count;
@@ -123,7 +123,7 @@ static const struct story_stack *find_crash(const struct scene *s)
 
 static const char *find_program(const struct story *s)
 {
-    const struct fact *f = s->facts.all; // it is the first
+    const struct fact *f = s->facts.all; // FACT_PROGRAM comes first
     struct stat now;
     return s->facts.count > 0 && f->kind == FACT_PROGRAM && !s->hides_log &&
                    stat(f->text, &now) == 0 && now.st_mtime == f->other
@@ -131,7 +131,7 @@ static const char *find_program(const struct story *s)
                : NULL;
 }
 
-// A client only asks: it serves nothing.
+// A client is a node that makes calls and serves none.
 static void find_clients(struct scene *s)
 {
     for (size_t i = 0; i < s->count; i++)

@@ -1,5 +1,5 @@
-// scene.h - a story made ready to be drawn: messages joined with their other
-// ends, the harness's deeds between the events, and marks for what matters.
+// scene.h - a recorded run (`story`) prepared for drawing: sends paired with
+// receipts, the harness's actions in between, and relevant items marked.
 //
 // Read next: view.h.
 #ifndef GRADING_TRACE_SCENE_H
@@ -15,37 +15,37 @@
 #define SCENE_NONE SIZE_MAX
 
 struct scene_item {
-    const struct story_step *step; // NULL: a deed of the harness
-    const char *deed;              // borrowed; NULL: an event
+    const struct story_step *step; // NULL for a harness action
+    const char *deed;              // the action's text, or NULL; borrowed
     int64_t time_ns;
-    size_t from;     // where the message that came or was lost here left
-    size_t call;     // of a call's outcome: where the call began
-    size_t begin;    // of any item of a call: where it left, or first came
-    size_t end;      // and its outcome
-    uint64_t number; // of a call: how many-th of its kind; 0: not known
-    bool poll;    // of a call that asks and is answered what the last one was
-    bool again;   // a request that its caller has sent before
-    bool matters; // to the failure, as far as one can tell
-    // At the outcome of a call that something waits for (chain.h): how many
-    // calls before it have not gone well either, since when.
+    size_t from;     // the item that sent the message received or lost here
+    size_t call;     // for a call's outcome: the item that sent the request
+    size_t begin;    // the call's send item, or else its first arrival
+    size_t end;      // the call's outcome item
+    uint64_t number; // the call's ordinal among its kind; 0 if unknown
+    bool poll;       // the call has the previous call's request and reply
+    bool again;      // a request that its caller has sent before
+    bool matters;    // the item seems relevant to the failure
+    // Set on the last item of a series of repeated calls: the number of earlier
+    // calls in the series, and when the first began.
     size_t same;
     int64_t since_ns;
 };
 
-// A call, by its caller, its number there, and its server: one request may go
-// to several servers.
+// A call, identified by its caller, the caller's sequence number and its
+// server: one request may go to several servers.
 struct scene_call {
-    int source;     // node, below 0: a stranger
-    int target;     // the same
-    int method;     // the number that its first item gives it
-    size_t send;    // items; SCENE_NONE, here and below: not seen
-    size_t arrived; // the first one at the server
+    int source;     // the caller's node index; negative if unknown
+    int target;     // the server's node index
+    int method;     // the method number in the call's first item
+    size_t send;    // this and the next five are items, or SCENE_NONE
+    size_t arrived; // the request's first arrival at the server
     size_t lost;    // where the request was lost
-    size_t ran;     // where the handler got it: later, if it was late
+    size_t ran;     // the handler's start; after `arrived` if delayed
     size_t reply;
     size_t end;  // the outcome
-    size_t same; // calls before it with the same request and the same reply,
-    const struct scene_call *first; // and where they begin: itself, if none
+    size_t same; // number of earlier calls with this request and reply
+    const struct scene_call *first; // the first of those, or this call
 };
 
 enum {
@@ -53,27 +53,27 @@ enum {
     SCENE_REPEATS_MAX = 2,
 };
 
-// Calls of a method from one node to another that something waits for, up to
-// the failure: chain.h.
+// A series of calls of one method between two nodes that was blocking progress
+// when the test failed (chain.h).
 struct scene_link {
-    int depth;   // 0: of a client, or of the first node; 1: what that waits for
-    bool beside; // the same request as that of the link before, to another node
-    const struct scene_call *first; // since when none has gone well, or all had
-                                    // the same answer
+    int depth;   // level in the chain: each level blocks the one before
+    bool beside; // the previous link's request, sent to another node
+    const struct scene_call *first; // the first call of the series, in which
+                                    // all failed or all got the same reply
     const struct scene_call *last;
-    size_t count;      // from the first to the last
-    bool failed;       // the last one has not gone well
-    size_t unanswered; // of these
+    size_t count;      // number of calls in the series
+    bool failed;       // the last call failed
+    size_t unanswered; // number of calls without a reply
 };
 
 enum band_kind { BAND_DEAD, BAND_PAUSED, BAND_CUT, BAND_OPERATION };
 
-// A time in which a node was dead, paused or cut off (node_faults.h).
+// A fault interval: a node was dead, paused or partitioned (node_faults.h).
 struct fate {
     enum band_kind kind;
     int node;
-    size_t first;  // item
-    size_t behind; // the first item after it; the number of items: none
+    size_t first;  // the interval's first item
+    size_t behind; // the first item after the interval, or the item count
 };
 
 // The parts of the file `verdict` (check/block.h); "" if there is none.
@@ -91,9 +91,9 @@ struct scene {
     size_t *fact_items; // the item of each of the story's facts; owned
     struct fate *fates; // owned
     size_t fate_count;
-    uint64_t cut[FAULT_NODES_MAX]; // at the end: the nodes that it cannot call
-    const struct story_stack *crash; // that has ended the test; NULL: none
-    const char *program;      // that places refer to; NULL: it has been rebuilt
+    uint64_t cut[FAULT_NODES_MAX];   // by node: mask of links cut at the end
+    const struct story_stack *crash; // the fatal crash's stack, or NULL
+    const char *program;      // the nodes' executable; NULL if since rebuilt
     struct scene_item *items; // in causal order; owned
     size_t count;
     struct scene_call *calls; // in the order of their first items; owned
@@ -101,33 +101,33 @@ struct scene {
     struct scene_link links[SCENE_LINKS_MAX];
     struct scene_link repeats[SCENE_REPEATS_MAX]; // calls without progress
     size_t repeat_count;
-    size_t link_count;  // 0: nothing waited
+    size_t link_count;  // 0 if no call was blocking progress
     bool is_idle;       // no node waited: the links are the last calls
-    size_t failure;     // the item that shows it; SCENE_NONE: there is none
-    char *text;         // what the test says of its failure; "": nothing; owned
-    struct focus focus; // of the check that failed
-    // Calls reach a client from nowhere: it only asks.
+    size_t failure;     // the item where the failure appears, or SCENE_NONE
+    char *text;         // the test's failure message, or ""; owned
+    struct focus focus; // the subjects of the failed check
+    // A client only makes calls; it never serves any.
     bool is_client[FAULT_NODES_MAX];
 };
 
-// `folder` is the story's; the file `failure` there is what the test says, and
-// the focus saved there decides what matters. Borrows the story.
+// `folder` holds the recorded run. Its file `failure` has the test's failure
+// message, and the saved focus selects the relevant items. Borrows `story`.
 void scene_init(struct scene *s, const struct story *story, const char *folder);
 void scene_release(struct scene *s);
 
-// A file of a story's folder, as far as it is not too large; owned. "": there
-// is none.
+// Reads a file in the run's directory, up to a size limit; "" if it is missing.
+// The caller frees the result.
 char *scene_read_file(const char *folder, const char *name);
 
-enum trace_kind scene_kind(const struct scene_item *item); // NONE: a deed
-// Where the code has sent the item's message (stack.h); 0: unknown.
+enum trace_kind scene_kind(const struct scene_item *item); // NONE if no event
+// The code location that sent the item's message (stack.h); 0 if unknown.
 uint32_t scene_place(const struct scene_item *item);
-// Is the item of a request or reply, or of a call's outcome?
+// Is the item a request, a reply or a call's outcome?
 bool scene_is_call(const struct scene_item *item);
-// Do two items have the same bytes? SCENE_NONE has none.
+// Do two items have the same message? SCENE_NONE equals only itself.
 bool scene_is_same_message(const struct scene *s, size_t a, size_t b);
 
-// calls.c: fills in `calls`, and in the items what is known of their calls.
+// In calls.c. Fills in `calls` and each item's call-related fields.
 void scene_join_calls(struct scene *s);
 // In repeats.c. Fills in `repeats`, at most one for each method.
 void scene_find_repeats(struct scene *s);

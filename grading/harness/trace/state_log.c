@@ -14,7 +14,7 @@
 enum {
     NAME_BYTES = 64,
     STATE_BYTES = 1 << 16,
-    TEXT_BYTES = 600, // of one value
+    TEXT_BYTES = 600, // limit per value
     FIELDS_MAX = 64,
     STATES_MAX = 4 * FAULT_NODES_MAX,
 };
@@ -26,11 +26,11 @@ struct record {
     uint8_t *bytes; // owned
 };
 
-// Of one service of one node.
+// The state of one service on one node.
 struct state {
     struct record last;
     char note[NAME_BYTES];
-    bool changed;                     // since it was printed
+    bool changed;                     // changed since it was last printed
     uint64_t printed[FIELDS_MAX + 1]; // hashes of the fields, and of the note
 };
 
@@ -55,7 +55,7 @@ static bool read_record(FILE *in, struct record *r)
     return fread(r->bytes, 1, r->size, in) == r->size;
 }
 
-// Takes the record's bytes.
+// Applies a record, and takes ownership of its bytes.
 static void apply(struct states *x, const struct record *r)
 {
     bool is_note = strcmp(r->package, "-") == 0;
@@ -93,7 +93,7 @@ static uint64_t hash_field(const struct record *r, uint32_t number)
     return hash;
 }
 
-// Prints a change up to its texts. False: the i-th field has not changed.
+// Prints a change up to its values; returns false if field `i` is unchanged.
 static bool begin_change(struct states *x, struct state *s, unsigned i,
                          const char *name, uint64_t hash)
 {

@@ -19,7 +19,7 @@ function player() {
     };
 }
 
-// Without the quotes or braces around each value. A list of numbers is a vector.
+// Formats values without their quotes or braces, and numbers as a vector.
 function plain(values = []) {
     if (values.length > 1 && values.every((v) => !isNaN(v.text))) return `[${values.map((v) => v.text)}]`;
     return values.map((v) => v.text.replace(/^"(.*)"$|^\{(.*)\}$/, "$1$2")).join("\n");
@@ -141,7 +141,7 @@ function drawBands() {
             const role = roleOf(states, lane.node);
             if (role && role !== lane.role) lane.bands.push({ role, y, height: 0, free: [] });
             if (role) lane.bands.at(-1).height += height;
-            if (role && row.querySelector(".log, line")) lane.bands.at(-1).free.push(y); // it has no arrow
+            if (role && row.querySelector(".log, line")) lane.bands.at(-1).free.push(y); // this row has no arrow
             lane.role = role;
         }
     }
@@ -152,7 +152,7 @@ function drawBands() {
         for (const { role, y, height, free } of bands) {
             const style = /^(leader|primary) \d/.test(role) ? "leads" : /candidate|syncing|empty/.test(role) ? "waits" : "";
             draw(layer, "rect", { class: `role ${style}`, x: x - 3, y, width: 6, height: height - 2 });
-            if (role.length * LETTER > room) continue; // the lane's heading has it
+            if (role.length * LETTER > room) continue; // the lane's heading shows the role
             for (const at of free.filter((top, i) => i === 0 || Math.floor(top / REPEAT) > Math.floor(free[i - 1] / REPEAT)))
                 draw(layer, "text", { x: x - 5, y: at + 12 }).textContent = role;
         }

@@ -1,5 +1,5 @@
-// steer.js - the faults that a person can add to a small world. Under `make
-// steer` each is a link to the run with it; elsewhere, text for FAULTS=.
+// steer.js - offers faults to add to a small world: under `make steer`, as
+// links that rerun with the fault; elsewhere, as text for FAULTS=.
 "use strict";
 const [offerLines, traceText] = JSON.parse(byId("offered").textContent);
 const faults = offerLines.split("\n").slice(0, -1).map((line) => {
@@ -33,7 +33,7 @@ function addLink(parent, words, fault, added) {
     line.href = `?${encodeURIComponent([...kept, ...added].map((f) => f.text).join(";"))}#v${view()}-${selected ?? 0}`;
 }
 
-// Is the fault one of this call's messages, or of its nodes at one of its events?
+// Does the fault affect this call's messages, or a node at one of its events?
 function concerns(offer, parts) {
     const [ends, what] = offer.who.split(":");
     const [from, to] = ends.replace(/'\d+|\.reply$/g, "").split(">");

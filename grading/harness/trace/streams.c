@@ -9,10 +9,10 @@
 #include "grading/harness/trace/wire.h"
 
 enum {
-    REPEATS_MIN = 4, // calls that are answered the same by chance
+    REPEATS_MIN = 4, // this many equal replies can be coincidence
 };
 
-static const int64_t LONG_NS = 100000000; // a call that takes so long waits
+static const int64_t LONG_NS = 100000000; // a call this slow is blocked
 
 // --- How a call went ---------------------------------------------------------
 
@@ -65,7 +65,7 @@ first_field(const ProtobufCMessageDescriptor *type, ProtobufCType wanted)
     return NULL;
 }
 
-// Does the answer say no? A value of 0 is not sent.
+// Is the reply a rejection? Protobuf omits fields whose value is 0.
 static bool says_no(const struct story *s, const struct story_step *answer)
 {
     const struct trace_event *e = answer->event;
@@ -99,7 +99,7 @@ static enum outcome outcome_of(const struct streams *x,
                                const struct scene_call *c)
 {
     const struct scene_item *items = x->scene->items;
-    // A caller that has enough answers does not take the others.
+    // A caller that has enough replies never receives the remaining ones.
     if (c->end == SCENE_NONE && c->reply != SCENE_NONE)
         return says_no(x->scene->story, items[c->reply].step) ? BAD : GOOD;
     if (!has_ended(x, c))
@@ -139,8 +139,8 @@ static void add_call(const struct streams *x, struct stream *t,
 {
     enum outcome outcome = outcome_of(x, c);
     size_t count = 0;
-    // A call that asks once more what had the same answer many times, and that
-    // takes a while, is one of these.
+    // A pending call that repeats a long series of identical calls counts as
+    // part of that series, however slow it is.
     bool repeats = stream_repeats(t, &count) && !has_ended(x, c) &&
                    scene_is_same_message(x->scene, c->send, t->last->send);
     if (repeats)

@@ -1,9 +1,9 @@
-// streams.h - how the calls of one method from one node to another went, up to
-// the failure.
+// streams.h - groups calls into streams (one method, caller and server), and
+// summarizes each stream's outcomes up to the failure.
 //
-// Nothing here knows a lab. A call has not gone well if it has no answer, or
-// one that says no: a status that is not the first of its enum, or a first flag
-// that is not set.
+// This code is independent of the labs. A call has failed if it gets no reply
+// or a rejection: a status other than the first of its enum or, without a
+// status, a first boolean field that is false.
 #ifndef GRADING_TRACE_STREAMS_H
 #define GRADING_TRACE_STREAMS_H
 
@@ -18,18 +18,18 @@ struct stream {
     uint64_t key;
     int source;
     int target;
-    const struct scene_call *last;  // NULL: the only one had just begun
-    size_t failed;                  // calls in a row that have not gone well,
-    const struct scene_call *first; // and the first of them
-    size_t unanswered;              // of them
-    int64_t active_ns;              // when the last one ended, or the failure
-    bool used;                      // by who reads the streams
+    const struct scene_call *last;  // NULL if the only call had just begun
+    size_t failed;                  // number of trailing failed calls
+    const struct scene_call *first; // the first of those calls
+    size_t unanswered;              // how many of those got no reply
+    int64_t active_ns;              // the last call's end, or else end_ns
+    bool used;                      // a mark for users of this header
     UT_hash_handle hh;
 };
 
 struct streams {
     const struct scene *scene; // borrowed
-    int64_t end_ns;            // of the failure
+    int64_t end_ns;            // time of the test's failure
     struct stream *all;        // owned
     size_t count;
 };
@@ -37,14 +37,14 @@ struct streams {
 void streams_init(struct streams *x, const struct scene *s);
 void streams_release(struct streams *x);
 
-// Has the call gone well, or only just begun?
+// Did the call succeed, or has it only just begun?
 bool streams_is_well(const struct streams *x, const struct scene_call *c);
 
 // Does an answered call carry bytes or a list of messages? Heartbeats do not.
 bool streams_has_data(const struct streams *x, const struct scene_call *c);
 
-// Were the last calls the same, with the same good answer each time? *count
-// says how many.
+// Does the stream end in many successful calls with the same request and reply?
+// Sets *count to their number.
 bool stream_repeats(const struct stream *t, size_t *count);
 
 #endif

@@ -8,7 +8,7 @@
 enum {
     QUIET_ITEMS = 200,
     QUIET_NS = 20000000,
-    REPLY_BELOW = 9, // pixels, in a row that also has the request
+    REPLY_BELOW = 9, // a reply's offset below its request, in pixels
 };
 
 // --- Rows and lanes ---------------------------------------------------------
@@ -26,8 +26,8 @@ static bool is_shown(const struct scene_item *item, enum view_kind kind)
     return true;
 }
 
-// May the item be between two ends of `c` that share a row? Log lines may, and
-// the caller's calls of the same method to other nodes.
+// May the item lie between two events of `c` that share a row? Log lines may,
+// as may other nodes' events and the same method's calls to other servers.
 static bool is_harmless(const struct scene_item *item,
                         const struct scene_call *c)
 {
@@ -56,7 +56,7 @@ static bool is_quiet(const struct view *v, const struct scene_call *c,
     return true;
 }
 
-// While this runs, rows[item] is the item whose row it takes.
+// At this stage, rows[item] is the item whose row it shares.
 static void join_ends(struct view *v, const struct scene_call *c)
 {
     bool refused = c->end != SCENE_NONE &&
@@ -123,7 +123,7 @@ static void choose_lanes(struct view *v)
 
 // --- Bands ------------------------------------------------------------------
 
-// The first row from an item on; the number of rows if none is left.
+// Returns the first row at or after `item`, or the row count if there is none.
 static size_t row_from(const struct view *v, size_t item)
 {
     while (item < v->scene->count &&
@@ -149,7 +149,7 @@ static void add_band(struct view *v, enum band_kind kind, int node,
                                               .item = first};
 }
 
-// A client's operation: from the first time that it asks to its last outcome.
+// Adds a band per client operation, from its first request to its last outcome.
 static void find_operations(struct view *v, int node)
 {
     const struct scene *s = v->scene;
@@ -216,7 +216,7 @@ int view_height(const struct view *v)
     return VIEW_TOP + VIEW_ROW * (int)v->count;
 }
 
-// Of a message whose other end is not shown, or never was: half a lane.
+// Makes the arrow half a lane long, for a message whose send is not shown.
 static void shorten(const struct view *v, int other, struct arrow *a)
 {
     bool known = other >= 0 && other < FAULT_NODES_MAX && v->lanes[other] >= 0;
@@ -260,7 +260,7 @@ bool view_arrow(const struct view *v, size_t at, struct arrow *out)
         out->from_y = out->to_y += REPLY_BELOW;
     if (!lost)
         return true;
-    // It leaves whoever sent it and ends half a lane before the other.
+    // A lost message's arrow ends half a lane before its destination.
     bool at_sender = reply ? item->step->node == e->head.target
                            : item->step->node == e->head.source;
     int aim = at_sender ? (reply ? e->head.source : e->head.target)

@@ -1,4 +1,4 @@
-// view.h - where the items of a scene stand in a space-time diagram.
+// view.h - lays out the items of a scene in a space-time diagram.
 //
 // Time goes down. Each node has a lane, from left to right: clients first.
 // Messages are arrows from lane to lane, so none points up. Both ends of a
@@ -15,7 +15,7 @@
 #include "grading/harness/trace/scene.h"
 
 enum view_kind {
-    VIEW_WHY,   // what matters to the failure
+    VIEW_WHY,   // items relevant to the failure
     VIEW_CALLS, // all but polls
     VIEW_ALL,
 };
@@ -23,46 +23,46 @@ enum view_kind {
 // Pixels.
 enum {
     VIEW_ROW = 32,
-    VIEW_LANES = 400, // all together, within these limits for each
+    VIEW_LANES = 400, // total width of the lanes, within the next two limits
     VIEW_LANE_MIN = 34,
     VIEW_LANE_MAX = 110,
-    VIEW_LEFT = 62, // the time
+    VIEW_LEFT = 62, // width of the time column
     VIEW_TOP = 4,
 };
 
-// What lasts, on a node's lane, in rows: from the first to the last.
+// An interval drawn on a node's lane, from row `first` to row `last`.
 struct band {
     enum band_kind kind;
     int node;
     size_t first;
     size_t last;
-    size_t item; // that began it
+    size_t item; // the item that began the interval
 };
 
 struct view {
     const struct scene *scene;
-    size_t *items; // of the scene, by row: others may share it; owned
+    size_t *items; // one scene item per row (others may share the row); owned
     size_t count;
-    size_t left_out;            // earlier ones of this kind
-    size_t *rows;               // by item; SCENE_NONE: not shown; owned
-    int lanes[FAULT_NODES_MAX]; // by node; -1: it does nothing here
+    size_t left_out;            // number of earlier items omitted for space
+    size_t *rows;               // each item's row, or SCENE_NONE; owned
+    int lanes[FAULT_NODES_MAX]; // each node's lane; -1 if it has none
     int lane_count;
     int lane_width;
     struct band *bands; // owned
     size_t band_count;
 };
 
-// The last `max` events of that kind, up to the end. Borrows the scene.
+// Lays out the last `max` items that match `kind`. Borrows the scene.
 void view_init(struct view *v, const struct scene *s, enum view_kind kind,
                size_t max);
 void view_release(struct view *v);
 
 int view_x(const struct view *v, int node); // the middle of its lane
 int view_y(size_t row);                     // the middle of the row
-int view_width(const struct view *v);       // of time and lanes
+int view_width(const struct view *v);       // the time column plus all lanes
 int view_height(const struct view *v);
 
-// A message that is drawn: from row to row, not all the way if it was lost.
+// A message's arrow. The arrow of a lost message stops short of its target.
 struct arrow {
     int from_x, from_y;
     int to_x, to_y;
@@ -72,7 +72,7 @@ struct arrow {
     bool again;
 };
 
-// The arrow that ends at that item, which is shown. False: there is none.
+// Gets the arrow that ends at the visible item `at`; returns false if none.
 bool view_arrow(const struct view *v, size_t at, struct arrow *out);
 
 #endif

@@ -20,10 +20,10 @@ uint64_t wire_varint(struct slice *rest, bool *ended)
         if (byte < 0x80)
             return value;
     }
-    return value; // a malformed one is found when the message is unpacked
+    return value; // unpacking the message detects an overlong varint
 }
 
-// Little-endian, as protobuf has fixed32 and fixed64.
+// Decodes a little-endian fixed32 or fixed64.
 static uint64_t fixed(struct slice bytes)
 {
     uint64_t value = 0;
@@ -53,7 +53,7 @@ bool wire_next(struct slice *rest, struct wire_field *out)
     case WIRE_32:
         size = NARROW;
         break;
-    default: // groups, which nobody writes any more
+    default: // groups, which are deprecated
         return false;
     }
     if (ended || out->number == 0 || size > at.size)

@@ -1,4 +1,4 @@
-// wire.h - protobuf messages as they travel, read without knowing their type.
+// wire.h - parses encoded protobuf messages without knowing their type.
 #ifndef GRADING_TRACE_WIRE_H
 #define GRADING_TRACE_WIRE_H
 
@@ -12,29 +12,29 @@
 enum wire_type {
     WIRE_VARINT = 0,
     WIRE_64 = 1,
-    WIRE_LENGTH = 2, // a length, and so many bytes
+    WIRE_LENGTH = 2, // a length, then that many bytes
     WIRE_32 = 5,
 };
 
 struct wire_field {
     uint32_t number;
     enum wire_type type;
-    uint64_t value;     // of a number
+    uint64_t value;     // set for numeric types
     struct slice bytes; // WIRE_LENGTH; borrowed
 };
 
-// Takes the next field off the front of *rest. False: nothing is left, or what
-// is left is not a field.
+// Consumes the next field of *rest. Returns false at the end, or if the field
+// is malformed.
 bool wire_next(struct slice *rest, struct wire_field *out);
 
-// Takes a number off the front; sets *ended if it is cut.
+// Consumes a varint from *rest; sets *ended if it is truncated.
 uint64_t wire_varint(struct slice *rest, bool *ended);
 
-// The first field of that number, if it is a number itself.
+// Gets the first numeric field with this field number; false if none.
 bool wire_find_number(struct slice message, uint32_t number, uint64_t *value);
 
-// The values of a field of an unpacked message, as an array at *values.
-// Returns how many there are: none of an absent message or member of a oneof.
+// Points *values at the array of a field's values in an unpacked message.
+// Returns their count, which is 0 for an absent message or oneof member.
 size_t wire_values(const ProtobufCMessage *message,
                    const ProtobufCFieldDescriptor *field, const void **values);
 

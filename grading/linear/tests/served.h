@@ -1,5 +1,5 @@
-// served.h - random histories of a server that may have bugs: of any length and
-// type, with several keys, in every format.
+// served.h - generates random histories from a simulated, possibly buggy
+// server: any length, data type and format, with several keys.
 #ifndef GRADING_LINEAR_TESTS_SERVED_H
 #define GRADING_LINEAR_TESTS_SERVED_H
 
@@ -16,8 +16,8 @@ enum served_type {
     SERVED_QUEUE,
     SERVED_COUNTER, // examples/models/counter.c
     SERVED_TXNS,
-    SERVED_REGISTERS, // Elle's
-    SERVED_LISTS,     // Elle's
+    SERVED_REGISTERS, // Elle's register transactions
+    SERVED_LISTS,     // Elle's list-append transactions
     SERVED_TYPES,
 };
 

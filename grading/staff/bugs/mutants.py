@@ -1,6 +1,6 @@
 """Looks for gaps in the tests with a random sample of mutants: make mutants.
 
-The mutants (mutations.py) are of the correct samples of the assignments whose
+The mutants (mutations.py) come from correct samples of the assignments whose
 protocol students design. A mutant is caught if it loses points. Simulated
 tests run first; unless MANY of them fail, a failure counts only if it also
 occurs between processes. mutants.txt must say of each survivor why no client
@@ -33,7 +33,7 @@ class Design(NamedTuple):
 
 
 class Mutant(NamedTuple):
-    """parts: whose tests may catch it."""
+    """parts: the assignment's parts whose tests may catch the mutant."""
     name: str
     design: Design
     parts: tuple[str, ...]
@@ -42,7 +42,7 @@ class Mutant(NamedTuple):
 
 
 def of_assignment(number: str) -> Iterator[Mutant]:
-    """A mutation that several samples share counts for the first."""
+    """Yields a lab's mutants; a shared mutation only for its first sample."""
     lab = solutions.Lab(number, compiled=False)
     reference = lab.solve(["all"])
     seen = set()
@@ -67,7 +67,7 @@ def of_assignment(number: str) -> Iterator[Mutant]:
 
 
 def in_random_order(seed: str) -> list[Mutant]:
-    """A change of the code adds or removes mutants, and moves no others."""
+    """Sorts by hash, so that a code change does not reorder other mutants."""
     return sorted(
         (mutant for lab in ASSIGNMENTS for mutant in of_assignment(lab)),
         key=lambda m: hashlib.sha256(f"{seed} {m.name}".encode()).digest())
@@ -87,7 +87,7 @@ def read_reasons() -> dict[str, str]:
 # --- one mutant --------------------------------------------------------------
 
 def fails_simulated(place: str, test: suites.Test, seeds: int) -> bool:
-    """Without run-tests, which would shrink a failure and draw it."""
+    """Runs the test directly: run-tests would shrink and draw a failure."""
     run = subprocess.run(
         suites.dying_with_us([test.program]), cwd=place, check=False,
         env=suites.environment(SIM_RUN=f"{test.index} 1 1 {seeds}",

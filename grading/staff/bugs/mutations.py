@@ -1,7 +1,7 @@
 """Makes small mechanical changes to C code that clang-format has laid out.
 
 A mutation drops a statement, negates a condition or one of its comparisons, or
-shifts a bound by one. Whether the result compiles is for the caller to see.
+shifts a bound by one. The caller must check that the result compiles.
 """
 import collections
 import difflib
@@ -25,7 +25,7 @@ SHOWN = 60  # characters of a line, in a name
 
 
 class Mutation(NamedTuple):
-    """name: stays the same when other functions change. text: of the file."""
+    """name: unaffected by edits to other functions. text: the whole file."""
     name: str
     text: str
 
@@ -56,7 +56,7 @@ def edits(text: str, code: str) -> Iterator[tuple[int, int, str, str]]:
 
 
 def mutations(text: str, given: str) -> Iterator[Mutation]:
-    """Those of the lines of `text` that the skeleton `given` lacks."""
+    """Mutates the lines of `text` that are not in the skeleton `given`."""
     code = NOT_CODE.sub(lambda found: " " * len(found[0]), text)
     lines = text.split("\n")
     matcher = difflib.SequenceMatcher(None, lines, given.split("\n"), False)

@@ -48,7 +48,7 @@ def carried(notes):
     for size, text in re.findall(r"message of (\d+) .* header (\w*)", notes):
         header = fields_of(bytes.fromhex(text))
         size = int(size) - 4 - len(text) // 2
-        if 4 in header and 5 in header:  # those of the harness have no clock
+        if 4 in header and 5 in header:  # the harness's calls have no clock
             requests[header[2].decode(), header[3].decode(), size] += 1
         elif 3 in header and 2 not in header:
             replies[size] += 1

@@ -184,7 +184,7 @@ static void copy_status(const Raft__RaftStatusReply *reply, void *out)
     *(Raft__RaftStatusReply *)out = *reply;
 }
 
-// *.leader is borrowed until the server stops.
+// The result's `leader` string is valid until the server stops.
 static Raft__RaftStatusReply raft_status(size_t i)
 {
     Raft__RaftInspect_Service *inspect =

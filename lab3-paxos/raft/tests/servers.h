@@ -27,7 +27,7 @@ struct server {
     struct raft raft;
     bool is_up;
     bool was_damaged; // the test has emptied or replaced its disk
-    struct image {    // of its disk
+    struct image {    // the contents of the server's disk
         uint64_t current_term;
         int voted_for;
         uint64_t new_disk;
@@ -62,8 +62,8 @@ void expect_may_send(const struct raft *r, const struct raft_request *request);
 void server_crash(unsigned i);
 void server_restart(unsigned i);
 
-// A server that is down loses its disk. It knows that when it restarts
-// (rejoin.h).
+// Erases the disk of a server that is down. The server detects the loss when it
+// restarts (rejoin.h).
 void server_lose_disk(unsigned i);
 
 // Copies a server's disk. The copy can be restored once, while it is down.

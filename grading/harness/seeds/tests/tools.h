@@ -1,5 +1,5 @@
-// tools.h - runs the tests of victims.h, directly or via sim, and reads the
-// output.
+// tools.h - runs the sample tests of victims.h, directly or via sim, and reads
+// the output.
 #ifndef GRADING_SEEDS_TESTS_TOOLS_H
 #define GRADING_SEEDS_TESTS_TOOLS_H
 
@@ -12,7 +12,7 @@ enum {
     TEXT_MAX = 1 << 16,
 };
 
-// victim_begin prepares `s` to run seeds of a victim; victim_end releases it.
+// victim_begin prepares `s` to run a sample test; victim_end releases it.
 void victim_begin(struct seeds *s, enum victim victim);
 void victim_end(struct seeds *s);
 enum verdict victim_run(struct seeds *s, uint64_t seed);
@@ -23,8 +23,8 @@ uint64_t find_failure(struct seeds *s, struct trial *t);
 void read_text(const char *path, char text[TEXT_MAX]);
 void assert_said(const char *text, const char *what);
 
-// shell runs a shell command; deal runs a program in build/debug/bin on the
-// victims; sim runs bin/sim. Each fills `text` and returns the exit status.
+// shell runs a shell command; deal, a program in build/debug/bin on the sample
+// tests; sim, bin/sim. Each fills `text` and returns the exit status.
 int shell(char text[TEXT_MAX], const char *command);
 int deal(char text[TEXT_MAX], const char *program, const char *settings,
          const char *options);
@@ -36,7 +36,7 @@ void compile_node(const char *name, const char *code);
 
 char *variant_folder(void); // build/debug, owned
 
-// The main() of a test program that consists of the victims.
+// The main() of a test program made of the sample tests in victims.h.
 int victims_main(int argc, char **argv);
 
 #endif

@@ -1,4 +1,4 @@
-// chain_test.c - what a test waited for is followed back through calls.
+// chain_test.c - tests finding the chain of calls that blocked a test.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@ enum {
     REFUSALS = 20,
 };
 
-// Replies that no type explains: field 1 is a status.
+// Replies of unknown type, in which field 1 is taken as the status.
 static const char fine[] = "\x12\x02ok";
 static const char refused[] = "\x08\x01";
 
@@ -34,7 +34,7 @@ static char *chain_of(const struct fiction *f)
     return text;
 }
 
-// Each of the lines, in this order.
+// Expects `text` to contain the lines in order, and frees it.
 static void expect_lines(char *text, const char *const *lines)
 {
     const char *at = text;
@@ -46,8 +46,8 @@ static void expect_lines(char *text, const char *const *lines)
     free(text);
 }
 
-// The client waits for s1, which s2 refuses the same again and again, while
-// s1's pings are answered.
+// The client waits for s1, whose forward s2 keeps rejecting, while s1 answers
+// s2's pings.
 static void refuse_forwards(struct fiction *f)
 {
     fiction_init(f);

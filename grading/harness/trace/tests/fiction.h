@@ -1,4 +1,4 @@
-// fiction.h - a story made up by hand, in TMPDIR, for tests of what is drawn.
+// fiction.h - builds made-up traces, in TMPDIR, for tests of the diagrams.
 #ifndef GRADING_TRACE_TESTS_FICTION_H
 #define GRADING_TRACE_TESTS_FICTION_H
 
@@ -11,7 +11,7 @@ enum {
     SERVER, // s1
     BACKUP, // s2
     FICTION_NODES,
-    FICTION_EVENTS = 50000, // of a node, at most
+    FICTION_EVENTS = 50000, // limit per node
 };
 
 struct fiction {
@@ -23,25 +23,25 @@ struct fiction {
 
 void fiction_init(struct fiction *f); // story_release frees it
 
-// A file of the story's folder.
+// Writes a file in the trace's directory.
 void fiction_write(const char *name, const char *text);
 
-// A step of the harness, unless that is NULL, and an effect of it.
+// Adds a harness action (unless `step` is NULL) and one effect of it.
 void fiction_fact(struct fiction *f, const char *step, enum fact_kind kind,
                   int node, int other);
 
-// An event, a millisecond later: of a call from the client to the server, whose
-// method is "Echo.Say".
+// Adds an event of an "Echo.Say" call from the client to the server, one
+// millisecond after the previous event.
 void happens(struct fiction *f, int node, enum trace_kind kind, uint64_t id,
              const char *body);
-// Or from a node to another, whose method is "Strange.Ask", of no known type.
+// Like happens, between any nodes, for "Strange.Ask", whose type is unknown.
 void happens_between(struct fiction *f, int node, enum trace_kind kind,
                      int source, int target, uint64_t id, const char *body);
 
 // The server sends the backup a value of their log: "Paxos.Decide".
 void decides(struct fiction *f, uint64_t id);
 
-// The four events of a call that goes well.
+// Adds the four events of an answered call.
 void call(struct fiction *f, uint64_t id, const char *request,
           const char *reply);
 void call_between(struct fiction *f, int source, int target, uint64_t id,

@@ -1,5 +1,5 @@
-// view_test.c - where a space-time diagram has its rows, arrows and bands, and
-// what a page does with the text of nodes.
+// view_test.c - tests the layout of a diagram's rows, arrows and bands, and the
+// escaping of nodes' text on the page.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 
 enum {
     MANY = FICTION_EVENTS,
-    PAGE_MS = 2000, // of processor time, for writing a page
+    PAGE_MS = 2000, // processor time allowed for writing a page
 };
 
 static void expect_arrow(const struct view *v, size_t item, int from_row,
