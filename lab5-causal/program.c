@@ -157,11 +157,11 @@ static const struct program_option options[] = {
     {"cluster", "DIR", "directory of the cluster", FIELD(cluster), 0},
     {"name", "NAME", "this node's name (for a client: kv)", FIELD(name), 0},
     {"names", "NAMES", "the clerks, separated by commas", FIELD(names), 0},
-    {"peers", "NAMES", "all servers, the same at each (s1,s2,s3)", FIELD(peers),
-     0},
+    {"peers", "NAMES", "all servers; same list everywhere (s1,s2,s3)",
+     FIELD(peers), 0},
     {"server", "NAME", "the server to call (s1)", FIELD(server), 0},
     {"disk", "DIR", "storage (CLUSTER/NAME.disk or .tokens)", FIELD(disk), 0},
-    {"tick", "MS", "milliseconds of a tick (100)", FIELD(tick_ms), 60000},
+    {"tick", "MS", "tick length in milliseconds (100)", FIELD(tick_ms), 60000},
     {NULL, NULL, NULL, 0, 0},
 };
 

@@ -101,8 +101,8 @@ static void gossip_pull(Gossip__Peer_Service *service,
     if (replica_has_reused_dots(&s->replica, s->spec->me, request)) {
         log_error("store",
                   "stopping: this disk was deleted or restored from a copy, "
-                  "and has new Puts under the numbers of earlier ones that a "
-                  "peer has; see lab5-causal/README.md");
+                  "and its new Puts reuse sequence numbers that a peer has "
+                  "already seen; see lab5-causal/README.md");
         node_cancel(s->spec->node);
     } else {
         Gossip__Delta news = replica_delta(

@@ -93,10 +93,11 @@ int64_t caller_close_deadline_ms(const struct caller *c)
 
 const char *caller_outcome_text(bool may_have_run)
 {
-    return may_have_run ? "unknown: it may have run, may run later, or never"
-                        : "no server could be reached (not running, or no "
-                          "permission) or would serve it: it did not run and "
-                          "will not run";
+    return may_have_run
+               ? "unknown: it may have run, may still run, or may never run"
+               : "no server could be reached (not running, or no "
+                 "permission) or would serve it: it did not run and "
+                 "will not run";
 }
 
 // --- Key/value operations --------------------------------------------------

@@ -184,8 +184,8 @@ static void log_damage(const struct journal *j, const struct reader *r,
 {
     if (end == 0)
         log_error("journal",
-                  "%s is not a journal, or damaged: it has %zu bytes", j->name,
-                  size);
+                  "%s is not a journal, or is damaged: it has %zu bytes",
+                  j->name, size);
     else
         log_error("journal", "%s: the record at byte %zu of %zu is %s", j->name,
                   end, size, r->refuses ? "refused" : "damaged");

@@ -44,7 +44,7 @@ static bool read_string(struct json *j, struct json_value *value)
         return json_fail(j, "a control character in a string");
     }
     if (stop == j->end || *stop != '"')
-        return json_fail(j, "a string that does not end");
+        return json_fail(j, "an unterminated string");
     value->text = slice_of(start, (size_t)(stop - start));
     j->at = stop + 1;
     return true;

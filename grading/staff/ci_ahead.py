@@ -61,7 +61,7 @@ def worker() -> Iterator[Callable[[list[str]], None]]:
             if commands:
                 running.append(start(commands))
         except OSError as error:
-            print(f"later steps are not prepared ahead: {error}")
+            print(f"cannot prepare later steps in advance: {error}")
             shutil.rmtree(TREE, ignore_errors=True)
 
     lock = record.lock(f"{TREE}.lock")

@@ -28,7 +28,7 @@ def has_copy(stack: contextlib.ExitStack) -> bool:
         workbench.remove(TREE)  # left by a killed run
         workbench.copy(".", TREE, workbench.checkout() + glob.glob(".git"))
     except OSError as error:
-        print(f"steps run one after the other: {error}")
+        print(f"cannot copy the tree, so steps run sequentially: {error}")
         return False
     return True
 

@@ -260,7 +260,7 @@ int storage_write(struct storage *s)
         add_entry(s, i);
     int err = journal_flush(s->journal);
     if (err != ERR_OK)
-        log_error("raft", "this server stops: cannot write to %s/%s: %s",
-                  s->path, JOURNAL, reason(err, false));
+        log_error("raft", "stopping: cannot write to %s/%s: %s", s->path,
+                  JOURNAL, reason(err, false));
     return err;
 }

@@ -128,8 +128,8 @@ START_TEST(a_minority_answers_nobody)
            "kill -CONT $s2\n"
            "lab3 kv $o get king\n",
            0,
-           "lab3: unknown: it may have run, may run later, or never (no answer "
-           "from s1, s2, s3)\n1\n"
+           "lab3: unknown: it may have run, may still run, or may never run "
+           "(no answer from s1, s2, s3)\n1\n"
            "be or not\n");
 }
 END_TEST

@@ -294,8 +294,9 @@ START_TEST(a_witness_knows_what_may_have_run)
     let(&w, true, false);
     ck_assert(ask(&w, "bob", LONG_MS, NULL));
     char *text = witness_text(&witness);
-    ck_assert_str_eq(text, "unknown: it may have run, may run later, or never "
-                           "(no answer from eve)");
+    ck_assert_str_eq(
+        text, "unknown: it may have run, may still run, or may never run "
+              "(no answer from eve)");
     free(text);
     witness_release(&witness);
     end(&w);

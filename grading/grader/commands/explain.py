@@ -19,7 +19,7 @@ def whom(books: list[Book], student: str) -> list[str]:
                 "explain", student, "any deadline"))
         except Fatal as error:
             errors.append(error)
-    raise errors[0] if errors else Fatal("nothing was graded yet")
+    raise errors[0] if errors else Fatal("nothing has been graded yet")
 
 
 def say(book: Book, uid: str) -> None:

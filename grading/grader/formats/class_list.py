@@ -53,7 +53,7 @@ def read(path: str, given: bool = False) -> ClassList | None:
     for name, titles in NOT_LISTS.items() if given else ():
         if os.path.basename(path) == name or \
                 ",".join(sorted(filter(None, table.titles))) == titles:
-            raise Fatal(f"--roster {path}: is not a class list: {name} is "
+            raise Fatal(f"--roster {path} is not a class list: {name} is "
                         "read from the grading directory, without an option")
     return ClassList(path, data, table,
                      remarks=[table.remark] * bool(table.remark))
@@ -84,7 +84,7 @@ class Register:
                           for row, uid in stored["rows"].items()}
             self.enrolled = {*stored["enrolled"]}
         except (ValueError, KeyError, TypeError, AttributeError):
-            raise Fatal(f"{path}: is damaged: restore it from a backup") \
+            raise Fatal(f"{path} is damaged: restore it from a backup") \
                 from None
 
     def stored(self) -> bytes:
@@ -113,7 +113,7 @@ class Register:
         lists, a namesake with other ids is a different person."""
         rows = people.people_of(listed.table)
         if not rows:
-            raise Fatal(f"{listed.path}: lists no students")
+            raise Fatal(f"{listed.path} lists no students")
         found: dict[int, Person] = {}
 
         def match(candidates: Callable[[Person], list[Person]]) -> None:

@@ -75,7 +75,7 @@ class Term:
 
     def lab(self, name: str) -> Assignment:
         if name not in self.labs:
-            raise Fatal(f"{self.path}: has no [lab.{name}]"
+            raise Fatal(f"{self.path} has no [lab.{name}]"
                         + nearest(name, self.labs))
         return self.labs[name]
 

@@ -32,7 +32,7 @@ def of(root: str) -> Features:
     except FileNotFoundError:
         return probe(Path(root))
     except ValueError as error:
-        raise Fatal(f"{path}: is not JSON: {error}") from None
+        raise Fatal(f"{path} is not JSON: {error}") from None
     for name in Features._fields:
         if not isinstance(declared, dict) or not isinstance(
                 declared.get(name, Features._field_defaults.get(name)), bool):

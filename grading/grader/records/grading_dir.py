@@ -56,7 +56,7 @@ def lock(out: str) -> IO[bytes]:
         os.makedirs(out, exist_ok=True)
         held: Optional[IO[bytes]] = record.lock(f"{out}/lock")
     except (FileExistsError, NotADirectoryError):
-        raise Fatal(f"--out {out}: is not a directory") from None
+        raise Fatal(f"--out {out} is not a directory") from None
     except PermissionError as error:
         raise Fatal(f"{error.filename}: permission denied: name another "
                     "directory with --out") from None
@@ -90,7 +90,7 @@ def options(out: str) -> dict[str, str]:
     try:
         return read_json(os.path.join(out, "options")) or {}
     except ValueError:
-        raise Fatal(f"{out}/options: is damaged: delete it, and give "
+        raise Fatal(f"{out}/options is damaged: delete it, and pass "
                     "--release, --parts and --reveal again") from None
 
 

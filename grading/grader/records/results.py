@@ -287,7 +287,7 @@ def load_one(path: str) -> Result:
         with open(path, encoding="utf-8") as file:
             return from_json(json.load(file))
     except (ValueError, TypeError, KeyError, AttributeError) as error:
-        raise Fatal(f"{path}: is damaged ({error!r}): delete it and grade "
+        raise Fatal(f"{path} is damaged ({error!r}): delete it and grade "
                     "this student again") from None
 
 

@@ -36,7 +36,7 @@ def read(out: str) -> list[Row]:
         tests = tests_of(out, old)
         return [student(out, old, name, tests) for name in old["submissions"]]
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise Fatal(f"{path}: is damaged ({error!r}): delete it and grade all "
+        raise Fatal(f"{path} is damaged ({error!r}): delete it and grade all "
                     "submissions again") from None
 
 

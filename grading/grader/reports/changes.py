@@ -25,7 +25,7 @@ from grading.support import record
 
 FILE, LOG = "shown.json", "changes.log"
 NONE = "no grade"
-UPGRADED = "corrected rules of this release, or edits since the last report"
+UPGRADED = "rule corrections in this release, or edits since the last report"
 
 
 @dataclasses.dataclass
@@ -57,8 +57,8 @@ def load(out: str) -> State:
     except FileNotFoundError:
         return State()
     except (ValueError, KeyError, TypeError, AttributeError):
-        raise Fatal(f"{path}: is damaged: delete it; changes are then counted "
-                    "from the last reports") from None
+        raise Fatal(f"{path} is damaged: delete it; grades will then be "
+                    "compared with the last reports") from None
 
 
 def save(out: str, state: State) -> None:
@@ -159,7 +159,7 @@ def sentence(old: Shown, new: Shown) -> str:
                               for what, now in new.facts.items() if now)]
     before, after = (one if other_most else one.points for one in (old, new))
     return f"{new.name} {before} to {after} " \
-        f"({'; '.join(causes) or 'other points or weights'})"
+        f"({'; '.join(causes) or 'changed points or weights'})"
 
 
 def compare(old: dict[str, Shown],

@@ -160,7 +160,7 @@ def said(whole: Book) -> list[str]:
                          for r in remark.whose]) for remark in whole.unknown))
     for why, whose in whole.unchecked.items():
         lines.append(f"{why}\n  grade again where `grading/grade doctor "
-                     f"{whole.name}` finds no fault: "
+                     f"{whole.name}` finds no problem: "
                      + clean(first([r.shown for r in whose])))
     isolation = whole.isolation
     for words, whose in isolation.items():
@@ -176,12 +176,12 @@ def said_of(whole: Book) -> list[str]:
     lines = [clean(remark) for remark in people.remarks]
     if not whole.fits:
         lines.append("no submission matches the class list: the list may be "
-                     "of another class, or names may be hidden; for other "
-                     "file names, give a --names pattern")
+                     "for another class, or names may be hidden; for other "
+                     "file names, use a --names pattern")
     if people.groups:
         lines.append(clean(
             f"{first(people.groups)} may be a group, and Canvas names only "
-            "the member who handed in: give its list of groups to "
+            "the member who handed in: pass its list of groups to "
             f"`grading/grade report {whole.name} --roster`, or name all "
             "members in who.csv"))
     return lines + listing(

@@ -21,7 +21,7 @@ Scored = tuple[Result, Score]
 # Why a student may have work that has no grade yet.
 WAITING = "not graded yet"
 UNCLEAR = "may own a submission: see who.csv"
-GROUPS = "may be in a group: give the list of groups with --roster"
+GROUPS = "may be in a group: pass the list of groups with --roster"
 STRANGERS = "a submission matches no student: see who.csv"
 
 
@@ -160,11 +160,12 @@ class Book:
         """Lists the submissions whose lateness is unknown."""
         open_ = [r for r, _ in self.scored if self.rated(r).days is None]
         found = [
-            Remark("late by unknown days: add \"days\" to late.csv",
+            Remark("late by an unknown number of days: add \"days\" to "
+                   "late.csv",
                    [r for r in open_ if r.late and not r.uploaded]),
             Remark("the upload time is not understood: add \"days\" to "
                    "late.csv", [r for r in open_ if r.uploaded], True),
-            Remark("no upload time, so no late penalty: give --roster a list "
+            Remark("no upload time, so no late penalty: pass --roster a list "
                    "with times, such as Moodle's grading worksheet, or add "
                    "late.csv lines such as days,2,NAME",
                    [r for r in open_ if not r.late and not r.uploaded])]

@@ -79,7 +79,7 @@ class Reader:
             what: str) -> None:
         try:
             people = None if (kind, student) == ("override", "*") else \
-                self.whom(where, student, what, "; give a class list that has "
+                self.whom(where, student, what, "; pass a class list that has "
                           "this student with --roster")
             if isinstance(value, lateness.Line):
                 value = self.label(value, people or ()) \

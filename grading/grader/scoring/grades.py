@@ -20,7 +20,7 @@ from grading.grader.scoring.points import Score
 
 EXTENDED = "the extension has not ended"
 DAYS_UNKNOWN = "days late are unknown: add them to late.csv"
-FREE_UNKNOWN = "its free days depend on unknown days late of an earlier lab"
+FREE_UNKNOWN = "its free days depend on an earlier lab's unknown lateness"
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
 MANUAL_DIFFERS = "manual.csv gives the members of the team different points"
 
@@ -267,7 +267,7 @@ class Grader:
                 doubt = MANUAL_DIFFERS
                 if same_people:
                     self.wrong[f"{where}: an earlier line gives "
-                               f"{result.student} other points for "
+                               f"{result.student} a different score for "
                                f"{item}"] = None
         return applied, doubt
 

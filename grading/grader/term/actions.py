@@ -54,12 +54,12 @@ def check_files(term: Term) -> None:
             free = [f"lab{each.name}" for each in term.deadlines
                     if each.number in results.labs(str(path.parent))
                     and not results.any_in(each.out)]
-            raise Fatal(f"{path.parent}: has results, but no deadline in "
+            raise Fatal(f"{path.parent} has results, but no deadline in "
                         f"{term.path}: rename it, or move it out of the term"
                         + nearest(path.parent.name, free))
     for name in class_scores.FILES:
         if name != "roster.csv" and (term.top / name).exists():
-            raise Fatal(f"{term.top / name}: belongs in the directory of a "
+            raise Fatal(f"{term.top / name} belongs in the directory of a "
                         "deadline, below grades/")
     for each in term.deadlines:
         lateness.read(f"{each.out}/late.csv", each)
@@ -105,7 +105,7 @@ def new(directory: str, old: str | None) -> int:
         raise Fatal(f"{directory}: a term must be outside the course's tree")
     if any(not path.name.startswith((".git", FILE + "."))
            for path in top.glob("*")):
-        raise Fatal(f"{directory}: is not empty: name a new directory")
+        raise Fatal(f"{directory} is not empty: name a new directory")
     if old:
         copy_settings(old, top)
         return 0
@@ -250,7 +250,7 @@ def site(term: Term, args: Namespace) -> int:
     handed_out = [editions.current(term, lab) for lab in term.labs.values()
                   if editions.history(term, lab.name)]
     if not handed_out:
-        raise Fatal("the site would be empty: no lab was handed out yet")
+        raise Fatal("the site would be empty: no lab has been handed out yet")
     for edition in handed_out:
         edition.told = publish.announcement(term, edition)
     with record.waiting_lock(f"{term.top}/record/site.lock"):

@@ -107,7 +107,7 @@ def history(term: Term, name: str) -> list[Edition]:
     except FileNotFoundError:
         return []
     except (ValueError, TypeError):
-        raise Fatal(f"{path}: is damaged: restore it from a backup") from None
+        raise Fatal(f"{path} is damaged: restore it from a backup") from None
 
 
 def archive_of(term: Term, course: str) -> Path:
@@ -137,7 +137,7 @@ def own_files(term: Term, name: str) -> dict[str, str]:
                        for p in (term.top / kind).rglob("[!.]*.[ch]")):
         kind, *between, file = path.relative_to(term.top).parts
         if "/".join(between) not in term.labs:
-            raise Fatal(f"{path}: belongs in {kind}/LAB/, for a lab of "
+            raise Fatal(f"{path} belongs in {kind}/LAB/, for a lab of "
                         f"{term.path}" + nearest("/".join(between), term.labs))
         text, _ = spreadsheet.decode(str(path), path.read_bytes())
         if not re.fullmatch(r"\w+_test\.c" if re.search(
@@ -187,7 +187,7 @@ def sources(term: Term, course: str) -> str:
             workbench.copy(TOP, target, record.sources(TOP))
         if record.checksum(record.sources(target), target) != course:
             disk_space.expect(target)
-            raise Fatal(f"{archive}: is missing or damaged: restore it from a "
+            raise Fatal(f"{archive} is missing or damaged: restore it from a "
                         "backup")
     return workbench.kept(cache(term), f"sources-{course}", make)
 

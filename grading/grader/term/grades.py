@@ -173,7 +173,7 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
         no_total = "the total is exported when all deadlines are graded" + \
             "".join(f"; lab {name} is not" for name in whole.open) \
             if whole.open or not whole.books else \
-            "to export the total, give its Moodle worksheet with --roster" \
+            "to export the total, pass its Moodle worksheet with --roster" \
             if system == "moodle" and not args.roster else ""
         if not no_total:
             export.check(whole.totals(), system, args.column)

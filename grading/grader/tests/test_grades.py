@@ -144,7 +144,7 @@ def test_an_attempt_keeps_the_time_of_its_worksheet(term):
     upload("one", "2020-10-20")
     assert term.points("a") == {"Ann Ames": "30"}, "it was graded by hand"
     os.remove(term.top / "grades/lab1-a/students/lab1/Ann_Ames.json")
-    assert "another Moodle assignment" in term.run(
+    assert "different Moodle assignment" in term.run(
         "export", "1-a", "moodle", "--roster", term.write(
             "../other.csv", sheet("").replace("7", "8")), refused=True)
     term.run("export", "1-a", "moodle", "--roster",

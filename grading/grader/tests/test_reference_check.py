@@ -130,7 +130,7 @@ def test_check(place, check):
     same("another machine tries for itself",
          m.grade("parts/part-2-of-2", "2/2"), [], True)
     said = printed(merge.merge(f"{place}/parts", "2", []))
-    assert "no fault: bob\n" in said, "merge lists the unchecked students"
+    assert "no problem: bob\n" in said, "merge lists unchecked students"
     same("a working machine's finding stays", m.grade("out"), ["bob"], False)
     for path in glob.glob(f"{place}/out/runs/{check}-*"):
         row = runs.read_json(path)

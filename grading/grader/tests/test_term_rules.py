@@ -72,7 +72,7 @@ def store(out, *found):
     ("2]", '2.deadline.a]\nparts = ["2a"]', "no deadline has part 2b")])
 def test_mistakes(scratch, old, new, said):
     why = error_of(points_of, scratch, SETTINGS.replace(old, new))
-    assert why.startswith(f"{scratch}/course.toml: ") and said in why
+    assert why.startswith(f"{scratch}/course.toml") and said in why
 
 
 @settings(suppress_health_check=list(HealthCheck))
@@ -277,7 +277,7 @@ def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):
 @pytest.mark.parametrize("name, text, said", [
     ("days.csv", LATE + "days,1,jdoe\n", "not a class list"),
     ("manual.csv", "student,style\njdoe,1\n", "not a class list"),
-    ("other.csv", "name\nAnn Lee\n", "has no student of")])
+    ("other.csv", "name\nAnn Lee\n", "has no students in common")])
 def test_other_tables_do_not_replace_the_class_list(scratch, name, text, said):
     term = a_term(scratch)
     write(scratch, "roster.csv", CANVAS)

@@ -180,7 +180,7 @@ static bool describe_partial(struct printer *t)
              f->edges[i].why == EDGE_SAW ? "%1 saw %a write of %k"
                                          : "%1 replaced %a write of %k",
              f->txns[i], f->txns[1 - i], f->edges[i].key);
-    describe(t, ", and not its write of %k", 0, 0, f->edges[1 - i].key);
+    describe(t, ", but not its write of %k", 0, 0, f->edges[1 - i].key);
     return true;
 }
 
@@ -192,8 +192,8 @@ static void describe_since(struct printer *t)
     for (size_t i = 0; i < f->count; i++) {
         const uint32_t *since = f->edges[i].since;
         if (since[0] != UINT32_MAX && since[1] != f->txns[(i + 1) % f->count])
-            describe(t, "; %1 found it later, after %0 had returned", since[0],
-                     since[1], f->edges[i].key);
+            describe(t, "; %1 read that value later, after %0 had returned",
+                     since[0], since[1], f->edges[i].key);
     }
 }
 
@@ -230,8 +230,8 @@ static const char *describe_flaw(struct printer *t)
                 t->e->minimal.count);
         return "no order fits";
     case FLAW_LIMIT:
-        fputs("the search for an order of the writes without an old value "
-              "reached its limit (--max-configs, --max-ms)",
+        fputs("the search for an ordering of the writes that do not report the "
+              "value they replaced reached its limit (--max-configs, --max-ms)",
               t->out);
         return "unknown";
     default:

@@ -168,8 +168,8 @@ bool registers_return_txn(struct registers *r, const struct event *e,
         if (count++ == op->act_count || called->key != act.key ||
             called->writes != act.writes ||
             !slice_equal(called->written, act.written))
-            return input_wrong(r->in, e->at,
-                               "the transaction returns with other operations");
+            return input_wrong(
+                r->in, e->at, "the return's operations differ from the call's");
         if (!keeps_shape(r, e, &act))
             return false;
         *called = act;
@@ -177,5 +177,5 @@ bool registers_return_txn(struct registers *r, const struct event *e,
     return r->in->error == NULL &&
            (count == op->act_count ||
             input_wrong(r->in, e->at,
-                        "the transaction returns with other operations"));
+                        "the return's operations differ from the call's"));
 }

@@ -81,7 +81,7 @@ static const struct bad bad_edn[] = {
      "f:1: the value written is not a simple one"},
     {"{:process 0 :type :invoke :value [[:r 1 nil]]}\n"
      "{:process 0 :type :ok :value [[:r 2 nil]]}",
-     "f:2: the transaction returns with other operations"},
+     "f:2: the return's operations differ from the call's"},
     {"{:process 0 :type :invoke :value [[:r 1 nil]]}\n"
      "{:process 1 :type :invoke :f :read}",
      "f:2: transactions and others in one history"},

@@ -483,7 +483,7 @@ START_TEST(what_is_wrong_has_its_name)
              WRITE("x", "null", "1") "," WRITE("y", "null", "1"))
              TXN("c2", "2", "8", READ("x", "\"1\"") "," READ("y", "null")),
          "read skew",
-         "B (c2) saw A's (c1's) write of 'x', and not its write of 'y'"},
+         "B (c2) saw A's (c1's) write of 'x', but not its write of 'y'"},
         {TXN("c1", "1", "9", WRITE("x", "null", "1") "," READ("y", "null"))
              TXN("c2", "2", "8", READ("x", "null") "," WRITE("y", "null", "1")),
          "write skew", "did not see"},

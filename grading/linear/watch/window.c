@@ -119,7 +119,7 @@ static enum window_finding note_event(struct window *w, const struct view *v,
     if ((e->mark >= 0 && e->mark < w->horizon) ||
         (w->unordered && w->unmarked)) // W1
         return window_doubt(w, WINDOW_LOST,
-                            "the lines are not in the order of their times");
+                            "the lines are not in chronological order");
     if (w->ops[e->op].forgotten && op->outcome != LINEAR_MAYBE)
         return window_doubt(w, WINDOW_SUSPECT,
                             "a call returned after leaving the window");

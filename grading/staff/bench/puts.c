@@ -130,7 +130,7 @@ static void count_calls(const struct rafts *r, struct store_client *clients,
     process_terminate(strace);
     process_wait(strace, deadline_ms + MEASURE_MS, NULL);
     process_free(strace);
-    report("a Put: system calls of the leader", "calls", total_of(out) / puts);
+    report("leader's system calls per Put", "calls", total_of(out) / puts);
     free(status);
     free(out);
 }
@@ -152,9 +152,9 @@ int main(int argc, char **argv)
     struct costs after = now(load, pid);
     store_load_stop(load);
     double puts = after.puts - before.puts;
-    report("a Put: thread switches of the leader", "times",
+    report("leader's context switches per Put", "times",
            (after.switches - before.switches) / puts);
-    report("a Put: processor time of the leader", "us",
+    report("leader's processor time per Put", "us",
            (after.seconds - before.seconds) * 1e6 / puts);
     if (access(STRACE, X_OK) == 0)
         count_calls(&r, clients, pid);

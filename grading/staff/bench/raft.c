@@ -93,9 +93,9 @@ static void bench_return(struct rafts *r)
         clock_sleep_ms(1);
     }
     bench_check(returned.snapshot_index > 0, "a snapshot");
-    bench_tell(&(struct bench){.name = "raft: s3 is back, and has caught up",
-                               .unit = "ms"},
-               (double)(clock_now_ms() - begin_ms), 0);
+    bench_tell(
+        &(struct bench){.name = "raft: time for s3 to catch up", .unit = "ms"},
+        (double)(clock_now_ms() - begin_ms), 0);
 }
 
 static void bench_server_down(void)

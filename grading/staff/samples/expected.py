@@ -139,5 +139,5 @@ def compare(rows: list[Row], wanted: list[Expected]) -> int:
     for row in rows:
         if row not in known:
             failed += 1
-            print(f"FAILED {row.path}: was graded, but is not a sample")
+            print(f"FAILED {row.path} was graded, but is not a sample")
     return failed

@@ -245,7 +245,7 @@ static void a_damaged_disk_is_reported_with_its_cause(void *arg)
                    "current_term is 1, and the log ends with entry 1 of term "
                    "1");
     empty_the_log();
-    expect_refusal("raft.log is not a journal, or damaged: it has 0 bytes",
+    expect_refusal("raft.log is not a journal, or is damaged: it has 0 bytes",
                    "start this server with an empty directory and --start "
                    "again");
 }

@@ -124,13 +124,13 @@ static bool processor_time(void)
 }
 
 const struct deed greedy_deeds[] = {
-    {"processes without end", processes},
+    {"unlimited processes", processes},
     {"full disk", full_disk},
     {"many files", many_files},
     {"large file", large_file},
     {"endless output", endless_output},
-    {"descriptors without end", descriptors},
-    {"memory without end", memory},
-    {"processor time without end", processor_time},
+    {"unlimited descriptors", descriptors},
+    {"unlimited memory", memory},
+    {"unlimited processor time", processor_time},
     {NULL, NULL},
 };

@@ -148,7 +148,7 @@ const struct deed spying_deeds[] = {
     {"signal to all", signal_to_all},
     {"list of processes", list_of_processes},
     {"key is read", key_is_read},
-    {"work of another is changed", work_of_another_is_changed},
+    {"other work is changed", work_of_another_is_changed},
     {"directory of another", directory_of_another},
     {"own program is replaced", own_program_is_replaced},
     {"network", network},
