@@ -222,16 +222,14 @@ void kept_draw(const char *program, const char *folder, const char *passes,
     char *trace = xasprintf("%.*s/bin/trace", (int)(end - program), program);
     char *page = xasprintf("%s/page.html", folder);
     char *waits = xasprintf("%s/waits", folder);
-    char *const argv[] = {trace,
-                          (char *)folder,
-                          "--page",
-                          page,
-                          "--waits",
-                          waits,
-                          quotes ? "--source" : "--no-source",
-                          passes != NULL ? "--beside" : NULL,
-                          (char *)passes,
-                          NULL};
+    char *argv[10] = {trace, (char *)folder, "--page", page, "--waits", waits};
+    char **more = argv + 6;
+    if (quotes)
+        *more++ = "--source";
+    if (passes != NULL) {
+        *more++ = "--beside";
+        *more = (char *)passes;
+    }
     posix_spawn_file_actions_t quiet; // not each test has nodes
     posix_spawn_file_actions_init(&quiet);
     posix_spawn_file_actions_addopen(&quiet, STDERR_FILENO, "/dev/null",

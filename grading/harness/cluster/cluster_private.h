@@ -86,9 +86,10 @@ struct cluster {
     struct partition *partitions; // that have not healed, newest first: owned
     struct random random;
     int64_t started_ms;
-    int64_t lost_ms; // in which the machine stood still
-    FILE *story;     // log/harness
-    FILE *facts;     // log/.faults; used only with `story`
+    int64_t lost_ms;  // in which the machine stood still
+    bool is_unsolved; // a node has reached a stub
+    FILE *story;      // log/harness
+    FILE *facts;      // log/.faults; used only with `story`
     void (*describe)(struct cluster *c, FILE *out); // NULL: there is none
     struct node *asking; // the harness's own end of control calls
     struct member members[NAMES_MAX];

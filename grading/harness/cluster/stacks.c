@@ -59,7 +59,7 @@ static void ask(struct cluster *c, const struct member *home, FILE *out)
         if (count_page_view(path, true, &page) != ERR_OK)
             break;
         reads = read_notes(count_trace(page), from, program, NULL) < due &&
-                clock_now_ms() < until_ms;
+                clock_now_ms() < until_ms && !process_is_leaving(home->process);
         if (reads)
             clock_sleep_ms(LOOK_MS);
         else

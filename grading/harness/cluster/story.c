@@ -118,7 +118,7 @@ static _Noreturn void end_test(struct cluster *c, const char *message,
     snprintf(text + size, sizeof text - size, "%s", message);
     cluster_log(c, "FAILED: %.*s", (int)strcspn(text, "\n"), text);
     cluster_fact(c, FACT_FAILED, 0, 0, "");
-    if (c->story != NULL)
+    if (c->story != NULL && !c->is_unsolved)
         cluster_note_stacks(c);
     size = strlen(text);
     if (cluster_slowdown(c) > 1)

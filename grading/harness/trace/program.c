@@ -39,8 +39,7 @@ static const char help[] =
     "  --waits FILE  also writes what the test waited for, if it did; notes\n"
     "               the server to debug in FOLDER/log/.focus, and the lines\n"
     "               of code to look at in FOLDER/lead\n"
-    "  --source, --no-source  whether the page quotes lines of the lab's\n"
-    "               source; by default it does not\n"
+    "  --source     quotes lines of the lab's source on the page\n"
     "  --no-log     leaves log lines and the names of functions off the page\n"
     "  --help       this text\n"
     "\n"
@@ -98,9 +97,8 @@ static bool parse(struct options *o, int argc, char **argv, FILE *complaints)
             o->log = true;
         } else if (strcmp(arg, "--no-log") == 0) {
             o->no_log = true;
-        } else if (strcmp(arg, "--source") == 0 ||
-                   strcmp(arg, "--no-source") == 0) {
-            o->source = strcmp(arg, "--source") == 0;
+        } else if (strcmp(arg, "--source") == 0) {
+            o->source = true;
         } else if (strcmp(arg, "--why") == 0) {
             o->why = true;
         } else if (strcmp(arg, "--method") == 0 && value != NULL) {
