@@ -60,7 +60,7 @@ void postmortem_note(const char *cause)
 
 void postmortem_note_stack(int signal)
 {
-    stack_note_crash(signal, last_cause);
+    stack_note_own(signal, last_cause);
 }
 
 void postmortem_explain(const char *cause)

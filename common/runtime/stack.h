@@ -44,9 +44,9 @@ uint32_t stack_place(const void *address);
 // The file that offsets refer to in a node that runs `program`; owned.
 char *stack_file(const char *program);
 
-// Passes a note of the calling thread, which has crashed, to its node's
-// on_stack (self.h). For signal handlers.
-void stack_note_crash(int signal, const char *cause);
+// Passes a note of the calling thread to its node's on_stack (self.h). For
+// signal handlers. `signal` is 0 unless the thread has crashed.
+void stack_note_own(int signal, const char *cause);
 
 // From now on this node answers stack_ask.
 void stack_listen(void);

@@ -35,7 +35,7 @@ char *stack_file(const char *program)
     return xstrdup(program);
 }
 
-void stack_note_crash(int signal, const char *cause)
+void stack_note_own(int signal, const char *cause)
 {
     const struct self *self = self_get();
     if (self->on_stack == NULL)
@@ -58,7 +58,7 @@ static void answer(int number)
 {
     (void)number;
     int saved = errno;
-    stack_note_crash(0, "");
+    stack_note_own(0, "");
     errno = saved;
 }
 

@@ -72,7 +72,7 @@ static struct stack_note note_of(const struct thread *t)
     return note;
 }
 
-void stack_note_crash(int signal, const char *cause)
+void stack_note_own(int signal, const char *cause)
 {
     const struct self *self = self_get();
     if (self->on_stack == NULL)

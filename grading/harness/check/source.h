@@ -4,7 +4,7 @@
 //          87      struct lock *l = find(s, name);
 //       >  88      l->owner = client;
 //          89  }
-//     from lab6-locks/server.c:120 (serve_client)
+//     from lab6-locks/server.c:120 (acquire_lease)
 //       > 120      grant(s, name, client);
 #ifndef GRADING_CHECK_SOURCE_H
 #define GRADING_CHECK_SOURCE_H
