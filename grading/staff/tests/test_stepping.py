@@ -93,8 +93,10 @@ def edited(path, pattern, replacement):
     new, count = re.subn(pattern, replacement, text, count=1, flags=re.S)
     assert count == 1
     path.write_text(new)
-    yield
-    path.write_text(text)
+    try:
+        yield
+    finally:
+        path.write_text(text)
 
 
 @pytest.fixture(scope="module")
@@ -129,7 +131,8 @@ def test_the_first_view_shows_a_lost_put(broken):
     assert ["s2", "ServerInspect", "state", "PRIMARY"] in [
         [*change[1:4], change[4][0]["text"]] for change in changes_of(page)
         if change[4]]
-    assert re.search(r'"places":.*forward.c:\d+ \(handle_forward\)', first)
+    assert re.search(r'"places":.*forward.c:\d+ \(handle_forward\)',
+                     page.read_text())
 
 
 def test_history_and_diagram_use_the_same_clock(broken):
@@ -161,7 +164,8 @@ def lead_of(tree, test, *more):
      "old->base.descriptor; old = request", "after it had been released")])
 def test_a_failure_leads_to_the_line(broken, suite, code, words):
     path = broken / "lab2-pbservice/viewd.c"
-    with edited(path, r"(void view_ping.*?mutex_lock\S*)", rf"\1\n{code};"):
+    with edited(path, r"(#include .common.*?void view_ping.*?mutex_lock\S*)",
+                rf'#include "common/runtime/clock.h"\n\1\n{code};'):
         line = path.read_text().splitlines().index(f"{code};") + 1
         said, top, page = lead_of(broken, f"{suite}: the backup takes over")
     for text in said, top:

@@ -67,7 +67,8 @@ static void is_heavy(struct cluster *c)
 static int clusters_main(int argc, char **argv)
 {
     static const struct cluster_role roles[] = {
-        {"server", ALLOW_KILL | ALLOW_SOCKET, .serves = true}, {NULL}};
+        {.name = "server", .allows = ALLOW_KILL | ALLOW_SOCKET, .serves = true},
+        {.name = NULL}};
     static const struct cluster_lab lab = {"lab0", "lab0", roles, ""};
     static const struct cluster_test clusters[] = {
         VICTIM("fails", fails),
