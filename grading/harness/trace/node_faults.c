@@ -74,9 +74,11 @@ void fates_find(struct scene *s)
 
 size_t fate_at_end(const struct scene *s, enum band_kind kind, int node)
 {
-    for (const struct fate *f = s->fates; f < s->fates + s->fate_count; f++)
+    for (size_t i = 0; i < s->fate_count; i++) {
+        const struct fate *f = &s->fates[i];
         if (f->kind == kind && f->node == node && f->behind == s->count)
             return f->first;
+    }
     return SCENE_NONE;
 }
 

@@ -179,8 +179,10 @@ void view_init(struct view *v, const struct scene *s, enum view_kind kind,
     *v = (struct view){.scene = s};
     choose_rows(v, kind, max);
     choose_lanes(v);
-    for (const struct fate *f = s->fates; f < s->fates + s->fate_count; f++)
+    for (size_t i = 0; i < s->fate_count; i++) {
+        const struct fate *f = &s->fates[i];
         add_band(v, f->kind, f->node, f->first, f->behind);
+    }
     for (int i = 0; i < FAULT_NODES_MAX; i++)
         if (v->lanes[i] >= 0 && s->is_client[i])
             find_operations(v, i);
