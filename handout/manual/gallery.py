@@ -56,8 +56,13 @@ def open_at(page: str, moment: str) -> str:
     """The page with this event selected."""
     first, more = (json.loads(re.findall(DATA % name, page)[0])
                    for name in ("data", "more"))
-    found = [event["i"] for event in first["events"] + more
-             if re.search(moment, f"{event['title']} {event['text']}")]
+    events = {event["i"]: event for event in first["events"] + more}
+    found = []
+    for i, event in events.items():
+        # A received message has its text at the sender's event.
+        text = (event if "text" in event else events[event["from"]])["text"]
+        if re.search(moment, f"{event['title']} {text}"):
+            found.append(i)
     if not found:
         raise tree.Unusable(f"gallery: the run has no event like '{moment}'")
     return page.replace('"failure":0', f'"failure":{min(found)}', 1)
