@@ -69,6 +69,7 @@ enum {
     CHUNK = 1 << 20,       // by which a heap grows,
     LARGE = 4 << 20,       // and by which a large one does
     GIVEN_BACK = 32 << 20, // so large a block goes to the system at once
+    REUSED = 32 << 20,     // of each heap, by the next run from a snapshot
 };
 
 // A heap's addresses: room enough that it never meets the next.
@@ -112,6 +113,9 @@ static struct extent extents[EXTENTS_MAX];
 static size_t extent_count;
 static size_t extents_kept; // by sim_heap_shrink
 static int current;
+// For each heap, the bytes from its first address on that earlier runs have
+// left mapped and zeroed. In shared memory, which snapshots do not restore.
+static size_t *left_mapped;
 
 static size_t page_size(void)
 {
@@ -142,6 +146,25 @@ static size_t size_of(uint32_t class)
     return (size_t)SMALL << (class - SMALL / GRAIN);
 }
 
+static char *address_in(int heap, size_t offset)
+{
+    return (char *)(FIRST + (uintptr_t)heap * APART + offset);
+}
+
+// Maps the heap's next `more` bytes, unless an earlier run has.
+static char *map_extent(const struct heap *h, int heap, size_t more)
+{
+    char *hint = address_in(heap, h->mapped);
+    if (left_mapped != NULL && left_mapped[heap] > h->mapped) {
+        if (left_mapped[heap] >= h->mapped + more)
+            return hint;
+        munmap(hint, left_mapped[heap] - h->mapped);
+        left_mapped[heap] = h->mapped;
+    }
+    return mmap(hint, more, PROT_READ | PROT_WRITE,
+                MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+}
+
 static bool grow(struct heap *h, int heap, size_t size)
 {
     if (size <= (size_t)(h->end - h->top))
@@ -150,9 +173,7 @@ static bool grow(struct heap *h, int heap, size_t size)
     size_t more = round_up(size, large ? LARGE : CHUNK);
     if (h->mapped + more > APART || extent_count == EXTENTS_MAX)
         return false;
-    uintptr_t hint = FIRST + (uintptr_t)heap * APART + h->mapped;
-    char *at = mmap((void *)hint, more, PROT_READ | PROT_WRITE,
-                    MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    char *at = map_extent(h, heap, more);
     if (at == MAP_FAILED) {
         ran_out = true;
         return false;
@@ -240,12 +261,34 @@ void sim_heap_reuse(int nodes)
     prepare(nodes);
     reuses = true;
     extents_kept = extent_count;
+    if (left_mapped == NULL)
+        left_mapped =
+            mmap(NULL, HEAPS_MAX * sizeof *left_mapped, PROT_READ | PROT_WRITE,
+                 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (left_mapped == MAP_FAILED)
+        abort();
+    for (int i = 0; i < HEAPS_MAX; i++)
+        left_mapped[i] = heaps[i].mapped;
 }
 
+// Zeroing an extent is faster than the page faults of a new one, but only the
+// first REUSED bytes of a heap are likely to be needed again.
 void sim_heap_shrink(void)
 {
-    for (size_t i = extents_kept; i < extent_count; i++)
-        munmap(extents[i].from, extents[i].size);
+    for (size_t i = extents_kept; i < extent_count; i++) {
+        const struct extent *e = &extents[i];
+        const struct heap *h = &heaps[e->heap];
+        size_t *left = &left_mapped[e->heap];
+        uintptr_t offset = (uintptr_t)e->from - FIRST - APART * (size_t)e->heap;
+        if (offset > *left || (offset == *left && offset + e->size > REUSED)) {
+            munmap(e->from, e->size);
+            continue;
+        }
+        bool is_last = h->end == e->from + e->size;
+        memset(e->from, 0, is_last ? (size_t)(h->top - e->from) : e->size);
+        if (offset == *left)
+            *left += e->size;
+    }
 }
 
 int64_t sim_heap_used(int heap)

@@ -31,7 +31,7 @@ void sim_heap_drop(int heap);
 void sim_heap_reuse(int nodes);
 bool sim_heap_is_reused(void);
 
-// Before it goes back: unmaps what heaps have grown by since sim_heap_reuse.
+// Before it goes back: zeroes or unmaps what heaps have grown by since then.
 void sim_heap_shrink(void);
 
 // Has the system refused memory to a heap?

@@ -38,6 +38,7 @@ struct member {
     char name[NODE_NAME_MAX + 1];
     int number; // in fault pages
     struct fault_page *faults;
+    struct count_page *counts;                // read it through member_counts
     const char *methods[METHODS_CHECKED_MAX]; // that faults name: owned
     size_t method_count;
     unsigned wanted; // ALLOW_...: faults that it had before it had a role
@@ -138,6 +139,11 @@ struct member *cluster_member(struct cluster *c, const char *name);
 struct member *home_of(struct cluster *c, const struct member *m);
 bool member_runs(struct cluster *c, const struct member *m);
 struct count_life member_life(struct cluster *c, const struct member *m);
+// The counters for peers numbered below `peers`. They are valid until the
+// caller waits, or passes them to member_counts_close (NULL is fine).
+struct count_page *member_counts(struct cluster *c, const struct member *m,
+                                 int peers);
+void member_counts_close(struct count_page *page);
 // Calls each(c, m, arg) for each name in a list between blanks, NULL for all.
 void cluster_each(struct cluster *c, const char *names,
                   void (*each)(struct cluster *c, struct member *m, void *arg),

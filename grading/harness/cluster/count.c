@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/runtime/err.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/cluster/cluster_private.h"
 
@@ -29,18 +28,13 @@ static void view(struct cluster *c, struct member *m, void *arg)
     struct pages *p = arg;
     if (m->role == NULL)
         return; // it was never started: all is 0
-    char *path = cluster_path(c, "cnt/%s", m->name);
-    int err = count_peers_view(path, c->count, &p->pages[m->number]);
-    free(path);
-    if (err != ERR_OK)
-        cluster_fail(c, "the counters of %s are spoiled: %s", m->name,
-                     err_text(err));
+    p->pages[m->number] = member_counts(c, m, c->count);
 }
 
 static void pages_release(struct pages *p)
 {
     for (int i = 0; i < NAMES_MAX; i++)
-        count_page_close(p->pages[i]);
+        member_counts_close(p->pages[i]);
 }
 
 // Adds up what a page has counted with one peer.

@@ -4,6 +4,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
+#include "common/runtime/world.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 struct member *cluster_member(struct cluster *c, const char *name)
@@ -27,8 +28,33 @@ bool member_runs(struct cluster *c, const struct member *m)
     return m->role != NULL && home_of(c, m)->state == MEMBER_RUNS;
 }
 
+// A node may truncate its file, so the harness reads a copy. Runs from a
+// snapshot skip that for speed: if one crashes, it is repeated without it.
+struct count_page *member_counts(struct cluster *c, const struct member *m,
+                                 int peers)
+{
+    if (world_repeats())
+        return m->counts;
+    char *path = cluster_path(c, "cnt/%s", m->name);
+    struct count_page *page = NULL;
+    int err = count_peers_view(path, peers, &page);
+    free(path);
+    if (err != ERR_OK)
+        cluster_fail(c, "the counters of %s are spoiled: %s", m->name,
+                     err_text(err));
+    return page;
+}
+
+void member_counts_close(struct count_page *page)
+{
+    if (!world_repeats())
+        count_page_close(page);
+}
+
 struct count_life member_life(struct cluster *c, const struct member *m)
 {
+    if (world_repeats())
+        return *count_life(m->counts);
     char *path = cluster_path(c, "cnt/%s", m->name);
     struct count_life life = {0};
     int err = count_life_view(path, &life);
@@ -196,20 +222,14 @@ void member_check_methods(struct cluster *c, struct member *m)
 {
     if (m->method_count == 0 || !m->ready)
         return;
-    char *path = cluster_path(c, "cnt/%s", m->name);
-    struct count_page *page = NULL;
-    int err = count_peers_view(path, 0, &page);
-    free(path);
-    if (err != ERR_OK)
-        cluster_fail(c, "the counters of %s are spoiled: %s", m->name,
-                     err_text(err));
+    struct count_page *page = member_counts(c, m, 0);
     for (size_t i = 0; i < m->method_count; i++)
         if (!has_method(page, m->methods[i]))
             cluster_fail(c,
                          "a fault of %s cannot be applied: %s serves no such "
                          "method",
                          m->methods[i], m->name);
-    count_page_close(page);
+    member_counts_close(page);
 }
 
 void member_needs_method(struct cluster *c, struct member *m,

@@ -80,15 +80,13 @@ static void make_pages(struct cluster *c)
     for (int i = 0; i < c->count; i++) {
         char *ctl = cluster_path(c, "ctl/%s", names[i]);
         char *cnt = cluster_path(c, "cnt/%s", names[i]);
-        struct count_page *counts = NULL;
         int err = fault_page_create(ctl, c->seed, names, c->count, i,
                                     &c->members[i].faults);
         if (err == ERR_OK)
-            err = count_page_create(cnt, &counts);
+            err = count_page_create(cnt, &c->members[i].counts);
         if (err != ERR_OK)
             cluster_fail(c, "cannot make the pages of %s: %s", names[i],
                          err_text(err));
-        count_page_close(counts);
         free(ctl);
         free(cnt);
     }

@@ -16,7 +16,7 @@
 #include "grading/harness/seeds/tests/tools.h"
 
 enum { BAD_SEED = 4, HEAVY_YIELDS = 20000 };
-enum { FAILS, STUB, SOCKET, MARKED }; // positions in `clusters`
+enum { FAILS, STUB, SOCKET, MARKED, GROWS }; // positions in `clusters`
 
 // --- Victims ----------------------------------------------------------------
 
@@ -54,6 +54,25 @@ static void marks_snapshots(struct cluster *c)
     cluster_mark(c, world_repeats() ? "from a snapshot" : "alone");
 }
 
+// Each seed's heap grows differently. The result is a mark, since a seed that
+// failed would run again alone.
+static void grows(struct cluster *c)
+{
+    enum { BLOCKS = 12 };
+    char *blocks[BLOCKS];
+    bool zero = true;
+    passes(c);
+    for (size_t i = 0; i < BLOCKS; i++) {
+        size_t size = (size_t)100000 << (cluster_seed(c) * (i + 1) % 7);
+        blocks[i] = xcalloc(1, size);
+        zero = zero && memchr(blocks[i], 1, size) == NULL;
+        memset(blocks[i], 1, size);
+    }
+    for (size_t i = 0; i < BLOCKS; i++)
+        free(blocks[i]);
+    cluster_mark(c, zero ? "zeroed" : "dirty");
+}
+
 static void is_heavy(struct cluster *c)
 {
     passes(c);
@@ -75,6 +94,7 @@ static int clusters_main(int argc, char **argv)
         VICTIM("stub", reaches_a_stub),
         VICTIM("socket", leaves_a_socket),
         VICTIM("marked", marks_snapshots),
+        VICTIM("grows", grows),
         VICTIM("weight 1", passes),
         VICTIM("weight 2", passes),
         VICTIM("weight 3", passes),
@@ -139,6 +159,12 @@ START_TEST(a_bad_seed_ends_as_it_does_alone)
 }
 END_TEST
 
+START_TEST(no_seed_sees_an_earlier_heap)
+{
+    expect_rows(GROWS, "zeroed", 6);
+}
+END_TEST
+
 START_TEST(each_lab_has_the_same_hashes)
 {
     static const char *const programs[] = {
@@ -184,6 +210,8 @@ int main(int argc, char **argv)
          30},
         {"seeds", "a seed fails the same way in a batch and alone",
          a_bad_seed_ends_as_it_does_alone, 60},
+        {"seeds", "a seed does not see the memory of an earlier one",
+         no_seed_sees_an_earlier_heap, 30},
         {"seeds", "each lab has the same hashes with and without snapshots",
          each_lab_has_the_same_hashes, 120},
         {"sim", "a hunt gives a heavy test fewer seeds",
