@@ -73,8 +73,9 @@ static double median(double *values, int count)
     return values[count / 2];
 }
 
-static void report(const struct bench *b, enum bench_mode mode, bool judged,
-                   double value, double baseline, double ratio)
+// `quartiles`: the lower and the upper one of the rounds' ratios.
+static void report(const struct bench *b, enum bench_mode mode, double value,
+                   double baseline, double ratio, const double quartiles[2])
 {
     const char *path = getenv("BENCH_OUT");
     FILE *out = path == NULL ? stdout : fopen(path, "a");
@@ -84,9 +85,11 @@ static void report(const struct bench *b, enum bench_mode mode, bool judged,
     }
     fprintf(out,
             "{\"name\": \"%s\", \"mode\": \"%s\", \"value\": %.3f, "
-            "\"unit\": \"%s\", \"baseline\": %.3f, \"ratio\": %.3f, ",
-            b->name, bench_mode_text(mode), value, b->unit, baseline, ratio);
-    if (b->goal > 0 && judged) {
+            "\"unit\": \"%s\", \"baseline\": %.3f, \"ratio\": %.3f, "
+            "\"quartiles\": [%.3f, %.3f], \"at_least\": %s, ",
+            b->name, bench_mode_text(mode), value, b->unit, baseline, ratio,
+            quartiles[0], quartiles[1], b->at_least ? "true" : "false");
+    if (b->goal > 0) {
         bool met = b->at_least ? ratio >= b->goal : ratio <= b->goal;
         fprintf(out, "\"goal\": \"%s %.2f\", \"met\": %s}\n",
                 b->at_least ? ">=" : "<=", b->goal, met ? "true" : "false");
@@ -97,7 +100,7 @@ static void report(const struct bench *b, enum bench_mode mode, bool judged,
         fclose(out);
 }
 
-static void run(const struct bench *b, enum bench_mode mode, bool judged)
+void bench_run(const struct bench *b, enum bench_mode mode)
 {
     double subject[ROUNDS];
     double baseline[ROUNDS];
@@ -116,23 +119,13 @@ static void run(const struct bench *b, enum bench_mode mode, bool judged)
         baseline[i] = (second + third) / 2;
         ratio[i] = baseline[i] > 0 ? subject[i] / baseline[i] : 0;
     }
-    double middle = median(ratio, rounds);
-    report(b, mode, judged, median(subject, rounds), median(baseline, rounds),
-           middle);
+    double middle = median(ratio, rounds); // sorts them
+    report(b, mode, median(subject, rounds), median(baseline, rounds), middle,
+           (double[]){ratio[rounds / 4], ratio[3 * rounds / 4]});
 }
 
 void bench_tell(const struct bench *b, double value, double baseline)
 {
-    report(b, BENCH_FREE, true, value, baseline,
-           baseline > 0 ? value / baseline : 0);
-}
-
-void bench_run(const struct bench *b, enum bench_mode mode)
-{
-    run(b, mode, mode != BENCH_FREE);
-}
-
-void bench_run_waiting(const struct bench *b)
-{
-    run(b, BENCH_FREE, true);
+    double ratio = baseline > 0 ? value / baseline : 0;
+    report(b, BENCH_FREE, value, baseline, ratio, (double[]){ratio, ratio});
 }

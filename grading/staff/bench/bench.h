@@ -10,7 +10,7 @@
 enum bench_mode {
     BENCH_SAME,  // all on CPU 0: what it costs
     BENCH_CROSS, // callers on CPU 0, servers on CPU 1: how long it takes
-    BENCH_FREE,  // not pinned: measures the scheduler too; no goals but below
+    BENCH_FREE,  // not pinned: for waiting times, and for whole systems
 };
 
 // The mode that argv[1] names ("same", "cross", "free"); else ends with 2.
@@ -33,16 +33,12 @@ struct bench {
     double (*baseline)(void *arg);
     void *arg;
     double goal;   // of the ratio subject / baseline; 0: none
-    bool at_least; // else at most
+    bool at_least; // more is better; else less is
 };
 
 // Runs it for 9 rounds after one that is not counted, and writes one line to
 // the file that BENCH_OUT names (else stdout).
 void bench_run(const struct bench *b, enum bench_mode mode);
-
-// The same in BENCH_FREE, and the goal counts: what it measures waits for time
-// to pass, and not for a CPU.
-void bench_run_waiting(const struct bench *b);
 
 // Writes such a line for figures that were measured otherwise. No baseline: 0.
 void bench_tell(const struct bench *b, double value, double baseline);

@@ -147,8 +147,8 @@ static void compare(struct side *s, const char *store, double trips,
     struct process *echo = rafts_start_echo(&s->cluster);
     char name[64];
     snprintf(name, sizeof name, "%s: Put / round trip of 2 ms", store);
-    bench_run_waiting(
-        &(struct bench){name, "ms", put_ms, echo_ms, s, trips, false});
+    bench_run(&(struct bench){name, "ms", put_ms, echo_ms, s, trips, false},
+              BENCH_FREE);
     snprintf(name, sizeof name, "%s: cut off / connected", store);
     double connected = puts_a_second(s, false);
     bench_tell(

@@ -181,10 +181,12 @@ static void bench_clients(const struct servers *ours,
     struct row row = {.ours = *ours, .etcds = *etcds, .clients = clients};
     char *rate = xasprintf("etcd, %s, clients: %d", what, clients);
     char *latency = xasprintf("etcd, %s, median of %d", what, clients);
-    bench_run_waiting(&(struct bench){rate, "1000/s", our_rate, rate_of_etcd,
-                                      &row, goal, true});
-    bench_run_waiting(&(struct bench){latency, "ms", next_latency, next_latency,
-                                      &row, 0, false});
+    const struct bench all[] = {
+        {rate, "1000/s", our_rate, rate_of_etcd, &row, goal, true},
+        {latency, "ms", next_latency, next_latency, &row, 0, false},
+    };
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        bench_run(&all[i], BENCH_FREE);
     free(rate);
     free(latency);
 }

@@ -19,6 +19,7 @@ enum {
     CLIENTS = 50,
     PUTS = 1000 * 1000, // in each phase
     SAMPLE_MS = 20,
+    OUTAGE_MS = 400, // long enough for several snapshots
 };
 
 // --- Calls that take 2 ms --------------------------------------------------
@@ -44,7 +45,7 @@ static void bench_slow_calls(void)
 
 // --- A server that is down -------------------------------------------------
 
-// The peak usage of the two running servers during one phase, in MB.
+// The peak usage of the two running servers, in MB.
 struct usage {
     double in_memory, on_disk;
 };
@@ -71,17 +72,24 @@ static void sample(const struct rafts *r, struct usage *most)
     most->on_disk = larger(most->on_disk, now.on_disk);
 }
 
-static void report(const char *what, int phase, double value, double first,
-                   double goal)
+static void report(const char *what, double value, double first, double goal)
 {
-    char *name = xasprintf("raft, s3 down: %s, %d M Puts", what, phase);
+    char *name = xasprintf("raft, s3 down: %s, 10 M / 1 M Puts", what);
     bench_tell(&(struct bench){.name = name, .unit = "MB", .goal = goal}, value,
                first);
     free(name);
 }
 
-static void bench_return(struct rafts *r)
+struct outage {
+    struct rafts *rafts;
+    struct store_client *clients;
+};
+
+// Starts s3, waits until it has caught up, and lets it fall behind again.
+static double catch_up_ms(void *outage)
 {
+    const struct outage *o = outage;
+    struct rafts *r = o->rafts;
     Raft__RaftStatusReply leader, returned = {0};
     int64_t begin_ms = clock_now_ms();
     bench_check(rafts_status(r, rafts_leader(r), &leader), "the leader");
@@ -92,17 +100,25 @@ static void bench_return(struct rafts *r)
                     "s3 to catch up");
         clock_sleep_ms(1);
     }
+    double ms = (double)(clock_now_ms() - begin_ms);
     bench_check(returned.snapshot_index > 0, "a snapshot");
-    bench_tell(
-        &(struct bench){.name = "raft: time for s3 to catch up", .unit = "ms"},
-        (double)(clock_now_ms() - begin_ms), 0);
+    process_free(r->servers[DOWN]);
+    r->servers[DOWN] = NULL;
+    store_rate_for(o->clients, CLIENTS, OUTAGE_MS);
+    return ms;
+}
+
+static double tick_ms(void *outage)
+{
+    (void)outage;
+    return RAFTS_TICK_MS;
 }
 
 static void bench_server_down(void)
 {
     struct rafts r;
     struct store_client clients[CLIENTS];
-    struct usage first = {0, 0};
+    struct usage first = {0, 0}, most = {0, 0};
     rafts_start(&r, getenv("TMPDIR"), false);
     process_free(r.servers[DOWN]);
     r.servers[DOWN] = NULL;
@@ -111,18 +127,20 @@ static void bench_server_down(void)
     int puts = bench_size(PHASES) * bench_size(PUTS / PHASES);
     struct store_load *load = store_load_start(clients, CLIENTS);
     for (int phase = 1; phase <= PHASES; phase++) {
-        struct usage most = {0, 0};
         while (store_load_puts(load) < (uint64_t)phase * (uint64_t)puts) {
             sample(&r, &most);
             clock_sleep_ms(SAMPLE_MS);
         }
         if (phase == 1)
             first = most;
-        report("memory", phase, most.in_memory, first.in_memory, 1.05);
-        report("disk", phase, most.on_disk, first.on_disk, 1.25);
     }
+    report("memory", most.in_memory, first.in_memory, 1.05);
+    report("disk", most.on_disk, first.on_disk, 1.25);
     store_load_stop(load);
-    bench_return(&r);
+    bench_run(&(struct bench){"raft: time for s3 to catch up / tick", "ms",
+                              catch_up_ms, tick_ms,
+                              &(struct outage){&r, clients}, 0, false},
+              BENCH_FREE);
     rafts_stop(&r);
 }
 

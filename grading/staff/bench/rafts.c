@@ -12,10 +12,6 @@
 #include "grading/staff/bench/bench.h"
 #include "grading/staff/bench/echo.h"
 
-enum {
-    TICK_MS = 100,
-};
-
 const char *const rafts_names[RAFTS + 1] = {"s1", "s2", "s3", "e1"};
 
 char *rafts_folder(const char *at)
@@ -77,7 +73,7 @@ void rafts_start_one(struct rafts *r, int i)
 {
     char *disk = xasprintf("%s/%s", r->disks, rafts_names[i]);
     char tick[16];
-    snprintf(tick, sizeof tick, "%d", TICK_MS);
+    snprintf(tick, sizeof tick, "%d", RAFTS_TICK_MS);
     r->servers[i] = store_spawn((const char *[]){
         r->program, "kvd", "--cluster", r->folder, "--name", rafts_names[i],
         "--tick", tick, "--log", "raft", "--disk", disk, NULL});

@@ -11,6 +11,7 @@
 
 enum {
     RAFTS = 3,
+    RAFTS_TICK_MS = 100,
 };
 
 struct rafts {

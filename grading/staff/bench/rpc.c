@@ -141,6 +141,22 @@ static double bare_calls_us(void *arg)
     return bare_us(arg, 1);
 }
 
+// The floor of a call: only a stat() before it shows that a socket was deleted.
+static double floor_calls_us(void *arg)
+{
+    const struct world *w = arg;
+    char *path = node_peer_path(w->node, "s1");
+    int64_t start_ns = clock_now_ns();
+    for (int i = 0; i < CALLS; i++) {
+        struct stat st;
+        bench_check(stat(path, &st) == 0, path);
+        bare_gather(w->to_each, 1);
+    }
+    double us = per_call_us(start_ns, CALLS);
+    free(path);
+    return us;
+}
+
 static double bare_gathers_us(void *arg)
 {
     return bare_us(arg, SERVERS);
@@ -214,10 +230,14 @@ int main(int argc, char **argv)
     if (argc == 4 && strcmp(argv[1], "serve") == 0)
         bench_serve_echo(argv[2], argv[3]);
     enum bench_mode mode = bench_mode_of(argc, argv);
+    if (mode == BENCH_FREE)
+        return 0; // it would measure the scheduler
     const double goal = 1.25;
     struct world w;
     world_start(&w, mode);
     struct bench all[] = {
+        {"rpc: stat + bare sockets / bare sockets", "us", floor_calls_us,
+         bare_calls_us, &w, 0, false},
         {"rpc: call of 64 bytes / bare sockets", "us", calls_us, bare_calls_us,
          &w, goal, false},
         {"rpc: gather of 4 / bare sockets", "us", gathers_us, bare_gathers_us,

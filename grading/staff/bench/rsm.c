@@ -126,6 +126,10 @@ int main(int argc, char **argv)
     if (argc == 4 && strcmp(argv[1], "serve") == 0)
         bench_serve_echo(argv[2], argv[3]);
     enum bench_mode mode = bench_mode_of(argc, argv);
+    if (mode == BENCH_FREE) {
+        run_slow();
+        return 0;
+    }
     bool cross = mode == BENCH_CROSS;
     struct world w = {0};
     world_start(&w, mode, false);
@@ -141,7 +145,5 @@ int main(int argc, char **argv)
         if (cross || all[i].subject != memory_later_mb)
             bench_run(&all[i], mode);
     store_world_stop(&w.store);
-    if (mode == BENCH_FREE)
-        run_slow();
     return 0;
 }

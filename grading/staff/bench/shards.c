@@ -95,7 +95,7 @@ static void run_limited(void)
          four_times_one_group, &w, 0.9, true},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
-        bench_run_waiting(&all[i]);
+        bench_run(&all[i], BENCH_FREE);
     groups_stop(&w.groups);
 }
 
@@ -192,7 +192,7 @@ static void run_moves(void)
                             &m,
                             0.8,
                             true};
-    bench_run_waiting(&b);
+    bench_run(&b, BENCH_FREE);
     groups_stop(&m.groups);
 }
 

@@ -246,7 +246,7 @@ void store_bench_slow(const struct store_slow *s)
          true},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
-        bench_run_waiting(&all[i]);
+        bench_run(&all[i], BENCH_FREE);
 }
 
 // --- Processes -------------------------------------------------------------

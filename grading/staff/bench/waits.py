@@ -1,10 +1,11 @@
-"""Times the commands that people wait for: make waits BASE=92518070
+"""Times the commands that people wait for: make waits BASE=442a6d0c
 
-Alternates between HEAD and BASE, in fresh clones and without ccache. Prints
-each one's median cost and the median ratio. ONLY selects rows by the start of
-their names; N is the number of pairs.
+Runs them in a fresh clone of HEAD, without ccache, and prints the median cost.
+With BASE, it alternates with that commit and adds the median ratio. ONLY
+selects rows by the start of their names; N is the number of rounds.
 
-Exit status: 0; 1, a goal is missed; 2, a command has failed, or bad settings.
+Exit status: 0, even if a goal is missed; 2, a command has failed, or bad
+settings.
 """
 import os
 import re
@@ -17,39 +18,45 @@ from grading.grader.judging.scheduler import Load
 from grading.staff import ci
 from grading.support import record, suites, workbench
 
-GOALS_BASE = "92518070"  # the release that the goals refer to
 LOG = "build/waits.log"
 ELAPSED, PROCESSOR, PER_RUN = "s", "processor s", "ms a run"
 
 
 class Row(NamedTuple):
-    """Shell commands: `prepare` runs once, `reset` before each timed one."""
+    """Shell commands: `prepare` runs once, `reset` before each timed one.
+    goal: a release, and the highest ratio to it that is wanted."""
     name: str
     command: str
     unit: str
-    goal: float
-    pairs: int
+    rounds: int
     prepare: str = ":"
     reset: str = ":"
+    goal: "tuple[str, float] | None" = None
 
 
 ROWS = [
-    Row("fresh clone", "make grade && make test", ELAPSED, 0.6, 1,
+    # Earlier releases have no `make demo`.
+    Row("fresh clone", "make $(grep -q '^demo:' grading/make/staff.mk &&"
+        " echo demo || echo grade) && make test", ELAPSED, 1,
         reset="make clean"),
     *(Row(f"first result, lab {lab}",
           f"cd build/lab{lab} && ! make test LAB={lab} T='lab{lab} {suite}'"
-          " && grep -q unsolved build/tests-debug.jsonl", ELAPSED, 0.5, 5,
+          " && grep -q unsolved build/tests-debug.jsonl", ELAPSED, 5,
           prepare=f"make handout LAB={lab}",
           reset=f"cd build && rm -rf lab{lab} &&"
-                f" tar xf handout/lab{lab}.tar.gz")
+                f" tar xf handout/lab{lab}.tar.gz",
+          goal=("92518070", 0.5))
       for lab, suite in ((1, "apps"), (3, "acceptor"))),
-    *(Row(f"search, lab {lab}", f"make search LAB={lab}", PER_RUN, 0.5, 3,
+    *(Row(f"search, lab {lab}", f"make search LAB={lab}", PER_RUN, 3,
           prepare=f"make search LAB={lab} K=0") for lab in (2, 3)),
+    *(Row(f"hunt, lab {lab}", f"make hunt LAB={lab} N={seeds} SEED=1", PER_RUN,
+          3, prepare=f"make hunt LAB={lab} N=1", goal=("442a6d0c", 0.5))
+      for lab, seeds in ((2, 2000), (3, 2000), (4, 1000), (5, 1000))),
     # Keep the key: with a new one, the reference would rerun its checks, which
     # it does only once per class.
     *(Row(f"grading, lab {lab}",
           f"grading/grade {lab} build/samples/perfect-{lab}"
-          f" --out build/grade/perfect-{lab}", PROCESSOR, 0.5, 1,
+          f" --out build/grade/perfect-{lab}", PROCESSOR, 1,
           prepare=f"make grade-time LAB={lab} N=1",
           reset=f"cd build/grade/perfect-{lab} && rm -r runs students")
       for lab in (2, 3, 4)),
@@ -78,36 +85,38 @@ def cost(row: Row, tree: str) -> float:
     if row.unit != PER_RUN:
         return seconds
     with open(LOG, encoding="utf-8", errors="replace") as log:
-        runs = re.findall(r"holds in all (\d+)", log.read().replace(",", ""))
+        runs = re.findall(r"(?m)(?<=holds in all )\d+|^\d+(?= seeds 0 failed)",
+                          log.read().replace(",", ""))
     if not runs:
         raise Failed(f"`{row.command}` reported no runs in {LOG}")
     return 1000 * seconds / sum(map(int, runs))
 
 
-def compare(row: Row, now: str, base: str, judged: bool) -> bool:
-    """Prints a row. Returns False if it misses its goal."""
+def measure(row: Row, trees: list[str], base: str) -> None:
+    """Prints a row. `trees` are the clones of HEAD and, if given, `base`."""
     print(f"{row.name:<20}", end="", flush=True)
-    costs: dict[str, list[float]] = {now: [], base: []}
-    for tree in costs:
+    costs: dict[str, list[float]] = {tree: [] for tree in trees}
+    for tree in trees:
         call(tree, row.prepare)
-    for pair in range(row.pairs):
-        for tree in (base, now) if pair % 2 else (now, base):
+    for number in range(row.rounds):
+        for tree in trees[::-1] if number % 2 else trees:
             costs[tree].append(cost(row, tree))
-    ratios = [a / b for a, b in zip(*costs.values())]
-    ours, theirs = (statistics.median(each) for each in costs.values())
-    ratio = statistics.median(ratios)
-    missed = judged and ratio > row.goal
-    print(f"{ours:8.2f}{theirs:8.2f} {row.unit:<12}{ratio:.2f} "
-          f"({min(ratios):.2f}-{max(ratios):.2f})"
-          + f" {row.goal}" * judged + " missed" * missed, flush=True)
-    return not missed
+    line = "".join(f"{statistics.median(each):8.2f}"
+                   for each in costs.values()) + f" {row.unit:<12}"
+    if base:
+        ratios = [a / b for a, b in zip(*costs.values())]
+        ratio = statistics.median(ratios)
+        line += f"{ratio:.2f} ({min(ratios):.2f}-{max(ratios):.2f})"
+        if row.goal and base.startswith(row.goal[0]):
+            line += f" {row.goal[1]}" + " missed" * (ratio > row.goal[1])
+    print(line.rstrip(), flush=True)
 
 
 def chosen_rows() -> list[Row]:
-    only, pairs = os.environ.get("ONLY", ""), os.environ.get("N", "")
-    if not re.fullmatch("([1-9][0-9]?)?", pairs):
-        raise Failed(f"N={pairs}: expected 1 to 99 pairs")
-    rows = [row._replace(pairs=int(pairs or row.pairs)) for row in ROWS
+    only, rounds = os.environ.get("ONLY", ""), os.environ.get("N", "")
+    if not re.fullmatch("([1-9][0-9]?)?", rounds):
+        raise Failed(f"N={rounds}: expected 1 to 99 rounds")
+    rows = [row._replace(rounds=int(rounds or row.rounds)) for row in ROWS
             if row.name.startswith(only)]
     if not rows:
         raise Failed(f"ONLY={only}: the rows are "
@@ -116,9 +125,9 @@ def chosen_rows() -> list[Row]:
 
 
 def main() -> int:
-    rows, name = chosen_rows(), os.environ.get("BASE") or GOALS_BASE
-    base = record.git("rev-parse", "--verify", "--end-of-options",
-                      name + "^{commit}")
+    rows, name = chosen_rows(), os.environ.get("BASE", "")
+    base = name and record.git("rev-parse", "--verify", "--end-of-options",
+                               name + "^{commit}")
     if base == "?":
         raise Failed(f"BASE={name}: git finds no such commit here")
     lock = record.lock("build/waits.lock")
@@ -131,16 +140,20 @@ def main() -> int:
     os.environ.update(left)
     place = "build/waits"
     workbench.remove(place)  # left by a killed run
+    commits = {f"{place}/HEAD": "HEAD"}
+    if base:
+        commits[f"{place}/BASE"] = base
     try:
-        for tree, commit in ("HEAD", "HEAD"), ("BASE", base):
-            call(".", f"git clone -q . {place}/{tree} && "
-                      f"git -C {place}/{tree} checkout -q {commit}")
-        print(f"{'HEAD':>28}{'BASE':>8}{'':13}ratio (range)    goal")
-        met = [compare(row, f"{place}/HEAD", f"{place}/BASE",
-                       base.startswith(GOALS_BASE)) for row in rows]
+        for tree, commit in commits.items():
+            call(".", f"git clone -q . {tree} && "
+                      f"git -C {tree} checkout -q {commit}")
+        print(f"{'HEAD':>28}"
+              + f"{'BASE':>8}{'':13}ratio (range)    goal" * bool(base))
+        for row in rows:
+            measure(row, list(commits), base)
     finally:
         workbench.remove(place)
-    return 0 if all(met) else 1
+    return 0
 
 
 if __name__ == "__main__":

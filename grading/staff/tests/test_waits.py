@@ -24,6 +24,7 @@ def history(scratch):
 @pytest.mark.slow
 @pytest.mark.parametrize("settings, status, text", (
     ({}, 0, "0.00 (0.00-0.00)\n"),
+    ({"BASE": ""}, 0, "0.00 ms a run\n"),
     ({"BASE": "HEAD~2"}, 2, "failed in build/waits/BASE"),
     ({"BASE": "nowhere"}, 2, "BASE=nowhere"),
     ({"ONLY": "moon"}, 2, "ONLY=moon"), ({"N": "0"}, 2, "N=0")))
@@ -36,8 +37,12 @@ def test_two_commits_are_compared(history, settings, status, text):
     assert not os.path.exists(f"{history}/build/waits")
 
 
-@pytest.mark.parametrize("seconds, met", ((6, True), (7, False)))
-def test_a_goal_is_an_upper_limit(monkeypatch, seconds, met):
+@pytest.mark.parametrize("seconds, base, end", (
+    (5, "442a6d0c11", "0.50) 0.5"), (6, "442a6d0c11", "0.5 missed"),
+    (6, "another", "0.60)")))
+def test_a_goal_refers_to_one_release(monkeypatch, capsys, seconds, base, end):
     monkeypatch.setattr(waits, "call", lambda *_: None)
     monkeypatch.setattr(waits, "cost", lambda _, tree: tree)
-    assert waits.compare(waits.ROWS[0], seconds, 10, True) == met
+    row = waits.ROWS[0]._replace(goal=("442a6d0c", 0.5))
+    waits.measure(row, [seconds, 10], base)
+    assert capsys.readouterr().out.endswith(end + "\n")

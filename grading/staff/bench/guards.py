@@ -1,0 +1,56 @@
+"""Decides whether a benchmark's figure is a regression.
+
+guards.tsv has each figure's recorded range: from its lowest lower quartile to
+its highest upper quartile, over the recorded runs. The guard lies beyond the
+worse end, by a fifth of that end plus the width of the range.
+"""
+import os
+from typing import Any
+
+PATH = os.path.join(os.path.dirname(__file__), "guards.tsv")
+MARGIN = 0.2
+
+Row = dict[str, Any]  # as a benchmark reports it: see `run`
+Ranges = dict[tuple[str, str], tuple[float, float]]  # by name and mode
+
+
+def load() -> Ranges:
+    ranges: Ranges = {}
+    with open(PATH, encoding="utf-8") as file:
+        for number, line in enumerate(file, 1):
+            try:
+                if line.strip():
+                    name, mode, low, high = line.split("\t")
+                    ranges[name, mode] = float(low), float(high)
+            except ValueError:
+                raise ValueError(f"{PATH}:{number}: expected a name, a mode "
+                                 "and two numbers, with tabs") from None
+    return ranges
+
+
+def record(rows: list[Row]) -> None:
+    """Replaces the ranges of these rows, which may be of several runs."""
+    ends: dict[tuple[str, str], list[float]] = {}
+    for row in rows:
+        ends.setdefault((row["name"], row["mode"]), []).extend(
+            row["quartiles"] if row["baseline"] else [row["value"]])
+    ranges = load() | {key: (min(each), max(each))
+                       for key, each in ends.items()}
+    with open(f"{PATH}.new", "w", encoding="utf-8") as file:
+        for (name, mode), (low, high) in sorted(ranges.items()):
+            file.write(f"{name}\t{mode}\t{low:g}\t{high:g}\n")
+    os.replace(f"{PATH}.new", PATH)
+
+
+def judge(row: Row, ranges: Ranges) -> tuple[str, bool]:
+    """Returns the row's guard as text, and whether its figure keeps it. The
+    figure is the ratio, or the value if the row has no baseline."""
+    if (row["name"], row["mode"]) not in ranges:
+        return "none", False
+    low, high = ranges[row["name"], row["mode"]]
+    figure = row["ratio"] if row["baseline"] else row["value"]
+    if row["at_least"]:
+        guard = low * (1 - MARGIN) - (high - low)
+        return f">= {guard:.3g}", figure >= guard
+    guard = high * (1 + MARGIN) + (high - low)
+    return f"<= {guard:.3g}", figure <= guard

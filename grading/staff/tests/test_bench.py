@@ -1,0 +1,65 @@
+"""Tests the exit status of `make bench`, with a made-up benchmark."""
+import json
+import runpy
+import sys
+from pathlib import Path
+
+import pytest
+
+from grading.staff.bench import guards
+
+ROW = {"name": "row", "mode": "free", "value": 20, "unit": "us",
+       "baseline": 10, "ratio": 2, "quartiles": [1.9, 2.1], "at_least": False,
+       "goal": "<= 1.00", "met": False}
+
+
+@pytest.fixture
+def bench(scratch, monkeypatch, capsys):
+    """Returns a function that runs a benchmark which reports ROW with some
+    changes, and returns the exit status and the output."""
+    main = runpy.run_path("grading/staff/bench/run")["main"]
+    monkeypatch.setattr(guards, "PATH", f"{scratch}/guards.tsv")
+    monkeypatch.setattr(sys, "argv", ["run", scratch, f"{scratch}/out", "one"])
+    Path(guards.PATH).write_text("other\tsame\t1\t2\n")
+    program = Path(scratch, "bench/one")
+    program.parent.mkdir()
+
+    def run(record="", brief="", status=0, **changes):
+        program.write_text(
+            f"#!/bin/sh\n[ $1 != free ] || echo '{json.dumps(ROW | changes)}'"
+            f" >$BENCH_OUT\n[ $1 = free ] || exit {status}\n")
+        program.chmod(0o755)
+        monkeypatch.setenv("BENCH_RECORD", record)
+        monkeypatch.setenv("BENCH_BRIEF", brief)
+        return main(), "".join(capsys.readouterr())
+    return run
+
+
+@pytest.mark.parametrize("kind, figure, kept, broken", (
+    ({}, "ratio", 2.7, 2.75), ({"at_least": True}, "ratio", 1.35, 1.3),
+    ({"baseline": 0, "ratio": 0}, "value", 23.9, 24.1)))
+def test_the_guard_decides_and_not_the_goal(bench, kind, figure, kept, broken):
+    assert bench(record="2", **kind)[0] == 0
+    status, said = bench(**kind | {figure: kept})
+    assert status == 0 and "<= 1.00 missed\n" in said
+    status, said = bench(**kind | {figure: broken, "met": True})
+    assert status == 1 and "FAILED row (free): its guard is" in said
+    assert guards.load()["other", "same"] == (1, 2)
+
+
+@pytest.mark.parametrize("brief", ("", "1"))
+def test_a_row_without_a_guard_fails(bench, brief):
+    status, said = bench(brief=brief)
+    assert status == 1 and "RECORD=3" in said
+
+
+def test_a_failed_run_records_nothing(bench):
+    assert bench(record="1", status=3)[0] == 1
+    assert ("row", "free") not in guards.load()
+
+
+def test_bad_settings_are_named(bench):
+    assert bench(record="yes") == (2, "RECORD=yes: expected 1 to 9 runs\n")
+    Path(guards.PATH).write_text("\nrow free 1 2\n")
+    status, said = bench()
+    assert status == 2 and "guards.tsv:2: expected" in said
