@@ -1,7 +1,7 @@
 """Runs CI steps in parallel with a step that uses only one processor.
 
 They run one after the other, in a copy of the tree, so that two makes never
-write the same file. Unlike in ci_ahead.py, their results count.
+write the same file.
 """
 import concurrent.futures
 import contextlib

@@ -195,6 +195,7 @@ def update(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_term(scratch, lab, monkeypatch):
     grade("term", "new", f"{scratch}/fall")
     monkeypatch.chdir(f"{scratch}/fall")
