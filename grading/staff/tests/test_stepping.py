@@ -153,7 +153,8 @@ def lead_of(tree, test, *more):
     return said, page.split("id=views>")[0], page
 
 
-@pytest.mark.parametrize("suite", ["lab2", "lab2 sim"])
+@pytest.mark.parametrize("suite", [
+    pytest.param("lab2", marks=pytest.mark.long), "lab2 sim"])
 @pytest.mark.parametrize("code, words", [
     ("*(volatile int *)0 = 0", "crashes in view_ping"),
     ("mutex_lock(&v->lock)", "a mutex was locked a second time"),
