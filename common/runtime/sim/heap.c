@@ -69,7 +69,8 @@ enum {
     CHUNK = 1 << 20,       // by which a heap grows,
     LARGE = 4 << 20,       // and by which a large one does
     GIVEN_BACK = 32 << 20, // so large a block goes to the system at once
-    REUSED = 32 << 20,     // of each heap, by the next run from a snapshot
+    REUSED = 128 << 20,    // of all heaps, by the next run from a snapshot
+    OVERRUN = 4096,        // that a faulty run may write past its last block
 };
 
 // A heap's addresses: room enough that it never meets the next.
@@ -114,7 +115,8 @@ static size_t extent_count;
 static size_t extents_kept; // by sim_heap_shrink
 static int current;
 // For each heap, the bytes from its first address on that earlier runs have
-// left mapped and zeroed. In shared memory, which snapshots do not restore.
+// left mapped and zeroed; then, how many these runs have added in all. In
+// shared memory, which snapshots do not restore.
 static size_t *left_mapped;
 
 static size_t page_size(void)
@@ -159,6 +161,7 @@ static char *map_extent(const struct heap *h, int heap, size_t more)
         if (left_mapped[heap] >= h->mapped + more)
             return hint;
         munmap(hint, left_mapped[heap] - h->mapped);
+        left_mapped[HEAPS_MAX] -= left_mapped[heap] - h->mapped;
         left_mapped[heap] = h->mapped;
     }
     return mmap(hint, more, PROT_READ | PROT_WRITE,
@@ -263,31 +266,37 @@ void sim_heap_reuse(int nodes)
     extents_kept = extent_count;
     if (left_mapped == NULL)
         left_mapped =
-            mmap(NULL, HEAPS_MAX * sizeof *left_mapped, PROT_READ | PROT_WRITE,
-                 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+            mmap(NULL, (HEAPS_MAX + 1) * sizeof *left_mapped,
+                 PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (left_mapped == MAP_FAILED)
         abort();
     for (int i = 0; i < HEAPS_MAX; i++)
         left_mapped[i] = heaps[i].mapped;
 }
 
-// Zeroing an extent is faster than the page faults of a new one, but only the
-// first REUSED bytes of a heap are likely to be needed again.
+// Zeroing an extent is faster than the page faults of a new one, unless it is
+// huge: that may be a pool that is hardly used.
 void sim_heap_shrink(void)
 {
+    size_t *all = &left_mapped[HEAPS_MAX];
     for (size_t i = extents_kept; i < extent_count; i++) {
         const struct extent *e = &extents[i];
         const struct heap *h = &heaps[e->heap];
         size_t *left = &left_mapped[e->heap];
         uintptr_t offset = (uintptr_t)e->from - FIRST - APART * (size_t)e->heap;
-        if (offset > *left || (offset == *left && offset + e->size > REUSED)) {
+        if (offset == *left && e->size < GIVEN_BACK &&
+            *all + e->size <= REUSED) {
+            *left += e->size;
+            *all += e->size;
+        }
+        if (offset >= *left) {
             munmap(e->from, e->size);
             continue;
         }
-        bool is_last = h->end == e->from + e->size;
-        memset(e->from, 0, is_last ? (size_t)(h->top - e->from) : e->size);
-        if (offset == *left)
-            *left += e->size;
+        size_t used = h->end == e->from + e->size
+                          ? (size_t)(h->top - e->from) + OVERRUN
+                          : e->size;
+        memset(e->from, 0, used < e->size ? used : e->size);
     }
 }
 
