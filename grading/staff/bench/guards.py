@@ -28,14 +28,15 @@ def load() -> Ranges:
     return ranges
 
 
-def record(rows: list[Row]) -> None:
-    """Replaces the ranges of these rows, which may be of several runs."""
+def record(rows: list[Row], whole: bool) -> None:
+    """Replaces the ranges of these rows, which may be of several runs. If all
+    benchmarks have run (`whole`), other ranges are removed."""
     ends: dict[tuple[str, str], list[float]] = {}
     for row in rows:
         ends.setdefault((row["name"], row["mode"]), []).extend(
             row["quartiles"] if row["baseline"] else [row["value"]])
-    ranges = load() | {key: (min(each), max(each))
-                       for key, each in ends.items()}
+    ranges = {} if whole else load()
+    ranges |= {key: (min(each), max(each)) for key, each in ends.items()}
     with open(f"{PATH}.new", "w", encoding="utf-8") as file:
         for (name, mode), (low, high) in sorted(ranges.items()):
             file.write(f"{name}\t{mode}\t{low:g}\t{high:g}\n")

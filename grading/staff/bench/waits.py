@@ -17,6 +17,7 @@ from typing import NamedTuple
 from grading.grader.judging.scheduler import Load
 from grading.staff import ci
 from grading.support import record, suites, workbench
+from handout import labs
 
 LOG = "build/waits.log"
 ELAPSED, PROCESSOR, PER_RUN = "s", "processor s", "ms a run"
@@ -24,6 +25,7 @@ ELAPSED, PROCESSOR, PER_RUN = "s", "processor s", "ms a run"
 
 class Row(NamedTuple):
     """Shell commands: `prepare` runs once, `reset` before each timed one.
+    needs: a path without which a commit cannot run the command.
     goal: a release, and the highest ratio to it that is wanted."""
     name: str
     command: str
@@ -31,6 +33,7 @@ class Row(NamedTuple):
     rounds: int
     prepare: str = ":"
     reset: str = ":"
+    needs: str = "Makefile"
     goal: "tuple[str, float] | None" = None
 
 
@@ -50,7 +53,8 @@ ROWS = [
     *(Row(f"search, lab {lab}", f"make search LAB={lab}", PER_RUN, 3,
           prepare=f"make search LAB={lab} K=0") for lab in (2, 3)),
     *(Row(f"hunt, lab {lab}", f"make hunt LAB={lab} N={seeds} SEED=1", PER_RUN,
-          3, prepare=f"make hunt LAB={lab} N=1", goal=("442a6d0c", 0.5))
+          3, prepare=f"make hunt LAB={lab} N=1", goal=("442a6d0c", 0.5),
+          needs=labs.LABS[lab].folder)
       for lab, seeds in ((2, 2000), (3, 2000), (4, 1000), (5, 1000))),
     # Keep the key: with a new one, the reference would rerun its checks, which
     # it does only once per class.
@@ -150,7 +154,10 @@ def main() -> int:
         print(f"{'HEAD':>28}"
               + f"{'BASE':>8}{'':13}ratio (range)    goal" * bool(base))
         for row in rows:
-            measure(row, list(commits), base)
+            if all(os.path.exists(f"{tree}/{row.needs}") for tree in commits):
+                measure(row, list(commits), base)
+            else:
+                print(f"{row.name:<20}needs {row.needs}", flush=True)
     finally:
         workbench.remove(place)
     return 0

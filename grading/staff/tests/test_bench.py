@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from grading.staff.bench import guards
+from grading.support import record
 
 ROW = {"name": "row", "mode": "free", "value": 20, "unit": "us",
        "baseline": 10, "ratio": 2, "quartiles": [1.9, 2.1], "at_least": False,
@@ -58,8 +59,19 @@ def test_a_failed_run_records_nothing(bench):
     assert ("row", "free") not in guards.load()
 
 
+def test_a_whole_run_notices_a_row_that_is_gone(bench, scratch, monkeypatch):
+    monkeypatch.chdir(scratch)  # where there is no benchmark script
+    sys.argv.pop()
+    assert "not measured: other (same)" in bench()[1]
+    bench(record="1")
+    assert list(guards.load()) == [("row", "free")]
+
+
 def test_bad_settings_are_named(bench):
     assert bench(record="yes") == (2, "RECORD=yes: expected 1 to 9 runs\n")
+    assert bench(record="1", brief="1")[0] == 2
+    with record.lock(f"{sys.argv[2]}.lock"):
+        assert bench() == (2, "another `make bench` is running here\n")
     Path(guards.PATH).write_text("\nrow free 1 2\n")
     status, said = bench()
     assert status == 2 and "guards.tsv:2: expected" in said

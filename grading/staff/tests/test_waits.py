@@ -25,6 +25,7 @@ def history(scratch):
 @pytest.mark.parametrize("settings, status, text", (
     ({}, 0, "0.00 (0.00-0.00)\n"),
     ({"BASE": ""}, 0, "0.00 ms a run\n"),
+    ({"ONLY": "hunt, lab 5"}, 0, "needs lab5-causal\n"),
     ({"BASE": "HEAD~2"}, 2, "failed in build/waits/BASE"),
     ({"BASE": "nowhere"}, 2, "BASE=nowhere"),
     ({"ONLY": "moon"}, 2, "ONLY=moon"), ({"N": "0"}, 2, "N=0")))
