@@ -79,6 +79,8 @@ static void look(int number)
     fatal_end();
 }
 
+// ThreadSanitizer holds the signal back from a loop that calls no library, so
+// there only the test's time limit ends such a loop.
 static void watch_spinning(void)
 {
     const char *text = getenv("LAB_TIME_SCALE");

@@ -14,6 +14,7 @@
 #include "common/runtime/clock.h"
 
 enum {
+    SHOWN_BYTES = 3000, // Check refuses a much longer message
     WAIT_MS = 30000,
     READ_BYTES = 4096,
 };
@@ -53,7 +54,9 @@ void terminal_await(struct terminal *t, const char *text)
     const char *found = strstr(t->said + t->seen, text);
     while (found == NULL && read_some(t, deadline_ms))
         found = strstr(t->said + t->seen, text);
-    ck_assert_msg(found != NULL, "expected \"%s\" in:\n%s", text, t->said);
+    ck_assert_msg(found != NULL, "expected \"%s\" in:\n%s", text,
+                  t->said +
+                      (t->size > SHOWN_BYTES ? t->size - SHOWN_BYTES : 0));
     t->seen = (size_t)(found - t->said) + strlen(text);
 }
 

@@ -315,6 +315,7 @@ START_TEST(a_lock_that_a_handler_keeps_is_shown)
 }
 END_TEST
 
+#ifndef WITH_TSAN // see watch_spinning in fatal.c
 START_TEST(a_node_that_spins_is_shown)
 {
     static char text[TEXT_MAX];
@@ -324,6 +325,7 @@ START_TEST(a_node_that_spins_is_shown)
     assert_no_offsets(text);
 }
 END_TEST
+#endif
 
 START_TEST(a_node_that_crashes_is_shown)
 {
@@ -332,7 +334,9 @@ START_TEST(a_node_that_crashes_is_shown)
     assert_said(text, "crash");
     assert_said(text, "victims.c:");
     assert_said(text, "node_main");
+#ifndef WITH_TSAN // which prints offsets beside the lines
     assert_no_offsets(text);
+#endif
 }
 END_TEST
 
@@ -656,8 +660,10 @@ static int tests_main(int argc, char **argv)
          a_circle_through_a_call_is_shown, 30},
         {"seeds", "a lock that a handler keeps is shown",
          a_lock_that_a_handler_keeps_is_shown, 30},
+#ifndef WITH_TSAN
         {"seeds", "a node that spins is shown", a_node_that_spins_is_shown,
          100},
+#endif
         {"seeds", "a node that crashes is shown", a_node_that_crashes_is_shown,
          30},
         {"seeds", "a power failure leaves what was synced",
