@@ -56,7 +56,7 @@ struct member {
     struct process *keeper; // of its sandbox; NULL: it has none
     char **argv;            // what starts it again: owned, NULL at the end
     struct process_end end;
-    bool told; // its end is our doing, or was waited for
+    _Atomic bool told; // its end is our doing, or was waited for
     bool paused;
     bool retired; // of its group none need live
     bool spoiled; // its disk is full or fails: it may exit by itself

@@ -17,6 +17,7 @@
 
 struct watch {
     const struct member *home;
+    id_t gdb; // a copy: the test frees home->process while the thread runs
     struct thread *thread;
 };
 
@@ -59,8 +60,7 @@ static void wait_for_gdb(void *arg)
     siginfo_t info = {0};
     int err = -1;
     do
-        err = waitid(P_PID, (id_t)process_id(w->home->process), &info,
-                     WEXITED | WNOWAIT);
+        err = waitid(P_PID, w->gdb, &info, WEXITED | WNOWAIT);
     while (err != 0 && errno == EINTR);
     bool ended = err == 0 ? info.si_code == CLD_EXITED : errno == ECHILD;
     if (ended && !w->home->told)
@@ -90,8 +90,7 @@ void unwatch_gdb(void)
 
 void watch_gdb(const struct member *home)
 {
-    unwatch_gdb(); // from the node's previous incarnation
-    watch = (struct watch){.home = home};
+    watch = (struct watch){home, (id_t)process_id(home->process), NULL};
     if (thread_start("gdb", wait_for_gdb, &watch, &watch.thread) != ERR_OK)
         watch.thread = NULL;
 }
