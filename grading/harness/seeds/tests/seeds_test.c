@@ -315,17 +315,17 @@ START_TEST(a_lock_that_a_handler_keeps_is_shown)
 }
 END_TEST
 
-#ifndef WITH_TSAN // see watch_spinning in fatal.c
 START_TEST(a_node_that_spins_is_shown)
 {
+#ifndef WITH_TSAN // see watch_spinning in fatal.c
     static char text[TEXT_MAX];
     run_and_read(SPINS, text);
     assert_said(text, "spins: it runs for seconds");
     assert_said(text, "(node_main)");
     assert_no_offsets(text);
+#endif
 }
 END_TEST
-#endif
 
 START_TEST(a_node_that_crashes_is_shown)
 {
@@ -660,10 +660,8 @@ static int tests_main(int argc, char **argv)
          a_circle_through_a_call_is_shown, 30},
         {"seeds", "a lock that a handler keeps is shown",
          a_lock_that_a_handler_keeps_is_shown, 30},
-#ifndef WITH_TSAN
         {"seeds", "a node that spins is shown", a_node_that_spins_is_shown,
          100},
-#endif
         {"seeds", "a node that crashes is shown", a_node_that_crashes_is_shown,
          30},
         {"seeds", "a power failure leaves what was synced",
