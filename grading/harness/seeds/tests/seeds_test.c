@@ -317,13 +317,11 @@ END_TEST
 
 START_TEST(a_node_that_spins_is_shown)
 {
-#ifndef WITH_TSAN // see watch_spinning in fatal.c
     static char text[TEXT_MAX];
     run_and_read(SPINS, text);
     assert_said(text, "spins: it runs for seconds");
     assert_said(text, "(node_main)");
     assert_no_offsets(text);
-#endif
 }
 END_TEST
 

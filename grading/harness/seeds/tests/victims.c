@@ -457,7 +457,8 @@ int node_main(int argc, char **argv)
     if (argc > 1 && strcmp(argv[1], "crashes") == 0)
         crash();
     if (argc > 1 && strcmp(argv[1], "spins") == 0)
-        for (volatile bool spins = true; spins;)
+        // Atomic, so that ThreadSanitizer delivers the timer's signal.
+        for (volatile _Atomic bool spins = true; spins;)
             continue;
     size_t size = 16 << 20;
     memset(xmalloc(size), 1, size);
