@@ -11,7 +11,7 @@ void keys_init(struct keys *g, const struct linear_history *h)
     g->h = h;
     g->begin = xcalloc(h->keys.count + 2, sizeof g->begin[0]);
     g->at = NULL;
-    if (h->keys.count == 1) {
+    if (h->keys.count <= 1) { // empty transactions have no key
         g->begin[1] = h->count;
         return;
     }

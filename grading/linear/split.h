@@ -10,7 +10,7 @@
 struct keys {
     const struct linear_history *h;
     uint32_t *at;  // owned; key k has at[begin[k]] up to at[begin[k + 1]]; NULL
-                   // if there is only one key
+                   // if there is at most one key
     size_t *begin; // owned
 };
 

@@ -1,14 +1,20 @@
 // command.c - see command.h.
 #include "grading/linear/tests/command.h"
 
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/sanitizer.h"
 #include "grading/harness/check/unit.h"
 #include "grading/linear/program/program.h"
+
+#ifdef WITH_SANITIZER
+#include <sanitizer/common_interface_defs.h>
+#endif
 
 enum {
     ARGUMENTS_MAX = 16,
@@ -34,6 +40,17 @@ void setup(const char *text)
     write_file(text);
 }
 
+// A sanitizer ends the test, so its report must not go to the captured output.
+static void send_reports_to(int fd)
+{
+#ifdef WITH_SANITIZER
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): the interface requires it
+    __sanitizer_set_report_fd((void *)(intptr_t)fd);
+#else
+    (void)fd;
+#endif
+}
+
 int run(char *words, char said[SAID_MAX])
 {
     char *argv[ARGUMENTS_MAX] = {"linear"};
@@ -49,7 +66,9 @@ int run(char *words, char said[SAID_MAX])
     int err = dup(STDERR_FILENO);
     dup2(fileno(file), STDOUT_FILENO);
     dup2(fileno(file), STDERR_FILENO);
+    send_reports_to(err);
     int status = linear_program(argc, argv);
+    send_reports_to(STDERR_FILENO);
     fflush(stdout);
     dup2(out, STDOUT_FILENO);
     dup2(err, STDERR_FILENO);

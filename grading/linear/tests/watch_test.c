@@ -353,6 +353,15 @@ START_TEST(a_doubt_does_not_end_the_watch)
 }
 END_TEST
 
+START_TEST(transactions_may_be_empty)
+{
+    setup(MANY("[1 :invoke :txn []][1 :ok :txn []]\n") //
+          "[1 :invoke :txn [[:w 1 1]]][1 :ok :txn [[:w 1 1]]]\n");
+    expect(WATCH "--window 1 FILE", 0, "(13 transactions");
+    unlink(path);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -372,6 +381,8 @@ int main(int argc, char **argv)
          a_false_suspicion_does_not_end_the_watch, 30},
         {"linear", "a doubt does not end the watch",
          a_doubt_does_not_end_the_watch, 30},
+        {"linear", "a window may hold only empty transactions",
+         transactions_may_be_empty, 0},
     };
     return unit_main(argc, argv, "linear watch", tests,
                      sizeof tests / sizeof tests[0]);
