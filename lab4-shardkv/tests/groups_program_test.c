@@ -10,6 +10,9 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
+// STAFF BEGIN
+#include "common/runtime/form.h"
+// STAFF END
 #include "common/runtime/thread.h"
 #include "grading/harness/check/unit.h"
 #include "lab4-shardkv/commands/groups.h"
@@ -393,15 +396,19 @@ int main(int argc, char **argv)
          0},
         {"4b", "incoming shards are listed by donor",
          incoming_shards_are_listed_by_donor, 0},
-        // STAFF BEGIN
-        {"4b", "a missing donor is reported", a_missing_donor_is_reported,
-         LIMIT_S},
-        // STAFF END
         {"4b", "a folder has one playground", a_folder_has_one_playground,
          LIMIT_S},
         {"4b", "invalid options are reported", invalid_options_are_reported, 0},
         {"4b", "any number is a gid", any_number_is_a_gid, 0},
+        // STAFF BEGIN
+        {"4b", "a missing donor is reported", a_missing_donor_is_reported,
+         LIMIT_S},
+        // STAFF END
     };
-    return unit_main(argc, argv, "lab4 groups", tests,
-                     sizeof tests / sizeof tests[0]);
+    size_t count = sizeof tests / sizeof tests[0];
+    // STAFF BEGIN
+    if (form_is_open()) // the last test reads the guided server's log
+        count--;
+    // STAFF END
+    return unit_main(argc, argv, "lab4 groups", tests, count);
 }
