@@ -117,7 +117,8 @@ static int misbehave(const char *command)
     return -1;
 }
 
-static void wait_for_signal(const char *command)
+// A test expects its name in a stack, also in an optimized build.
+__attribute__((noinline)) static void wait_for_signal(const char *command)
 {
     while (process_interrupted() == 0 || strcmp(command, "deaf") == 0)
         clock_sleep_ms(LOOK_MS);

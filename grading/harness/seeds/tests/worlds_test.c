@@ -3,12 +3,11 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/sanitizer.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/seeds/tests/tools.h"
 
 static const char lab2[] = "lab2-pbservice/search_cluster_test-sim";
-static const char paxos[] = "lab3-paxos/search_cluster_test-sim";
-static const char raft[] = "lab3-paxos/raft_search_cluster_test-sim";
 
 // Runs a search and returns one field of its JSON row, as text. Owned.
 static char *search(const char *program, const char *world,
@@ -31,6 +30,11 @@ static char *search(const char *program, const char *world,
     free(folder);
     return value;
 }
+
+// A sanitizer's build has no snapshots, and these searches would take too long.
+#ifndef WITH_SANITIZER
+static const char paxos[] = "lab3-paxos/search_cluster_test-sim";
+static const char raft[] = "lab3-paxos/raft_search_cluster_test-sim";
 
 static void expect_same(const char *program, const char *world,
                         const char *settings, const char *more,
@@ -66,6 +70,7 @@ START_TEST(places_left_out_change_no_history)
     expect_same(paxos, "two values", "SIM_SEARCH='2 1'", every, field);
 }
 END_TEST
+#endif
 
 START_TEST(a_run_without_faults_needs_no_marks)
 {
@@ -94,10 +99,12 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
+#ifndef WITH_SANITIZER
         {"search", "runs from a snapshot equal runs from scratch",
          copied_nodes_run_as_nodes_that_were_started, 240},
         {"search", "pruning places for faults loses no history",
          places_left_out_change_no_history, 120},
+#endif
         {"search", "the run without faults need not reach any mark",
          a_run_without_faults_needs_no_marks, 60},
         {"search", "SIM_SHARE samples every world",
