@@ -376,12 +376,6 @@ int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
         {"4b", "keys are put and got", keys_are_put_and_got, LIMIT_S},
-        // STAFF BEGIN transactions
-        {"txn", "a transaction names the silent group",
-         a_transaction_names_the_silent_group, 60},
-        {"txn", "a transaction does all or nothing",
-         a_transaction_does_all_or_nothing, LIMIT_S},
-        // STAFF END
         {"4b", "a killed server is shown as dead",
          a_killed_server_is_shown_as_dead, LIMIT_S},
         {"4b", "the playground leaves nothing", the_playground_leaves_nothing,
@@ -400,6 +394,12 @@ int main(int argc, char **argv)
          LIMIT_S},
         {"4b", "invalid options are reported", invalid_options_are_reported, 0},
         {"4b", "any number is a gid", any_number_is_a_gid, 0},
+        // STAFF BEGIN transactions
+        {"txn", "a transaction names the silent group",
+         a_transaction_names_the_silent_group, 60},
+        {"txn", "a transaction does all or nothing",
+         a_transaction_does_all_or_nothing, LIMIT_S},
+        // STAFF END
         // STAFF BEGIN
         {"4b", "a missing donor is reported", a_missing_donor_is_reported,
          LIMIT_S},
@@ -407,8 +407,8 @@ int main(int argc, char **argv)
     };
     size_t count = sizeof tests / sizeof tests[0];
     // STAFF BEGIN
-    if (form_is_open()) // the last test reads the guided server's log
-        count--;
+    if (form_is_open()) // the last three tests need the guided server
+        count -= 3;
     // STAFF END
     return unit_main(argc, argv, "lab4 groups", tests, count);
 }
