@@ -9,6 +9,7 @@
 
 #include "common/runtime/clock.h"
 #include "common/runtime/random.h"
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/shell.h"
 #include "grading/harness/check/unit.h"
 #include "lab1-mapreduce/tests/files.h"
@@ -87,7 +88,7 @@ static size_t kill_until_end(pid_t run)
 {
     struct random random;
     random_init(&random, random_seed());
-    int64_t interval_ms = KILL_MS;
+    int64_t interval_ms = setting_stretched_ms(KILL_MS);
     size_t killed = 0;
     size_t done = 0;
     size_t killed_then = 0; // when that was counted

@@ -21,9 +21,10 @@
 #include "lab1-mapreduce/tests/files.h"
 
 enum {
-    SOON = 400,   // ticks: for what must happen in the end
-    A_WHILE = 16, // for what must not: less than JOB_SILENT_MS, JOB_BACKUP_MS
-    REDUCES = 3,  // of the job that most tests do; maps: some
+    SOON = 400,     // ticks: for what must happen in the end
+    A_WHILE = 16,   // for what must not: less than JOB_SILENT_MS, JOB_BACKUP_MS
+    EARLY_MS = 375, // how much earlier than its master a worker starts
+    REDUCES = 3,    // of the job that most tests do; maps: some
 };
 
 static const char *inputs[] = {"files/f0", "files/f1"};
@@ -200,8 +201,10 @@ static void two_workers_do_the_job(struct cluster *c)
 
 static void workers_may_start_before_the_master(struct cluster *c)
 {
+    // A worker gives up after five seconds, however long a tick is.
+    int ticks = 1 + (int)(EARLY_MS / cluster_tick_ms());
     cluster_start(c, "w1", "worker");
-    never(c, cluster_has_ended(c, "w1"), A_WHILE,
+    never(c, cluster_has_ended(c, "w1"), ticks,
           "w1 exits before there is a job"); // it waits
     begin_job(c);
     expect_done(c);
@@ -392,8 +395,9 @@ static void lost_and_late_reports_are_harmless(struct cluster *c)
 static void a_worker_that_died_waiting_gets_no_task(struct cluster *c)
 {
     begin_job(c);
-    uint32_t maps = status(c).maps;
     cluster_hold_at(c, "w1", CRASH_BEFORE_COMMIT, "map-00000", 1);
+    // On a very slow machine, w2 gets a backup copy of that task.
+    cluster_hold_at(c, "w2", CRASH_BEFORE_COMMIT, "map-00000", 1);
     cluster_crash_at(c, "w1", CRASH_OUTFILE_BEGIN, "part-00000", 1);
     start_workers(c, "w1");
     await_held(c, "w1");
@@ -406,9 +410,10 @@ static void a_worker_that_died_waiting_gets_no_task(struct cluster *c)
                SOON, "w2 asks for a task again after its last report");
     cluster_kill(c, "w2");
     never(c, false, A_WHILE);
+    uint64_t attempts = status(c).attempts;
     cluster_release(c, "w1");
     cluster_expect_crash(c, "w1", SOON); // it has got the first reduce
-    never(c, status(c).attempts != maps + 1, A_WHILE,
+    never(c, status(c).attempts != attempts + 1, A_WHILE,
           "the master gives out another task, although no worker is left");
     cluster_restart(c, "w1", DISK_LOST);
     expect_done(c);
