@@ -172,6 +172,11 @@ class Passed:
         row = self.rows.get(key)
         return row and (row["ended"][:16].replace("T", " "), row["tests"])
 
+    def last(self, what: str) -> str:
+        """When it last passed, with any inputs; "" if it never did."""
+        return max((row["ended"] for row in self.rows.values()
+                    if row["what"] == what), default="")
+
     def add(self, key: str, what: str, tests: int) -> None:
         if self.path:
             append(self.path, {"key": key, "what": what, "tests": tests,
