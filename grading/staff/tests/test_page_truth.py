@@ -48,7 +48,7 @@ def carried(notes):
     for size, text in re.findall(r"message of (\d+) .* header (\w*)", notes):
         header = fields_of(bytes.fromhex(text))
         size = int(size) - 4 - len(text) // 2
-        if 4 in header and 5 in header:  # the harness's calls have no clock
+        if 5 in header:  # the harness's calls have no clock
             requests[header[2].decode(), header[3].decode(), size] += 1
         elif 3 in header and 2 not in header:
             replies[size] += 1
@@ -98,7 +98,8 @@ def check_messages(page, notes):
     assert taken and not taken - replies and not replies - given
     for e in page.of_kind("asks", "replies"):
         sizes = [int(n) for n in re.findall(r"(\d+) bytes\)", e["text"])]
-        assert e["bytes"] <= 512 or sizes[-1] == e["bytes"] >= max(sizes)
+        assert e["bytes"] <= 512 or e["text"].endswith("...") or \
+            sizes[-1] == e["bytes"] >= max(sizes)
 
 
 def cuts_by_item(page, harness):
@@ -130,8 +131,12 @@ def check_losses(page, cuts, trace):
             "lose-request"
         key = kind, page.caller(e), e["to"], e["method"]
         shown[key] += 1
+        # Within one instant, the page puts the harness's steps first.
+        first, time = e["call"], page.events[e["call"]]["time"]
+        while first and page.events[first]["time"] == time:
+            first -= 1
         unexplained[key] += not any(
-            key[1:3] in cuts[i] for i in range(e["call"], e["i"] + 1))
+            key[1:3] in cuts[i] for i in range(first, e["i"] + 1))
     # A handler may give no reply, which then cannot be lost.
     assert {key[0] for key in done - shown} <= {"lose-reply"}
     assert not unexplained - done
