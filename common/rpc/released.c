@@ -10,12 +10,6 @@
 #include "common/runtime/self.h"
 #include "common/runtime/world.h"
 
-#if __has_include(<valgrind/valgrind.h>)
-#include <valgrind/valgrind.h>
-#else
-#define RUNNING_ON_VALGRIND 0
-#endif
-
 #define EIGHT(text) text text text text text text text text
 static const char pattern[] = EIGHT(EIGHT(EIGHT(POSTMORTEM_FREED "\0")));
 

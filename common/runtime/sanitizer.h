@@ -1,5 +1,5 @@
 // sanitizer.h - detects the active sanitizer, which gcc and clang report in
-// different ways.
+// different ways, and valgrind.
 #ifndef COMMON_RUNTIME_SANITIZER_H
 #define COMMON_RUNTIME_SANITIZER_H
 
@@ -20,6 +20,14 @@
 
 #if defined(WITH_ASAN) || defined(WITH_TSAN)
 #define WITH_SANITIZER
+#endif
+
+#if __has_include(<valgrind/valgrind.h>)
+#include <valgrind/valgrind.h>
+#else
+#define RUNNING_ON_VALGRIND 0
+#define VALGRIND_STACK_REGISTER(from, to) 0
+#define VALGRIND_STACK_DEREGISTER(id) (void)(id)
 #endif
 
 #endif

@@ -8,6 +8,7 @@
 #include "common/runtime/mutex.h"
 #include "common/runtime/thread.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
 
 enum {
@@ -263,14 +264,14 @@ END_TEST
 
 START_TEST(a_post_ends_at_its_deadline)
 {
-    enum { SOON_MS = 20 };
+    int64_t soon_ms = setting_stretched_ms(20);
     struct owner o;
     struct client clients[2];
     begin(&o);
     o.posters = 3;
-    start_clients(&o, clients, 2, SOON_MS); // commit hangs meanwhile
+    start_clients(&o, clients, 2, soon_ms); // commit hangs meanwhile
     mutex_unlock(&o.lock);
-    clock_sleep_ms(SOON_MS + 1);
+    clock_sleep_ms(soon_ms + 1);
     mutex_lock(&o.lock);
     go_on(&o, COMMIT);
     join(&o, clients, 2);
@@ -280,7 +281,7 @@ START_TEST(a_post_ends_at_its_deadline)
     o.answer = FAIL;
     mutex_unlock(&o.lock);
     struct client late = {
-        .posts = true, .owner = &o, .operation = "late", .timeout_ms = SOON_MS};
+        .posts = true, .owner = &o, .operation = "late", .timeout_ms = soon_ms};
     run_client(&late);
     mutex_lock(&o.lock);
     ck_assert_int_eq(late.err, ERR_TIMEOUT);
@@ -367,7 +368,7 @@ START_TEST(a_failed_batch_is_tried_again_unchanged)
     struct owner o;
     begin(&o);
     o.answer = FAIL;
-    submit(&o, "a", 200, ERR_TIMEOUT, NULL);
+    submit(&o, "a", setting_stretched_ms(200), ERR_TIMEOUT, NULL);
     ck_assert_uint_eq(waiting(&o), 0);
     int before = o.calls;
     while (o.calls <= before + 1) // a busy machine needs more than one
@@ -400,15 +401,15 @@ END_TEST
 // lock until the second client's deadline has passed.
 START_TEST(a_thread_that_leaves_lets_another_one_commit)
 {
-    enum { SHORT_MS = 50, ENOUGH_MS = 5000 };
+    int64_t short_ms = setting_stretched_ms(50);
     struct owner o;
     struct client clients[3];
     begin(&o);
     start_clients(&o, clients, 1, LONG_MS);
-    clients[0].keeps_lock_ms = 2L * SHORT_MS;
+    clients[0].keeps_lock_ms = 2 * short_ms;
     for (size_t i = 1; i < 3; i++) {
         clients[i] = (struct client){.owner = &o, .operation = "c"};
-        clients[i].timeout_ms = i == 1 ? SHORT_MS : ENOUGH_MS;
+        clients[i].timeout_ms = i == 1 ? short_ms : 100 * short_ms;
         ck_assert_int_eq(
             thread_start("client", run_client, &clients[i], &clients[i].thread),
             ERR_OK);
@@ -427,7 +428,8 @@ static void begin_other(struct owner *other)
 {
     begin(other);
     other->answer = FAIL;
-    submit(other, "a", 1, ERR_TIMEOUT, NULL);
+    while (other->calls == 0) // ends: an attempt is batched before its deadline
+        submit(other, "a", 1, ERR_TIMEOUT, NULL);
 }
 
 START_TEST(equal_operations_of_two_replicas_are_told_apart)

@@ -21,6 +21,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
 #include "common/runtime/thread.h"
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
 
 enum {
@@ -73,14 +74,15 @@ START_TEST(large_messages_pass)
     memset(text, 'x', size);
     SayRequest say = SAY_REQUEST__INIT;
     say.text = text;
-    struct told told = ask(&w, "bob", "Say", &say.base, LONG_MS);
+    int64_t timeout_ms = setting_stretched_ms(LONG_MS);
+    struct told told = ask(&w, "bob", "Say", &say.base, timeout_ms);
     expect_ok(told);
     ck_assert_uint_eq(told.size, size);
     free(text);
 
     BigRequest big = BIG_REQUEST__INIT;
     big.size = size;
-    told = ask(&w, "bob", "Big", &big.base, LONG_MS);
+    told = ask(&w, "bob", "Big", &big.base, timeout_ms);
     expect_ok(told);
     ck_assert_uint_eq(told.size, size);
     world_release(&w);
@@ -423,7 +425,7 @@ START_TEST(lost_request_is_unknown_and_never_runs)
     world_lose_requests(&w, BOB, "Say");
     expect(ask_say(&w, "bob", "", SHORT_MS), RPC_UNKNOWN, RPC_REASON_TIMEOUT,
            AT_DEADLINE);
-    ck_assert_uint_eq(world_cell(&w, BOB, ME, "Say")->lost, 1);
+    world_await(&world_cell(&w, BOB, ME, "Say")->lost, 1);
 
     fault_clear_rules(w.faults[BOB]);
     expect_ok(ask_say(&w, "bob", "", LONG_MS));

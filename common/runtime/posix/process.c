@@ -22,11 +22,6 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#if __has_include(<valgrind/valgrind.h>)
-#include <valgrind/valgrind.h>
-#else
-#define RUNNING_ON_VALGRIND 0
-#endif
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
@@ -34,6 +29,7 @@
 #include "common/runtime/log.h"
 #include "common/runtime/mutex.h"
 #include "common/runtime/posix/spawn_private.h"
+#include "common/runtime/sanitizer.h"
 
 enum {
     STOP_LIMIT_MS = 10000, // a process deep in the kernel may take its time

@@ -13,6 +13,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
+#include "common/runtime/sanitizer.h"
 #include "common/runtime/tests/child.h"
 #include "common/runtime/tests/shell.h"
 #include "common/runtime/thread.h"
@@ -309,7 +310,10 @@ START_TEST(memory_is_what_a_process_has_for_itself)
                               "v=$v$v$v$v$v$v$v$v; echo on; sleep 1000");
     wait_for_line("on");
     int64_t bytes = process_memory(p);
-    ck_assert_int_ge(bytes, 8 * mib - 500000);
+    if (RUNNING_ON_VALGRIND) // its own memory would count
+        ck_assert_int_eq(bytes, -1);
+    else
+        ck_assert_int_ge(bytes, 8 * mib - 500000);
     ck_assert_int_le(bytes, 64 * mib);
     process_kill(p);
     process_wait(p, CLOCK_NEVER, NULL);

@@ -81,6 +81,7 @@ static void hold_none(const void *node)
     struct cond changed;
     cond_init(&changed);
     cond_wait(&changed, &inner, clock_now_ms());
+    cond_destroy(&changed);
     wait_for_nodes(&inner);
     mutex_unlock(&inner);
     wait_for_nodes(NULL);
