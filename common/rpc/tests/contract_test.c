@@ -149,8 +149,8 @@ START_TEST(deep_call_cycle_does_not_dead_lock)
 
     struct rpc_method chain = {&echo__descriptor, "Chain"};
     struct rpc_answer answer;
-    rpc_call(w.me, "ann", &chain, &request.base, clock_now_ms() + 2 * LONG_MS,
-             &answer);
+    rpc_call(w.me, "ann", &chain, &request.base,
+             clock_now_ms() + 2 * setting_stretched_ms(LONG_MS), &answer);
     ck_assert_int_eq(answer.outcome, RPC_OK);
     const ChainReply *reply = (const ChainReply *)answer.reply;
     ck_assert_uint_eq(reply->outcome, RPC_OK);

@@ -1,6 +1,7 @@
 #include "grading/harness/check/assertion.h"
 
 #include <ctype.h>
+#include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,15 +46,20 @@ static bool is_number(const char *text)
 static bool ask_gdb(const char *constant, const char *value,
                     char name[NAME_BYTES])
 {
+    // Under valgrind, only this process finds its program by that name.
+    int program = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
+    if (program < 0)
+        return false;
     char *command =
         xasprintf("timeout 5 gdb -nx -batch -ex 'output (typeof(%s))%s' "
-                  "/proc/%lld/exe 2>/dev/null </dev/null",
-                  constant, value, (long long)getpid());
+                  "/proc/%lld/fd/%d 2>/dev/null </dev/null",
+                  constant, value, (long long)getpid(), program);
     FILE *gdb = popen(command, "re");
     free(command);
     bool found = gdb != NULL && fgets(name, NAME_BYTES, gdb) != NULL;
     if (gdb != NULL)
         pclose(gdb);
+    close(program);
     return found && is_constant(name);
 }
 

@@ -1,8 +1,6 @@
 // assertion_test.c - Check's assertion messages become sentences.
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "grading/harness/check/assertion.h"
 #include "grading/harness/check/unit.h"
@@ -54,22 +52,12 @@ START_TEST(other_messages_stay)
 }
 END_TEST
 
-// Under valgrind, /proc/self/exe is valgrind, so gdb finds no enumerators.
-static bool is_own_program(void)
-{
-    char path[512] = "";
-    return readlink("/proc/self/exe", path, sizeof path - 1) > 0 &&
-           strstr(path, "assertion_test") != NULL;
-}
-
 START_TEST(enumerators_have_names)
 {
     static const char said[] = "Assertion 'f(x) == VERDICT_FINE' failed: "
                                "f(x) == 2, VERDICT_FINE == 0";
     ck_assert_int_eq(verdict, 2);
-    expect(said, is_own_program()
-                     ? "f(x) is VERDICT_NEVER; it should be VERDICT_FINE"
-                     : "f(x) is 2; it should be VERDICT_FINE (0)");
+    expect(said, "f(x) is VERDICT_NEVER; it should be VERDICT_FINE");
     expect("Assertion 'f(x) == VERDICT_FINE' failed: f(x) == 7, "
            "VERDICT_FINE == 0",
            "f(x) is 7; it should be VERDICT_FINE (0)");
