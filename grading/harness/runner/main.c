@@ -255,6 +255,18 @@ static bool is_number_of_faults(const char *text)
     return is;
 }
 
+static bool parse_count(const char *name, const char *text, unsigned least,
+                        uint64_t *count)
+{
+    size_t digits = strspn(text, "0123456789");
+    *count = strtoull(text, NULL, 10);
+    if (digits >= 1 && digits <= 18 && text[digits] == '\0' && *count >= least)
+        return true;
+    fprintf(stderr, "%s is \"%s\": expected digits only, from %u on\n", name,
+            text, least);
+    return false;
+}
+
 // False: the option makes no sense.
 static bool take_option(struct run *run, struct request *r, int option)
 {
@@ -263,8 +275,7 @@ static bool take_option(struct run *run, struct request *r, int option)
     case 'j':
         return parse_parallel(run, optarg);
     case 'n':
-        d->seeds = strtoull(optarg, NULL, 10);
-        return d->seeds > 0;
+        return parse_count("N (-n)", optarg, 1, &d->seeds);
     case 'o':
         r->out = optarg;
         return true;
@@ -292,8 +303,7 @@ static bool take_option(struct run *run, struct request *r, int option)
         r->show = optarg != NULL ? optarg : "";
         return true;
     case 'T':
-        d->times = strtoul(optarg, NULL, 10);
-        return true;
+        return parse_count("TIMES (--times)", optarg, 0, &d->times);
     case '2':
         return d->twice = true;
     case 'h':

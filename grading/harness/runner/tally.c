@@ -200,7 +200,7 @@ static void print_missing(struct missing *early)
 {
     if (early->count > 0)
         printf("%zu target situation%s not reached, such as '%s'; "
-               "run at least %d seeds per test\n",
+               "run at least %d seeds per test (N counts all tests' seeds)\n",
                early->count, early->count > 1 ? "s were" : " was",
                early->example, SEEDS_MIN);
     free(early->example);

@@ -593,6 +593,8 @@ START_TEST(marks_that_nobody_reaches_fail)
     ck_assert_int_eq(sim(text, "SEED=1 T=never", "-n 4"), 0); // too few
     assert_said(text, "1 target situation was not reached, such as 'luck'; "
                       "run at least 30 seeds per test");
+    ck_assert_int_eq(sim(text, "SEED=1 T=never", "-n 4,000"), 2); // not 4
+    assert_said(text, "N (-n) is \"4,000\": expected digits only");
 }
 END_TEST
 
