@@ -111,7 +111,7 @@ def rows(path):
     """The rows of a record, the oldest first."""
     if not os.path.exists(path):
         return
-    with open(path, encoding="utf-8") as file:
+    with open(path, encoding="utf-8", errors="replace") as file:
         for line in file:
             try:
                 row = json.loads(line)
@@ -159,7 +159,8 @@ class Passed:
                     about.st_mode & (stat.S_IWGRP | stat.S_IWOTH):
                 raise PermissionError(f"another user may write to {place}")
             self.path = os.path.join(place, "passed.jsonl")
-        self.rows = {row["key"]: row for row in rows(self.path)}
+        self.rows = {row["key"]: row for row in rows(self.path)
+                     if {"key", "what", "tests", "ended"} <= row.keys()}
 
     @staticmethod
     def key(*inputs: object) -> str:
