@@ -426,6 +426,7 @@ START_TEST(lost_request_is_unknown_and_never_runs)
     expect(ask_say(&w, "bob", "", SHORT_MS), RPC_UNKNOWN, RPC_REASON_TIMEOUT,
            AT_DEADLINE);
     world_await(&world_cell(&w, BOB, ME, "Say")->lost, 1);
+    ck_assert_uint_eq(world_cell(&w, BOB, ME, "Say")->lost, 1);
 
     fault_clear_rules(w.faults[BOB]);
     expect_ok(ask_say(&w, "bob", "", LONG_MS));
