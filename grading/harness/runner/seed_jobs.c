@@ -15,7 +15,8 @@ enum {
     HUNT_SEEDS = 4,  // in a hunt's first round; each round doubles that
     OFTEN = 10,      // turns per round for a test with a nemesis
     CALL_BYTES = 400,
-    HEAVY = 2, // times the mean cost of a seed
+    HEAVY = 2,      // times the mean cost of a seed
+    CASES_MAX = 10, // that a test picks from by its seed's remainder
 };
 
 // --- The order of tests -----------------------------------------------------
@@ -47,6 +48,17 @@ static void make_round(struct run *run)
     }
 }
 
+// A test may pick its case by the seed's remainder. Its seeds reach every case
+// only if their distance has no common factor with the number of cases.
+static size_t stride_for(size_t round_size)
+{
+    for (size_t factor = 2; factor <= CASES_MAX; factor++) {
+        if (round_size % factor == 0)
+            return stride_for(round_size + 1); // ends: at a prime
+    }
+    return round_size;
+}
+
 // --- Units: some seeds of a test, for one process ---------------------------
 
 // With `keep`, a failing seed is rerun, shrunk and saved.
@@ -58,7 +70,7 @@ static struct job *new_unit(struct run *run, struct test *test, uint64_t seed,
     job->seed = seed;
     job->count = count;
     job_set(job, xasprintf("SIM_RUN=%zu %" PRIu64 " %zu %" PRIu64,
-                           test->about.index, seed, d->round_size, count));
+                           test->about.index, seed, d->stride, count));
     job_set(job, xasprintf("SIM_OUT=%s", job->result));
     job_set(job,
             xasprintf("SIM_KEPT=%s", keep && d->kept != NULL ? d->kept : ""));
@@ -92,7 +104,7 @@ static uint64_t share_of(const struct run *run, const struct test *t,
     return 1 + (most - 1) * limit / t->seed_cost;
 }
 
-// Each position in a round gets one unit, whose seeds are round_size apart.
+// Each position in a round gets one unit, whose seeds are `stride` apart.
 static struct job *next_unit(struct run *run)
 {
     struct deal *d = &run->deal;
@@ -102,7 +114,7 @@ static struct job *next_unit(struct run *run)
             return NULL;
         if (d->next == size) {
             d->next = 0;
-            d->begin += size * d->most;
+            d->begin += d->stride * d->most;
             d->most = 2 * d->most < UNIT_SEEDS ? 2 * d->most : UNIT_SEEDS;
         }
         uint64_t first = d->begin + d->next; // number of the seed, from 0
@@ -136,13 +148,13 @@ static void end_unit(struct run *run, struct job *job)
     uint64_t failed = run->tally.failed;
     uint64_t rows = 0;
     for (; in != NULL && getline(&row, &room, in) > 0; rows++) {
-        tally_add(run, job->test, job->seed + rows * run->deal.round_size, row);
+        tally_add(run, job->test, job->seed + rows * run->deal.stride, row);
         if (job->seed - run->seed < run->deal.round_size && rows == 0)
             note_cost(job->test, row);
     }
     if (rows < job->count && !(run->deal.hunt && run->tally.failed > failed))
         tally_add(
-            run, job->test, job->seed + rows * run->deal.round_size,
+            run, job->test, job->seed + rows * run->deal.stride,
             "{\"message\": \"the test's process exited without a result\"}");
     free(row);
     if (in != NULL)
@@ -176,6 +188,7 @@ static void end_again(struct run *run, struct job *job)
 void deal_run(struct run *run)
 {
     make_round(run);
+    run->deal.stride = stride_for(run->deal.round_size);
     run->deal.most = run->deal.hunt ? HUNT_SEEDS : UNIT_SEEDS;
     pool_run(run, run->parallel, 0, next_unit, end_unit);
     run->deal.is_weighed = run->deal.hunt; // the first round measured the costs

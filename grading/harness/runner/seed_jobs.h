@@ -25,6 +25,7 @@ struct deal {
 
     struct test **round; // owned; the tests in the order that they get seeds
     size_t round_size;
+    size_t stride;   // between the seeds of a unit; at least round_size
     size_t next;     // position in the current round
     uint64_t begin;  // the number of the round's first seed, from 0
     uint64_t most;   // seeds per unit in this round

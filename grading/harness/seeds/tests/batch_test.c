@@ -80,6 +80,11 @@ static void is_heavy(struct cluster *c)
         thread_yield();
 }
 
+static void fails_by_remainder(struct cluster *c)
+{
+    ck_assert_uint_ne(cluster_seed(c) % 6, 0);
+}
+
 #define VICTIM(name, run)                                                      \
     CLUSTER_TEST("0", 30, "s1 s2", "1", 0, GRADED_SAFETY, name, run, "")
 
@@ -103,6 +108,9 @@ static int clusters_main(int argc, char **argv)
         VICTIM("weight 6", passes),
         VICTIM("weight 7", passes),
         VICTIM("weight 1000", is_heavy),
+        VICTIM("remainder 1", fails_by_remainder),
+        VICTIM("remainder 2", fails_by_remainder),
+        VICTIM("remainder 3", fails_by_remainder),
     };
     return cluster_main(argc, argv, "victims", &lab, clusters,
                         sizeof clusters / sizeof *clusters);
@@ -203,6 +211,19 @@ START_TEST(a_hunt_gives_a_heavy_test_fewer_seeds)
 }
 END_TEST
 
+START_TEST(each_test_gets_each_remainder)
+{
+    static char text[TEXT_MAX];
+    ck_assert_int_eq(sim(text, "SEED=1 T=remainder", "-n 18"), 1);
+    for (int i = 1; i <= 3; i++) {
+        char *name = xasprintf("remainder %d", i);
+        assert_said(text, name);
+        free(name);
+    }
+    assert_said(text, "\n18 seeds, 3 failed\n");
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -216,6 +237,8 @@ int main(int argc, char **argv)
          each_lab_has_the_same_hashes, 120},
         {"sim", "a hunt gives a heavy test fewer seeds",
          a_hunt_gives_a_heavy_test_fewer_seeds, 120},
+        {"sim", "the seeds of each test cover all small remainders",
+         each_test_gets_each_remainder, 60},
     };
     if (getenv("VICTIMS") != NULL)
         return clusters_main(argc, argv);
