@@ -391,23 +391,31 @@ static void lost_and_late_reports_are_harmless(struct cluster *c)
     expect_done(c);
 }
 
-// Its last request still waits at the master for a moment.
-static void a_worker_that_died_waiting_gets_no_task(struct cluster *c)
+// Leaves one map task, which w1 has. On a very slow machine, w2 gets that task
+// too and is held as well, so w2 must not be needed for any other map task.
+static void hold_the_last_map(struct cluster *c)
 {
-    begin_job(c);
-    cluster_hold_at(c, "w1", CRASH_BEFORE_COMMIT, "map-00000", 1);
-    // On a very slow machine, w2 gets a backup copy of that task.
-    cluster_hold_at(c, "w2", CRASH_BEFORE_COMMIT, "map-00000", 1);
-    cluster_crash_at(c, "w1", CRASH_OUTFILE_BEGIN, "part-00000", 1);
+    char last[32];
+    snprintf(last, sizeof last, "map-%05u", (unsigned)status(c).maps - 1);
+    cluster_hold_at(c, "w1", CRASH_BEFORE_COMMIT, last, 1);
+    cluster_hold_at(c, "w2", CRASH_OUTFILE_BEGIN, last, 1);
     start_workers(c, "w1");
     await_held(c, "w1");
     start_workers(c, "w2");
     eventually(c, maps_left(c) == 1, SOON, "all map tasks are done but one");
-    // It has asked again after its last report.
+}
+
+// Its last request still waits at the master for a moment.
+static void a_worker_that_died_waiting_gets_no_task(struct cluster *c)
+{
+    begin_job(c);
+    cluster_crash_at(c, "w1", CRASH_OUTFILE_BEGIN, "part-00000", 1);
+    hold_the_last_map(c);
+    // Its latest call is a request, not a report.
     eventually(c,
                cluster_ran(c, "w2", "master", "Master.RequestTask") >
                    reports(c, "w2"),
-               SOON, "w2 asks for a task again after its last report");
+               SOON, "w2 asks for a task");
     cluster_kill(c, "w2");
     never(c, false, A_WHILE);
     uint64_t attempts = status(c).attempts;
@@ -776,12 +784,7 @@ static void await_long_wait(struct cluster *c)
 static void no_attempt_is_given_up_early(struct cluster *c)
 {
     begin_job(c);
-    cluster_hold_at(c, "w1", CRASH_BEFORE_COMMIT, "map-00000", 1);
-    cluster_hold_at(c, "w2", CRASH_OUTFILE_BEGIN, "map-00000", 1);
-    start_workers(c, "w1");
-    await_held(c, "w1");
-    start_workers(c, "w2");
-    eventually(c, maps_left(c) == 1, SOON, "all map tasks are done but one");
+    hold_the_last_map(c);
     cluster_crash_at(c, "w1", CRASH_OUTFILE_BEGIN, NULL, 1);
     cluster_crash_at(c, "w2", CRASH_OUTFILE_BEGIN, "part-00000", 1);
     cluster_crash_at(c, "w2", CRASH_OUTFILE_BEGIN, "part-00001", 1);
