@@ -6,7 +6,7 @@ import pytest
 
 from grading.grader.base.errors import Rejected
 from grading.grader.intake.lab_releases import Releases
-from handout import assignments
+from handout import assignments, tree
 
 
 def call(*words):
@@ -50,3 +50,12 @@ def test_grading_one_assignment_rejects_the_other(place):
     assert releases.choose("lab 3\nlog raft\n", {})[0].name == "3-raft"
     with pytest.raises(Rejected, match="assignment 3, not 3-raft"):
         releases.choose("lab 3\n", {})
+
+
+def test_a_handout_does_not_depend_on_the_previous_one():
+    try:
+        tree.choose(2, "open")
+        tree.choose(3, "raft")
+        assert [tree.name_of(n) for n in (2, 3)] == ["2", "3-raft"]
+    finally:
+        tree.choose(3, "")
