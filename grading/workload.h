@@ -82,7 +82,7 @@ void kv_expect_awkward(struct cluster *c, const char *client);
 // The largest value, under a longest key. kv_begin_largest leaves `writer`
 // retrying an Append that has filled the value: its replies are lost.
 // kv_end_largest expects the original answer, not TOO_LARGE. Then it checks
-// that a duplicate of a refused Append never runs.
+// that a refused Append changes nothing, and that its duplicate never runs.
 struct kv_largest {
     const char *writer, *reader; // two clients
     const char *servers;         // all that they may call, between blanks

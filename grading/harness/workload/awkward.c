@@ -171,6 +171,9 @@ void kv_end_largest(struct cluster *c, const struct kv_largest *l)
     unsigned char *bytes = make_bytes();
     cluster_undo(c, l->fault);
     expect_bytes(c, l->writer, slice_of(bytes, STORE_VALUE_MAX - 1));
+    run(c, l->reader, KV__KIND__APPEND,
+        (struct pair){slice_text(largest), slice_text("x")},
+        KV__STATUS__TOO_LARGE);
     expect_pair(
         c, l->reader,
         (struct pair){slice_text(largest), slice_of(bytes, STORE_VALUE_MAX)});
