@@ -694,6 +694,8 @@ static void an_unfinished_transaction_is_not_over(void *arg)
     ck_assert_msg(
         value_at(2, 3) != NULL,
         "half of a commit is lost: group 2 dropped it before its Finish");
+    unit_rule("3.2", "A Prepare of a transaction that is over gets OVER.");
+    expect(prepare(2, bob), OVER);
     scenes_end();
 }
 
