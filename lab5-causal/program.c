@@ -48,8 +48,10 @@ static int open_own_disk(const struct options *o, const char *name,
     struct buf owner;
     buf_init(&owner, IDENTITY_BYTES);
     int err = disk_open(path, out);
-    if (err == ERR_OK &&
-        (err = disk_get(*out, "identity", &owner)) == ERR_NOT_FOUND)
+    bool is_open = err == ERR_OK;
+    if (is_open)
+        err = disk_get(*out, "identity", &owner);
+    if (is_open && err == ERR_NOT_FOUND)
         err = disk_put(*out, "identity", slice_text(me));
     else if (err == ERR_OK && !slice_equal(buf_slice(&owner), slice_text(me)))
         wrong = xasprintf("--disk %s: it belongs to %.*s, not to %s", path,
@@ -136,8 +138,9 @@ static int command_kv(const struct arguments *arguments)
     if (status == 0)
         status = open_own_disk(o, name, NULL, &tokens);
     char *path = own_disk_path(o, name, false);
-    if (status == 0 &&
-        (wrong = clerk_by_hand(node, tokens, path, order)) != NULL)
+    if (status == 0)
+        wrong = clerk_by_hand(node, tokens, path, order);
+    if (wrong != NULL)
         status = program_complain(&lab5, EXIT_FAILED, wrong);
     free(path);
     disk_close(tokens);

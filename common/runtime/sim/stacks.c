@@ -27,7 +27,8 @@ static struct sim_stack *map_stack(size_t size)
     madvise(guard, GUARD + size, MADV_NOHUGEPAGE);
     mprotect(guard, GUARD, PROT_NONE);
     char *bottom = guard + GUARD;
-    struct sim_stack *s = (struct sim_stack *)(void *)(bottom + size) - 1;
+    void *top = bottom + size;
+    struct sim_stack *s = (struct sim_stack *)top - 1;
     *s = (struct sim_stack){
         .bottom = bottom, .size = size, .taken = true, .older = newest};
     newest = s;

@@ -74,7 +74,7 @@ int run(char *words, char said[SAID_MAX])
     dup2(err, STDERR_FILENO);
     close(out);
     close(err);
-    rewind(file);
+    ck_assert_int_eq(fseek(file, 0, SEEK_SET), 0);
     said[fread(said, 1, SAID_MAX - 1, file)] = '\0';
     fclose(file);
     return status;

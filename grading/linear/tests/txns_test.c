@@ -284,8 +284,10 @@ static void change_read(struct random *r, struct linear_history *h)
     if (other->seen != LINEAR_SAW_UNKNOWN && other->key == act->key)
         act->found = other->found;
     else
-        while (act->found.size > 0 && act->found.data[--act->found.size] != ' ')
-            continue; // ends: at the beginning
+        while (act->found.size > 0) {
+            if (act->found.data[--act->found.size] == ' ')
+                break;
+        }
     act->seen = act->found.size > 0 ? LINEAR_SAW_VALUE : LINEAR_SAW_ABSENT;
 }
 

@@ -10,10 +10,8 @@
 
 const struct rpc_method bench_echo_method = {&bench__ping__descriptor, "Echo"};
 
-void bench_check(bool good, const char *what)
+void bench_fail(const char *what)
 {
-    if (good)
-        return;
     fprintf(stderr, "bench: %s failed\n", what);
     exit(1);
 }

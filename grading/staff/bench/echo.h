@@ -16,8 +16,14 @@ enum {
 
 extern const struct rpc_method bench_echo_method;
 
-// Ends the program if it is not good.
-void bench_check(bool good, const char *what);
+_Noreturn void bench_fail(const char *what);
+
+// Ends the program if it is not good. Inline, so that clang-tidy knows that.
+static inline void bench_check(bool good, const char *what)
+{
+    if (!good)
+        bench_fail(what);
+}
 
 Bench__Blob bench_blob(void);
 

@@ -152,10 +152,12 @@ static void allocations(void)
     p = aligned_alloc(256, 256);
     assert((uintptr_t)p % 256 == 0);
     memcpy(p, "text", 5);
+    // NOLINTBEGIN(bugprone-suspicious-realloc-usage): a failure ends the node
     for (size_t size = 5; size < 1 << 20; size++) // slow if realloc copies
         p = realloc(p, size);
     assert(strcmp(p, "text") == 0);
     p = realloc(p, 0);
+    // NOLINTEND(bugprone-suspicious-realloc-usage)
     assert(p == NULL);
 }
 
@@ -198,9 +200,11 @@ static void crash(void)
 }
 
 // The first incarnation dies with an open stream; the second reads the file.
+// NOLINTBEGIN(clang-analyzer-unix.Stream): it stays open on purpose
 static void own_file(void)
 {
     FILE *file = fopen("plain.log", "a+");
+    assert(file != NULL);
     char first[64];
     if (fgets(first, sizeof first, file) != NULL) {
         assert(strtol(first, NULL, 10) != getpid());
@@ -212,6 +216,7 @@ static void own_file(void)
     fputs("lost", file);
     process_die();
 }
+// NOLINTEND(clang-analyzer-unix.Stream)
 
 int node_main(int argc, char **argv)
 {
