@@ -381,13 +381,20 @@ static void lost_and_late_reports_are_harmless(struct cluster *c)
 {
     begin_job(c);
     cluster_flags(c, FAULT_FAST_LOSS);
+    // The first replies are all lost, so that each seed has duplicate reports.
+    cluster_inject(c, &(struct cluster_rule){.at = "master",
+                                             .method = "Master.ReportTask",
+                                             .lose_reply_percent = 100});
+    unsigned all_lost = cluster_last_fault(c);
+    start_workers(c, "w1 w2");
+    eventually(c, reports(c, NULL) >= 4, SOON, "the master gets four reports");
     cluster_inject(c, &(struct cluster_rule){.at = "master",
                                              .method = "Master.ReportTask",
                                              .lose_request_percent = 20,
                                              .lose_reply_percent = 30,
                                              .late_percent = 40,
                                              .late_ticks = 6});
-    start_workers(c, "w1 w2");
+    cluster_undo(c, all_lost);
     expect_done(c);
 }
 
