@@ -248,6 +248,14 @@ static void print_work(const struct run *run)
                t->same, t->replays);
 }
 
+// The first failure's place among the seeds, from 1, without the stride's gaps.
+static uint64_t run_of_first(const struct run *run)
+{
+    const struct deal *d = &run->deal;
+    uint64_t offset = run->tally.first - run->seed;
+    return offset / d->stride * d->round_size + offset % d->stride + 1;
+}
+
 // Failures are printed last, where users look first.
 static void print_failures(const struct run *run)
 {
@@ -265,8 +273,7 @@ static void print_failures(const struct run *run)
                    run->tests[i]->failed, run->tests[i]->ended);
     char *folder = json_text(t->first_row, "folder");
     printf("the first failure is seed %" PRIu64 ", run %" PRIu64 "%s%s\n",
-           t->first, t->first - run->seed + 1, folder[0] != '\0' ? ": " : "",
-           folder);
+           t->first, run_of_first(run), folder[0] != '\0' ? ": " : "", folder);
     free(folder);
 }
 
@@ -304,7 +311,7 @@ void tally_append(const struct run *run, const char *path)
             ", \"replays\": %" PRIu64 ", \"same\": %" PRIu64
             ", \"number\": %" PRIu64 ", \"seed\": %" PRIu64 ", \"test\": ",
             t->seeds, t->failed, t->replays, t->same,
-            failed ? t->first - run->seed + 1 : 0, failed ? t->first : 0);
+            failed ? run_of_first(run) : 0, failed ? t->first : 0);
     json_put(out, slice_text(title));
     for (int i = 0; i < 2; i++) {
         const char *name = i == 0 ? "folder" : "message";

@@ -221,6 +221,7 @@ START_TEST(each_test_gets_each_remainder)
         free(name);
     }
     assert_said(text, "\n18 seeds, 3 failed\n");
+    assert_said(text, "the first failure is seed 12, run 4\n");
 }
 END_TEST
 
