@@ -37,7 +37,8 @@ def compare(submissions: Sequence[Submission]) -> None:
             each.identical = [HANDOUT]
         else:
             each.identical = [
-                *[REFERENCE] * is_copy(each.files, each.lab.solution),
+                *[REFERENCE] * any(is_copy(each.files, files) for files in
+                                   (each.lab.solution, each.lab.solved)),
                 *(name for name in by_hash[each.hash] if name != each.name)]
         each.notes += notes(each)
 
