@@ -363,8 +363,10 @@ int debug_search(struct run *run, const char *faults, const char *rows)
         if (ended != 2 && status != 1)
             status = ended;
     }
-    if (status == 2)
-        printf("no world matches T: those are in lab*/tests/"
-               "*search_cluster_test.c\n");
+    if (status == 2) {
+        printf("there is no world");
+        show_selection();
+        printf(": worlds are in lab*/tests/*search_cluster_test.c\n");
+    }
     return status;
 }

@@ -402,8 +402,9 @@ static int run_all(struct run *run, const struct request *r)
     if (process_interrupted() != 0)
         return interrupted();
     if (seeds && run->test_count == 0) {
-        printf("no simulated test matches T%s\n",
-               r->show != NULL ? "" : " and PART");
+        printf("there is no simulated test");
+        show_selection();
+        printf("\n");
         return 2;
     }
     if (r->show != NULL)

@@ -266,6 +266,16 @@ static void show_next(const struct run *run)
     }
 }
 
+void show_selection(void)
+{
+    const char *name = setting("T");
+    const char *part = setting("PART");
+    if (name != NULL)
+        printf(" with T='%s'", name);
+    if (part != NULL)
+        printf(" %s PART='%s'", name != NULL ? "and" : "with", part);
+}
+
 void show_sum(const struct run *run)
 {
     show_no_status();
@@ -275,14 +285,9 @@ void show_sum(const struct run *run)
     if (isatty(STDOUT_FILENO))
         show_next(run);
     if (run->passed + run->failed == 0) {
-        const char *name = setting("T");
-        const char *part = setting("PART");
         printf("No test was executed: none of these %zu programs has one",
                run->program_count);
-        if (name != NULL)
-            printf(" with T='%s'", name);
-        if (part != NULL)
-            printf(" %s PART='%s'", name != NULL ? "and" : "with", part);
+        show_selection();
         printf(".\n");
     }
     printf("%d passed, %d failed\n", run->passed, run->failed);

@@ -23,6 +23,9 @@ void show_program_end(const struct job *job, const char *complaint);
 void show_status(const struct run *run);
 void show_no_status(void);
 
+// Prints " with T='a name' and PART='2b'", as far as these are set.
+void show_selection(void);
+
 // What is to do, the points, and the last line, "N passed, N failed".
 void show_sum(const struct run *run);
 
