@@ -75,3 +75,11 @@ def test_bad_settings_are_named(bench):
     Path(guards.PATH).write_text("\nrow free 1 2\n")
     status, said = bench()
     assert status == 2 and "guards.tsv:2: expected" in said
+
+
+@pytest.mark.parametrize("words, wanted", (
+    (["--help"], 0), ([], 2), (["a", "b", "c", "d"], 2)))
+def test_usage(bench, monkeypatch, words, wanted):
+    monkeypatch.setattr(sys, "argv", ["run", *words])
+    status, said = bench()
+    assert status == wanted and "run VARIANT_FOLDER RESULT_FILE" in said
