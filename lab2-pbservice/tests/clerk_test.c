@@ -10,6 +10,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/setting.h"
 #include "lab2-pbservice/clerk.h"
 #include "lab2-pbservice/view.h"
 
@@ -101,7 +102,8 @@ static void begin(void)
             node_open(getenv("TMPDIR"), names[i], false, &nodes[i]), ERR_OK);
     serve_at(1, &views.base);
     serve_at(2, &primary.service.base);
-    clerk = clerk_kind.start(nodes[0], &(struct clerk_spec){"views", TICK_MS});
+    int64_t tick_ms = setting_tick_ms(TICK_MS);
+    clerk = clerk_kind.start(nodes[0], &(struct clerk_spec){"views", tick_ms});
 }
 
 static void end(void)
@@ -124,8 +126,8 @@ static bool append(const char *next)
     script = next;
     runs = 0;
     mutex_unlock(&lock);
-    Kv__Answer *answer =
-        clerk_kind.run(clerk, &op, clock_now_ms() + SOON_MS, &attempts);
+    Kv__Answer *answer = clerk_kind.run(
+        clerk, &op, clock_now_ms() + setting_stretched_ms(SOON_MS), &attempts);
     kv__answer__free_unpacked(answer, NULL);
     return answer != NULL;
 }

@@ -13,6 +13,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/setting.h"
 #include "lab3-paxos/clerk.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/kvd.h"
@@ -86,7 +87,8 @@ static void begin(void)
         ck_assert_int_eq(
             rpc_server_start(m->node, NULL, services, 1, &m->server), ERR_OK);
     }
-    clerk = clerk_kind.start(me, &(struct clerk_spec){"s1,s2", TICK_MS});
+    int64_t tick_ms = setting_tick_ms(TICK_MS);
+    clerk = clerk_kind.start(me, &(struct clerk_spec){"s1,s2", tick_ms});
 }
 
 static void end(void)
@@ -109,8 +111,8 @@ static bool append(const char *steps)
     Kv__Operation op = KV__OPERATION__INIT;
     op.kind = KV__KIND__APPEND;
     uint32_t attempts;
-    Kv__Answer *answer =
-        clerk_kind.run(clerk, &op, clock_now_ms() + SOON_MS, &attempts);
+    Kv__Answer *answer = clerk_kind.run(
+        clerk, &op, clock_now_ms() + setting_stretched_ms(SOON_MS), &attempts);
     kv__answer__free_unpacked(answer, NULL);
     return answer != NULL;
 }
@@ -163,15 +165,15 @@ static const char *call(const char *to, Kv__Kind kind, uint64_t client,
                         uint64_t sequence, const char *value)
 {
     static char found[16];
-    struct caller caller = {.node = me, .tick_ms = TICK_MS};
+    struct caller caller = {.node = me, .tick_ms = setting_tick_ms(TICK_MS)};
     Kv__Operation op = KV__OPERATION__INIT;
     op.kind = kind;
     op.client = client;
     op.sequence = sequence;
     op.key = (ProtobufCBinaryData){1, (uint8_t *)"a"};
     op.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
-    Kv__Answer *answer =
-        kv_call(&caller, to, &op, clock_now_ms() + SOON_MS, NULL);
+    Kv__Answer *answer = kv_call(
+        &caller, to, &op, clock_now_ms() + setting_stretched_ms(SOON_MS), NULL);
     if (answer == NULL)
         return "-";
     snprintf(found, sizeof found, "%.*s", (int)answer->value.len,
@@ -193,7 +195,8 @@ static void send_late(const char *to, uint64_t sequence, const char *value)
 
 static void late_duplicates_do_not_run(void *arg)
 {
-    const struct engine_spec spec = {.peers = "s1,s2,s3", .tick_ms = TICK_MS};
+    const struct engine_spec spec = {.peers = "s1,s2,s3",
+                                     .tick_ms = setting_tick_ms(TICK_MS)};
     me = open_node("me");
     struct node *nodes[] = {open_node("s1"), open_node("s2"), open_node("s3")};
     struct kvd *servers[3];

@@ -11,6 +11,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/setting.h"
 #include "lab4-shardkv/clerk.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/master_clerk.h"
@@ -157,7 +158,8 @@ static void begin(void)
         kv_service_init(&group[i], serve_group, (void *)names[i]);
         servers[i] = serve(a[i], &group[i].service.base);
     }
-    clerk = clerk_kind.start(me, &(struct master_clerk_spec){"m1", TICK_MS});
+    int64_t tick_ms = setting_tick_ms(TICK_MS);
+    clerk = clerk_kind.start(me, &(struct master_clerk_spec){"m1", tick_ms});
 }
 
 static void end(void)
@@ -184,8 +186,8 @@ static bool run(Kv__Kind kind, int64_t timeout_ms)
     op.key = (ProtobufCBinaryData){1, &key};
     op.kind = kind;
     uint32_t attempts = 0;
-    Kv__Answer *answer =
-        clerk_kind.run(clerk, &op, clock_now_ms() + timeout_ms, &attempts);
+    int64_t deadline_ms = clock_now_ms() + setting_stretched_ms(timeout_ms);
+    Kv__Answer *answer = clerk_kind.run(clerk, &op, deadline_ms, &attempts);
     kv__answer__free_unpacked(answer, NULL);
     return answer != NULL;
 }
@@ -368,7 +370,7 @@ static void invalid_configurations_are_not_polled_quickly(void *arg)
     int64_t took_ms = clock_now_ms() - begun_ms;
     end(); // no more Queries from now on
     ck_assert_int_ge(queries, 2);
-    ck_assert_int_le(queries, took_ms / TICK_MS + 2 * tries);
+    ck_assert_int_le(queries, took_ms / setting_tick_ms(TICK_MS) + 2 * tries);
 }
 
 // One master was started with another number of shards than the others.

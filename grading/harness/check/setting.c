@@ -76,6 +76,15 @@ int64_t setting_stretched_ms(int64_t ms)
     return (int64_t)((double)ms * setting_number("LAB_TIME_SCALE", 1));
 }
 
+int64_t setting_tick_ms(int64_t ms)
+{
+    enum { STRETCH_MAX = 20 };
+    int64_t tick_ms = setting_stretched_ms(ms);
+    if (tick_ms < ms)
+        return ms;
+    return tick_ms < STRETCH_MAX * ms ? tick_ms : STRETCH_MAX * ms;
+}
+
 bool setting_is_simulated(const char *program)
 {
     const char *world = strrchr(program, '-');

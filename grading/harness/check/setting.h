@@ -17,6 +17,9 @@ char *setting_take(const char *name);
 double setting_number(const char *name, double otherwise);
 // A wait inside a test, stretched by LAB_TIME_SCALE as the test's own limit is.
 int64_t setting_stretched_ms(int64_t ms);
+// The same for the tick of a clerk whose calls must not time out. It grows at
+// most 20 times, since the clerk also pauses for ticks under gdb.
+int64_t setting_tick_ms(int64_t ms);
 
 // SEED, or a drawn one if that is not set; status 2 if it is no number.
 uint64_t setting_seed(void);

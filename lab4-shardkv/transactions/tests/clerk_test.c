@@ -8,6 +8,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/setting.h"
 #include "lab4-shardkv/clerk.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/master_clerk.h"
@@ -101,8 +102,9 @@ static void begin(void)
         ck_assert_int_eq(
             rpc_server_start(nodes[i], NULL, &services[i], 1, &servers[i]),
             ERR_OK);
+    int64_t tick_ms = setting_tick_ms(TICK_MS);
     clerk =
-        clerk_kind.start(nodes[2], &(struct master_clerk_spec){"m1", TICK_MS});
+        clerk_kind.start(nodes[2], &(struct master_clerk_spec){"m1", tick_ms});
 }
 
 static void end(void)
@@ -122,8 +124,9 @@ static bool run(const char *next, bool *may_have_run)
     op.key = (ProtobufCBinaryData){1, (uint8_t *)"k"};
     Txn__Operation *ops[] = {&op};
     script = next;
-    Txn__Answer *answer =
-        txn_clerk_run(clerk, ops, 1, clock_now_ms() + SOON_MS, may_have_run);
+    Txn__Answer *answer = txn_clerk_run(
+        clerk, ops, 1, clock_now_ms() + setting_stretched_ms(SOON_MS),
+        may_have_run);
     bool is_answered = answer != NULL;
     if (is_answered)
         ck_assert_int_eq(answer->status, *next == 't' ? TXN__STATUS__TOO_LARGE

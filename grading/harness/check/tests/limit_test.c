@@ -1,4 +1,6 @@
-// limit_test.c - a search's limit applies to the processor time of its runs.
+// limit_test.c - a search's limit applies to the processor time of its runs,
+// and a slow machine stretches ticks.
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "grading/harness/check/orphans.h"
@@ -51,6 +53,20 @@ START_TEST(a_search_ends_at_its_limit)
 }
 END_TEST
 
+static int64_t tick_at(const char *scale)
+{
+    setenv("LAB_TIME_SCALE", scale, 1);
+    return setting_tick_ms(5);
+}
+
+START_TEST(a_tick_grows_up_to_a_limit)
+{
+    ck_assert_int_eq(tick_at("0.1"), 5);
+    ck_assert_int_eq(tick_at("3"), 15);
+    ck_assert_int_eq(tick_at("1000"), 100);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     if (setting("UNIT_LIST") == NULL) {
@@ -60,6 +76,7 @@ int main(int argc, char **argv)
     }
     const struct unit_test tests[] = {
         {"check", "a search ends at its limit", a_search_ends_at_its_limit, 30},
+        {"check", "a tick grows up to a limit", a_tick_grows_up_to_a_limit, 30},
     };
-    return unit_main(argc, argv, "limit", tests, 1);
+    return unit_main(argc, argv, "limit", tests, 2);
 }
