@@ -11,6 +11,9 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple, Optional
 
 TESTS_SHOWN = 10
+# 0 in each part of any assignment: an unreadable archive does not show which
+# one it solves.
+UNREADABLE = ["unreadable"]
 POINTS: dict[str, Callable[[float, float], bool]] = {
     "all": lambda got, most: got == most,
     "some": lambda got, most: 0 < got < most,
@@ -89,6 +92,8 @@ def of_sections(row: Row, sections: str) -> Row:
 
 def differences(row: Row, want: Expected) -> Iterator[str]:
     """Describes how the row differs from the expected result."""
+    if want.points == UNREADABLE:
+        want = want._replace(points=["0"] * max(len(row.points), 1))
     as_wanted = [got is not None and POINTS[word](got, most)
                  for got, most, word in zip(row.points, row.most, want.points)]
     if as_wanted != [True] * len(want.points):
