@@ -630,8 +630,8 @@ END_TEST
 START_TEST(no_seed_is_no_success)
 {
     static char text[TEXT_MAX];
-    ck_assert_int_eq(sim(text, "SEED=1 T=nobody", "-n 5"), 2);
-    assert_said(text, "there is no simulated test with T='nobody'\n");
+    ck_assert_int_eq(sim(text, "SEED=1 T=missing", "-n 5"), 2);
+    assert_said(text, "there is no simulated test with T='missing'\n");
     ck_assert_int_eq(sim(text, "SEED=1", "-n 0"), 2);
 }
 END_TEST
