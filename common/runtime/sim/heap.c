@@ -270,8 +270,10 @@ void sim_heap_reuse(int nodes)
                  PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (left_mapped == MAP_FAILED)
         abort();
-    for (int i = 0; i < HEAPS_MAX; i++)
-        left_mapped[i] = heaps[i].mapped;
+    // Reading all of `heaps` would add its 1.7 MB to the snapshot.
+    memset(left_mapped, 0, HEAPS_MAX * sizeof *left_mapped);
+    for (size_t i = 0; i < extent_count; i++)
+        left_mapped[extents[i].heap] += extents[i].size;
 }
 
 // Zeroing an extent is faster than the page faults of a new one, unless it is

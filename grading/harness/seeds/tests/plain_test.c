@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
@@ -203,6 +204,25 @@ START_TEST(a_snapshot_has_deep_frames)
 }
 END_TEST
 
+// Each run from a snapshot copies every page that was read before it.
+static void prepares_heaps(void *function)
+{
+    enum { NODES = 4, FAULTS_MAX = 50 };
+    (void)function;
+    struct rusage before;
+    struct rusage after;
+    getrusage(RUSAGE_SELF, &before);
+    sim_heap_reuse(NODES);
+    getrusage(RUSAGE_SELF, &after);
+    ck_assert_int_le(after.ru_minflt - before.ru_minflt, FAULTS_MAX);
+}
+
+START_TEST(unused_heaps_stay_untouched)
+{
+    passes(prepares_heaps, "prepares_heaps");
+}
+END_TEST
+
 // --- Refused ----------------------------------------------------------------
 
 // The node loops forever, so a slow machine needs no longer time limit.
@@ -292,6 +312,8 @@ int main(int argc, char **argv)
         {"plain", "a small address space suffices", few_addresses_suffice, 0},
         {"plain", "a snapshot restores large frames",
          a_snapshot_has_deep_frames, 0},
+        {"plain", "a snapshot does not grow with unused heaps",
+         unused_heaps_stay_untouched, 0},
         {"plain", "a busy wait and a lack of memory are reported",
          limits_are_named, 60},
     };
