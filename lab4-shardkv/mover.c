@@ -1,64 +1,56 @@
 #include "lab4-shardkv/mover.h"
 
-#include <inttypes.h>
 #include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/rpc/node.h"
-#include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
+#include "common/runtime/cond.h"
 #include "common/runtime/err.h"
-#include "common/runtime/log.h"
-#include "common/runtime/random.h"
-#include "common/runtime/ticker.h"
+#include "common/runtime/mutex.h"
+#include "common/runtime/thread.h"
 #include "lab3-paxos/replica.h"
 #include "lab3-paxos/rsm.h"
 #include "lab4-shardkv/config.h"
+#include "lab4-shardkv/donor.h"
 #include "lab4-shardkv/master_clerk.h"
 #include "lab4-shardkv/shards.h"
 #include "lab4-shardkv/transfer.h"
 
 enum {
-    // Timeouts, in ticks.
-    DONOR_TICKS = 10,                                  // a server of a donor
-    PIECE_TICKS = FROZEN_PIECE_BYTES / RPC_TICK_BYTES, // more for a large piece
-
-    // Pauses, in ticks.
-    POLL_TICKS = 4,          // of the first server, between two Queries
-    DELETE_PAUSE_TICKS = 64, // after all servers of a donor have failed
-
-    NOT_YET_MAX = 8, // such answers of one server before another is asked
-    ROUNDS_MAX = 20, // over a donor's servers, before we warn that none has it
+    POLL_TICKS = 4, // the pause of the first server between two Queries
 };
 
-// A group that has something for us to fetch or to delete there. Before the
-// colon of a comment: the function that sets the field.
-struct donor {
+// What there is to fetch from one donor, or to delete there.
+struct work {
     uint64_t gid;
-    Shard__Group *group;     // add_task: a copy; NULL: no task is left
-    struct shards_task task; // add_task: the first one at this donor
-    size_t failures;         // ask_next_server: tells which server is asked
-    unsigned not_yet;        // run_task: such answers of that server
-    int64_t delete_ms;       // ask_next_server: no Delete before this time
-    bool warned;             // warn_of_no_shard: once is enough
-    struct donor *next;
+    struct donor *donor;
+    Shard__Group *group;     // a copy, for `task`; NULL: no task is left
+    struct shards_task task; // the first one at this donor
+    bool is_new;             // this server has not yet begun that task
+    bool has_ended;          // a request ended before the state was read
+    struct work *next;
 };
 
-// Used by one thread only: the ticker's.
 struct mover {
     // Set by mover_start.
     struct transfer transfer;
     size_t rank;
-    struct ticker *ticker;
+    struct thread *thread;
 
-    // Set by look: the group's state at this server.
+    struct mutex lock; // guards the next three
+    struct cond changed;
+    bool request_ended;
+    bool stopped;
+
+    // The rest is used by the mover's thread only. Set by look: the group's
+    // state at this server.
     uint64_t number; // of the configuration
     bool all_arrived;
-    struct donor *donors; // those that have a task for us
-    uint64_t digest;      // a hash: another one if the state has changed
+    struct work *work; // one for each donor that has a task, or is busy
 
-    int64_t progress_ms; // run_round: when another server last made progress
+    int64_t progress_ms; // look: when another server last made progress
     uint64_t polled;     // poll_masters: the configuration asked for last
     int64_t poll_ms;     // poll_masters: not asked for again before this time
 };
@@ -69,133 +61,127 @@ static int64_t after(const struct mover *m, int64_t ticks)
            ticks * node_tick_ms(m->transfer.node, m->transfer.tick_ms);
 }
 
+// Called by the thread of a request.
+static void wake(void *mover)
+{
+    struct mover *m = mover;
+    mutex_lock(&m->lock);
+    m->request_ended = true;
+    cond_signal(&m->changed);
+    mutex_unlock(&m->lock);
+}
+
 // --- What is to be done ----------------------------------------------------
 
-static void group_free(Shard__Group *group)
+static void work_free(struct work *w)
 {
-    if (group != NULL)
-        shard__group__free_unpacked(group, NULL);
+    donor_free(w->donor);
+    shard__group__free_unpacked(w->group, NULL);
+    free(w);
 }
 
-static struct donor *find_donor(struct mover *m, uint64_t gid)
+static struct work *find_work(struct mover *m, uint64_t gid)
 {
-    struct donor *d = m->donors;
-    while (d != NULL && d->gid != gid)
-        d = d->next;
-    if (d == NULL) {
-        d = xcalloc(1, sizeof *d);
-        d->gid = gid;
-        d->next = m->donors;
-        m->donors = d;
+    struct work *w = m->work;
+    while (w != NULL && w->gid != gid)
+        w = w->next;
+    if (w == NULL) {
+        w = xcalloc(1, sizeof *w);
+        w->gid = gid;
+        w->donor = donor_new(&m->transfer, wake, m);
+        w->next = m->work;
+        m->work = w;
     }
-    return d;
+    return w;
 }
+
+static bool is_same_task(const struct shards_task *a,
+                         const struct shards_task *b)
+{
+    return a->is_delete == b->is_delete && a->id.number == b->id.number &&
+           a->id.shard == b->id.shard && a->from == b->from;
+}
+
+struct look {
+    struct mover *mover;
+    bool by_others; // the state has changed, and no request of ours did that
+};
 
 // Keeps the first task of each donor: the next one follows when it is done.
-static void add_task(void *mover, const struct shards_task *task)
+static void add_task(void *look, const struct shards_task *task)
 {
-    struct mover *m = mover;
-    m->digest = random_mix(m->digest, task->id.number);
-    m->digest = random_mix(m->digest, task->id.shard * 2u + task->is_delete);
-    m->digest = random_mix(m->digest, task->from);
-    struct donor *d = find_donor(m, task->donor->gid);
-    if (d->group != NULL)
+    struct look *l = look;
+    struct work *w = find_work(l->mover, task->donor->gid);
+    if (w->group != NULL)
         return;
-    d->group = config_copy_group(task->donor);
-    d->task = *task;
-    d->task.donor = d->group;
+    if (!is_same_task(&w->task, task)) {
+        w->is_new = true;
+        if (!donor_is_busy(w->donor))
+            l->by_others = true;
+    }
+    w->group = config_copy_group(task->donor);
+    w->task = *task;
+    w->task.donor = w->group;
 }
 
-static void read_state(void *shards, void *mover)
+static void read_state(void *shards, void *look)
 {
-    struct mover *m = mover;
+    struct look *l = look;
+    struct mover *m = l->mover;
     const Shard__Config *current = shards_current(shards);
-    m->number = current == NULL ? 0 : current->number;
+    uint64_t number = current == NULL ? 0 : current->number;
+    l->by_others = number != m->number;
+    m->number = number;
     m->all_arrived = shards_all_arrived(shards);
-    m->digest = m->number;
-    shards_each_task(shards, add_task, m);
+    shards_each_task(shards, add_task, l);
 }
 
 // A donor without a task is forgotten: next time its first server is asked
 // first again, as clients do.
 static void drop_idle_donors(struct mover *m)
 {
-    struct donor **at = &m->donors;
+    struct work **at = &m->work;
     while (*at != NULL) {
-        struct donor *d = *at;
-        if (d->group != NULL) {
-            at = &d->next;
+        struct work *w = *at;
+        if (w->group != NULL || donor_is_busy(w->donor)) {
+            at = &w->next;
             continue;
         }
-        *at = d->next;
-        free(d);
+        *at = w->next;
+        work_free(w);
     }
 }
 
-// Reads the group's state at this server. True: it has changed since last time.
+// Reads the group's state at this server, and finishes the requests whose
+// results that state includes. True: there is a new configuration, or a new
+// task that no request of this server explains.
 static bool look(struct mover *m)
 {
-    for (struct donor *d = m->donors; d != NULL; d = d->next) {
-        group_free(d->group);
-        d->group = NULL;
+    for (struct work *w = m->work; w != NULL; w = w->next) {
+        shard__group__free_unpacked(w->group, NULL);
+        w->group = NULL;
+        w->has_ended = donor_has_outcome(w->donor);
     }
-    uint64_t before = m->digest;
-    rsm_read_local(replica_rsm(m->transfer.replica), read_state, m);
+    struct look l = {.mover = m};
+    rsm_read_local(replica_rsm(m->transfer.replica), read_state, &l);
+    for (struct work *w = m->work; w != NULL; w = w->next)
+        if (w->has_ended)
+            donor_finish(w->donor);
     drop_idle_donors(m);
-    return m->digest != before;
+    return l.by_others;
 }
 
 // --- Doing it --------------------------------------------------------------
 
-// A frozen shard may be missing for a moment: another server of our group has
-// installed it and had it deleted, and this server has not applied that yet. If
-// it is missing for longer, something is wrong with the donor's options.
-static void warn_of_no_shard(struct donor *d, const char *server)
+// A new task begins at once. A task that has failed waits for the next tick.
+static void begin_requests(struct mover *m, bool is_tick)
 {
-    if (d->warned || d->failures < ROUNDS_MAX * d->group->n_servers)
-        return;
-    d->warned = true;
-    log_warn("mover",
-             "shard %u should come from group %" PRIu64
-             ", but %s does not have it: does %s run with --gid %" PRIu64
-             ", and with all servers of that group among its --peers?",
-             d->task.id.shard, d->gid, server, server, d->gid);
-}
-
-static void ask_next_server(const struct mover *m, struct donor *d)
-{
-    d->not_yet = 0;
-    d->failures++;
-    if (d->task.is_delete && d->failures % d->group->n_servers == 0)
-        d->delete_ms = after(m, DELETE_PAUSE_TICKS); // no client waits for it
-}
-
-static void run_task(struct mover *m, struct donor *d)
-{
-    const char *server = d->group->servers[d->failures % d->group->n_servers];
-    // A hung server costs little time. If the donor is only slow, because the
-    // piece is large or its group is busy, the next servers get more.
-    int64_t deadline_ms =
-        after(m, DONOR_TICKS + (d->failures > 0 ? PIECE_TICKS : 0));
-    enum transfer_outcome outcome =
-        d->task.is_delete
-            ? transfer_delete(&m->transfer, server, &d->task, deadline_ms)
-            : transfer_fetch(&m->transfer, server, &d->task, deadline_ms);
-    switch (outcome) {
-    case TRANSFER_DONE:
-        return;
-    case TRANSFER_NOT_YET:
-        // Nor have the donor's other servers, unless this one is cut off.
-        if (++d->not_yet == NOT_YET_MAX)
-            ask_next_server(m, d);
-        return;
-    case TRANSFER_NO_SHARD:
-        warn_of_no_shard(d, server);
-        ask_next_server(m, d);
-        return;
-    case TRANSFER_FAILED:
-        ask_next_server(m, d);
-        return;
+    for (struct work *w = m->work; w != NULL; w = w->next) {
+        if (donor_is_busy(w->donor))
+            continue;
+        if (is_tick || w->is_new)
+            donor_begin(w->donor, &w->task);
+        w->is_new = false;
     }
 }
 
@@ -214,28 +200,50 @@ static bool poll_masters(struct mover *m)
     return in_log; // there may be another one
 }
 
-// True: the group has made progress, and there may be more to do at once.
-static bool run_round(struct mover *m)
+// True: a configuration got into the log, and there may be more to do at once.
+static bool run_round(struct mover *m, bool is_tick)
 {
     if (look(m))
         m->progress_ms = clock_now_ms();
     int64_t wait_ticks = MOVER_TAKEOVER_TICKS * (int64_t)m->rank;
     if (clock_now_ms() < m->progress_ms + wait_ticks * m->transfer.tick_ms)
         return false; // another server is at work
-    for (struct donor *d = m->donors; d != NULL; d = d->next)
-        if (!d->task.is_delete || clock_now_ms() >= d->delete_ms)
-            run_task(m, d);
-    bool progress = look(m); // this server's own progress: it need not wait
-    return (m->all_arrived && poll_masters(m)) || progress;
+    // Other servers than the first act once a tick, to notice in between when
+    // another one is at work.
+    if (m->rank > 0 && !is_tick)
+        return false;
+    begin_requests(m, is_tick);
+    if (!m->all_arrived || !poll_masters(m))
+        return false;
+    look(m); // this server's own progress: it need not wait
+    return true;
 }
 
-static void tick(void *mover)
+// Waits until a request has ended, or until `tick_ms`. False: the mover stops.
+static bool await_round(struct mover *m, int64_t tick_ms)
+{
+    mutex_lock(&m->lock);
+    while (!m->request_ended && !m->stopped &&
+           cond_wait(&m->changed, &m->lock, tick_ms))
+        continue;
+    m->request_ended = false;
+    bool goes_on = !m->stopped;
+    mutex_unlock(&m->lock);
+    return goes_on;
+}
+
+static void run(void *mover)
 {
     struct mover *m = mover;
-    // Ends: nothing is left to do, or it failed. Other servers than the first
-    // do one round a tick, to notice when another one is at work.
-    while (run_round(m) && m->rank == 0)
-        continue;
+    int64_t next_ms = clock_now_ms() + m->transfer.tick_ms;
+    while (await_round(m, next_ms)) { // ends: by mover_stop
+        bool is_tick = clock_now_ms() >= next_ms;
+        bool has_more = run_round(m, is_tick);
+        while (has_more) // ends: at the newest configuration, or a failure
+            has_more = run_round(m, false);
+        while (is_tick && next_ms <= clock_now_ms()) // skips missed ticks
+            next_ms += m->transfer.tick_ms;
+    }
 }
 
 // --- Start and stop --------------------------------------------------------
@@ -249,7 +257,9 @@ int mover_start(struct node *n, struct replica *r,
         (struct transfer){n, r, master_clerk_start(n, &masters), spec->tick_ms};
     m->rank = spec->rank;
     m->progress_ms = clock_now_ms();
-    int err = ticker_start("mover", m->transfer.tick_ms, tick, m, &m->ticker);
+    mutex_init(&m->lock);
+    cond_init(&m->changed);
+    int err = thread_start("mover", run, m, &m->thread);
     if (err == ERR_OK)
         *out = m;
     else
@@ -261,13 +271,18 @@ void mover_stop(struct mover *m)
 {
     if (m == NULL)
         return;
-    ticker_stop(m->ticker);
-    while (m->donors != NULL) {
-        struct donor *next = m->donors->next;
-        group_free(m->donors->group);
-        free(m->donors);
-        m->donors = next;
+    mutex_lock(&m->lock);
+    m->stopped = true;
+    cond_signal(&m->changed);
+    mutex_unlock(&m->lock);
+    thread_join(m->thread);
+    while (m->work != NULL) {
+        struct work *next = m->work->next;
+        work_free(m->work);
+        m->work = next;
     }
     master_clerk_stop(m->transfer.masters);
+    cond_destroy(&m->changed);
+    mutex_destroy(&m->lock);
     free(m);
 }

@@ -1,7 +1,7 @@
 // mover.h - brings a group from one configuration to the next.
 //
 // Every server of a group has a mover. Once a tick it looks at the group's
-// state and does what is due, one request after the other:
+// state and does what is due, for all donors at the same time (donor.h):
 //
 //   - It asks a donor for the next piece of an incoming shard (Fetch), and puts
 //     the piece into the group's log.

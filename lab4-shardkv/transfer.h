@@ -3,7 +3,8 @@
 // Each sends a request to another node, and puts the result into its own
 // group's log. The mover calls them repeatedly, and decides when and which
 // server to ask (mover.h). Any of them may be called at several servers of the
-// group at the same time, or again after it has succeeded.
+// group at the same time, or again after it has succeeded. At one server, the
+// requests to different groups run in different threads.
 //
 // The mover uses their results to choose its pauses and its next server, but
 // reads the remaining work from the group's state. So a wrong result, or a
