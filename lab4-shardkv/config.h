@@ -6,8 +6,8 @@
 // unassigned.
 //
 // A group may leave and join again. A gid stands for one group and its log:
-// other servers need another gid. The shard of a key depends on nothing but the
-// key.
+// other servers need another gid (gids.h). The shard of a key depends on
+// nothing but the key.
 //
 // Read next: balance.h.
 #ifndef LAB4_CONFIG_H

@@ -9,6 +9,7 @@ static void serve(Shard__Master_Service *service,
     struct master_service *s = (struct master_service *)service;
     Shard__MasterOperation op = *request;
     op.kind = kind;
+    op.checks_gids = kind == SHARD__MASTER_KIND__JOIN;
     op.base.n_unknown_fields = 0;
     Shard__MasterAnswer *answer =
         s->serve(s->owner, &op, rpc_call_deadline_ms(call));

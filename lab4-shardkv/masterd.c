@@ -10,6 +10,7 @@
 #include "lab3-paxos/rsm.h"
 #include "lab4-shardkv/api.pb-c.h"
 #include "lab4-shardkv/config.h"
+#include "lab4-shardkv/gids.h"
 #include "lab4-shardkv/master.h"
 #include "lab4-shardkv/master_service.h"
 // STAFF BEGIN
@@ -37,7 +38,7 @@ static bool apply(void *machine, struct slice operation, struct buf *reply)
         shard__master_operation__unpack(NULL, operation.size, operation.data);
     if (op == NULL)
         return false;
-    Shard__MasterAnswer *answer = master_apply(machine, op);
+    Shard__MasterAnswer *answer = gids_apply(machine, op);
     bool answered = answer != NULL;
     if (answered && reply != NULL)
         replica_append(&answer->base, reply);

@@ -178,6 +178,9 @@ static int tell(const Shard__MasterAnswer *answer, const struct node *node)
                                 witness_explain(node,
                                                 "no answer from the masters",
                                                 node_was_heard(node)));
+    if (answer->reason[0] != '\0')
+        return program_complain(&lab4_program, EXIT_FAILED,
+                                xasprintf("refused: %s", answer->reason));
     const char *why = caller_outcome_text(true);
     if (answer->status != SHARD__MASTER_STATUS__OK)
         why = status_text(answer->status);

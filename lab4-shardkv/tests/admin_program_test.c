@@ -93,6 +93,23 @@ START_TEST(refusals_are_explained)
 }
 END_TEST
 
+START_TEST(new_servers_need_a_new_gid)
+{
+    shell_begin("lab4");
+    expect("admin join 1=a1,a2,a3 >/dev/null; admin leave 1 >/dev/null\n"
+           "admin join 2=b1 1=x1,x2,x3 2>&1; echo $?\n"
+           "admin join 1=a1,x2 2>&1 | grep -c 'a new gid'\n"
+           "admin join 1=a1,a2,x3 | head -1; admin leave 1 >/dev/null\n"
+           "admin join 1=a1,x2,x3 2>&1 | grep -c 'a new gid'\n"
+           "admin join 1=a3,a2 | head -1\n",
+           0,
+           "lab4: refused: gid 1 belongs to the servers a1,a2,a3, which have "
+           "left; new servers need a new gid\n1\n1\n"
+           "configuration 3: 1 groups\n1\n"
+           "configuration 5: 1 groups\n");
+}
+END_TEST
+
 START_TEST(status_shows_masters_and_the_newest)
 {
     shell_begin("lab4");
@@ -239,6 +256,8 @@ int main(int argc, char **argv)
         {"4a", "groups join, move and leave", groups_join_move_and_leave,
          LIMIT_S},
         {"4a", "refusals are explained", refusals_are_explained, LIMIT_S},
+        {"4a", "new servers need a new gid", new_servers_need_a_new_gid,
+         LIMIT_S},
         {"4a", "status shows masters and the newest",
          status_shows_masters_and_the_newest, LIMIT_S},
         {"4a", "masters end cleanly", masters_end_cleanly, LIMIT_S},

@@ -85,9 +85,9 @@ static void the_last_group_leaves_and_rejoins(struct cluster *c)
     ask(c, "k1", "join 7=a1,a2,a3");
     expect_balanced(c, ask(c, "k1", "leave 7"), 2, 0);
     expect_balanced(c, ask(c, "k2", "query"), 2, 0);
-    const Shard__Config *config = ask(c, "k2", "join 7=a1,b2,b3");
+    const Shard__Config *config = ask(c, "k2", "join 7=a1,b2,a3");
     expect_balanced(c, config, 3, 1);
-    expect_servers(c, config, 7, "a1,b2,b3");
+    expect_servers(c, config, 7, "a1,b2,a3");
     expect_without_m1(c, 3, 1);
 }
 

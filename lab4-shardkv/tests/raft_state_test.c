@@ -8,6 +8,7 @@
 #include "common/runtime/random.h"
 #include "grading/harness/check/unit.h"
 #include "lab4-shardkv/config.h"
+#include "lab4-shardkv/gids.h"
 #include "lab4-shardkv/master.h"
 #include "lab4-shardkv/shards.h"
 #include "lab4-shardkv/snapshots/snapshots.h"
@@ -191,11 +192,56 @@ START_TEST(groups)
 }
 END_TEST
 
+// Applies operation `sequence` of one client: group 1 joins with this server,
+// or leaves if there is none.
+static Shard__MasterStatus change_group(struct master *m, uint64_t sequence,
+                                        char *server, bool checks_gids)
+{
+    Shard__Group group = SHARD__GROUP__INIT;
+    group.gid = 1;
+    group.servers = &server;
+    group.n_servers = 1;
+    Shard__MasterOperation op = SHARD__MASTER_OPERATION__INIT;
+    op.kind =
+        server != NULL ? SHARD__MASTER_KIND__JOIN : SHARD__MASTER_KIND__LEAVE;
+    op.groups = (Shard__Group *[]){&group};
+    op.n_groups = server != NULL;
+    op.gids = &group.gid;
+    op.n_gids = server == NULL;
+    op.client = 7;
+    op.sequence = sequence;
+    op.checks_gids = checks_gids;
+    Shard__MasterAnswer *answer = gids_apply(m, &op);
+    Shard__MasterStatus status = answer->status;
+    shard__master_answer__free_unpacked(answer, NULL);
+    return status;
+}
+
+START_TEST(old_joins_replay)
+{
+    const Shard__MasterStatus ok = SHARD__MASTER_STATUS__OK;
+    const Shard__MasterStatus refused = SHARD__MASTER_STATUS__BAD_GROUP;
+    struct master *m = master_new(SHARDS);
+    ck_assert_int_eq(change_group(m, 1, "a1", false), ok);
+    ck_assert_int_eq(change_group(m, 2, NULL, false), ok);
+    ck_assert_int_eq(change_group(m, 3, "x1", false), ok); // of an old log
+    ck_assert_int_eq(change_group(m, 3, "x1", true), ok);  // its retry
+    ck_assert_int_eq(change_group(m, 4, NULL, false), ok);
+    ck_assert_int_eq(change_group(m, 5, "y1", true), refused);
+    ck_assert_int_eq(change_group(m, 5, "y1", true), refused);
+    ck_assert_int_eq(change_group(m, 6, "a1", true), ok); // 5 is used up
+    ck_assert_uint_eq(master_config(m, CONFIG_NEWEST)->number, 5);
+    master_free(m);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
         {"raft", "a master's snapshot is its state", masters, 0},
         {"raft", "a group's snapshot is its state", groups, 0},
+        {"raft", "a logged Join with a reused gid replays as it ran",
+         old_joins_replay, 0},
     };
     return unit_main(argc, argv, "lab4 state", tests,
                      sizeof tests / sizeof tests[0]);

@@ -1,0 +1,18 @@
+// gids.h - a gid stands for one group and its log, also after it has left.
+//
+// New servers under an old gid would start with an empty log, adopt the old
+// configurations as if they were the old group, and serve its shards without
+// their data. So the masters refuse a Join with a gid that has left, unless
+// more than half of the servers that it names were in that gid's first Join.
+// Then the others cannot form a quorum of their own.
+#ifndef LAB4_GIDS_H
+#define LAB4_GIDS_H
+
+#include "lab4-shardkv/master.h"
+
+// As master_apply. If the operation has `checks_gids`, such a Join gets the
+// status BAD_GROUP, and the answer's `reason` names the gid.
+Shard__MasterAnswer *gids_apply(struct master *m,
+                                const Shard__MasterOperation *operation);
+
+#endif
