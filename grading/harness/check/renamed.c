@@ -5,9 +5,18 @@
 
 #include "common/runtime/alloc.h"
 
-static const struct rename {
-    const char *suite, *old, *name; // a NULL suite ends the table
-} renames[] = {
+struct rename {
+    const char *suite, *old, *name; // a NULL suite ends a table
+};
+
+static const struct rename renames[] = {
+#include "grading/harness/check/renamed.def"
+    {NULL, NULL, NULL},
+};
+
+// Old names that a part of them does not match.
+static const struct rename whole_renames[] = {
+#define ONLY_WHOLE
 #include "grading/harness/check/renamed.def"
     {NULL, NULL, NULL},
 };
@@ -31,18 +40,53 @@ static bool matches(const char *title, const char *text, bool whole)
                  : strstr(title, text) != NULL;
 }
 
+// The title with another name in it.
+static bool matches_as(const char *title, const char *name, const char *text,
+                       bool whole)
+{
+    int suite_size = (int)(name_in(title) - title);
+    char *other = xasprintf("%.*s%s", suite_size, title, name);
+    bool found = matches(other, text, whole);
+    free(other);
+    return found;
+}
+
+// The row in which the title has the old name, or NULL.
+static const struct rename *find_old(const struct rename *table,
+                                     const char *title)
+{
+    for (const struct rename *r = table; r->suite != NULL; r++)
+        if (is_in_suite(title, r->suite) && strcmp(r->old, name_in(title)) == 0)
+            return r;
+    return NULL;
+}
+
+// A saved failure has the title of the release that saved it.
+static const char *current_name(const char *title)
+{
+    const struct rename *r = find_old(renames, title);
+    if (r == NULL)
+        r = find_old(whole_renames, title);
+    return r != NULL ? r->name : name_in(title);
+}
+
+static bool old_title_matches(const struct rename *table, const char *title,
+                              const char *text, bool whole)
+{
+    const char *name = current_name(title);
+    for (const struct rename *r = table; r->suite != NULL; r++)
+        if (strcmp(r->name, name) == 0 && is_in_suite(title, r->suite) &&
+            matches_as(title, r->old, text, whole))
+            return true;
+    return false;
+}
+
 static bool any_title_matches(const char *title, const char *text, bool whole)
 {
-    const char *name = name_in(title);
-    bool found = matches(title, text, whole);
-    for (const struct rename *r = renames; r->suite != NULL && !found; r++) {
-        if (strcmp(r->name, name) != 0 || !is_in_suite(title, r->suite))
-            continue;
-        char *old = xasprintf("%.*s%s", (int)(name - title), title, r->old);
-        found = matches(old, text, whole);
-        free(old);
-    }
-    return found;
+    return matches(title, text, whole) ||
+           matches_as(title, current_name(title), text, whole) ||
+           old_title_matches(renames, title, text, whole) ||
+           old_title_matches(whole_renames, title, text, true);
 }
 
 bool test_title_has(const char *title, const char *text)
@@ -53,4 +97,12 @@ bool test_title_has(const char *title, const char *text)
 bool test_title_is(const char *title, const char *text)
 {
     return any_title_matches(title, text, true);
+}
+
+bool test_is_named(const char *suite, const char *name, const char *text)
+{
+    char *title = xasprintf("%s: %s", suite, name);
+    bool same = test_title_is(title, text);
+    free(title);
+    return same;
 }

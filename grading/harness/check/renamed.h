@@ -1,5 +1,6 @@
 // renamed.h - matches a test by its title, "suite: name", or by a title that it
-// had in an earlier release (renamed.def).
+// had in an earlier release (renamed.def). Code that reads a stored name must
+// compare it with these functions.
 #ifndef HARNESS_CHECK_RENAMED_H
 #define HARNESS_CHECK_RENAMED_H
 
@@ -10,5 +11,6 @@ bool test_title_has(const char *title, const char *text);
 
 // Whether `text` is one of these titles, with or without its suite.
 bool test_title_is(const char *title, const char *text);
+bool test_is_named(const char *suite, const char *name, const char *text);
 
 #endif

@@ -21,10 +21,7 @@
 // Is T its whole name? Then it does not matter that others contain it.
 static bool is_named(const struct test *test, const char *name)
 {
-    char *full = xasprintf("%s: %s", test->about.suite, test->about.name);
-    bool same = test_title_is(full, name);
-    free(full);
-    return same;
+    return test_is_named(test->about.suite, test->about.name, name);
 }
 
 // Simulated tests have no processes, so one in both worlds means the other.
@@ -320,6 +317,10 @@ int debug_replay(const struct run *run, const char *trace, const char *call)
             program = run->programs[i - 1];
     if (program[0] == '\0') {
         fprintf(stderr, "%s is no trace of a run\n", trace);
+        return 2;
+    }
+    if (access(program, F_OK) != 0) {
+        fprintf(stderr, "there is no test program %s\n", program);
         return 2;
     }
     char *times = xasprintf("%lu", run->deal.times);

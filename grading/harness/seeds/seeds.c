@@ -12,6 +12,7 @@
 #include "common/runtime/sim/digest.h"
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/orphans.h"
+#include "grading/harness/check/renamed.h"
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/seeds/batch.h"
@@ -244,6 +245,10 @@ static void tell_run(struct seeds *s, const struct run_trace *trace,
     tell_missing(r, trace);
     if (r->hash == trace->hash && r->calls == trace->calls)
         printf("the same run: %" PRIu64 " calls of the runtime\n", r->calls);
+    else if (r->calls == trace->calls)
+        printf("not the same run: also %" PRIu64 " calls of the runtime, but "
+               "other calls or messages; the code has changed\n",
+               r->calls);
     else
         printf("not the same run: %" PRIu64 " calls of the runtime, and not "
                "%" PRIu64 "; the code has changed\n",
@@ -292,7 +297,7 @@ static int run_trace(struct seeds *s, const struct settings *o,
     }
     fclose(in);
     for (size_t i = 0; i < count; i++)
-        if (strcmp(tests[i].name, trace.test) == 0)
+        if (test_is_named(s->suite, tests[i].name, trace.test))
             s->test = &tests[i];
     int status = 2;
     if (s->test == NULL) {
