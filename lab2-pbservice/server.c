@@ -12,6 +12,7 @@
 #include "common/rpc/node.h"
 #include "common/rpc/rpc.h"
 #include "common/rpc/server.h"
+#include "common/rpc/transport.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
@@ -22,6 +23,10 @@
 enum {
     PING_TICKS = 3, // for the view service's reply
 };
+
+_Static_assert(SERVER_STATE_BYTES_MAX + KV_SESSIONS_BYTES <
+                   RPC_FRAME_MAX - 1024,
+               "a full store fits into a state transfer");
 
 // --- Pings -----------------------------------------------------------------
 
@@ -146,6 +151,7 @@ static struct server *server_new(struct node *n, const char *viewd,
     cond_init(&s->changed);
     replica_init(&s->replica, node_name(n));
     s->kv = kv_new();
+    kv_limit(s->kv, SERVER_STATE_BYTES_MAX);
     const struct group_commit_spec spec = {
         .lock = &s->lock,
         .machine = {kv_run, s->kv},

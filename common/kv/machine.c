@@ -10,12 +10,17 @@
 #include "common/runtime/self.h"
 
 enum {
-    ANSWER_MORE = 32, // bytes of an answer besides the value
+    ANSWER_MORE = 32,  // bytes of an answer besides the value
+    SESSION_MORE = 40, // bytes of a packed session besides an answer's value
 };
+
+_Static_assert(SESSIONS_MAX *SESSION_MORE <= KV_SESSIONS_BYTES,
+               "the promise of kv_limit");
 
 struct kv {
     struct store *store;
     struct sessions *sessions;
+    size_t limit;         // see kv_limit
     struct buf answer;    // to the last operation, a packed Kv.Answer
     Kv__Answer *unpacked; // the same, for kv_apply
 };
@@ -25,6 +30,7 @@ struct kv *kv_new(void)
     struct kv *kv = xcalloc(1, sizeof *kv);
     kv->store = store_new();
     kv->sessions = sessions_new();
+    kv->limit = SIZE_MAX;
     buf_init(&kv->answer, STORE_VALUE_MAX + ANSWER_MORE);
     return kv;
 }
@@ -39,6 +45,11 @@ void kv_free(struct kv *kv)
     if (kv->unpacked != NULL)
         kv__answer__free_unpacked(kv->unpacked, NULL);
     free(kv);
+}
+
+void kv_limit(struct kv *kv, size_t bytes)
+{
+    kv->limit = bytes;
 }
 
 static ProtobufCBinaryData data_from(struct slice s)
@@ -60,6 +71,29 @@ static void set_answer(struct kv *kv, Kv__Status status, bool found,
     unsigned char *to =
         buf_reserve(&kv->answer, kv__answer__get_packed_size(&answer));
     kv->answer.size = kv__answer__pack(&answer, to);
+}
+
+// Would this operation make the state grow beyond its limit?
+static bool overflows(const struct kv *kv, Kv__Kind kind, struct slice key,
+                      struct slice value)
+{
+    if (kv->limit == SIZE_MAX ||
+        (kind != KV__KIND__PUT && kind != KV__KIND__APPEND))
+        return false;
+    struct slice old = slice_of(NULL, 0);
+    size_t added = value.size;
+    if (!store_get(kv->store, key, &old))
+        added += key.size + KV_PAIR_BYTES;
+    if (kind == KV__KIND__APPEND)
+        added += old.size; // its answer
+    else if (added <= old.size)
+        return false;
+    else
+        added -= old.size;
+    size_t used = store_bytes(kv->store) +
+                  store_count(kv->store) * KV_PAIR_BYTES +
+                  sessions_bytes(kv->sessions);
+    return used + added > kv->limit;
 }
 
 static void append(struct kv *kv, struct slice key, struct slice value)
@@ -87,7 +121,8 @@ static void run(struct kv *kv, const Kv__Operation *op)
     struct slice none = slice_of(NULL, 0);
     if (key.size == 0) {
         set_answer(kv, KV__STATUS__BAD_KEY, false, none);
-    } else if (key.size > STORE_KEY_MAX || value.size > STORE_VALUE_MAX) {
+    } else if (key.size > STORE_KEY_MAX || value.size > STORE_VALUE_MAX ||
+               overflows(kv, op->kind, key, value)) {
         set_answer(kv, KV__STATUS__TOO_LARGE, false, none);
     } else if (op->kind == KV__KIND__PUT) {
         store_put(kv->store, key, value);
@@ -235,6 +270,8 @@ void kv_swap(struct kv *a, struct kv *b)
     struct kv c = *a;
     *a = *b;
     *b = c;
+    b->limit = a->limit;
+    a->limit = c.limit;
 }
 
 // STAFF BEGIN transactions

@@ -22,6 +22,16 @@ struct kv;
 struct kv *kv_new(void);
 void kv_free(struct kv *kv); // NULL is fine
 
+// From now on, a Put or Append is TOO_LARGE if it would make the state grow
+// beyond `bytes`: keys, values, KV_PAIR_BYTES for each key, and the sessions'
+// answers. Packed, that state has at most KV_SESSIONS_BYTES more. All replicas
+// need the same limit; at first there is none. kv_swap leaves it in place.
+enum {
+    KV_PAIR_BYTES = 16,
+    KV_SESSIONS_BYTES = 512 << 10,
+};
+void kv_limit(struct kv *kv, size_t bytes);
+
 // Applies an operation and fills in *answer, which borrows from `kv` until the
 // next call. A retry of an operation that has run changes nothing. False: a
 // duplicate of an older operation, whose client waits no more.

@@ -125,6 +125,57 @@ START_TEST(all_bytes_are_allowed)
 }
 END_TEST
 
+static void expect_status(struct kv *kv, Kv__Operation o, Kv__Status status)
+{
+    ck_assert_int_eq(apply(kv, o).status, status);
+}
+
+START_TEST(a_full_store_refuses_to_grow)
+{
+    const Kv__Status ok = KV__STATUS__OK;
+    const Kv__Status full = KV__STATUS__TOO_LARGE;
+    struct kv *kv = kv_new();
+    struct kv *other = kv_new();
+    kv_limit(kv, KV_PAIR_BYTES + 5);
+    kv_swap(kv, other);
+    expect_status(other, op(KV__KIND__PUT, "k", "12345", ANN, 1), ok);
+    expect_status(kv, op(KV__KIND__PUT, "k", "1234", ANN, 1), ok);
+    expect_status(kv, op(KV__KIND__PUT, "k", "1234", ANN, 1), ok); // a retry
+    expect_status(kv, op(KV__KIND__PUT, "k", "12345", ANN, 2), full);
+    expect_status(kv, op(KV__KIND__PUT, "l", "", ANN, 3), full);
+    expect_status(kv, op(KV__KIND__APPEND, "k", "", ANN, 4), full);
+    expect_value(kv, "k", "1234");
+    expect_status(kv, op(KV__KIND__PUT, "k", "abcd", BOB, 1), ok);
+    expect_status(kv, op(KV__KIND__PUT, "k", "", ANN, 5), ok);
+    expect_status(kv, op(KV__KIND__APPEND, "k", "xy", ANN, 6), ok);
+    kv_free(other);
+    kv_free(kv);
+}
+END_TEST
+
+// Most sessions there can be, each with the longest numbers and an answer.
+START_TEST(a_full_state_is_packed_within_its_bound)
+{
+    enum { LIMIT = 300 * 1000 };
+    struct kv *kv = kv_new();
+    kv_limit(kv, LIMIT);
+    for (uint64_t client = 1; client <= 2 * SESSIONS_MAX; client++) {
+        char key[16];
+        snprintf(key, sizeof key, "%d", (int)client / 2);
+        apply(kv, op(KV__KIND__APPEND, key, "twenty bytes of text", client, 1));
+    }
+    Kv__State state;
+    kv_fill(kv, &state);
+    for (size_t i = 0; i < state.n_sessions; i++)
+        state.sessions[i]->last = UINT64_MAX;
+    ck_assert_uint_le(kv__state__get_packed_size(&state),
+                      LIMIT + KV_SESSIONS_BYTES);
+    ck_assert_uint_lt(state.n_pairs, SESSIONS_MAX);
+    kv_unfill(&state);
+    kv_free(kv);
+}
+END_TEST
+
 START_TEST(what_is_too_large_changes_nothing)
 {
     struct kv *kv = kv_new();
@@ -502,6 +553,9 @@ int main(int argc, char **argv)
          all_bytes_are_allowed, 0},
         {"kv", "what is too large is told and changes nothing",
          what_is_too_large_changes_nothing, 0},
+        {"kv", "a full store refuses to grow", a_full_store_refuses_to_grow, 0},
+        {"kv", "a full state is packed within its bound",
+         a_full_state_is_packed_within_its_bound, 0},
         {"kv", "packed operations get packed answers",
          packed_operations_get_packed_answers, 0},
         {"kv", "an operation that is asked twice runs once",

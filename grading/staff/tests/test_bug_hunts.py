@@ -12,6 +12,7 @@ def bug(monkeypatch):
         raise subprocess.TimeoutExpired("sim", simulated.HUNT_S)
     monkeypatch.setattr(simulated, "call_sim", hang)
     found = next(bug for bug in tables.read("lab2")[0] if bug.id == "P108")
+    monkeypatch.setattr(found, "simulation", "One seed takes minutes.")
     monkeypatch.setattr(found, "designated", lambda tests: [])
     return found
 
