@@ -12,6 +12,7 @@ struct data {
     struct store *store;
     Kv__Session **receipts; // each client's last write, with its answer
     size_t clients;
+    size_t answer_bytes; // of the values in their answers
 };
 
 void data_init(struct data *d);
