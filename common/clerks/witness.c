@@ -16,6 +16,28 @@ static bool is_refusal(const struct rpc_answer *call)
                                answer->status == KV__STATUS__WRONG_GROUP);
 }
 
+// Removes `name` from a list. False: it was not there.
+static bool remove_name(char **names, size_t *count, const char *name)
+{
+    size_t i = 0;
+    while (i < *count && strcmp(names[i], name) != 0)
+        i++;
+    if (i == *count)
+        return false;
+    free(names[i]);
+    names[i] = names[--*count];
+    return true;
+}
+
+static void add_name(char ***names, size_t *count, const char *name)
+{
+    for (size_t i = 0; i < *count; i++)
+        if (strcmp((*names)[i], name) == 0)
+            return;
+    *names = xrealloc(*names, (*count + 1) * sizeof **names);
+    (*names)[(*count)++] = xstrdup(name);
+}
+
 static void on_call(void *witness, const char *to,
                     const struct rpc_method *method,
                     const struct rpc_answer *answer)
@@ -23,17 +45,17 @@ static void on_call(void *witness, const char *to,
     struct witness *w = witness;
     if (method->service == &kv__key_value__descriptor && !is_refusal(answer))
         w->may_have_run = true;
-    size_t i = 0;
-    while (i < w->n_silent && strcmp(w->silent[i], to) != 0)
-        i++;
-    if (answer->outcome == RPC_OK && i < w->n_silent) {
-        free(w->silent[i]);
-        w->silent[i] = w->silent[--w->n_silent];
-    } else if (answer->outcome != RPC_OK && i == w->n_silent &&
-               answer->reason != RPC_REASON_CANCELLED) {
-        w->silent = xrealloc(w->silent, (i + 1) * sizeof *w->silent);
-        w->silent[w->n_silent++] = xstrdup(to);
+    if (answer->outcome == RPC_OK) {
+        remove_name(w->silent, &w->n_silent, to);
+        add_name(&w->heard, &w->n_heard, to);
+        return;
     }
+    // The operation's deadline may leave its last call no time. So one timeout
+    // after a reply does not make a peer silent.
+    bool was_heard = remove_name(w->heard, &w->n_heard, to);
+    bool is_excused = was_heard && answer->reason == RPC_REASON_TIMEOUT;
+    if (!is_excused && answer->reason != RPC_REASON_CANCELLED)
+        add_name(&w->silent, &w->n_silent, to);
 }
 
 void witness_init(struct witness *w, struct node *n)
@@ -48,6 +70,9 @@ void witness_release(struct witness *w)
     for (size_t i = 0; i < w->n_silent; i++)
         free(w->silent[i]);
     free(w->silent);
+    for (size_t i = 0; i < w->n_heard; i++)
+        free(w->heard[i]);
+    free(w->heard);
 }
 
 char *witness_explain(const struct node *n, const char *cause,

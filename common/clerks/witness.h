@@ -15,8 +15,12 @@ struct witness {
     // False if the network or a server refused every KeyValue call, so that the
     // operation did not run and will not run.
     bool may_have_run;
-    char **silent; // the peers whose last call had no reply
+    // The peers whose last call had no reply, unless that was a timeout right
+    // after a reply.
+    char **silent;
     size_t n_silent;
+    char **heard; // the peers whose last call had a reply
+    size_t n_heard;
 };
 
 // Watches `n` until witness_release, for one operation.

@@ -303,6 +303,24 @@ START_TEST(a_witness_knows_what_may_have_run)
 }
 END_TEST
 
+START_TEST(a_witness_does_not_blame_a_peer_for_the_deadline)
+{
+    struct world w;
+    begin(&w);
+    struct witness witness;
+    witness_init(&witness, w.me);
+    ck_assert(ask(&w, "bob", LONG_MS, NULL));
+    let(&w, true, true);
+    ck_assert(!ask(&w, "bob", 0, NULL));
+    ck_assert_uint_eq(witness.n_silent, 0);
+    ck_assert(!ask(&w, "bob", 1, NULL));
+    ck_assert_uint_eq(witness.n_silent, 1);
+    let(&w, true, false);
+    witness_release(&witness);
+    end(&w);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -325,6 +343,8 @@ int main(int argc, char **argv)
          a_probe_finds_the_server_that_is_up, 0},
         {"clerks", "a witness knows what may have run",
          a_witness_knows_what_may_have_run, 0},
+        {"clerks", "a witness does not blame a peer for the deadline",
+         a_witness_does_not_blame_a_peer_for_the_deadline, 0},
     };
     return unit_main(argc, argv, "clerks caller", tests,
                      sizeof tests / sizeof tests[0]);
