@@ -134,7 +134,10 @@ static int print_answer(const char *program, const Kv__Operation *op,
             why = "the key is empty";
             break;
         case KV__STATUS__TOO_LARGE:
-            why = "the key or the value would be too large";
+            why = op->kind == KV__KIND__PUT && op->value.len <= STORE_VALUE_MAX
+                      ? "refused: the store is full"
+                      : "refused: the value would exceed 1 MiB, or the store "
+                        "is full";
             break;
         case KV__STATUS__SESSION_EXPIRED:
         case KV__STATUS__WRONG_SERVER:
