@@ -45,6 +45,7 @@ struct viewd {
     size_t count;                            // of all that were ever added
     uint64_t logged;                         // number of the last logged view
     uint64_t ticks;
+    bool warned; // of a restart: once is enough
 };
 
 // Logs the view if it is a new one. Called after each ping and each tick, so
@@ -81,6 +82,21 @@ static bool is_overtaken_locked(struct viewd *v, const void *call)
     return false;
 }
 
+// A view that this service has not made is one of an earlier incarnation.
+static void warn_of_restart_locked(struct viewd *v, const char *server,
+                                   uint64_t number)
+{
+    mutex_assert_held(&v->lock);
+    if (v->warned || number <= views_current(v->views).number)
+        return;
+    v->warned = true;
+    log_warn("view",
+             "%s is in view %" PRIu64 ", which this view service has not "
+             "made: was it restarted? Then servers ignore its views; restart "
+             "them too (their data is lost)",
+             server, number);
+}
+
 static void view_ping(Pb__ViewService_Service *service,
                       const Pb__PingRequest *request,
                       Pb__PingReply_Closure reply, void *call)
@@ -91,6 +107,7 @@ static void view_ping(Pb__ViewService_Service *service,
         mutex_unlock(&v->lock);
         return;
     }
+    warn_of_restart_locked(v, rpc_call_source(call), request->number);
     // The lock is still held. Hand the ping to the core, call
     // log_change_locked, and unlock before you return.
     // SOLUTION BEGIN 2a; stub: not_implemented("2a view_ping");

@@ -118,6 +118,31 @@ START_TEST(a_missing_server_is_reported)
 }
 END_TEST
 
+// A clerk's last call to the view service may come too late for a reply.
+START_TEST(a_healthy_view_service_is_not_blamed)
+{
+    shell_begin("lab2");
+    shell_expect("o=\"--cluster c --tick $((PERCENT / 10))\"; mkdir c\n"
+                 "lab2 viewd $o & trap 'kill $!; wait' EXIT\n"
+                 "until lab2 status $o >/dev/null || ! kill -0 $!; do\n"
+                 "  sleep 0.05; done\n"
+                 "lab2 kv $o get king",
+                 FAILED, "");
+    shell_expect_complaint("(no server completed it in time)");
+}
+END_TEST
+
+START_TEST(a_restarted_view_service_warns)
+{
+    shell_begin("lab2");
+    expect("set -- $pids; kill $1; wait $1; shift\n"
+           "lab2 viewd $o >log-again 2>&1 & pids=\"$* $!\"\n"
+           "view 'view [1-9][0-9]*: primary'\n"
+           "grep -c 'was it restarted' log-views log-again\n",
+           0, "log-views:0\nlog-again:1\n");
+}
+END_TEST
+
 START_TEST(invalid_arguments_are_reported)
 {
     shell_begin("lab2");
@@ -195,6 +220,10 @@ int main(int argc, char **argv)
         {"2b", "two servers cannot share a name",
          two_servers_cannot_share_a_name, LIMIT_S},
         {"2b", "a missing server is reported", a_missing_server_is_reported,
+         LIMIT_S},
+        {"2b", "a healthy view service is not blamed",
+         a_healthy_view_service_is_not_blamed, LIMIT_S},
+        {"2b", "a restarted view service warns", a_restarted_view_service_warns,
          LIMIT_S},
         {"2b", "invalid arguments are reported", invalid_arguments_are_reported,
          0},
