@@ -2,8 +2,9 @@
 //
 // A group is all records with one key. Those of one file follow each other,
 // and among equal keys the file with the smallest index is on top, so values
-// come in the order of the files without being stored. Only one record of
-// each file is in memory.
+// come in the order of the files without being stored. Of each file only
+// a buffer of fixed size is in memory. A longer record is read when it is on
+// top; until then its key is compared in the file, piece by piece.
 #include "lab1-mapreduce/engine/merge.h"
 
 #include <assert.h>
@@ -18,13 +19,13 @@
 enum {
     STEP_MIN = 4 * 1024, // bytes read at a time from one file
     STEP_MAX = 256 * 1024,
-    KEY_MAX = 256 << 20,
+    FIELD_MAX = 256 << 20,
 };
 
 struct source {
     struct segment_reader *reader;
-    struct slice key; // of its record that comes next
-    struct slice block;
+    struct field key; // of its record that comes next
+    struct field block;
 };
 
 struct merge {
@@ -33,17 +34,60 @@ struct merge {
     size_t count;
     size_t *heap; // indexes of the sources that are not at their end
     size_t heap_size;
-    struct buf key;     // the group's
+    struct field key;   // the group's, all in memory: in key_room
     struct slice block; // values of the group, of the source on top
     bool in_group;      // the source on top stands at a record of the group
+    struct buf key_room;
+    struct buf block_room; // for a long block
+    struct buf pieces[2];  // of two long keys that are compared
     int err;
     size_t wrong;
 };
 
-// Equal keys come in the order of the files.
-static bool comes_first(const struct merge *m, size_t a, size_t b)
+static void fail(struct merge *m, size_t wrong, int err)
 {
-    int order = slice_compare(m->sources[a].key, m->sources[b].key);
+    m->err = err;
+    m->wrong = wrong;
+    m->in_group = false;
+}
+
+// As field_read, for a field of source `i`. An error fails the merge.
+static struct slice read_field(struct merge *m, size_t i, const struct field *f,
+                               size_t from, size_t size, struct buf *room)
+{
+    struct slice bytes;
+    int err = field_read(f, from, size, room, &bytes);
+    if (err != ERR_OK)
+        fail(m, i, err);
+    return bytes;
+}
+
+// As slice_compare, for the key of source `a` and a key of source `b`.
+static int compare_keys(struct merge *m, size_t a, size_t b,
+                        const struct field *right)
+{
+    const struct field *left = &m->sources[a].key;
+    if (left->head.size == left->size && right->head.size == right->size)
+        return slice_compare(left->head, right->head);
+    size_t common = left->size < right->size ? left->size : right->size;
+    size_t step = STEP_MIN / 2; // most keys differ within their heads
+    for (size_t at = 0; at < common && m->err == ERR_OK;) {
+        size_t size = common - at < step ? common - at : step;
+        struct slice one = read_field(m, a, left, at, size, &m->pieces[0]);
+        struct slice other = read_field(m, b, right, at, size, &m->pieces[1]);
+        int order = slice_compare(one, other);
+        if (order != 0)
+            return order;
+        at += size;
+        step = STEP_MAX;
+    }
+    return (left->size > right->size) - (left->size < right->size);
+}
+
+// Equal keys come in the order of the files.
+static bool comes_first(struct merge *m, size_t a, size_t b)
+{
+    int order = compare_keys(m, a, b, &m->sources[b].key);
     return order < 0 || (order == 0 && a < b);
 }
 
@@ -63,13 +107,6 @@ static void sift_down(struct merge *m, size_t at)
         m->heap[least] = moved;
         at = least;
     }
-}
-
-static void fail(struct merge *m, size_t wrong, int err)
-{
-    m->err = err;
-    m->wrong = wrong;
-    m->in_group = false;
 }
 
 static int read_record(struct merge *m, size_t i)
@@ -101,7 +138,10 @@ int merge_open(char *const *paths, size_t count, uint32_t partition,
     m->values.next = next_value;
     m->sources = xcalloc(count + 1, sizeof m->sources[0]);
     m->heap = xcalloc(count + 1, sizeof m->heap[0]);
-    buf_init(&m->key, KEY_MAX);
+    buf_init(&m->key_room, FIELD_MAX);
+    buf_init(&m->block_room, FIELD_MAX);
+    buf_init(&m->pieces[0], STEP_MAX);
+    buf_init(&m->pieces[1], STEP_MAX);
 
     size_t step = memory / (count + 1);
     step = step < STEP_MIN ? STEP_MIN : step > STEP_MAX ? STEP_MAX : step;
@@ -131,10 +171,22 @@ void merge_close(struct merge *m)
         return;
     for (size_t i = 0; i < m->count; i++)
         segment_close(m->sources[i].reader);
-    buf_release(&m->key);
+    buf_release(&m->key_room);
+    buf_release(&m->block_room);
+    buf_release(&m->pieces[0]);
+    buf_release(&m->pieces[1]);
     free(m->sources);
     free(m->heap);
     free(m);
+}
+
+// The record on top is of the group: its values come next.
+static void enter_record(struct merge *m)
+{
+    size_t top = m->heap[0];
+    const struct field *block = &m->sources[top].block;
+    m->block = read_field(m, top, block, 0, block->size, &m->block_room);
+    m->in_group = m->err == ERR_OK;
 }
 
 // Goes to the record that follows the one on top; is it of the group?
@@ -144,10 +196,12 @@ static void advance(struct merge *m)
     if (err != ERR_OK)
         m->heap[0] = m->heap[--m->heap_size];
     sift_down(m, 0);
-    m->in_group = m->err == ERR_OK && m->heap_size > 0 &&
-                  slice_equal(m->sources[m->heap[0]].key, buf_slice(&m->key));
-    if (m->in_group)
-        m->block = m->sources[m->heap[0]].block;
+    m->in_group = false;
+    size_t top = m->heap[0];
+    if (m->err == ERR_OK && m->heap_size > 0 &&
+        m->sources[top].key.size == m->key.size &&
+        compare_keys(m, top, top, &m->key) == 0)
+        enter_record(m);
 }
 
 static bool next_value(struct values *values, struct slice *value)
@@ -173,14 +227,18 @@ int merge_next(struct merge *m, struct slice *key)
     if (m->heap_size == 0)
         return READ_END;
 
-    const struct source *top = &m->sources[m->heap[0]];
-    buf_clear(&m->key);
-    int err = buf_append(&m->key, top->key.data, top->key.size);
-    assert(err == ERR_OK);
-    m->block = top->block;
-    m->in_group = true;
-    *key = buf_slice(&m->key);
-    return ERR_OK;
+    const struct field *next = &m->sources[m->heap[0]].key;
+    if (next->head.size < next->size) {
+        read_field(m, m->heap[0], next, 0, next->size, &m->key_room);
+    } else { // the reader's buffer is reused while the group lasts
+        buf_clear(&m->key_room);
+        int err = buf_append(&m->key_room, next->head.data, next->size);
+        assert(err == ERR_OK);
+    }
+    *key = buf_slice(&m->key_room);
+    m->key = (struct field){.head = *key, .size = key->size};
+    enter_record(m);
+    return m->err;
 }
 
 struct values *merge_values(struct merge *m)

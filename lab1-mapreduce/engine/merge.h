@@ -13,8 +13,8 @@
 struct merge;
 
 // Reads one partition of `count` files (borrowed) with about `memory` bytes
-// of buffers in all. ERR_OK and *out, or an error and in *wrong the index of
-// its file.
+// of buffers in all, besides one key and one value. ERR_OK and *out, or an
+// error and in *wrong the index of its file.
 int merge_open(char *const *paths, size_t count, uint32_t partition,
                size_t memory, struct merge **out, size_t *wrong);
 void merge_close(struct merge *m); // NULL is fine

@@ -150,7 +150,7 @@ struct segment_reader {
     uint64_t at;  // where the next read begins
     uint64_t end; // of the partition
     size_t step;
-    struct buf bytes; // what was read, up to `at`
+    struct buf bytes; // what was read; its untaken bytes end at `at`
     size_t taken;     // bytes at its front that have been handed out
 };
 
@@ -199,6 +199,7 @@ static int read_trailer(const char *path, uint32_t partition, uint64_t *start,
 int segment_open(const char *path, uint32_t partition, size_t step,
                  struct segment_reader **out)
 {
+    assert(step >= 2 * (size_t)VARINT_MAX); // the sizes of a record
     uint64_t start;
     uint64_t end;
     int err = read_trailer(path, partition, &start, &end);
@@ -210,7 +211,7 @@ int segment_open(const char *path, uint32_t partition, size_t step,
     r->at = start;
     r->end = end;
     r->step = step;
-    buf_init(&r->bytes, RECORD_MAX);
+    buf_init(&r->bytes, step);
     *out = r;
     return ERR_OK;
 }
@@ -231,24 +232,7 @@ static struct slice untaken(const struct segment_reader *r)
     return slice_of(r->bytes.data + r->taken, r->bytes.size - r->taken);
 }
 
-// Takes a record off the front of *rest; false if it is not all there.
-static bool take(struct slice *rest, struct slice *key, struct slice *block)
-{
-    uint64_t key_size;
-    uint64_t block_bytes;
-    if (!varint_take(rest, &key_size) || !varint_take(rest, &block_bytes))
-        return false;
-    if (key_size > rest->size || block_bytes > rest->size - key_size)
-        return false;
-    *key = slice_of(rest->data, (size_t)key_size);
-    *block = slice_of(rest->data + key_size, (size_t)block_bytes);
-    size_t size = (size_t)(key_size + block_bytes);
-    *rest = slice_of(rest->data + size, rest->size - size);
-    return true;
-}
-
-// Drops what was taken and reads on: a step, or as much again as there is of
-// a long record.
+// Drops what was taken, and fills the buffer up to a step.
 static int read_more(struct segment_reader *r)
 {
     struct slice rest = untaken(r);
@@ -258,28 +242,77 @@ static int read_more(struct segment_reader *r)
     r->taken = 0;
 
     uint64_t left = r->end - r->at;
-    if (left == 0)
-        return ERR_PROTO;
-    size_t step = r->step > rest.size ? r->step : rest.size;
+    size_t step = r->step - rest.size;
     step = left < step ? (size_t)left : step;
+    if (step == 0)
+        return ERR_OK;
     int err = input_read(r->path, r->at, step, &r->bytes);
     if (err == ERR_OK)
         r->at += step;
     return err;
 }
 
-int segment_next(struct segment_reader *r, struct slice *key,
-                 struct slice *block)
+// Takes a field of `size` bytes, which begins at `offset`, off the front of
+// *rest: as much of it as is there.
+static struct field take_field(const struct segment_reader *r,
+                               struct slice *rest, uint64_t offset, size_t size)
 {
-    struct slice rest = untaken(r);
-    if (rest.size == 0 && r->at == r->end)
+    size_t here = size < rest->size ? size : rest->size;
+    struct field f = {{rest->data, here}, size, r->path, offset};
+    rest->data += here;
+    rest->size -= here;
+    return f;
+}
+
+// Finds the next record in the buffer, which has *rest behind it. False if its
+// sizes are not there, or lead beyond the partition.
+static bool find_record(const struct segment_reader *r, struct slice *rest,
+                        struct field *key, struct field *block)
+{
+    uint64_t key_size;
+    uint64_t block_bytes;
+    *rest = untaken(r);
+    if (!varint_take(rest, &key_size) || !varint_take(rest, &block_bytes))
+        return false;
+    uint64_t offset = r->at - rest->size;
+    if (key_size > RECORD_MAX || block_bytes > RECORD_MAX - key_size ||
+        key_size + block_bytes > r->end - offset)
+        return false;
+    *key = take_field(r, rest, offset, (size_t)key_size);
+    *block = take_field(r, rest, offset + key_size, (size_t)block_bytes);
+    return true;
+}
+
+int segment_next(struct segment_reader *r, struct field *key,
+                 struct field *block)
+{
+    if (r->taken == r->bytes.size && r->at == r->end)
         return READ_END;
-    while (!take(&rest, key, block)) { // ends: more is read, or nothing is left
+    struct slice rest;
+    if (!find_record(r, &rest, key, block) ||
+        block->offset + block->size > r->at) {
         int err = read_more(r);
         if (err != ERR_OK)
             return err;
-        rest = untaken(r);
+        if (!find_record(r, &rest, key, block))
+            return ERR_PROTO;
     }
     r->taken = r->bytes.size - rest.size;
+    if (block->offset + block->size > r->at) // the rest stays in the file
+        r->at = block->offset + block->size;
     return ERR_OK;
+}
+
+int field_read(const struct field *f, size_t from, size_t size,
+               struct buf *room, struct slice *out)
+{
+    assert(from + size <= f->size);
+    if (from + size <= f->head.size) {
+        *out = (struct slice){f->head.data + from, size};
+        return ERR_OK;
+    }
+    buf_clear(room);
+    int err = input_read(f->path, f->offset + from, size, room);
+    *out = buf_slice(room);
+    return err;
 }

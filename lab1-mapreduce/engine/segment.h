@@ -45,15 +45,30 @@ void segment_abandon(struct segment_writer *w); // NULL is fine
 
 struct segment_reader;
 
-// Reads one partition of a file, about `step` bytes at a time. ERR_OK and
+// Reads one partition of a file, `step` >= 20 bytes at a time. ERR_OK and
 // *out, ERR_PROTO if it is no such file, or why it cannot be read.
 int segment_open(const char *path, uint32_t partition, size_t step,
                  struct segment_reader **out);
 void segment_close(struct segment_reader *r); // NULL is fine
 
+// The key or the block of a record. A reader holds at most `step` bytes, so of
+// a longer record only the beginning is in memory.
+struct field {
+    struct slice head; // its first bytes; all of them if head.size == size
+    size_t size;
+    const char *path; // where it is
+    uint64_t offset;
+};
+
 // The next record, borrowed until the next call. READ_END (input.h) behind the
 // last, ERR_PROTO if the file is damaged.
-int segment_next(struct segment_reader *r, struct slice *key,
-                 struct slice *block);
+int segment_next(struct segment_reader *r, struct field *key,
+                 struct field *block);
+
+// `size` bytes of a field from `from` on: borrowed from its head, or else read
+// into *room, which is cleared first. ERR_OK and *out, or why they cannot be
+// read.
+int field_read(const struct field *f, size_t from, size_t size,
+               struct buf *room, struct slice *out);
 
 #endif

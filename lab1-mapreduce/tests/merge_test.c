@@ -1,4 +1,5 @@
 // Segments, the files between map and reduce, and merging them.
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -163,15 +164,16 @@ START_TEST(long_blocks_are_cut_into_records)
 
     struct segment_reader *r = NULL;
     ck_assert_int_eq(segment_open("0", 0, 100, &r), ERR_OK);
-    struct slice key;
-    struct slice values;
+    struct field name;
+    struct field values;
     int records = 0;
-    for (; segment_next(r, &key, &values) == ERR_OK; records++)
+    for (; segment_next(r, &name, &values) == ERR_OK; records++)
         ck_assert_uint_le(values.size, SEGMENT_BLOCK_MAX);
     ck_assert_int_gt(records, VALUES * VALUE / SEGMENT_BLOCK_MAX);
     segment_close(r);
 
     struct merge *m = open_merge(1, 0);
+    struct slice key;
     ck_assert_int_eq(merge_next(m, &key), ERR_OK);
     struct slice value;
     int count = 0;
@@ -182,6 +184,67 @@ START_TEST(long_blocks_are_cut_into_records)
     }
     ck_assert_int_eq(count, VALUES);
     merge_close(m);
+}
+END_TEST
+
+enum {
+    LONG = 600 * 1000, // bytes: more than two pieces of a comparison
+    LONG_FILES = 24,
+};
+
+// Each file has a short key, one of three long ones that differ only at their
+// ends, and another short one. The long key's value is long too.
+static void write_long_records(unsigned char *text)
+{
+    unsigned char *block = xmalloc(LONG + VARINT_MAX);
+    for (int i = 0; i < LONG_FILES; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "%d", i);
+        struct segment_writer *w = begin_segment(name, 1);
+        add(w, 0, "a", name);
+        text[LONG - 1] = (unsigned char)i;
+        block_put(block, slice_of(text, LONG));
+        text[LONG - 1] = (unsigned char)(i % 3);
+        ck_assert_int_eq(
+            segment_add(w, 0, slice_of(text, LONG - (i % 3 == 0)),
+                        slice_of(block, block_size(slice_of(text, LONG)))),
+            ERR_OK);
+        add(w, 0, "z", name);
+        ck_assert_int_eq(segment_commit(w), ERR_OK);
+    }
+    free(block);
+}
+
+START_TEST(long_records_wait_in_their_files)
+{
+    shell_folder();
+    unsigned char *text = xmalloc(LONG);
+    memset(text, 'k', LONG);
+    write_long_records(text);
+    struct mallinfo2 before = mallinfo2();
+    struct merge *m = open_merge(LONG_FILES, 0);
+    struct slice key;
+    struct slice value;
+    ck_assert_int_eq(merge_next(m, &key), ERR_OK);
+    for (int k = 0; k < 3; k++) {
+        ck_assert_int_eq(merge_next(m, &key), ERR_OK);
+        struct mallinfo2 now = mallinfo2();
+        ck_assert_uint_le(now.uordblks + now.hblkhd,
+                          before.uordblks + before.hblkhd + 5 * (size_t)MEMORY);
+        text[LONG - 1] = (unsigned char)k;
+        ck_assert(slice_equal(key, slice_of(text, LONG - (k == 0))));
+        for (int i = k; i < LONG_FILES; i += 3) {
+            text[LONG - 1] = (unsigned char)i;
+            ck_assert(mr_next(merge_values(m), &value));
+            ck_assert(slice_equal(value, slice_of(text, LONG)));
+        }
+        ck_assert(!mr_next(merge_values(m), &value));
+    }
+    ck_assert_int_eq(merge_next(m, &key), ERR_OK);
+    ck_assert(slice_equal(key, slice_text("z")));
+    ck_assert_int_eq(merge_next(m, &key), READ_END);
+    merge_close(m);
+    free(text);
 }
 END_TEST
 
@@ -300,6 +363,8 @@ int main(int argc, char **argv)
          0},
         {"I", "long blocks are cut into records",
          long_blocks_are_cut_into_records, 0},
+        {"I", "long records are merged in order, and in little memory",
+         long_records_wait_in_their_files, 0},
         {"I", "150 files are merged with 32 descriptors",
          many_files_need_few_descriptors, 0},
         {"I", "a damaged segment is reported, never used",
