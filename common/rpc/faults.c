@@ -354,19 +354,19 @@ static uint32_t roll(uint64_t key, const char *kind, uint32_t range)
 struct fault_draw fault_draw(const struct fault_page *p, int source,
                              const char *method, uint64_t k)
 {
-    struct fault_draw draw = {.fate = FATE_NORMAL, .wait_ms = 0};
+    struct fault_draw draw = {.kind = PLAN_WAIT, .wait_ms = 0};
     struct fault_rule rule = {0};
     if (p == NULL || !find_rule(p, source, method, &rule))
         return draw;
     uint64_t key = dice_key(p, source, method, k);
     if (roll(key, "lose request", FAULT_SURE) < rule.lose_request_ppm) {
-        draw.fate = FATE_LOSE_REQUEST;
+        draw.kind = PLAN_LOSE_REQUEST;
         draw.sure = rule.lose_request_ppm >= FAULT_SURE;
     } else if (roll(key, "lose reply", FAULT_SURE) < rule.lose_reply_ppm) {
-        draw.fate = FATE_LOSE_REPLY;
+        draw.kind = PLAN_LOSE_REPLY;
         draw.sure = rule.lose_reply_ppm >= FAULT_SURE;
     } else if (roll(key, "late", FAULT_SURE) < rule.late_ppm) {
-        draw.fate = FATE_LATE;
+        draw.kind = PLAN_LATE;
         draw.wait_ms = rule.late_ms;
         draw.sure = rule.late_ppm >= FAULT_SURE;
     } else if (roll(key, "delay", FAULT_SURE) < rule.delay_ppm) {
@@ -376,6 +376,7 @@ struct fault_draw fault_draw(const struct fault_page *p, int source,
         draw.wait_ms = rule.delay_min_ms + roll(key, "delay ms", range);
         draw.sure = rule.delay_ppm >= FAULT_SURE;
     }
+    draw.fate = fault_fate_of(draw.kind);
     return draw;
 }
 

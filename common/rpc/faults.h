@@ -15,6 +15,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/compat/events.h" // IWYU pragma: export
+#include "common/runtime/events.h"
 #include "common/runtime/self.h"
 
 enum {
@@ -110,17 +112,11 @@ bool fault_is_cut_in(const struct fault_page *p, int peer);
 // How many such cuts there have been, healed ones included.
 uint32_t fault_cuts_in(const struct fault_page *p, int peer);
 
-enum fault_fate {
-    FATE_NORMAL,
-    FATE_LOSE_REQUEST,
-    FATE_LOSE_REPLY,
-    FATE_LATE,
-};
-
 struct fault_draw {
-    enum fault_fate fate;
-    uint32_t wait_ms; // before the handler runs
-    bool sure;        // each such request gets it: it is not a matter of luck
+    enum fault_fate fate; // for programs of earlier releases; use `kind`
+    uint32_t wait_ms;     // before the handler runs
+    bool sure; // each such request gets it: it is not a matter of luck
+    enum plan_kind kind; // without a fault PLAN_WAIT, and wait_ms is 0
 };
 
 // What happens to the k-th request for `method` from node number `source`.

@@ -14,28 +14,11 @@
 
 #include "common/rpc/faults.h"
 #include "common/runtime/buf.h"
+#include "common/runtime/events.h"
 
 enum {
     TRACE_SLOTS = 4096,
     TRACE_BYTES = 512, // of a message or log line that are kept
-};
-
-// Written in files: do not renumber.
-enum trace_kind {
-    TRACE_NONE = 0,
-    TRACE_START = 1,        // the node joined its cluster
-    TRACE_SEND = 2,         // a request leaves
-    TRACE_RECEIVE = 3,      // a request came in
-    TRACE_REPLY = 4,        // its reply leaves
-    TRACE_ANSWER = 5,       // the reply came back: RPC_OK
-    TRACE_REFUSED = 6,      // the call's outcome
-    TRACE_UNKNOWN = 7,      // the call's outcome
-    TRACE_LOST_REQUEST = 8, // by an injected fault or a partition
-    TRACE_LOST_REPLY = 9,
-    TRACE_LATE = 10, // the caller gets no reply, the request runs later
-    TRACE_LOG = 11,
-    TRACE_CRASH = 12, // injected, or with reason CRASH_NONE by a signal
-    TRACE_STACK = 13, // a struct stack_note, after a failure
 };
 
 // What an event is about. `source` and `target` are node numbers of the call

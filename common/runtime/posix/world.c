@@ -14,7 +14,7 @@ char *world_refuses(const char *program)
     return NULL;
 }
 
-bool world_grants(enum world_event what, const char *who, uint64_t k,
+bool world_grants(enum plan_kind what, const char *who, uint64_t k,
                   const char *words)
 {
     (void)what;
@@ -63,7 +63,7 @@ bool world_is_searched(void)
     return false;
 }
 
-int64_t world_choose(enum world_event what, const char *who, uint64_t k)
+int64_t world_choose(enum plan_kind what, const char *who, uint64_t k)
 {
     (void)what;
     (void)who;

@@ -20,25 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum plan_kind {
-    PLAN_PREEMPT,      // another thread goes on; < 0: its priority from now on
-    PLAN_PRIORITY,     // of a new thread: the highest goes first
-    PLAN_DELAY,        // microseconds on top of what a message takes
-    PLAN_LOSE_REQUEST, // these four were ordered, by a fault page
-    PLAN_LOSE_REPLY,
-    PLAN_LATE,
-    PLAN_WAIT,
-    PLAN_TEAR,  // a power failure: which pages are lost follows from the value
-    PLAN_UNDO,  // the same: so many changes of names are undone
-    PLAN_DEED,  // a fault of a test's nemesis
-    PLAN_OP,    // an operation of a test's clients
-    PLAN_FAIL,  // a flush fails: which pages are lost follows from the value
-    PLAN_STALL, // microseconds without a processor, behind an unlocked mutex
-    PLAN_CRASH, // at a point in a node's code; these three only in a search
-    PLAN_RESTART, // the same, and it is restarted at once
-    PLAN_PAUSE,   // milliseconds
-    PLAN_KINDS,
-};
+#include "common/runtime/events.h"
 
 enum {
     PLAN_WHO_MAX = 96, // bytes, with the final NUL

@@ -21,22 +21,10 @@ char *world_refuses(const char *program)
     return sim_code_refusal(program);
 }
 
-static const enum plan_kind kinds[] = {
-    [WORLD_LOSE_REQUEST] = PLAN_LOSE_REQUEST,
-    [WORLD_LOSE_REPLY] = PLAN_LOSE_REPLY,
-    [WORLD_LATE] = PLAN_LATE,
-    [WORLD_WAIT] = PLAN_WAIT,
-    [WORLD_DEED] = PLAN_DEED,
-    [WORLD_OP] = PLAN_OP,
-    [WORLD_CRASH] = PLAN_CRASH,
-    [WORLD_RESTART] = PLAN_RESTART,
-    [WORLD_PAUSE] = PLAN_PAUSE,
-};
-
-bool world_grants(enum world_event what, const char *who, uint64_t k,
+bool world_grants(enum plan_kind what, const char *who, uint64_t k,
                   const char *words)
 {
-    return plan_grant(kinds[what], who, k, words);
+    return plan_grant(what, who, k, words);
 }
 
 // --- Searches ---------------------------------------------------------------
@@ -104,15 +92,15 @@ bool world_is_searched(void)
     return searched;
 }
 
-int64_t world_choose(enum world_event what, const char *who, uint64_t k)
+int64_t world_choose(enum plan_kind what, const char *who, uint64_t k)
 {
     char node[PLAN_WHO_MAX];
-    if (what < WORLD_CRASH)
-        return plan_choose(kinds[what], who, k);
+    if (plan_rows[what].subject != PLAN_OF_NODE)
+        return plan_choose(what, who, k);
     size_t size = strcspn(who, ":");
     if (!plan_is_listed(offers.nodes, who, size))
         return 0;
-    int64_t value = plan_choose(kinds[what], who, k);
+    int64_t value = plan_choose(what, who, k);
     if (value == 0)
         return 0;
     int heap = sim_heap_use(HEAP_TEST);
@@ -128,9 +116,7 @@ int64_t world_faults_last_until_ms(void)
     int64_t last_us = 0;
     for (size_t i = 0; i < r->event_count; i++) {
         const struct plan_event *e = &r->events[i];
-        int64_t us = e->kind == PLAN_STALL  ? e->value
-                     : e->kind == PLAN_LATE ? e->value * 1000
-                                            : 0;
+        int64_t us = e->value * plan_rows[e->kind].lasts_us;
         if (us > 0 && e->at_us + us > last_us)
             last_us = e->at_us + us;
     }

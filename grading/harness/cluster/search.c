@@ -32,18 +32,18 @@ static void restart(struct cluster *c, struct member *m)
 }
 
 // Runs in a thread of the affected node.
-static void suffer(void *cluster, enum world_event what, const char *name,
+static void suffer(void *cluster, enum plan_kind what, const char *name,
                    int64_t ms)
 {
     struct cluster *c = cluster;
     struct member *m = cluster_member(c, name);
-    if (what == WORLD_PAUSE) {
+    if (what == PLAN_PAUSE) {
         cluster_pause(c, name);
         m->resume_ms = clock_now_ms() + ms;
         return;
     }
     cluster_log(c, "crash %s", name);
-    m->returns = what == WORLD_RESTART;
+    m->returns = what == PLAN_RESTART;
     cluster_notice(c);
 }
 

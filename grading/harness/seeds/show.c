@@ -88,7 +88,7 @@ static void write_offers(const struct seeds *s, const char *folder)
         if (seeds_occurred(r, &s->events[i]))
             fprintf(file, "chosen\t%s\n", fault_text(&s->events[i], line));
     for (size_t i = 0; i < r->offer_count && i < RECORD_OFFERS_MAX; i++)
-        if (r->offers[i].kind != PLAN_STALL) // the page has no rows for mutexes
+        if (plan_rows[r->offers[i].kind].offer != NULL)
             fprintf(file, "%lld\t%s\n", (long long)r->offers[i].at_us,
                     fault_text(&r->offers[i], line));
     fclose(file);

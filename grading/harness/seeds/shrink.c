@@ -32,22 +32,9 @@ struct shrinking {
     double until_s; // of real time: clock.h's is virtual here
 };
 
-static bool is_fault(enum plan_kind kind)
+static bool is_of_sort(const struct plan_event *e, enum plan_sort sort)
 {
-    return kind == PLAN_LOSE_REQUEST || kind == PLAN_LOSE_REPLY ||
-           kind == PLAN_LATE || kind == PLAN_DEED || kind == PLAN_TEAR ||
-           kind == PLAN_UNDO || kind == PLAN_FAIL;
-}
-
-static bool is_order(enum plan_kind kind)
-{
-    return kind == PLAN_PREEMPT || kind == PLAN_PRIORITY ||
-           kind == PLAN_DELAY || kind == PLAN_WAIT || kind == PLAN_STALL;
-}
-
-static bool is_operation(enum plan_kind kind)
-{
-    return kind == PLAN_OP;
+    return plan_rows[e->kind].sort == sort;
 }
 
 static double real_s(void)
@@ -104,7 +91,7 @@ static bool fails_with(struct shrinking *sh, const struct plan_event *events,
 
 // Without events [from, to) of a sort, counted among these; if `who` is not
 // NULL only those that concern him.
-static bool fails_without(struct shrinking *sh, bool (*sort)(enum plan_kind),
+static bool fails_without(struct shrinking *sh, enum plan_sort sort,
                           const char *who, size_t from, size_t to)
 {
     struct plan_event *rest = xmalloc((sh->count + 1) * sizeof *rest);
@@ -112,9 +99,9 @@ static bool fails_without(struct shrinking *sh, bool (*sort)(enum plan_kind),
     size_t n = 0;
     for (size_t i = 0; i < sh->count; i++) {
         const struct plan_event *e = &sh->events[i];
-        bool out = sort(e->kind) && n >= from && n < to &&
+        bool out = is_of_sort(e, sort) && n >= from && n < to &&
                    (who == NULL || strcmp(e->who, who) == 0);
-        n += sort(e->kind);
+        n += is_of_sort(e, sort);
         if (!out)
             rest[count++] = *e;
     }
@@ -124,12 +111,12 @@ static bool fails_without(struct shrinking *sh, bool (*sort)(enum plan_kind),
 }
 
 // Events of a sort; if `who` is not NULL only those that concern him.
-static size_t count_sort(const struct shrinking *sh,
-                         bool (*sort)(enum plan_kind), const char *who)
+static size_t count_sort(const struct shrinking *sh, enum plan_sort sort,
+                         const char *who)
 {
     size_t count = 0;
     for (size_t i = 0; i < sh->count; i++)
-        count += sort(sh->events[i].kind) &&
+        count += is_of_sort(&sh->events[i], sort) &&
                  (who == NULL || strcmp(sh->events[i].who, who) == 0);
     return count;
 }
@@ -137,14 +124,14 @@ static size_t count_sort(const struct shrinking *sh,
 // All that concerns one client, thread or way, at once, if it is not little: a
 // run is too long for each of many that have an event or two. The next one is
 // found behind those that have been tried.
-static void drop_by_who(struct shrinking *sh, bool (*sort)(enum plan_kind))
+static void drop_by_who(struct shrinking *sh, enum plan_sort sort)
 {
     char last[PLAN_WHO_MAX] = "";
     for (;;) { // ends: names are tried in order
         const char *next = NULL;
         for (size_t i = 0; i < sh->count; i++) {
             const struct plan_event *e = &sh->events[i];
-            if (sort(e->kind) && strcmp(e->who, last) > 0 &&
+            if (is_of_sort(e, sort) && strcmp(e->who, last) > 0 &&
                 (next == NULL || strcmp(e->who, next) < 0))
                 next = e->who;
         }
@@ -156,7 +143,7 @@ static void drop_by_who(struct shrinking *sh, bool (*sort)(enum plan_kind))
     }
 }
 
-static void drop(struct shrinking *sh, bool (*sort)(enum plan_kind))
+static void drop(struct shrinking *sh, enum plan_sort sort)
 {
     if (!fails_without(sh, sort, NULL, 0, SIZE_MAX))
         drop_by_who(sh, sort);
@@ -183,9 +170,9 @@ struct plan_event *seeds_shrink(struct seeds *s, uint64_t seed,
     size_t before = sh.count + 1;
     for (int i = 0; i < ROUNDS_MAX && sh.count < before; i++) {
         before = sh.count;
-        drop(&sh, is_fault);
-        drop(&sh, is_order);
-        drop(&sh, is_operation);
+        drop(&sh, PLAN_SORT_FAULT);
+        drop(&sh, PLAN_SORT_ORDER);
+        drop(&sh, PLAN_SORT_OPERATION);
     }
     s->events = NULL;
     *count = sh.count;

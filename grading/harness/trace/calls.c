@@ -40,42 +40,37 @@ static void join(struct scene *s, size_t i, struct scene_call *c)
 {
     struct scene_item *item = &s->items[i];
     bool at_server = item->step->node == item->step->event->head.target;
-    switch (scene_kind(item)) {
-    case TRACE_SEND:
+    const struct trace_row *row = scene_row(item);
+    switch (row->phase) {
+    case TRACE_PHASE_REQUEST_OUT:
         c->send = i;
         return;
-    case TRACE_RECEIVE:
-    case TRACE_LATE:
-    case TRACE_LOST_REQUEST:
+    case TRACE_PHASE_REQUEST_IN:
         item->from = c->send;
         if (scene_kind(item) == TRACE_RECEIVE)
             c->ran = i;
-        if (scene_kind(item) == TRACE_LOST_REQUEST)
+        if (row->is_lost)
             c->lost = i;
         if (at_server && c->arrived == SCENE_NONE)
             c->arrived = i;
         return;
-    case TRACE_REPLY:
+    case TRACE_PHASE_REPLY_OUT:
         c->reply = i;
         return;
-    case TRACE_LOST_REPLY:
-        item->from = at_server ? SCENE_NONE : c->reply;
-        return;
-    case TRACE_ANSWER:
+    case TRACE_PHASE_REPLY_IN:
+        if (row->is_fault) { // the call goes on
+            item->from = at_server ? SCENE_NONE : c->reply;
+            return;
+        }
         item->from = c->reply;
         item->call = c->send;
         c->end = i;
         return;
-    case TRACE_REFUSED:
-    case TRACE_UNKNOWN:
+    case TRACE_PHASE_NO_REPLY:
         item->call = c->send;
         c->end = i;
         return;
-    case TRACE_NONE:
-    case TRACE_START:
-    case TRACE_LOG:
-    case TRACE_CRASH:
-    case TRACE_STACK:
+    case TRACE_PHASE_NONE:
         return;
     }
 }

@@ -48,25 +48,29 @@ static char *name_of(const struct page *p, const struct scene_item *item)
                      label[0] != '\0' ? " " : "", label);
 }
 
-static char *sentence_of(enum trace_kind kind, const char *caller,
+// Fills in a trace_row's sentence; owned.
+static char *sentence_of(const char *pattern, const char *caller,
                          const char *server, const char *name)
 {
-    if (kind == TRACE_SEND)
-        return xasprintf("%s asks %s: %s", caller, server, name);
-    if (kind == TRACE_RECEIVE)
-        return xasprintf("%s gets %s from %s", server, name, caller);
-    if (kind == TRACE_REPLY)
-        return xasprintf("%s replies to %s: %s", server, caller, name);
-    if (kind == TRACE_ANSWER)
-        return xasprintf("%s is answered by %s: %s", caller, server, name);
-    if (kind == TRACE_LATE)
-        return xasprintf("%s from %s to %s is LATE:", name, caller, server);
-    if (kind == TRACE_LOST_REQUEST || kind == TRACE_LOST_REPLY)
-        return xasprintf("%s, LOST from %s to %s:", name,
-                         kind == TRACE_LOST_REPLY ? server : caller,
-                         kind == TRACE_LOST_REPLY ? caller : server);
-    return xasprintf("%s from %s to %s is %s:", name, caller, server,
-                     print_word(kind));
+    const struct {
+        const char *field;
+        const char *text;
+    } fields[] = {{"{caller}", caller}, {"{server}", server}, {"{call}", name}};
+    char *sentence = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&sentence, &size);
+    for (const char *at = pattern; *at != '\0'; at++) {
+        if (*at != '{') {
+            fputc(*at, out);
+            continue;
+        }
+        for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+            if (strncmp(at, fields[i].field, strlen(fields[i].field)) == 0)
+                fputs(fields[i].text, out);
+        at = strchr(at, '}'); // events_test.c checks each field
+    }
+    fclose(out);
+    return sentence;
 }
 
 // "c1 asks s1: Put", without the message's fields; owned.
@@ -77,16 +81,16 @@ static char *title_of(const struct page *p, const struct scene_item *item)
     const struct trace_head *head = &item->step->event->head;
     if (!scene_is_call(item))
         return xasprintf("%s %s", print_node(&p->printer, item->step->node),
-                         print_word(head->kind));
+                         scene_row(item)->word);
     char same[64] = "";
     if (item->same > 1)
         snprintf(same, sizeof same, "(%zu times since %.0f ms) ",
                  item->same + 1,
                  (double)(item->since_ns - p->printer.first_ns) / 1e6);
     char *name = name_of(p, item);
-    char *sentence =
-        sentence_of(scene_kind(item), print_node(&p->printer, head->source),
-                    print_node(&p->printer, head->target), name);
+    char *sentence = sentence_of(scene_row(item)->sentence,
+                                 print_node(&p->printer, head->source),
+                                 print_node(&p->printer, head->target), name);
     char *title = xasprintf("%s%s%s", same, sentence,
                             item->again && item->same <= 1 ? " again" : "");
     free(sentence);
@@ -118,40 +122,26 @@ const struct words *diagram_words(const struct page *p, size_t i)
 
 static bool is_bad(const struct scene_item *item)
 {
-    if (item->step == NULL)
-        return false;
-    uint32_t kind = item->step->event->head.kind;
-    return kind == TRACE_REFUSED || kind == TRACE_UNKNOWN ||
-           kind == TRACE_LOST_REQUEST || kind == TRACE_LOST_REPLY ||
-           kind == TRACE_LATE || kind == TRACE_CRASH;
+    return scene_row(item)->is_fault || scene_row(item)->is_failure;
 }
 
-static void put_mark(FILE *out, enum trace_kind kind, int x, int y)
+static void put_mark(FILE *out, enum trace_shape shape, int x, int y)
 {
-    switch (kind) {
-    case TRACE_SEND:
-    case TRACE_RECEIVE:
-    case TRACE_LATE:
-    case TRACE_LOST_REQUEST:
+    switch (shape) {
+    case TRACE_SHAPE_DOT:
         fprintf(out, "<circle class=dot cx=%d cy=%d r=4 />", x, y);
         return;
-    case TRACE_REPLY:
-    case TRACE_ANSWER:
-    case TRACE_LOST_REPLY:
+    case TRACE_SHAPE_RING:
         fprintf(out, "<circle class=ring cx=%d cy=%d r=3.5 />", x, y);
         return;
-    case TRACE_REFUSED:
-    case TRACE_UNKNOWN:
-    case TRACE_CRASH:
+    case TRACE_SHAPE_CROSS:
         fprintf(out, "<path class=cross d=\"M%d %dl8 8m0 -8l-8 8\" />", x - 4,
                 y - 4);
         return;
-    case TRACE_START:
+    case TRACE_SHAPE_TRIANGLE:
         fprintf(out, "<path class=dot d=\"M%d %dl5 9h-10z\" />", x, y - 5);
         return;
-    case TRACE_LOG:
-    case TRACE_STACK:
-    case TRACE_NONE:
+    case TRACE_SHAPE_SQUARE:
         fprintf(out, "<rect class=log x=%d y=%d width=6 height=6 />", x - 3,
                 y - 3);
         return;
@@ -234,7 +224,8 @@ static void put_row(const struct page *p, int number, const struct view *v,
         fprintf(p->out, "<line x1=%d x2=%d y1=%d y2=%d />", VIEW_LEFT, width, y,
                 y);
     else
-        put_mark(p->out, scene_kind(first), view_x(v, first->step->node), y);
+        put_mark(p->out, scene_row(first)->shape, view_x(v, first->step->node),
+                 y);
     put_lines(p, v, row, items, count > 0 ? count : 1);
     fputs("</g>\n", p->out);
 }

@@ -18,26 +18,6 @@ enum {
     TEXT_MAX = 2000,
 };
 
-static const char *kind_text(uint32_t kind)
-{
-    static const char *const texts[] = {
-        [TRACE_NONE] = "none",
-        [TRACE_START] = "start",
-        [TRACE_SEND] = "send",
-        [TRACE_RECEIVE] = "receive",
-        [TRACE_REPLY] = "reply",
-        [TRACE_ANSWER] = "answer",
-        [TRACE_REFUSED] = "refused",
-        [TRACE_UNKNOWN] = "unknown",
-        [TRACE_LOST_REQUEST] = "lost_request",
-        [TRACE_LOST_REPLY] = "lost_reply",
-        [TRACE_LATE] = "late",
-        [TRACE_LOG] = "log",
-        [TRACE_CRASH] = "crash",
-    };
-    return kind < sizeof texts / sizeof *texts ? texts[kind] : "?";
-}
-
 static void put_field(FILE *out, const char *name, const char *text)
 {
     fprintf(out, ", \"%s\": ", name);
@@ -65,8 +45,8 @@ void print_json(const struct printer *p, const struct story_step *step)
     fprintf(p->out, "{\"time_ns\": %" PRId64, e->time_ns - p->first_ns);
     put_field(p->out, "node", print_node(p, step->node));
     fprintf(p->out, ", \"index\": %" PRIu64, e->index);
-    put_field(p->out, "kind", kind_text(e->head.kind));
-    if (e->head.kind >= TRACE_SEND && e->head.kind <= TRACE_LATE) {
+    put_field(p->out, "kind", trace_row(e->head.kind)->name);
+    if (trace_is_of_call(e->head.kind)) {
         put_field(p->out, "source", print_node(p, e->head.source));
         put_field(p->out, "target", print_node(p, e->head.target));
         put_field(p->out, "method", print_method(p, step));

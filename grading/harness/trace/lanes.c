@@ -66,13 +66,14 @@ static void draw_arrow(const struct lanes *l, const struct scene_item *item,
                        char *line)
 {
     const struct trace_head *head = &item->step->event->head;
-    enum trace_kind kind = scene_kind(item);
-    bool lost = kind == TRACE_LOST_REQUEST || kind == TRACE_LOST_REPLY;
-    bool reply = kind == TRACE_REPLY || kind == TRACE_LOST_REPLY;
+    const struct trace_row *row = scene_row(item);
+    bool lost = row->is_lost;
+    bool reply = trace_is_of_reply(head->kind);
+    bool sent = row->phase == TRACE_PHASE_REQUEST_OUT ||
+                row->phase == TRACE_PHASE_REPLY_OUT;
     int from = middle(l, reply ? head->target : head->source);
     int to = middle(l, reply ? head->source : head->target);
-    if ((kind != TRACE_SEND && kind != TRACE_REPLY && !lost) || from < 0 ||
-        to < 0 || from == to)
+    if ((!sent && !lost) || from < 0 || to < 0 || from == to)
         return;
     int step = to > from ? 1 : -1;
     int end = lost ? (from + to) / 2 : to - step;
@@ -89,8 +90,7 @@ static void print_text(const struct lanes *l, const struct scene_item *item)
     struct printing contents;
     printing_init(&contents, LINE_MAX_COLUMNS);
     char head[160];
-    int size = snprintf(head, sizeof head, "%-7s  ",
-                        print_word(item->step->event->head.kind));
+    int size = snprintf(head, sizeof head, "%-7s  ", scene_row(item)->word);
     if (scene_is_call(item)) {
         const char *name = print_method(p, item->step);
         const char *dot = strchr(name, '.');
@@ -122,9 +122,8 @@ void lanes_print(const struct lanes *l, const struct scene_item *item)
     for (int i = 0; i < FAULT_NODES_MAX; i++)
         if (l->columns[i] >= 0)
             line[middle(l, i)] = '|';
-    enum trace_kind kind = scene_kind(item);
     int own = middle(l, item->step->node);
-    if (own >= 0 && kind != TRACE_LOST_REQUEST && kind != TRACE_LOST_REPLY)
+    if (own >= 0 && !scene_row(item)->is_lost)
         line[own] = 'o';
     draw_arrow(l, item, line);
     int64_t us = (item->time_ns - p->first_ns) / 1000;

@@ -154,8 +154,7 @@ static void put_event(const struct page *p, size_t i)
         fprintf(p->out, ",\"place\":%zu", symbol);
     if (item->step != NULL) {
         fprintf(p->out, ",\"node\":%d,\"kind\":\"%s\"",
-                p->places[item->step->node],
-                print_word(item->step->event->head.kind));
+                p->places[item->step->node], scene_row(item)->word);
         put_clock(p, item->step->event);
     }
     if (item->step != NULL && scene_is_call(item)) {
@@ -246,6 +245,20 @@ static void put_states(const struct page *p, const char *folder)
     free(shown);
 }
 
+// Writes an object with the offer of each kind of fault that has one.
+static void put_offer_texts(FILE *out)
+{
+    const char *before = "{";
+    for (int kind = 0; kind < PLAN_KINDS; kind++) {
+        if (plan_rows[kind].offer == NULL)
+            continue;
+        fprintf(out, "%s\"%s\":", before, plan_rows[kind].word);
+        json_put(out, slice_text(plan_rows[kind].offer));
+        before = ",";
+    }
+    fputc('}', out);
+}
+
 // Writes the faults that can be added to a small world, and the run's trace.
 static void put_offers(const struct page *p, const char *folder)
 {
@@ -256,6 +269,8 @@ static void put_offers(const struct page *p, const char *folder)
         json_put(p->out, slice_text(offers));
         fputc(',', p->out);
         json_put(p->out, slice_text(trace));
+        fputc(',', p->out);
+        put_offer_texts(p->out);
         fputs("]</script>\n", p->out);
         put_script(p, TEXT_OF(steer_js));
     }

@@ -33,44 +33,6 @@ const char *print_method(const struct printer *p, const struct story_step *step)
     return count_method_name(p->story->nodes[step->node].counts, method);
 }
 
-static bool is_of_call(enum trace_kind kind)
-{
-    return kind >= TRACE_SEND && kind <= TRACE_LATE;
-}
-
-const char *print_word(uint32_t kind)
-{
-    switch ((enum trace_kind)kind) {
-    case TRACE_NONE:
-    case TRACE_STACK:
-        return "?";
-    case TRACE_START:
-        return "starts";
-    case TRACE_SEND:
-        return "asks";
-    case TRACE_RECEIVE:
-        return "gets";
-    case TRACE_REPLY:
-        return "replies";
-    case TRACE_ANSWER:
-        return "ok";
-    case TRACE_REFUSED:
-        return "REFUSED";
-    case TRACE_UNKNOWN:
-        return "UNKNOWN";
-    case TRACE_LOST_REQUEST:
-    case TRACE_LOST_REPLY:
-        return "LOST";
-    case TRACE_LATE:
-        return "LATE";
-    case TRACE_LOG:
-        return "log";
-    case TRACE_CRASH:
-        return "CRASH";
-    }
-    return "?";
-}
-
 // --- What an event says ------------------------------------------------------
 
 static struct slice body_of(const struct trace_event *e)
@@ -125,48 +87,45 @@ static void add_message(struct printing *out, const struct printer *p,
     print_packed(out, type, body_of(e), e->head.length);
 }
 
+// The contents of an event that does not belong to a call.
+static void add_note(struct printing *out, const struct trace_event *e)
+{
+    if (e->head.kind == TRACE_START) // its name, which stands there already
+        return;
+    if (e->head.kind == TRACE_CRASH && e->head.reason != CRASH_NONE) {
+        add_text(out, crash_kind_text(e->head.reason));
+        add_text(out, " ");
+    }
+    add_line(out, e->head.kind == TRACE_LOG ? log_text(e) : body_of(e));
+}
+
 void print_contents(struct printing *out, const struct printer *p,
                     const struct story_step *step)
 {
     const struct trace_event *e = step->event;
-    switch ((enum trace_kind)e->head.kind) {
-    case TRACE_SEND:
-    case TRACE_RECEIVE:
-    case TRACE_LATE:
+    const struct trace_row *row = trace_row(e->head.kind);
+    switch (row->phase) {
+    case TRACE_PHASE_NONE:
+        add_note(out, e);
+        return;
+    case TRACE_PHASE_REQUEST_OUT:
+    case TRACE_PHASE_REQUEST_IN:
+        if (row->is_lost) {
+            add_text(out, "the request");
+            if (e->head.length == 0) // the caller's end notes no message
+                return;
+            add_text(out, " ");
+        }
         add_message(out, p, step, false);
         return;
-    case TRACE_REPLY:
-    case TRACE_ANSWER:
+    case TRACE_PHASE_REPLY_OUT:
+    case TRACE_PHASE_REPLY_IN:
+        if (row->is_lost)
+            add_text(out, "the reply ");
         add_message(out, p, step, true);
         return;
-    case TRACE_LOST_REQUEST: // the caller's end notes no message
-        add_text(out, "the request");
-        if (e->head.length > 0) {
-            add_text(out, " ");
-            add_message(out, p, step, false);
-        }
-        return;
-    case TRACE_LOST_REPLY:
-        add_text(out, "the reply ");
-        add_message(out, p, step, true);
-        return;
-    case TRACE_REFUSED:
-    case TRACE_UNKNOWN:
+    case TRACE_PHASE_NO_REPLY:
         add_text(out, rpc_reason_text((enum rpc_reason)e->head.reason));
-        return;
-    case TRACE_LOG:
-        add_line(out, log_text(e));
-        return;
-    case TRACE_CRASH:
-        if (e->head.reason != CRASH_NONE) {
-            add_text(out, crash_kind_text(e->head.reason));
-            add_text(out, " ");
-        }
-        add_line(out, body_of(e));
-        return;
-    case TRACE_START: // its name, which stands there already
-    case TRACE_NONE:
-    case TRACE_STACK:
         return;
     }
 }
@@ -186,7 +145,7 @@ void printer_init(struct printer *p, FILE *out, const struct story *story,
     for (size_t i = 0; i < count; i++) {
         if (steps[i].event->time_ns < p->first_ns)
             p->first_ns = steps[i].event->time_ns;
-        if (!is_of_call((enum trace_kind)steps[i].event->head.kind))
+        if (!trace_is_of_call(steps[i].event->head.kind))
             continue;
         int columns = (int)strlen(print_method(p, &steps[i]));
         if (columns > p->method_columns)
@@ -213,9 +172,7 @@ void print_deed(const struct printer *p, int64_t time_ns, const char *text)
 // "s1 -> s2": which way the message goes that the event is about.
 static const char *arrow_of(enum trace_kind kind)
 {
-    bool back =
-        kind == TRACE_REPLY || kind == TRACE_ANSWER || kind == TRACE_LOST_REPLY;
-    return back ? "<-" : "->";
+    return trace_is_of_reply(kind) ? "<-" : "->";
 }
 
 // All columns before the contents, in `line`; returns how many.
@@ -231,15 +188,15 @@ static int print_left(const struct printer *p, const struct story_step *step,
     char arrow[2 * NODE_NAME_MAX + 8];
     snprintf(arrow, sizeof arrow, "%s %s %s", print_node(p, e->head.source),
              arrow_of(kind), print_node(p, e->head.target));
-    if (!is_of_call(kind))
+    if (!trace_is_of_call(kind))
         return used + snprintf(line + used, room - (size_t)used, "%s  ",
-                               print_word(kind));
+                               trace_row(kind)->word);
     char number[32] = "-"; // it never reached its server
     if (step->number > 0)
         snprintf(number, sizeof number, "#%" PRIu64, step->number);
     return used + snprintf(line + used, room - (size_t)used,
                            "%-*s  %-7s  %-*s  %-5s  ", 2 * p->node_columns + 4,
-                           arrow, print_word(kind), p->method_columns,
+                           arrow, trace_row(kind)->word, p->method_columns,
                            print_method(p, step), number);
 }
 

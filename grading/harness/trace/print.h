@@ -48,7 +48,6 @@ void print_json(const struct printer *p, const struct story_step *step);
 const char *print_node(const struct printer *p, int32_t number);
 const char *print_method(const struct printer *p,
                          const struct story_step *step);
-const char *print_word(uint32_t kind); // "asks": an enum trace_kind
 // Message, reason or line; appended to `out` as far as it fits.
 void print_contents(struct printing *out, const struct printer *p,
                     const struct story_step *step);

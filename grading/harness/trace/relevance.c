@@ -227,10 +227,8 @@ static size_t find_failure(const struct scene *s, bool counted)
         const struct scene_item *item = &s->items[i];
         if (!item->matters || item->step == NULL)
             continue;
-        enum trace_kind kind = scene_kind(item);
-        if (kind == TRACE_REFUSED || kind == TRACE_UNKNOWN ||
-            kind == TRACE_CRASH ||
-            (kind == TRACE_ANSWER &&
+        if (scene_row(item)->is_failure ||
+            (scene_kind(item) == TRACE_ANSWER &&
              (counted || s->is_client[item->step->node])))
             return i;
         if (last == SCENE_NONE)
@@ -323,22 +321,15 @@ static void mark_meanwhile(struct scene *s, int node, size_t from, size_t to,
     }
 }
 
-static bool is_fault(const struct scene_item *item)
-{
-    enum trace_kind kind = scene_kind(item);
-    return kind == TRACE_LOST_REQUEST || kind == TRACE_LOST_REPLY ||
-           kind == TRACE_LATE;
-}
-
 // Marks faults if there are few, as in a run that was searched or shrunk.
 static void mark_rare_faults(struct scene *s)
 {
     size_t count = 0;
     for (size_t i = 0; i < s->count; i++)
-        count += is_fault(&s->items[i]);
+        count += scene_row(&s->items[i])->is_fault;
     for (size_t i = 0; i < s->count && count <= RARE_MAX; i++) {
         struct scene_item *item = &s->items[i];
-        if (!is_fault(item))
+        if (!scene_row(item)->is_fault)
             continue;
         item->matters = true;
         if (item->begin != SCENE_NONE)

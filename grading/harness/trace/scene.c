@@ -20,18 +20,19 @@ enum trace_kind scene_kind(const struct scene_item *item)
                               : TRACE_NONE;
 }
 
+const struct trace_row *scene_row(const struct scene_item *item)
+{
+    return trace_row(scene_kind(item));
+}
+
 bool scene_is_call(const struct scene_item *item)
 {
-    enum trace_kind kind = scene_kind(item);
-    return kind >= TRACE_SEND && kind <= TRACE_LATE;
+    return trace_is_of_call(scene_kind(item));
 }
 
 uint32_t scene_place(const struct scene_item *item)
 {
-    enum trace_kind kind = scene_kind(item);
-    return kind == TRACE_SEND || kind == TRACE_REPLY || kind == TRACE_LOST_REPLY
-               ? item->step->event->head.reason
-               : 0;
+    return scene_row(item)->has_place ? item->step->event->head.reason : 0;
 }
 
 bool scene_is_same_message(const struct scene *s, size_t a, size_t b)

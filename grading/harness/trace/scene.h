@@ -120,6 +120,7 @@ void scene_release(struct scene *s);
 char *scene_read_file(const char *folder, const char *name);
 
 enum trace_kind scene_kind(const struct scene_item *item); // NONE if no event
+const struct trace_row *scene_row(const struct scene_item *item); // its kind's
 // The code location that sent the item's message (stack.h); 0 if unknown.
 uint32_t scene_place(const struct scene_item *item);
 // Is the item a request, a reply or a call's outcome?

@@ -1,7 +1,7 @@
 // steer.js - offers faults to add to a small world: under `make steer`, as
 // links that rerun with the fault; elsewhere, as text for FAULTS=.
 "use strict";
-const [offerLines, traceText] = JSON.parse(byId("offered").textContent);
+const [offerLines, traceText, offerTexts] = JSON.parse(byId("offered").textContent);
 const faults = offerLines.split("\n").slice(0, -1).map((line) => {
     const [us, text] = line.split("\t");
     const [kind, who, count, , value] = text.split(" ");
@@ -14,16 +14,14 @@ const orderOf = (fault) => offers.findIndex((o) => o.place === fault.place);
 
 function describe({ kind, who, value }) {
     const [node, point = ""] = who.split(":");
-    const where = point.replaceAll("-", " ");
-    return {
-        "lose-request": "lose the request",
-        "lose-reply": "lose the reply",
-        late: `deliver the request ${value} ms late, without a reply`,
-        delay: `delay the ${who.endsWith(".reply") ? "reply" : "request"} by ${value / 1000} ms`,
-        crash: `crash ${node} ${where}`,
-        restart: `restart ${node} ${where}`,
-        pause: `pause ${node} for ${value} ms ${where}`,
-    }[kind];
+    const fields = {
+        node,
+        point: point.replaceAll("-", " "),
+        message: who.endsWith(".reply") ? "reply" : "request",
+        value,
+        "value/1000": value / 1000,
+    };
+    return offerTexts[kind].replace(/\{(.*?)\}/g, (_, name) => fields[name]);
 }
 
 // A fault changes all that follows it, so later faults are dropped.

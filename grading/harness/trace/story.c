@@ -231,8 +231,7 @@ static struct arrival *list_arrivals(const struct story_node *n, int self)
     memset(seen, 0, sizeof seen);
     for (size_t i = 0; i < n->count; i++) {
         const struct trace_head *h = &n->events[i].head;
-        bool arrives = h->kind == TRACE_RECEIVE || h->kind == TRACE_LATE ||
-                       h->kind == TRACE_LOST_REQUEST;
+        bool arrives = trace_row(h->kind)->phase == TRACE_PHASE_REQUEST_IN;
         if (!arrives || h->target != self || h->source < 0 ||
             h->source >= FAULT_NODES_MAX || h->method < 0 ||
             h->method >= COUNT_METHODS_MAX || find_arrival(all, h) != NULL)
@@ -277,7 +276,7 @@ static void number_calls(const struct story *s, struct story_step *steps,
             at[i] = list_arrivals(&s->nodes[i], (int)i);
     for (size_t i = 0; i < count; i++) {
         const struct trace_head *h = &steps[i].event->head;
-        bool call = h->kind >= TRACE_SEND && h->kind <= TRACE_LATE;
+        bool call = trace_is_of_call(h->kind);
         if (!call || h->target < 0 || h->target >= FAULT_NODES_MAX)
             continue;
         const struct arrival *a = find_arrival(at[h->target], h);

@@ -233,23 +233,19 @@ bool view_arrow(const struct view *v, size_t at, struct arrow *out)
     const struct scene *s = v->scene;
     const struct scene_item *item = &s->items[at];
     size_t row = v->rows[at];
-    if (!scene_is_call(item))
+    enum trace_arrow arrow = scene_row(item)->arrow;
+    if (arrow == TRACE_ARROW_NONE)
         return false;
     const struct trace_event *e = item->step->event;
-    enum trace_kind kind = (enum trace_kind)e->head.kind;
-    bool lost = kind == TRACE_LOST_REQUEST || kind == TRACE_LOST_REPLY ||
-                kind == TRACE_REFUSED;
-    bool reply = kind == TRACE_ANSWER || kind == TRACE_LOST_REPLY;
-    if (!lost && kind != TRACE_RECEIVE && kind != TRACE_LATE &&
-        kind != TRACE_ANSWER)
-        return false;
+    bool lost = arrow == TRACE_ARROW_CROSSED;
+    bool reply = trace_is_of_reply(e->head.kind);
 
     int other = reply ? e->head.target : e->head.source;
     *out = (struct arrow){.to_x = view_x(v, item->step->node),
                           .to_y = view_y(row),
                           .lost = lost,
                           .reply = reply,
-                          .late = kind == TRACE_LATE};
+                          .late = arrow == TRACE_ARROW_DOTTED};
     size_t from = item->from;
     out->again = from != SCENE_NONE && s->items[from].again;
     if (from != SCENE_NONE && v->rows[from] != SCENE_NONE) {

@@ -208,7 +208,7 @@ static void begin_next(struct load *l, struct worker *w)
     char words[TEXT_MAX + 8];
     snprintf(words, sizeof words, "%s %s", kinds[kind], name);
     w->begun++;
-    if (!world_grants(WORLD_OP, w->name, w->begun, words)) {
+    if (!world_grants(PLAN_OP, w->name, w->begun, words)) {
         l->left_out++;
         return;
     }

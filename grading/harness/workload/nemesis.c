@@ -485,7 +485,7 @@ static void begin_if_granted(struct nemesis *n, const struct deed *d,
 {
     char words[80];
     describe(n, d, words, sizeof words);
-    if (!world_grants(WORLD_DEED, who, k, words))
+    if (!world_grants(PLAN_DEED, who, k, words))
         return;
     n->dead += is_fatal(n, d);
     n->met |= SET(d->kind);
@@ -607,7 +607,7 @@ static void run_missing_kinds(struct nemesis *n)
 // event replays the faults that were drawn, and no others.
 static bool grants_every_kind(void)
 {
-    return world_grants(WORLD_DEED, "kinds", 1, "every kind of fault");
+    return world_grants(PLAN_DEED, "kinds", 1, "every kind of fault");
 }
 
 void nemesis_run(struct cluster *c, struct load *l,
