@@ -83,6 +83,11 @@ const char *node_name(const struct node *n);
 char *node_peer_path(const struct node *n, const char *name);
 char *node_serve_path(const struct node *n);
 
+// Whether this node's socket exists. If it was deleted or renamed, the node can
+// still call others, but they cannot call it. Logs each change: a missing
+// socket is a warning, except in a test. One system call; any thread.
+bool node_has_socket(struct node *n);
+
 // Whether a harness runs this node, that is, whether it has a fault page. Then
 // the node should answer the harness at a control server (server.h) at this
 // path, which is owned.

@@ -44,6 +44,7 @@ struct node {
     _Atomic uint64_t next_id;          // of calls
     atomic_bool cancelled;
     atomic_bool heard;
+    atomic_bool lacks_socket;     // at the last node_has_socket
     _Atomic(struct peer *) peers; // only ever prepended
     struct mutex adding;          // who prepends
 };

@@ -135,6 +135,19 @@ START_TEST(renamed_folder_is_refused)
 }
 END_TEST
 
+START_TEST(node_knows_whether_it_has_its_socket)
+{
+    world_begin(&w);
+    struct world_path path = world_socket(&w, ME);
+    ck_assert(!node_has_socket(w.me));
+    ck_assert_int_eq(link(world_socket(&w, BOB).text, path.text), 0);
+    ck_assert(node_has_socket(w.me));
+    unlink(path.text);
+    ck_assert(!node_has_socket(w.me));
+    world_release(&w);
+}
+END_TEST
+
 START_TEST(a_name_is_found_whole_or_not_at_all)
 {
     static const struct {
@@ -168,6 +181,8 @@ static size_t path_tests(struct unit_test *out)
          renamed_socket_has_its_new_name, 0},
         {"rpc", "a renamed folder: refused though a connection is kept",
          renamed_folder_is_refused, 0},
+        {"rpc", "a node knows whether it has its socket",
+         node_knows_whether_it_has_its_socket, 0},
     };
     memcpy(out, tests, sizeof tests);
     return sizeof tests / sizeof *tests;
