@@ -19,14 +19,69 @@
 #include "common/runtime/log.h"
 #include "common/runtime/thread.h"
 #include "lab2-pbservice/server_private.h"
+#include "lab2-pbservice/views.h"
 
 enum {
     PING_TICKS = 3, // for the view service's reply
+    // The view service replaces a silent server in less time, if it can.
+    REPLACE_TICKS = 3 * VIEWS_DEAD_TICKS,
 };
 
 _Static_assert(SERVER_STATE_BYTES_MAX + KV_SESSIONS_BYTES <
                    RPC_FRAME_MAX - 1024,
                "a full store fits into a state transfer");
+
+// --- A missing socket ------------------------------------------------------
+
+// Is this a primary that the view service cannot replace yet, because its view
+// is not acknowledged, or no backup has the data?
+static bool is_irreplaceable(const struct replica *r)
+{
+    if (r->state != PRIMARY && r->state != PRIMARY_SYNCING)
+        return false;
+    return !replica_serves(r) || r->alone || node_name_is_none(&r->view.backup);
+}
+
+// Asks whether this server is in the current view; the lock is free during the
+// call. Unlike a ping, a Get does not make the server count as alive.
+static bool is_in_view_locked(struct server *s)
+{
+    mutex_assert_held(&s->lock);
+    mutex_unlock(&s->lock);
+    struct rpc_method get = {&pb__view_service__descriptor, "Get"};
+    Pb__GetViewRequest request = PB__GET_VIEW_REQUEST__INIT;
+    struct rpc_answer answer;
+    rpc_call(s->node, s->viewd, &get, &request.base,
+             clock_now_ms() + PING_TICKS * s->tick_ms, &answer);
+    struct view view = view_from_message((const Pb__View *)answer.reply);
+    rpc_answer_release(&answer);
+    mutex_lock(&s->lock);
+    return node_name_equal(&view.primary, &s->replica.me) ||
+           node_name_equal(&view.backup, &s->replica.me);
+}
+
+// No node can call a server whose socket is missing. Its pings would keep it in
+// the view, and so stop the service. It withholds them, so that the view
+// service replaces it like a paused server. The lock may be free meanwhile.
+static bool withholds_ping_locked(struct server *s)
+{
+    mutex_assert_held(&s->lock);
+    if (node_has_socket(s->node) || is_irreplaceable(&s->replica)) {
+        s->silent_until_ms = 0;
+        return false;
+    }
+    int64_t now_ms = clock_now_ms();
+    if (now_ms < s->silent_until_ms)
+        return true;
+    bool is_overdue = s->silent_until_ms != 0;
+    if (!is_overdue)
+        log_info("server", "withholds its pings: its socket is missing");
+    s->silent_until_ms = now_ms + REPLACE_TICKS * s->tick_ms;
+    // If this server is still in the view, the other member has failed too.
+    // After one ping it is primary, and can transfer the data to a new backup.
+    bool has_data = s->replica.state == PRIMARY || s->replica.state == BACKUP;
+    return !(is_overdue && has_data && is_in_view_locked(s));
+}
 
 // --- Pings -----------------------------------------------------------------
 
@@ -76,7 +131,6 @@ static bool ping_locked(struct server *s)
     mutex_assert_held(&s->lock);
     Pb__PingRequest request = PB__PING_REQUEST__INIT;
     request.number = s->replica.ping;
-    s->ping_now = false;
     mutex_unlock(&s->lock);
     struct rpc_method ping = {&pb__view_service__descriptor, "Ping"};
     struct rpc_answer answer;
@@ -96,7 +150,8 @@ static void ping_views(void *server)
     mutex_lock(&s->lock);
     while (!s->stopping) {
         int64_t next_ms = clock_now_ms() + s->tick_ms;
-        if (ping_locked(s))
+        s->ping_now = false;
+        if (!withholds_ping_locked(s) && ping_locked(s))
             continue;
         while (!s->stopping && !s->ping_now &&
                cond_wait(&s->changed, &s->lock, next_ms))
