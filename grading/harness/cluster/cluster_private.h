@@ -63,6 +63,7 @@ struct member {
     unsigned lives;
     // Of each:
     bool ready;
+    bool was_shown;  // by cluster_show_socket
     uint64_t joined; // before this life, as its page tells
     uint64_t served;
     uint64_t controlled;

@@ -84,17 +84,20 @@ static struct member *served(struct cluster *c, const char *name,
 {
     struct member *m = cluster_member(c, name);
     cluster_allow(c, m, ALLOW_SOCKET, deed);
+    if (m->role->serves && m->role->may_end && !member_runs(c, m))
+        return m; // the test cannot know when it ends
     if (!m->ready || !m->role->serves || c->owners[m->number] != m->number)
         cluster_fail(c, "cannot %s %s: it has none", deed, name);
     return m;
 }
 
-static void move_socket(struct cluster *c, const char *from, const char *from_,
-                        const char *to, const char *to_)
+// A node that may end by itself may have removed its socket just now.
+static void move_socket(struct cluster *c, const struct member *m,
+                        const char *from_, const char *to, const char *to_)
 {
-    char *old = cluster_path(c, "sock/%s/%s", from, from_);
+    char *old = cluster_path(c, "sock/%s/%s", m->name, from_);
     char *new = cluster_path(c, "sock/%s/%s", to, to_);
-    if (rename(old, new) != 0)
+    if (rename(old, new) != 0 && !(errno == ENOENT && m->role->may_end))
         cluster_fail(c, "cannot rename %s to %s: %s", old, new,
                      strerror(errno));
     free(old);
@@ -120,7 +123,7 @@ void cluster_rename_socket(struct cluster *c, const char *name, const char *to)
         cluster_fail(c, "cannot give %s the name %s: that is a node's", name,
                      to);
     cluster_log(c, "rename the socket of %s: %s", name, to);
-    move_socket(c, name, "s", to, "s");
+    move_socket(c, m, "s", to, "s");
     c->owners[m->number] = -1;
     c->owners[other->number] = m->number;
     set_links_to(c, m->number);
@@ -135,7 +138,7 @@ void cluster_hide_socket(struct cluster *c, const char *name)
     cluster_log(c, "hide the socket of %s", name);
     c->hidden[m->number] = true;
     set_links_to(c, m->number);
-    move_socket(c, name, "s", name, "hidden");
+    move_socket(c, m, "s", name, "hidden");
 }
 
 void cluster_show_socket(struct cluster *c, const char *name)
@@ -144,7 +147,8 @@ void cluster_show_socket(struct cluster *c, const char *name)
     if (!c->hidden[m->number])
         cluster_fail(c, "the socket of %s is not hidden", name);
     cluster_log(c, "show the socket of %s", name);
-    move_socket(c, name, "hidden", name, "s");
+    move_socket(c, m, "hidden", name, "s");
+    m->was_shown = true;
     c->hidden[m->number] = false;
     set_links_to(c, m->number);
 }

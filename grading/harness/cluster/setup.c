@@ -222,6 +222,12 @@ static void audit_sockets(struct cluster *c, const struct member *m)
     struct member *home = home_of(c, m);
     // A killed node leaves its sockets, and so does one that ends with its gdb.
     bool orderly = m->role != NULL && home->end.exited && !is_in_gdb(home);
+    if (m->was_shown && m->role->may_end) {
+        // It may have ended while its socket was hidden.
+        char *socket = xasprintf("%s/s", path);
+        unlink(socket);
+        free(socket);
+    }
     char *stray = find_stray(path, orderly ? hidden : sockets);
     if (stray != NULL)
         cluster_fail(c, "%s has left %s/%s behind", m->name, path, stray);
