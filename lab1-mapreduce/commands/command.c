@@ -18,9 +18,10 @@
 #include "lab1-mapreduce/worker.h"
 
 enum {
-    LOOK_MS = 50,     // from one look for a signal to the next
-    LINGER_MS = 4000, // a master waits so long for workers to leave
-    STATUS_MS = 2000, // a master has so long to answer
+    LOOK_MS = 50,      // from one look for a signal to the next
+    LINGER_MS = 4000,  // a master waits so long for workers to leave
+    STATUS_MS = 2000,  // a master has so long to answer
+    SOCKET_MS = 10000, // a master waits so long for its missing socket
 };
 
 // node_open() has logged why.
@@ -32,7 +33,26 @@ static int cannot_join(const struct options *o)
 
 // --- mr master -------------------------------------------------------------
 
-// Serves until the job is over or a signal comes. The exit status.
+char *watch_socket(struct node *node, int64_t *give_up_ms)
+{
+    if (node_has_socket(node)) {
+        *give_up_ms = 0;
+        return NULL;
+    }
+    if (*give_up_ms == 0)
+        *give_up_ms = clock_now_ms() + SOCKET_MS;
+    if (clock_now_ms() < *give_up_ms)
+        return NULL;
+    char *path = node_serve_path(node);
+    char *why = xasprintf("the master's socket %s has been missing for %d s, "
+                          "so no worker can reach it; start the job again",
+                          path, SOCKET_MS / 1000);
+    free(path);
+    return why;
+}
+
+// Serves until the job is over, a signal comes, or the socket stays missing.
+// The exit status.
 static int serve(struct node *node, const struct master_spec *spec)
 {
     struct master *m = NULL;
@@ -41,12 +61,18 @@ static int serve(struct node *node, const struct master_spec *spec)
         return complain(EXIT_FAILED, xasprintf("cannot start the master: %s",
                                                err_text(err)));
     int signal = process_interrupted();
-    while (signal == 0 && !master_wait(m, clock_now_ms() + LOOK_MS))
+    int64_t give_up_ms = 0;
+    char *why = NULL;
+    while (signal == 0 && why == NULL &&
+           !master_wait(m, clock_now_ms() + LOOK_MS)) {
+        why = watch_socket(node, &give_up_ms);
         signal = process_interrupted();
+    }
 
-    char *why = master_failure(m);
-    if (signal == 0)
+    if (signal == 0 && why == NULL) {
+        why = master_failure(m);
         master_linger(m, clock_now_ms() + LINGER_MS);
+    }
     master_stop(m);
     if (signal != 0) {
         free(why);

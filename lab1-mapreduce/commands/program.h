@@ -2,6 +2,8 @@
 #ifndef LAB1_PROGRAM_H
 #define LAB1_PROGRAM_H
 
+#include <stdint.h>
+
 #include "common/program/program.h"
 
 // Runs a command; returns its exit status (common/program/program.h).
@@ -16,6 +18,11 @@ int command_worker(const struct arguments *arguments);
 int command_sequential(const struct arguments *arguments);
 int command_merge(const struct arguments *arguments);
 int command_status(const struct arguments *arguments);
+
+// For a master's loop. Returns NULL, or an error text (owned) once the node's
+// socket has been missing for SOCKET_MS. *give_up_ms is its state: 0 at first.
+struct node;
+char *watch_socket(struct node *node, int64_t *give_up_ms); // command.c
 
 // Prints "mr: ..." to stderr and frees `why`. Returns `status`.
 int complain(int status, char *why);

@@ -155,12 +155,15 @@ static char *wait_for_end(struct run *r, int *signal)
 {
     char *why = NULL;
     bool over = false;
+    int64_t give_up_ms = 0;
     *signal = process_interrupted();
     while (!over && why == NULL && *signal == 0) {
         show_progress(r);
         over = master_wait(r->master, clock_now_ms() + LOOK_MS);
         if (!over)
             why = look_after_workers(r);
+        if (!over && why == NULL)
+            why = watch_socket(r->node, &give_up_ms);
         *signal = process_interrupted();
     }
     hide_progress();

@@ -12,6 +12,7 @@
 
 #include "common/rpc/faults.h"
 #include "common/runtime/clock.h"
+#include "common/runtime/world.h"
 #include "grading/cluster.h"
 #include "lab1-mapreduce/api.pb-c.h"
 #include "lab1-mapreduce/apps.h"
@@ -827,12 +828,65 @@ static void a_task_has_one_backup_copy_at_most(struct cluster *c)
     expect_done(c);
 }
 
+// --- The master's socket ---------------------------------------------------
+
+// For the master, its only worker is silent. Then that worker's report arrives.
+static void the_job_outlasts_a_missing_socket(struct cluster *c)
+{
+    begin_job(c);
+    uint32_t maps = status(c).maps;
+    cluster_hold_at(c, "w1", CRASH_BEFORE_COMMIT, "map-00001", 1);
+    start_workers(c, "w1");
+    await_held(c, "w1");
+    cluster_hide_socket(c, "master");
+    eventually(c, status(c).live == 0, SOON,
+               "the master gives up the attempt of w1, which cannot reach it");
+    cluster_release(c, "w1");
+    never(c, false, 4); // its report is refused
+    cluster_show_socket(c, "master");
+    expect_done(c);
+    cluster_expect_exit(c, "w1", 0, SOON);
+    cluster_expect_eq(c, reports(c, NULL), maps + REDUCES,
+                      "task reports of w1");
+}
+
+static void the_master_ends_while_its_socket_comes_and_goes(struct cluster *c)
+{
+    begin_job(c);
+    start_workers(c, "w1");
+    // Ends: one round after the master, or at the time limit of the test.
+    for (bool has_ended = false; !has_ended;) {
+        has_ended = cluster_has_ended(c, "master");
+        cluster_hide_socket(c, "master");
+        never(c, false, (int)cluster_random(c, 2));
+        cluster_show_socket(c, "master");
+        uint64_t calls = cluster_ran(c, "w1", "master", NULL);
+        eventually(c,
+                   cluster_ran(c, "w1", "master", NULL) > calls ||
+                       cluster_has_ended(c, "master"),
+                   SOON, "w1 reaches the master again");
+    }
+    expect_done(c);
+}
+
+// Only a simulated run waits for the end, which takes ten seconds.
+static void a_master_without_its_socket_gives_up(struct cluster *c)
+{
+    enum { FAILED = 1 };
+    begin_job(c);
+    cluster_delete_socket(c, "master");
+    never(c, cluster_has_ended(c, "master"), 4,
+          "the master exits although its socket may come back");
+    if (world_is_simulated())
+        cluster_expect_exit(c, "master", FAILED, 2 * SOON);
+}
+
 // --- The registry ----------------------------------------------------------
 
 static const struct cluster_role roles[] = {
     {.name = "local", .allows = ALLOW_FILES, .may_end = true},
     {.name = "master",
-     .allows = ALLOW_LOSS | ALLOW_FILES,
+     .allows = ALLOW_LOSS | ALLOW_SOCKET | ALLOW_FILES,
      .serves = true,
      .may_end = true},
     {.name = "worker",
@@ -844,7 +898,7 @@ static const struct cluster_role roles[] = {
 static const struct cluster_lab lab1 = {
     "lab1", "mr", roles,
     "workers die, hang and join, messages may be lost or late, the master "
-    "never fails"};
+    "may lose its socket, but never dies or hangs"};
 
 #define TEST(part, ...)                                                        \
     CLUSTER_TEST(part, 60, "master w1 w2 w3 w4", __VA_ARGS__)
@@ -944,7 +998,7 @@ static const struct cluster_test tests[] = {
     TEST("III", "3.2", 2, GRADED_PROGRESS, "a restarted worker gets new work",
          a_restarted_worker_gets_new_work,
          "A restarted worker gets work, and its old task is done again."),
-    TEST("III", "3.2", 2, GRADED_PROGRESS, "all workers die and others join",
+    TEST("III", "3.2", 1, GRADED_PROGRESS, "all workers die and others join",
          all_workers_die_and_others_join,
          "All workers may die: the job waits for others."),
     TEST("III", "3.2", 2, GRADED_SAFETY, "workers die all the time",
@@ -981,6 +1035,18 @@ static const struct cluster_test tests[] = {
     TEST("III", "3.5", 1, GRADED_SAFETY, "a task has one backup copy at most",
          a_task_has_one_backup_copy_at_most,
          "A task has two live attempts at most: one and its backup copy."),
+    TEST("III", "3.4", 1, GRADED_PROGRESS, "the job outlasts a missing socket",
+         the_job_outlasts_a_missing_socket,
+         "When the master's socket is back, the job continues, and the work "
+         "that was done meanwhile counts."),
+    TEST("II", "2.8", 0, GRADED_PROGRESS,
+         "the master ends while its socket comes and goes",
+         the_master_ends_while_its_socket_comes_and_goes,
+         "The master's socket may be missing at any moment of a job."),
+    TEST("II", "2.9", 0, GRADED_PROGRESS,
+         "a master without its socket gives up",
+         a_master_without_its_socket_gives_up,
+         "A master whose socket stays missing exits with an error."),
 };
 
 int main(int argc, char **argv)

@@ -219,7 +219,8 @@ START_TEST(master_waits_for_workers_and_tells_its_status)
 }
 END_TEST
 
-START_TEST(two_masters_cannot_share_a_name)
+// Starts a master without workers, in cluster c and with output a.
+static pid_t begin_with_master(void)
 {
     shell_begin("mr");
     write_text("f0", "one two");
@@ -228,6 +229,24 @@ START_TEST(two_masters_cannot_share_a_name)
                                      "--out",  "a",         "f0", NULL};
     pid_t master = shell_start(arguments);
     wait_for_status(master, "phase          MAP");
+    return master;
+}
+
+START_TEST(missing_socket_is_reported)
+{
+    pid_t master = begin_with_master();
+    ck_assert_int_eq(unlink("c/sock/master/s"), 0);
+    int64_t deadline_ms = clock_now_ms() + setting_stretched_ms(SOON_MS);
+    while (system("grep -q 'c/sock/master/s is missing' stderr") != 0)
+        ck_assert_int_lt(clock_now_ms(), deadline_ms);
+    kill(master, SIGTERM);
+    ck_assert_int_eq(shell_wait(master), 128 + SIGTERM);
+}
+END_TEST
+
+START_TEST(two_masters_cannot_share_a_name)
+{
+    pid_t master = begin_with_master();
     ck_assert_int_eq(shell_run("mr master --cluster c --app wc --out b f0"),
                      FAILED);
     ck_assert(!is_there("b"));
@@ -495,6 +514,7 @@ int main(int argc, char **argv)
          master_waits_for_workers_and_tells_its_status, 20},
         {"II", "two masters cannot share a name",
          two_masters_cannot_share_a_name, 20},
+        {"II", "a missing socket is reported", missing_socket_is_reported, 20},
         {"II", "bad usage is reported", bad_usage_is_reported, 0},
         {"II", "a bad application is reported", bad_application_is_reported, 0},
         {"II", "bad input is reported", bad_input_is_reported, 0},
