@@ -561,8 +561,40 @@ static void a_hung_server_delays_no_client(struct cluster *c)
     kv_expect_answer(c, kv_end(c, "c2"), "1");
 }
 
-// s1 receives messages from the others, but they receive none from s1. Then the
-// other way round.
+static uint64_t appends_of_c1(struct cluster *c, const char *server)
+{
+    return cluster_ran(c, "c1", server, "KeyValue.Append");
+}
+
+// Begins an Append of c1, and deletes the socket of the server that proposes
+// it. That server can still complete the Append, but c1 gets no reply from it.
+static void delete_the_proposers_socket(struct cluster *c, const char *value)
+{
+    static const char *const names[] = {"s1", "s2", "s3"};
+    uint64_t before[3];
+    for (size_t i = 0; i < 3; i++)
+        before[i] = appends_of_c1(c, names[i]);
+    cluster_inject(c, &(struct cluster_rule){.from = "s1 s2 s3",
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = 1,
+                                             .delay_max_ticks = 1});
+    cluster_lose(c, "s1 s2 s3", "KeyValue.Append", 0, 100);
+    kv_begin_append(c, "c1", "a", value);
+    struct cluster_wait wait = cluster_wait_begin(
+        c, "a server receives the Append of c1", SOON, __FILE__, __LINE__);
+    size_t i = 0;
+    // Ends: in time, or the test fails.
+    while (appends_of_c1(c, names[i]) == before[i]) {
+        i = (i + 1) % 3;
+        if (i == 0)
+            cluster_wait_more(&wait);
+    }
+    cluster_delete_socket(c, names[i]);
+    cluster_clear(c);
+}
+
+// s1 receives messages from the others, but they receive none from s1. Then a
+// server can send, but no longer receive.
 static void one_way_partitions_do_no_harm(struct cluster *c)
 {
     begin(c);
@@ -576,8 +608,9 @@ static void one_way_partitions_do_no_harm(struct cluster *c)
     kv_expect_answer(c, kv_end(c, "d1"), "13");
     kv_expect(c, "c2", "a", "132");
 
-    cluster_delete_socket(c, "s1"); // it lives, and can call
-    kv_append(c, "c1", "a", "4");
+    delete_the_proposers_socket(c, "4");
+    kv_put(c, "c2", "b", "meanwhile");
+    kv_expect_answer(c, kv_end(c, "c1"), "132");
     kv_append(c, "c2", "a", "5");
     kv_expect(c, "c1", "a", "13245");
     put_many(c, "c2", MANY);
@@ -1051,7 +1084,8 @@ static const struct cluster_test tests[] = {
     TEST("2.4", 1, GRADED_SAFETY, "one-way partitions do no harm",
          one_way_partitions_do_no_harm,
          "A server that receives messages, but cannot send any, answers no "
-         "client. A quorum does not need a server that cannot be reached."),
+         "client. When a server loses its socket while it proposes, the others "
+         "serve its clients, and its operation runs once."),
     TEST("2.4", 1, GRADED_PROGRESS, "clients continue after a partition",
          clients_continue_after_a_partition,
          "A clerk retries, at other servers as well, until it has an answer."),

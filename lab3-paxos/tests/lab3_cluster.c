@@ -84,5 +84,6 @@ const struct cluster_lab lab3 = {
     .name = "lab3",
     .program = "lab3",
     .roles = roles,
-    .fault_model = "Fewer than half of the replicas crash, and none restarts.",
+    .fault_model = "Fewer than half of the replicas crash, and none restarts. "
+                   "Any of them may lose its socket.",
 };
