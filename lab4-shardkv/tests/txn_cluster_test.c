@@ -439,6 +439,39 @@ static void an_abandoned_transaction_releases_its_locks(struct cluster *c)
                "every group has finished all of its transactions");
 }
 
+// Deletes the socket of the server of `group` that has sent a Prepare, and
+// loses its replies to k1.
+static void delete_the_coordinators_socket(struct cluster *c, char group)
+{
+    char name[] = {group, '1', '\0'};
+    while (name[1] < '3' &&
+           cluster_sent(c, name, NULL, "Groups.Prepare").calls == 0)
+        name[1]++;
+    cluster_delete_socket(c, name);
+    cluster_cut(c, "k1", name, CUT_SILENT);
+}
+
+// The coordinator can still call, so it competes with the server at which the
+// client retries. Its first Prepare runs when the transaction is over.
+static void a_transaction_outlasts_its_coordinators_socket(struct cluster *c)
+{
+    struct pair key = begin(c);
+    char home = coordinator_of(c)[0];
+    char participant = participant_of(c)[0];
+    const struct txn_op ops[] = {{key.a, home == 'a' ? absent : NULL, "1"},
+                                 {key.b, home == 'b' ? absent : NULL, "1"}};
+    char held[3];
+    hold_prepare(c, participant, CRASH_BEFORE_HANDLER);
+    txn_begin(c, "k1", ops, 2);
+    await_prepare(c, participant, held);
+    delete_the_coordinators_socket(c, home);
+    txn_expect(c, "k1", TXN__STATUS__OK);
+    RUN(c, "k2", OK, {key.a, "1", "2"}, {key.b, "1", "2"});
+    cluster_release(c, held);
+    never(c, false, LATE);
+    RUN(c, "k3", OK, {key.a, "2", "3"}, {key.b, "2", "3"});
+}
+
 static void a_group_that_is_down_locks_nothing_elsewhere(struct cluster *c)
 {
     struct pair key = begin(c);
@@ -736,10 +769,15 @@ static const struct cluster_test tests[] = {
          disjoint_transactions_do_not_wait,
          "Six transactions without a common key take no longer than two that "
          "wait for each other."),
-    TEST("T3", "3.1", 5, PROGRESS,
+    TEST("T3", "3.1", 4, PROGRESS,
          "an abandoned transaction releases its locks",
          an_abandoned_transaction_releases_its_locks,
          "A transaction ends without its coordinator and its client."),
+    TEST("T3", "3.1", 1, PROGRESS,
+         "a transaction outlasts its coordinator's socket",
+         a_transaction_outlasts_its_coordinators_socket,
+         "When its coordinator loses its socket, a transaction runs once, and "
+         "its keys are free afterwards."),
     TEST("T3", "3.2", 3, PROGRESS, "a key is free after a late Prepare",
          a_key_is_free_after_a_late_prepare,
          "A Prepare that arrives after the end of its transaction locks "
