@@ -129,5 +129,6 @@ const struct cluster_lab lab4 = {
     .program = "lab4",
     .roles = roles,
     .fault_model = "Fewer than half of the masters, and of each group that is "
-                   "still needed, crash, and they do not restart.",
+                   "still needed, crash, and they do not restart. Any server "
+                   "may lose its socket.",
 };

@@ -30,7 +30,8 @@ static const struct server {
 struct calls {
     uint64_t sent[SERVERS][SERVERS];
     const struct server *caller; // of the last call
-    const struct server *at_b;   // that call's end in group b
+    const struct server *at_a;   // that call's end in group a
+    const struct server *at_b;   // and in group b
 };
 
 static bool has_new_call(struct cluster *c, struct calls *calls)
@@ -46,6 +47,7 @@ static bool has_new_call(struct cluster *c, struct calls *calls)
             if (!found && sent > calls->sent[from][to]) {
                 found = true;
                 calls->caller = &servers[from];
+                calls->at_a = &servers[from < to ? from : to];
                 calls->at_b = &servers[from > to ? from : to];
             }
             calls->sent[from][to] = sent;
@@ -58,7 +60,8 @@ static bool has_new_call(struct cluster *c, struct calls *calls)
 // tick count as one.
 static struct calls await_calls(struct cluster *c, int count)
 {
-    struct calls calls = {.caller = &servers[0], .at_b = &servers[REPLICAS]};
+    struct calls calls = {
+        .caller = &servers[0], .at_a = &servers[0], .at_b = &servers[REPLICAS]};
     has_new_call(c, &calls);
     for (int quiet = 0; count > 0 && quiet < WHILE; quiet++) {
         never(c, false, 1);
@@ -214,6 +217,18 @@ static void a_shard_survives_the_crash_of_its_first_receiver(struct cluster *c)
     never(c, false, LONG);
     cluster_kill(c, alone->name);
     expect_values(c, shard, 'x', 1);
+}
+
+// Both ends of the move's first call lose their sockets, whichever group makes
+// that call. Then the shard moves back.
+static void a_move_outlasts_deleted_sockets(struct cluster *c)
+{
+    unsigned shard = begin_two_groups(c);
+    write_values(c, shard, 'x', LARGE);
+    struct calls calls = move_until(c, shard, 1);
+    cluster_delete_socket(c, calls.at_a->name);
+    cluster_delete_socket(c, calls.at_b->name);
+    expect_values(c, shard, 'x', LARGE);
 }
 
 // For a long time every call runs, but every reply is lost. Many sessions move
@@ -412,6 +427,12 @@ static const struct cluster_test tests[] = {
          a_shard_survives_the_crash_of_its_first_receiver,
          "A shard is not lost with the only server of its new group that has "
          "received it."),
+    CLUSTER_TEST("4b", 90, NODES, "2.4", 1, GRADED_PROGRESS,
+                 "a move outlasts deleted sockets",
+                 a_move_outlasts_deleted_sockets,
+                 "A shard arrives, though the servers that send and receive it "
+                 "lose their sockets.",
+                 .form = FORM_OPEN),
     TEST("2.4", 1, "a move outlasts lost replies", a_move_outlasts_lost_replies,
          "A shard arrives with all its sessions, though for a long time all "
          "replies between the groups are lost."),
