@@ -18,7 +18,7 @@ const char *const server_names[] = {"", "s1", "s2", "s3", "s4", "s5"};
 static const struct cluster_role roles[] = {
     {.name = "kvd",
      .allows = ALLOW_KILL | ALLOW_RESTART | ALLOW_PAUSE | ALLOW_LOSS |
-               ALLOW_CUT | ALLOW_CLOCK,
+               ALLOW_CUT | ALLOW_SOCKET | ALLOW_CLOCK,
      .serves = true,
      .bytes = "causal.context=gossip.Token causal.session=gossip.Token"},
     {.name = "clerks", .allows = ALLOW_CUT, .clerks = true},
@@ -27,7 +27,8 @@ static const struct cluster_role roles[] = {
 
 const struct cluster_lab lab5 = {
     "lab5", "lab5", roles,
-    "servers crash, pause and are cut off, but keep their disks"};
+    "servers crash, pause, are cut off and lose their sockets, but keep their "
+    "disks"};
 
 struct run *run_begin(struct cluster *c, int servers, enum sessions sessions)
 {

@@ -128,6 +128,25 @@ static void restarts_lose_nothing(struct cluster *c)
     END(r);
 }
 
+// The only server that has a write loses its socket. Whether the write spreads
+// before that server restarts depends on the design.
+static void a_write_outlasts_a_deleted_socket(struct cluster *c)
+{
+    struct run *r = run_begin(c, 3, NO_SESSIONS);
+    int holder = 1 + (int)cluster_random(c, 3);
+    int second = holder % 3 + 1;
+    int third = second % 3 + 1;
+    AWAIT(r, 2, second, PUT(r, 1, holder, 0));
+    run_isolate(r);
+    PUT(r, 1, holder, 1);
+    cluster_delete_socket(c, server_names[holder]);
+    cluster_heal(c);
+    AWAIT(r, 3, third, PUT(r, 2, second, 1));
+    AWAIT(r, 2, second, PUT(r, 3, third, 2));
+    run_reboot(r, holder);
+    END(r);
+}
+
 // A megabyte of replaced values makes a server trim its log, if it ever does.
 // Meanwhile s3 is away, and the power fails while Puts are running.
 static void power_fails_during_puts(struct cluster *c)
@@ -450,7 +469,7 @@ static const struct cluster_test tests[] = {
       "A value that arrives after its successor is not shown."),
     B("2.2", 5, GRADED_LIMIT, "no waiting for peers", no_waiting_for_peers,
       "A server that is cut off answers at once."),
-    B("2.3", 6, GRADED_SAFETY, "restarts lose nothing", restarts_lose_nothing,
+    B("2.3", 5, GRADED_SAFETY, "restarts lose nothing", restarts_lose_nothing,
       "A server keeps what it has acknowledged or shown."),
     B("2.3", 5, GRADED_SAFETY, "power fails during Puts",
       power_fails_during_puts,
@@ -463,6 +482,10 @@ static const struct cluster_test tests[] = {
       "A write arrives although requests and replies were lost."),
     B("2.4", 5, GRADED_PROGRESS, "writes spread through other servers",
       writes_are_passed_on, "A write reaches a server by way of others."),
+    B("2.4", 1, GRADED_PROGRESS, "a write outlasts a deleted socket",
+      a_write_outlasts_a_deleted_socket,
+      "While a server has no socket the others converge, and after its restart "
+      "they get its writes."),
     B("2.4", 2, GRADED_PROGRESS, "a steady writer starves no write",
       a_writer_starves_no_write,
       "A write arrives, though clients keep writing and the link is slow."),
