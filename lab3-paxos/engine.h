@@ -41,6 +41,7 @@ struct engine_spec {
     const char *disk; // NULL selects Paxos. Otherwise the engine is Raft, and
                       // this is the replica's private directory
     bool ran_before;  // if set, an empty `disk` means that it was lost
+    size_t log_bytes; // a shorter log gets no snapshot; 0: LOG_BYTES_MIN
     struct snapshots snapshots; // for Raft
     // STAFF END
 };

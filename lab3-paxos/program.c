@@ -1,8 +1,6 @@
 // program.c - the commands: kvd, kv, status, clerks, paxos-peer.
 #include "lab3-paxos/program.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,19 +8,15 @@
 #include "common/clerks/direct.h"
 #include "common/program/program.h"
 #include "common/rpc/node.h"
-#include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
-#include "common/runtime/clock.h"
 #include "common/runtime/process.h"
-#include "lab3-paxos/acceptor.h"
-#include "lab3-paxos/api.pb-c.h"
 #include "lab3-paxos/clerk.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/kvd.h"
 #include "lab3-paxos/nodes/paxos_peer.h"
 #include "lab3-paxos/nodes/probe.h"
+#include "lab3-paxos/status.h"
 // STAFF BEGIN raft
-#include "lab3-paxos/raft/api.pb-c.h"
 #include "lab3-paxos/raft/raft_engine.h"
 // STAFF END
 
@@ -45,6 +39,7 @@ struct options {
     const char *log;
     const char *disk;
     const char *start;
+    uint64_t log_bytes;
     // STAFF END
     uint64_t tick_ms;
 };
@@ -98,6 +93,7 @@ static int command_kvd(const struct arguments *arguments)
     char *wrong = raft_engine_options(o->log, o->disk, o->start, &spec);
     if (wrong != NULL)
         return program_complain(&lab3, EXIT_USAGE, wrong);
+    spec.log_bytes = (size_t)o->log_bytes;
     // STAFF END
     struct node *node;
     int status = join(o, o->name, o->name, &node);
@@ -155,102 +151,6 @@ static int command_clerks(const struct arguments *arguments)
 
 // --- lab3 status -----------------------------------------------------------
 
-// Calls the Status method of this service. The caller releases *answer
-// (rpc_answer_release), from which the result is borrowed.
-static const ProtobufCMessage *
-ask_status(struct node *node, const char *to,
-           const ProtobufCServiceDescriptor *service,
-           const ProtobufCMessage *request, int64_t timeout_ms,
-           struct rpc_answer *answer)
-{
-    struct rpc_method method = {service, "Status"};
-    rpc_call(node, to, &method, request, clock_now_ms() + timeout_ms, answer);
-    return answer->reply;
-}
-
-static void print_server(const char *name, const Px__ServerStatusReply *r)
-{
-    printf("%-12s  slot %" PRId64 ": %" PRIu64 " operations, %" PRIu64
-           " keys, %" PRIu64 " bytes, %u sessions\n",
-           name, r->next, r->applied, r->keys, r->bytes, r->sessions);
-    printf("%-12s  filled %" PRIu64 " slots itself, %" PRIu64
-           " are no-ops; %" PRIu64 " operations wait\n",
-           "", r->ours, r->no_ops, r->waiting);
-}
-
-// Prints the state of a server's log. False: it did not answer.
-static bool print_paxos(struct node *node, const char *name, int64_t timeout_ms)
-{
-    Px__PaxosStatusRequest request = PX__PAXOS_STATUS_REQUEST__INIT;
-    struct rpc_answer answer;
-    const Px__PaxosStatusReply *r = (const Px__PaxosStatusReply *)ask_status(
-        node, name, &px__paxos_inspect__descriptor, &request.base, timeout_ms,
-        &answer);
-    if (r != NULL) {
-        printf("%-12s  instances %" PRId64 " to %" PRId64 ": %" PRIu64
-               " in memory, %" PRIu64 " bytes; ballot %" PRIu64 ".%u\n",
-               "", r->min, r->max, r->instances, r->bytes,
-               ballot_round(r->ballot), ballot_peer(r->ballot));
-        printf("%-12s  the first that each needs:", "");
-        for (size_t i = 0; i < r->n_peers; i++)
-            printf(" %s %" PRId64, r->peers[i]->name, r->peers[i]->min);
-        putchar('\n');
-    }
-    rpc_answer_release(&answer);
-    return r != NULL;
-}
-
-// STAFF BEGIN raft
-// The same for a log by Raft.
-static bool print_raft(struct node *node, const char *name, int64_t timeout_ms)
-{
-    Raft__RaftStatusRequest request = RAFT__RAFT_STATUS_REQUEST__INIT;
-    struct rpc_answer answer;
-    const Raft__RaftStatusReply *r = (const Raft__RaftStatusReply *)ask_status(
-        node, name, &raft__raft_inspect__descriptor, &request.base, timeout_ms,
-        &answer);
-    if (r != NULL) {
-        printf("%-12s  term %" PRIu64 ", leader %s; entries %" PRIu64
-               " to %" PRIu64 ", %" PRIu64 " committed\n",
-               "", r->term, r->leader[0] != '\0' ? r->leader : "unknown",
-               r->snapshot_index + 1, r->last_index, r->commit_index);
-        printf("%-12s  %" PRIu64 " bytes of entries in memory, %" PRIu64
-               " of a snapshot, %" PRIu64 " on disk\n",
-               "", r->log_bytes, r->snapshot_bytes, r->disk_bytes);
-        if (r->rejoins)
-            printf("%-12s  has lost its disk, and does not vote yet\n", "");
-    }
-    rpc_answer_release(&answer);
-    return r != NULL;
-}
-// STAFF END
-
-// Prints the status of a server, or why there is none. False: it did not
-// answer.
-static bool print_status(struct node *node, const char *name,
-                         int64_t timeout_ms)
-{
-    Px__ServerStatusRequest request = PX__SERVER_STATUS_REQUEST__INIT;
-    struct rpc_answer answer;
-    const Px__ServerStatusReply *r = (const Px__ServerStatusReply *)ask_status(
-        node, name, &px__server_inspect__descriptor, &request.base, timeout_ms,
-        &answer);
-    bool ok = r != NULL;
-    if (!ok) {
-        printf("%-12s  %s\n", name, rpc_reason_text(answer.reason));
-        // STAFF BEGIN raft
-    } else if (r->on_raft) {
-        print_server(name, r);
-        ok = print_raft(node, name, timeout_ms);
-        // STAFF END
-    } else {
-        print_server(name, r);
-        ok = print_paxos(node, name, timeout_ms);
-    }
-    rpc_answer_release(&answer);
-    return ok;
-}
-
 static int command_status(const struct arguments *arguments)
 {
     const struct options *o = (const struct options *)arguments;
@@ -263,7 +163,7 @@ static int command_status(const struct arguments *arguments)
     char *rest = list;
     for (char *name = strtok_r(list, ",", &rest); name != NULL;
          name = strtok_r(NULL, ",", &rest))
-        if (print_status(node, name, STATUS_TICKS * (int64_t)o->tick_ms))
+        if (status_print(node, name, STATUS_TICKS * (int64_t)o->tick_ms))
             status = 0;
     free(list);
     node_close(node);
@@ -282,6 +182,8 @@ static const struct program_option options[] = {
      FIELD(disk), 0},
     {"log", "ENGINE", "paxos or raft (paxos); the same for all servers",
      FIELD(log), 0},
+    {"log-bytes", "N", "a shorter Raft log gets no snapshot (262144)",
+     FIELD(log_bytes), LOG_BYTES_MAX},
     // STAFF END
     {"name", "NAME", "this node's name", FIELD(name), 0},
     {"names", "NAMES", "the clerks' names, comma-separated", FIELD(names), 0},
@@ -304,7 +206,7 @@ static const struct program_option options[] = {
 static const struct program_command commands[] = {
     {"kvd", "Runs a server of the key/value service: one of the replicas.",
      // STAFF BEGIN raft
-     " disk log start "
+     " disk log log-bytes start "
      // STAFF END
      " cluster name peers tick ",
      " cluster name ", NULL, command_kvd},

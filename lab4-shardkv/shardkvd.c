@@ -189,6 +189,7 @@ static int start_all(struct shardkvd *k, struct node *n,
         // STAFF BEGIN
         .disk = spec->disk,
         .ran_before = spec->ran_before,
+        .log_bytes = spec->log_bytes,
         .snapshots = group_snapshots(k->shards),
         // STAFF END
     };

@@ -22,8 +22,9 @@ struct shardkvd_spec {
     size_t batch; // operations in a slot of the log, at most; 0:
                   // GROUP_COMMIT_OPERATIONS
     // STAFF BEGIN
-    const char *disk; // as in struct engine_spec, and so is the next one
+    const char *disk; // as in struct engine_spec, and so are the next two
     bool ran_before;
+    size_t log_bytes;
     // STAFF END
 };
 

@@ -15,6 +15,7 @@ struct raft_engine {
     Raft__RaftInspect_Service inspect; // must be first: it is cast
     struct raft_peer *peer;            // constant
     struct snapshots snapshots;        // constant
+    size_t log_bytes;                  // constant
     struct raft_position proposed;     // the last proposal; index 0: none. Used
                                        // only by `propose`
     _Atomic uint64_t doubts;           // see replica_doubts
@@ -89,7 +90,7 @@ static void done(void *engine, int64_t slot)
 {
     struct raft_engine *e = engine;
     struct raft_peer_status log = raft_peer_status(e->peer);
-    if (log.log_bytes < LOG_BYTES_MIN || log.log_bytes < log.state_bytes)
+    if (log.log_bytes < e->log_bytes || log.log_bytes < log.state_bytes)
         return; // N3
     struct buf state;
     buf_init(&state, ENGINE_BATCH_MAX);
@@ -198,6 +199,7 @@ int raft_engine_new(struct node *n, const struct engine_spec *spec,
     struct raft_engine *e = xcalloc(1, sizeof *e);
     e->inspect = inspect_init;
     e->snapshots = spec->snapshots;
+    e->log_bytes = spec->log_bytes > 0 ? spec->log_bytes : LOG_BYTES_MIN;
     int err = raft_peer_new(n, &with, &e->peer);
     if (err != ERR_OK) {
         free(e);

@@ -22,7 +22,8 @@
 #include "lab3-paxos/engine.h"
 
 enum {
-    LOG_BYTES_MIN = 256 << 10, // a shorter log needs no snapshot
+    LOG_BYTES_MIN = 256 << 10, // the default of engine_spec.log_bytes
+    LOG_BYTES_MAX = 1 << 30,   // and its limit
 };
 
 // As engine_new, with a disk. ERR_OK and *out, or the error of raft_peer_new.

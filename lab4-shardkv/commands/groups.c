@@ -86,6 +86,7 @@ int command_shardkvd(const struct arguments *arguments)
                                        // STAFF BEGIN
                                        .disk = log.disk,
                                        .ran_before = log.ran_before,
+                                       .log_bytes = (size_t)o->log_bytes,
                                        // STAFF END
                                        .batch = (size_t)o->batch};
     struct shardkvd *kvd = NULL;

@@ -38,6 +38,7 @@ int command_masterd(const struct arguments *arguments)
     char *wrong = raft_engine_options(o->log, o->disk, o->start, &spec);
     if (wrong != NULL)
         return program_complain(&lab4_program, EXIT_USAGE, wrong);
+    spec.log_bytes = (size_t)o->log_bytes;
     // STAFF END
     process_interrupted(); // from now on, signals end the program cleanly
     struct node *node;

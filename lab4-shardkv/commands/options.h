@@ -35,6 +35,7 @@ struct options {
     const char *log;
     const char *disk;
     const char *start;
+    uint64_t log_bytes;
     // STAFF END
 };
 

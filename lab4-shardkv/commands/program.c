@@ -8,6 +8,9 @@
 #include "common/kv/group_commit.h"
 #include "common/runtime/alloc.h"
 #include "lab3-paxos/paxos.h"
+// STAFF BEGIN
+#include "lab3-paxos/raft/raft_engine.h"
+// STAFF END
 #include "lab4-shardkv/clerk.h"
 #include "lab4-shardkv/commands/admin.h"
 #include "lab4-shardkv/commands/groups.h"
@@ -87,6 +90,8 @@ static const struct program_option options[] = {
     // STAFF BEGIN
     {"log", "ENGINE", "paxos or raft (paxos); the same for all of a group",
      FIELD(log), 0},
+    {"log-bytes", "N", "a shorter Raft log gets no snapshot (262144)",
+     FIELD(log_bytes), LOG_BYTES_MAX},
     {"disk", "DIR", "directory for this server's log alone (--log raft)",
      FIELD(disk), 0},
     {"start", "WHICH", "first, or again: then an empty --disk was lost (first)",
@@ -100,13 +105,13 @@ static const struct program_option options[] = {
 static const struct program_command commands[] = {
     {"masterd", "Serves configurations: one of the shard masters.",
      // STAFF BEGIN
-     " log disk start "
+     " log log-bytes disk start "
      // STAFF END
      " cluster name masters shards tick ",
      " cluster name ", NULL, command_masterd},
     {"shardkvd", "Serves shards: one of a group's servers.",
      // STAFF BEGIN
-     " log disk start "
+     " log log-bytes disk start "
      // STAFF END
      " cluster name gid peers masters batch tick ",
      " cluster name gid peers ", NULL, command_shardkvd},
