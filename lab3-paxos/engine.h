@@ -42,7 +42,8 @@ struct engine_spec {
                       // this is the replica's private directory
     bool ran_before;  // if set, an empty `disk` means that it was lost
     size_t log_bytes; // a shorter log gets no snapshot; 0: LOG_BYTES_MIN
-    struct snapshots snapshots; // for Raft
+    struct snapshots snapshots;           // for Raft
+    bool (*is_final)(struct slice reply); // see struct group_commit_doubts
     // STAFF END
 };
 
@@ -89,8 +90,10 @@ struct engine {
 
     struct node *node; // for node_tick_ms; NULL: round trips are not measured
     // STAFF BEGIN raft
-    uint64_t (*doubts)(void *self);    // see replica_doubts; NULL: always 0
-    const char *(*leader)(void *self); // see replica_leader; may be NULL
+    // See struct group_commit_doubts. NULL: no batch is in the log twice.
+    uint64_t (*doubts)(void *self);
+    bool (*is_final)(struct slice reply); // that of the spec
+    const char *(*leader)(void *self);    // see replica_leader; may be NULL
     // STAFF END
 };
 

@@ -105,6 +105,7 @@ int kvd_start(struct node *n, const struct engine_spec *spec, struct kvd **out)
     // STAFF BEGIN raft
     struct engine_spec whole = *spec;
     whole.snapshots = kv_snapshots(k->kv);
+    whole.is_final = kv_is_final;
     if (spec->disk != NULL) {
         k->clients.submit = serve_on_raft;
         k->clients.post = post_on_raft;

@@ -64,15 +64,6 @@ struct rsm *replica_rsm(const struct replica *r)
     return r->rsm;
 }
 
-uint64_t replica_doubts(const struct replica *r)
-{
-    // STAFF BEGIN raft
-    if (r->log.doubts != NULL)
-        return r->log.doubts(r->log.self);
-    // STAFF END
-    return 0;
-}
-
 const char *replica_leader(const struct replica *r)
 {
     // STAFF BEGIN raft

@@ -38,12 +38,6 @@ int replica_serve(struct replica *r, ProtobufCService *const *services,
 struct rsm *replica_rsm(const struct replica *r);
 const struct engine *replica_log(const struct replica *r);
 
-// With Raft, a batch whose outcome is unknown is proposed again, so it may be
-// in the log twice. The submitter gets the reply to one copy; after a refusal,
-// the other copy may still run. That can happen only if this counter changed
-// between the submission and the reply. Always 0 with Paxos. Any thread.
-uint64_t replica_doubts(const struct replica *r);
-
 // Returns the name of the leader that this replica knows of (borrowed), or NULL
 // if it knows of none, as always with Paxos. Any thread.
 const char *replica_leader(const struct replica *r);

@@ -226,6 +226,11 @@ int rsm_start(const struct engine *log, const struct state_machine *machine,
         .commit = propose_batch,
         .owner = r,
     });
+    // STAFF BEGIN raft
+    group_commit_watch(
+        r->operations,
+        (struct group_commit_doubts){log->doubts, log->self, log->is_final});
+    // STAFF END
     int err = thread_start("rsm", catch_up, r, &r->catch_up);
     if (err != ERR_OK) {
         rsm_free(r);

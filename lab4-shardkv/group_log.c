@@ -15,9 +15,6 @@ Shard__GroupAnswer *group_log_submit(struct replica *r,
                                      const Shard__GroupOperation *operation,
                                      int64_t deadline_ms)
 {
-    // STAFF BEGIN
-    uint64_t doubts = replica_doubts(r);
-    // STAFF END
     Shard__GroupAnswer *answer = (Shard__GroupAnswer *)replica_submit(
         r, &operation->base, &shard__group_answer__descriptor, deadline_ms);
     // STAFF BEGIN transactions
@@ -25,14 +22,6 @@ Shard__GroupAnswer *group_log_submit(struct replica *r,
         answer != NULL && answer->client == NULL) { // a transaction is first
         shard__group_answer__free_unpacked(answer, NULL);
         answer = txn_log_queue(r, operation->client, deadline_ms);
-    }
-    // STAFF END
-    // STAFF BEGIN
-    if (answer != NULL && answer->client != NULL &&
-        answer->client->status == KV__STATUS__WRONG_GROUP &&
-        replica_doubts(r) != doubts) {
-        shard__group_answer__free_unpacked(answer, NULL);
-        return NULL; // another copy of the operation may run
     }
     // STAFF END
     return answer;

@@ -56,6 +56,10 @@ struct group_commit {
     struct cond free;    // signaled when `committing` turns false
     unsigned skip_waits; // batches that will still skip gather_locked's wait
     struct group_commit_status status;
+    // STAFF BEGIN raft
+    struct group_commit_doubts doubts; // zero: each batch is committed once
+    uint64_t doubts_before;            // when the current batch was packed
+    // STAFF END
 };
 
 struct group_commit *group_commit_new(const struct group_commit_spec *spec)
@@ -89,6 +93,33 @@ void group_commit_free(struct group_commit *g)
     free(g);
 }
 
+// STAFF BEGIN raft
+void group_commit_watch(struct group_commit *g,
+                        struct group_commit_doubts doubts)
+{
+    g->doubts = doubts;
+}
+
+static uint64_t count_doubts(const struct group_commit *g)
+{
+    return g->doubts.count != NULL ? g->doubts.count(g->doubts.arg) : 0;
+}
+
+// Takes the reply back if another copy of the current batch may contradict it.
+static bool withholds(const struct group_commit *g, struct buf *reply,
+                      size_t start)
+{
+    if (count_doubts(g) == g->doubts_before)
+        return false;
+    struct slice added = slice_of(
+        reply->size > start ? reply->data + start : NULL, reply->size - start);
+    if (g->doubts.is_final != NULL && g->doubts.is_final(added))
+        return false;
+    reply->size = start;
+    return true;
+}
+// STAFF END
+
 // --- Committing ------------------------------------------------------------
 
 // Packs queued operations into the next batch, up to the batch limits.
@@ -121,6 +152,9 @@ static void pack_batch_locked(struct group_commit *g)
         buf_reserve(&g->packed, kv__batch__get_packed_size(&batch));
     assert(to != NULL); // check_locked limits each operation's size
     g->packed.size = kv__batch__pack(&batch, to);
+    // STAFF BEGIN raft
+    g->doubts_before = count_doubts(g);
+    // STAFF END
 }
 
 // Clients that have just been answered often send their next operation at once.
@@ -398,10 +432,19 @@ static void apply_batch_locked(struct group_commit *g, const Kv__Batch *batch)
     }
     for (size_t i = 0; i < batch->n_operations; i++) {
         struct group_commit_post *w = current ? g->batch[i] : NULL;
+        // STAFF BEGIN raft
+        size_t start = w != NULL && w->reply != NULL ? w->reply->size : 0;
+        // STAFF END
         bool answered = g->spec.machine.apply(
             g->spec.machine.state,
             slice_of(batch->operations[i].data, batch->operations[i].len),
             w != NULL ? w->reply : NULL);
+        // STAFF BEGIN raft
+        if (w != NULL && w->reply != NULL && withholds(g, w->reply, start)) {
+            end_locked(g, w, ERR_TIMEOUT);
+            continue;
+        }
+        // STAFF END
         if (w != NULL)
             end_locked(g, w, answered ? ERR_OK : ERR_NOT_FOUND); // B3
     }

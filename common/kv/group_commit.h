@@ -110,6 +110,21 @@ void group_commit_stop_locked(struct group_commit *g);
 // Limits the number of operations per batch, starting with the next batch.
 void group_commit_limit_locked(struct group_commit *g, size_t operations);
 
+// STAFF BEGIN raft
+// For an owner that may commit a batch twice. An operation gets the reply to
+// one copy; if that is a refusal, the other copy may still run, or have run. So
+// the operation ends with ERR_TIMEOUT instead, unless its reply is final.
+struct group_commit_doubts {
+    // Rises before a batch that may have been committed is committed again.
+    uint64_t (*count)(void *arg);
+    void *arg;
+    // Whether each copy gets this reply. NULL: no reply is known to be final.
+    bool (*is_final)(struct slice reply);
+};
+void group_commit_watch(struct group_commit *g,
+                        struct group_commit_doubts doubts);
+// STAFF END
+
 struct group_commit_status {
     uint64_t applied; // operations applied since group_commit_new
     uint64_t ours;    // batches of this replica that were applied

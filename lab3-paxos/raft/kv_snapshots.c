@@ -53,3 +53,12 @@ bool kv_is_get(struct slice operation)
         kv__operation__free_unpacked(op, NULL);
     return is_get;
 }
+
+bool kv_is_final(struct slice reply)
+{
+    Kv__Answer *answer = kv__answer__unpack(NULL, reply.size, reply.data);
+    bool is_final =
+        answer != NULL && answer->status != KV__STATUS__SESSION_EXPIRED;
+    kv__answer__free_unpacked(answer, NULL);
+    return is_final;
+}

@@ -17,4 +17,7 @@ struct snapshots kv_snapshots(struct kv *kv);
 // Whether a packed Kv.Operation is a Get, which changes nothing.
 bool kv_is_get(struct slice operation);
 
+// Whether a packed Kv.Answer is what each retry gets, and not a refusal.
+bool kv_is_final(struct slice reply);
+
 #endif

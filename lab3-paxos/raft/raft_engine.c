@@ -18,16 +18,20 @@ struct raft_engine {
     size_t log_bytes;                  // constant
     struct raft_position proposed;     // the last proposal; index 0: none. Used
                                        // only by `propose`
-    _Atomic uint64_t doubts;           // see replica_doubts
+    _Atomic uint64_t doubts;           // see struct engine
 };
 
 // --- The functions of struct engine ----------------------------------------
 
+// If the proposal's term ends first, the next leader may have the entry or not.
+// Then the caller proposes the batch again, unless it has been applied by then.
 static int await_proposed(struct raft_engine *e, int64_t deadline_ms)
 {
     int err = raft_peer_await(e->peer, e->proposed, deadline_ms);
-    if (err == ERR_NOT_FOUND) // the next leader may have the entry
+    if (err == ERR_NOT_FOUND) {
         e->doubts++;
+        e->proposed = (struct raft_position){0, 0};
+    }
     return err;
 }
 
@@ -35,13 +39,10 @@ static int propose(void *engine, int64_t slot, struct slice batch,
                    int64_t deadline_ms)
 {
     struct raft_engine *e = engine;
-    int err = ERR_NOT_FOUND;
-    if (e->proposed.index > (uint64_t)slot) // the last proposal is pending
-        err = await_proposed(e, deadline_ms);
-    if (err != ERR_NOT_FOUND)
-        return err; // N2
+    if (e->proposed.index > (uint64_t)slot)    // the last proposal is pending
+        return await_proposed(e, deadline_ms); // N2
     e->proposed = (struct raft_position){0, 0};
-    err = raft_peer_propose(e->peer, batch, deadline_ms, &e->proposed);
+    int err = raft_peer_propose(e->peer, batch, deadline_ms, &e->proposed);
     if (err != ERR_OK) // the leader may have appended it
         e->doubts++;
     return err == ERR_OK ? await_proposed(e, deadline_ms) : err;
@@ -219,6 +220,7 @@ int raft_engine_new(struct node *n, const struct engine_spec *spec,
         .stop = stop,
         .free = free_engine,
         .doubts = doubts,
+        .is_final = spec->is_final,
         .leader = leader,
     };
     return ERR_OK;

@@ -9,7 +9,8 @@
 //
 //  N2  A batch is proposed again only if its last proposal may be lost: the
 //      term has ended, or there was no answer. So it may be in the log twice.
-//      Only the state machine can detect that (common/kv/sessions.h).
+//      Only the state machine can detect that (common/kv/sessions.h). The
+//      batch's clients get no refusal, since the other copy may run.
 //
 //  N3  When the log takes more memory than the last snapshot, a new snapshot
 //      replaces the log. So the log is bounded even if replicas are down, and

@@ -30,7 +30,8 @@ static int new_on_raft(struct node *n, const struct engine_spec *spec,
     struct engine_spec whole = *spec;
     char *disk = xasprintf("%s/disk-%d", getenv("TMPDIR"), ++disks);
     whole.disk = disk;
-    whole.snapshots = (struct snapshots){save_counter, load_counter, counter};
+    whole.snapshots =
+        (struct snapshots){save_counter, load_counter, counter, NULL};
     int err = engine_new(n, &whole, out);
     free(disk);
     return err;

@@ -252,12 +252,11 @@ Txn__Answer *coordinator_run(const struct coordinator *c,
     r.locks_ms = request->wait_ms == 0
                      ? r.votes_ms
                      : earlier(r.votes_ms, now_ms + request->wait_ms);
-    uint64_t doubts = replica_doubts(c->replica);
     Txn__Answer *answer = run_attempts(c, &r);
     if (answer == NULL || is_final(answer))
         return answer;
     // X9. After a commit, the session may have moved away with its shard.
-    if (r.may_have_run || replica_doubts(c->replica) != doubts)
+    if (r.may_have_run)
         answer->status = TXN__STATUS__WAIT;
     if (answer->age == NULL && r.txn.age != NULL)
         answer->age = ops_copy(&r.txn.age->base); // X4
