@@ -9,6 +9,7 @@
 #include "lab3-paxos/raft/durable.h"
 #include "lab3-paxos/raft/election.h"
 #include "lab3-paxos/raft/peer_private.h"
+#include "lab3-paxos/raft/reach.h"
 #include "lab3-paxos/raft/snapshot.h"
 
 enum {
@@ -78,8 +79,10 @@ static void peer_append_entries(Raft__Raft_Service *service,
         !has_valid_entries(request))
         return;
     mutex_lock(&p->lock);
+    int64_t now_ms = clock_now_ms();
     Raft__AppendReply answer =
-        replication_on_request(&p->raft, request, clock_now_ms());
+        replication_on_request(&p->raft, request, now_ms);
+    reach_on_request(&p->raft, request, &answer, now_ms);
     peer_changed_locked(p);
     // A heartbeat that follows a durable entry acknowledges nothing new. So the
     // leader is not deposed while a disk writes a large snapshot.
@@ -141,6 +144,14 @@ static void peer_confirm(Raft__Raft_Service *service,
     answer.leads = leader_confirm_locked(p, rpc_call_deadline_ms(call),
                                          &answer.index) == ERR_OK;
     mutex_unlock(&p->lock);
+    reply(&answer, call);
+}
+
+static void peer_probe(Raft__Raft_Service *service,
+                       const Raft__ProbeRequest *request,
+                       Raft__ProbeReply_Closure reply, void *call)
+{
+    Raft__ProbeReply answer = RAFT__PROBE_REPLY__INIT;
     reply(&answer, call);
 }
 

@@ -7,6 +7,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "lab3-paxos/raft/peer_private.h"
+#include "lab3-paxos/raft/reach.h"
 #include "lab3-paxos/raft/read.h"
 
 static int64_t earlier(int64_t a, int64_t b)
@@ -24,8 +25,21 @@ static void call_leader_locked(struct raft_peer *p, const char *name,
     int leader = p->raft.leader;
     if (leader == NO_SERVER || leader == (int)p->raft.me)
         return;
+    uint64_t term = p->raft.current_term;
+    int64_t began_ms = clock_now_ms();
     senders_call_locked(p, (unsigned)leader, name, request, bytes, deadline_ms,
                         answer);
+    reach_on_call(&p->raft, term, answer->outcome == RPC_OK, began_ms); // U1
+    senders_wake_locked(p, (unsigned)leader);
+}
+
+void leader_probe_locked(struct raft_peer *p)
+{
+    mutex_assert_held(&p->lock);
+    Raft__ProbeRequest request = RAFT__PROBE_REQUEST__INIT;
+    struct rpc_answer answer;
+    call_leader_locked(p, "Probe", &request.base, 0, CLOCK_NEVER, &answer);
+    rpc_answer_release(&answer);
 }
 
 // *err is the result of an attempt. Returns true if the caller should retry

@@ -86,6 +86,9 @@ void senders_stop(struct raft_peer *p); // joins them; set `stopping` first
 int leader_confirm_locked(struct raft_peer *p, int64_t deadline_ms,
                           uint64_t *index);
 
+// leader.c: calls the leader, only to learn whether it can be called (reach.h).
+void leader_probe_locked(struct raft_peer *p);
+
 // handlers.c
 void handlers_init(struct raft_peer *p);
 // Whether a term or index is small enough to be valid.

@@ -36,6 +36,8 @@ struct progress {
     uint64_t rejoin_index; // of the no-op that it needs to rejoin: J3
     bool has_forgotten;    // it lacks entries that it had acknowledged: J5
 
+    bool cannot_call; // its last answer said `unreachable`: reach.h
+
     // read.h
     uint64_t sent_round;
     uint64_t acked_round;
@@ -60,6 +62,15 @@ struct durable {
     uint64_t saved_snapshot; // and the snapshot with this index
     uint64_t changed_index;  // entries from here on have changed since
                              // durable_next
+};
+
+// A follower's calls to the leader of `term`: reach.h.
+struct reach {
+    uint64_t term;
+    bool fails;        // the last one has failed,
+    int64_t failed_ms; // as have all since this time
+    bool is_asked;     // the leader wants a probe
+    int64_t probe_ms;  // no probe before this time
 };
 
 // A snapshot of which some pieces have arrived: snapshot.h.

@@ -4,6 +4,7 @@
 
 #include "lab3-paxos/raft/durable.h"
 #include "lab3-paxos/raft/election.h"
+#include "lab3-paxos/raft/reach.h"
 #include "lab3-paxos/raft/rejoin.h"
 #include "lab3-paxos/raft/snapshot.h"
 
@@ -36,7 +37,10 @@ void raft_release(struct raft *r)
 
 void raft_tick(struct raft *r, int64_t now_ms)
 {
+    bool is_doubted = r->role == RAFT_LEADER && reach_is_doubted(r);
     election_tick(r, now_ms);
+    if (is_doubted && r->role != RAFT_LEADER)
+        r->election_ms += ABSTAIN_TICKS * r->tick_ms; // U4
 }
 
 // --- Requests --------------------------------------------------------------
@@ -53,6 +57,7 @@ static bool next_of_leader(struct raft *r, unsigned to, int64_t now_ms,
     out->call = RAFT_APPEND_ENTRIES;
     if (!replication_next(r, to, now_ms, out->entries, &out->append))
         return false;
+    out->append.probe_me = reach_is_doubted(r);     // U3
     uint64_t previous = out->append.prev_log_index; // every log has index 0
     out->tests_match = previous > 0 && previous <= r->progress[to].match_index;
     for (size_t i = 0; i < out->append.n_entries; i++)
@@ -134,7 +139,8 @@ static bool is_current(struct raft *r, unsigned from,
         return false;
     struct progress *p = &r->progress[from];
     if (counts) {
-        r->heard |= server_bit(from); // E3
+        if (!p->cannot_call)              // U2
+            r->heard |= server_bit(from); // E3
         if (request->round > p->acked_round)
             p->acked_round = request->round; // read.h, Q3
     }
@@ -147,6 +153,8 @@ static void on_append(struct raft *r, unsigned from,
 {
     if (reply != NULL)
         adopt_term(r, reply->term, now_ms); // S2
+    if (request->append.term == r->current_term)
+        r->progress[from].cannot_call = reply != NULL && reply->unreachable;
     if (!is_current(r, from, request, request->append.term,
                     reply != NULL && reply->new_disk == 0))
         return;

@@ -46,7 +46,7 @@
 //      leader sets `has_forgotten` if a server lacks entries that it has
 //      acknowledged, and the server then rejoins.
 //
-// Read next: durable.h.
+// Read next: reach.h.
 #ifndef LAB3_RAFT_REJOIN_H
 #define LAB3_RAFT_REJOIN_H
 

@@ -10,6 +10,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/thread.h"
 #include "lab3-paxos/raft/peer_private.h"
+#include "lab3-paxos/raft/reach.h"
 
 enum {
     ANSWER_TICKS = 6, // RPC timeout; longer for a large request
@@ -108,7 +109,9 @@ static void call_locked(struct raft_peer *p, unsigned to,
 void senders_wake_locked(struct raft_peer *p, unsigned to)
 {
     mutex_assert_held(&p->lock);
-    if (to != p->raft.me && raft_may_have_next(&p->raft, to, clock_now_ms()))
+    int64_t now_ms = clock_now_ms();
+    if (to != p->raft.me && (raft_may_have_next(&p->raft, to, now_ms) ||
+                             now_ms >= reach_probe_due_ms(&p->raft, to)))
         cond_signal(&p->work[to]);
 }
 
@@ -122,6 +125,8 @@ static void send_requests(void *sender)
         if (raft_next(&p->raft, s->to, clock_now_ms(), &request)) {
             senders_wake_locked(p, s->to); // another request may be due
             call_locked(p, s->to, &request);
+        } else if (reach_begin_probe(&p->raft, s->to, clock_now_ms())) {
+            leader_probe_locked(p); // the leader's heartbeats wake this thread
         } else {
             cond_wait(&p->work[s->to], &p->lock, raft_due_ms(&p->raft, s->to));
         }

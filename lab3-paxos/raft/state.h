@@ -58,6 +58,7 @@ struct raft {
     int64_t election_ms;      // when the election timeout ends
     int64_t leader_ms;        // until then the leader counts as alive: E2
     struct incoming incoming; // a snapshot that the leader is sending
+    struct reach reach;
     struct random random;
 
     // Volatile state on candidates and leaders. Sets of servers: bit i is
