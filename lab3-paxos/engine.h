@@ -31,6 +31,8 @@ struct snapshots {
     void (*save)(void *state, struct buf *out);
     int (*load)(void *state, struct slice bytes);
     void *state;
+    // A quick measure of the state's data, which may shrink. May be NULL.
+    size_t (*data_bytes)(const void *state);
 };
 // STAFF END
 

@@ -33,9 +33,14 @@ static int load_kv(void *kv, struct slice bytes)
     return ERR_OK;
 }
 
+static size_t bytes_of_kv(const void *kv)
+{
+    return kv_bytes(kv);
+}
+
 struct snapshots kv_snapshots(struct kv *kv)
 {
-    return (struct snapshots){save_kv, load_kv, kv};
+    return (struct snapshots){save_kv, load_kv, kv, bytes_of_kv};
 }
 
 enum {

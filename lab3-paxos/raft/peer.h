@@ -4,9 +4,9 @@
 // machine append commands to the log and read them in order.
 //
 //     raft_peer_propose     at any server; the leader appends the command
-// the index to apply before a read
+//     raft_peer_confirm     the index to apply before a read
 //     raft_peer_read        the next committed entry, or a snapshot
-// replaces the applied entries with a snapshot
+//     raft_peer_compact     replaces the applied entries with a snapshot
 //
 // Fault model: any number of servers may crash, and fewer than half may lose
 // their disks (rejoin.h). Commands are committed while a majority is up.
@@ -90,8 +90,9 @@ bool raft_peer_read(struct raft_peer *p, uint64_t applied, struct buf *bytes,
 // raft_peer_stop.
 void raft_peer_fail(struct raft_peer *p);
 
-// Replaces the entries up to `applied` with a snapshot. `state` (copied) is the
-// state machine's state after those entries.
+// Replaces the entries up to `applied` with a snapshot, once no follower needs
+// them (compaction.h). `state` (copied) is the state machine's state after
+// those entries.
 void raft_peer_compact(struct raft_peer *p, uint64_t applied,
                        struct slice state);
 
@@ -100,6 +101,7 @@ struct raft_peer_status {
     const char *leader; // borrowed until raft_peer_free; NULL: unknown
     bool leads;         // this server is the leader
     bool rejoins;       // this server lost its disk and cannot vote yet
+    bool compacts;      // a snapshot has yet to replace its entries
     uint64_t snapshot_index, commit_index, last_index;
     size_t log_bytes;    // of entries in memory, with the overhead of each
     size_t state_bytes;  // of the snapshot

@@ -36,7 +36,12 @@ struct progress {
     uint64_t rejoin_index; // of the no-op that it needs to rejoin: J3
     bool has_forgotten;    // it lacks entries that it had acknowledged: J5
 
-    bool cannot_call; // its last answer said `unreachable`: reach.h
+    // compaction.h
+    int64_t answered_ms; // when it has last answered; 0: never
+    bool has_failed;     // the last call to it
+
+    // reach.h
+    bool cannot_call; // its last answer said `unreachable`
 
     // read.h
     uint64_t sent_round;

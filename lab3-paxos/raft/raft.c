@@ -31,6 +31,7 @@ void raft_release(struct raft *r)
 {
     for (unsigned i = 0; i < r->servers; i++)
         entry_drop(r->progress[i].snapshot);
+    entry_drop(r->waiting_snapshot);
     buf_release(&r->incoming.state);
     raft_log_release(&r->log);
 }
@@ -183,8 +184,11 @@ void raft_on_reply(struct raft *r, unsigned from,
                    const struct raft_request *request,
                    const ProtobufCMessage *reply, int64_t now_ms)
 {
+    r->progress[from].has_failed = reply == NULL;
     if (reply == NULL)
         r->progress[from].pause_ms = now_ms + r->tick_ms;
+    else
+        r->progress[from].answered_ms = now_ms;
     switch (request->call) {
     case RAFT_REQUEST_VOTE:
         on_vote(r, from, request, (const Raft__VoteReply *)reply, now_ms);

@@ -18,7 +18,8 @@ struct raft_engine {
     size_t log_bytes;                  // constant
     struct raft_position proposed;     // the last proposal; index 0: none. Used
                                        // only by `propose`
-    _Atomic uint64_t doubts;           // see struct engine
+    size_t saved_data_bytes; // in the last snapshot. Used by `read` and `done`
+    _Atomic uint64_t doubts; // see struct engine
 };
 
 // --- The functions of struct engine ----------------------------------------
@@ -65,6 +66,12 @@ static int wait_for(void *engine, int64_t slot, int64_t deadline_ms)
     return raft_peer_await(e->peer, entry, deadline_ms);
 }
 
+static size_t data_bytes(const struct raft_engine *e)
+{
+    const struct snapshots *s = &e->snapshots;
+    return s->data_bytes != NULL ? s->data_bytes(s->state) : 0;
+}
+
 static bool read_slot(void *engine, int64_t *slot, struct buf *batch)
 {
     struct raft_engine *e = engine;
@@ -81,18 +88,30 @@ static bool read_slot(void *engine, int64_t *slot, struct buf *batch)
         raft_peer_fail(e->peer);
         return false;
     }
+    e->saved_data_bytes = data_bytes(e);
     e->doubts++;        // the snapshot may cover a pending batch
     buf_release(batch); // a snapshot may be much larger than a batch
     *slot = (int64_t)index - 1;
     return true;
 }
 
+// N3
+static bool needs_snapshot(const struct raft_engine *e)
+{
+    struct raft_peer_status log = raft_peer_status(e->peer);
+    if (log.compacts)
+        return false;
+    if (log.log_bytes >= e->log_bytes && log.log_bytes >= log.state_bytes)
+        return true;
+    return 2 * data_bytes(e) + e->log_bytes < e->saved_data_bytes;
+}
+
 static void done(void *engine, int64_t slot)
 {
     struct raft_engine *e = engine;
-    struct raft_peer_status log = raft_peer_status(e->peer);
-    if (log.log_bytes < e->log_bytes || log.log_bytes < log.state_bytes)
-        return; // N3
+    if (!needs_snapshot(e))
+        return;
+    e->saved_data_bytes = data_bytes(e);
     struct buf state;
     buf_init(&state, ENGINE_BATCH_MAX);
     e->snapshots.save(e->snapshots.state, &state);

@@ -12,9 +12,10 @@
 //      Only the state machine can detect that (common/kv/sessions.h). The
 //      batch's clients get no refusal, since the other copy may run.
 //
-//  N3  When the log takes more memory than the last snapshot, a new snapshot
-//      replaces the log. So the log is bounded even if replicas are down, and
-//      the cost of snapshots is proportional to the bytes written.
+//  N3  When the log takes more memory than the last snapshot, or the state has
+//      lost half of its data since, a new snapshot replaces the log. So the log
+//      is bounded even if replicas are down, and the cost of snapshots is
+//      proportional to the bytes written.
 //
 // Read next: ../rsm.h.
 #ifndef LAB3_RAFT_RAFT_ENGINE_H

@@ -27,7 +27,7 @@
 // Beyond Figure 13: a server that has committed every entry covered does not
 // need the snapshot, and says so in its reply to the first piece.
 //
-// Read next: read.h.
+// Read next: compaction.h.
 #ifndef LAB3_RAFT_SNAPSHOT_H
 #define LAB3_RAFT_SNAPSHOT_H
 

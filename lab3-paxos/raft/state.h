@@ -68,6 +68,9 @@ struct raft {
     struct progress progress[RAFT_SERVERS_MAX]; // of the others
     uint64_t first_of_term; // the index of this leader's initial no-op
     uint64_t round;         // of heartbeats, for reads: read.h
+    // A snapshot that has yet to replace its entries, or NULL: compaction.h.
+    struct entry *waiting_snapshot;
+    uint64_t waiting_index;
 };
 
 uint32_t server_bit(unsigned server);

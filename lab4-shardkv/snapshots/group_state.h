@@ -272,9 +272,19 @@ static int load_group(void *shards, struct slice bytes)
     return err;
 }
 
+static size_t bytes_of_group(const void *shards)
+{
+    const struct shards *s = shards;
+    size_t bytes = s->frozen.bytes;
+    for (size_t i = 0; i < s->count; i++)
+        if (s->shards[i].kv != NULL)
+            bytes += kv_bytes(s->shards[i].kv);
+    return bytes;
+}
+
 struct snapshots group_snapshots(struct shards *s)
 {
-    return (struct snapshots){save_group, load_group, s};
+    return (struct snapshots){save_group, load_group, s, bytes_of_group};
 }
 
 #endif

@@ -121,5 +121,5 @@ static int load_master(void *master, struct slice bytes)
 
 struct snapshots master_snapshots(struct master *m)
 {
-    return (struct snapshots){save_master, load_master, m};
+    return (struct snapshots){save_master, load_master, m, NULL};
 }

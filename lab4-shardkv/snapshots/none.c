@@ -23,5 +23,5 @@ __attribute__((weak)) void master_replace(struct master *m,
 
 __attribute__((weak)) struct snapshots group_snapshots(struct shards *s)
 {
-    return (struct snapshots){NULL, NULL, s};
+    return (struct snapshots){.state = s};
 }
