@@ -23,6 +23,7 @@ struct storage {
     struct disk *disk;
     struct journal *journal;
     char *owner;
+    bool was_empty;
     // The write in progress: entries[0] has the index unsaved.first_index.
     struct unsaved unsaved;
     struct entry *snapshot; // NULL: no new snapshot
@@ -36,6 +37,7 @@ struct loading {
     struct raft *raft;
     const char *owner;
     struct buf state; // the pieces of a snapshot
+    bool has_vote;    // a record of that kind was read
     bool is_refused;  // a record was refused, and the reason logged
 };
 
@@ -69,6 +71,9 @@ static bool load_vote(struct loading *l, const Raft__SavedVote *saved)
         l->is_refused = true;
         return false;
     }
+    l->has_vote = true;
+    if (saved->current_term == 0 && saved->new_disk == 0) // see storage_claim
+        return true;
     durable_load_new_disk(l->raft, saved->new_disk);
     return durable_load_vote(l->raft, saved->current_term, saved->voted_for) ||
            refuse(l,
@@ -156,6 +161,7 @@ int storage_open(const char *path, const char *owner, struct raft *r,
         storage_close(s);
         return err;
     }
+    s->was_empty = !l.has_vote;
     *out = s;
     return ERR_OK;
 }
@@ -170,6 +176,11 @@ void storage_close(struct storage *s)
     free(s->owner);
     free(s->path);
     free(s);
+}
+
+bool storage_was_empty(const struct storage *s)
+{
+    return s->was_empty;
 }
 
 uint64_t storage_bytes(const struct storage *s)
@@ -248,6 +259,22 @@ static void add_snapshot(struct storage *s)
     }
 }
 
+static int flush(struct storage *s)
+{
+    int err = journal_flush(s->journal);
+    if (err != ERR_OK)
+        log_error("raft", "stopping: cannot write to %s/%s: %s", s->path,
+                  JOURNAL, reason(err, false));
+    return err;
+}
+
+int storage_claim(struct storage *s)
+{
+    s->unsaved = (struct unsaved){.voted_for = NO_SERVER};
+    add_vote(s);
+    return flush(s);
+}
+
 int storage_write(struct storage *s)
 {
     if (s->snapshot != NULL)
@@ -258,9 +285,5 @@ int storage_write(struct storage *s)
         add_snapshot(s);
     for (size_t i = 0; i < s->count; i++)
         add_entry(s, i);
-    int err = journal_flush(s->journal);
-    if (err != ERR_OK)
-        log_error("raft", "stopping: cannot write to %s/%s: %s", s->path,
-                  JOURNAL, reason(err, false));
-    return err;
+    return flush(s);
 }

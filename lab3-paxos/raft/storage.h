@@ -18,6 +18,7 @@
 #ifndef LAB3_RAFT_STORAGE_H
 #define LAB3_RAFT_STORAGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct raft;
@@ -32,6 +33,14 @@ struct storage;
 int storage_open(const char *path, const char *owner, struct raft *r,
                  struct storage **out);
 void storage_close(struct storage *s); // NULL is fine
+
+// Whether the directory had no record when it was opened: it is new, or was
+// lost.
+bool storage_was_empty(const struct storage *s);
+// At a first start: writes a record, so that the directory is never taken for a
+// lost one, even if no election takes place. ERR_OK, or an error, which it
+// logs.
+int storage_claim(struct storage *s);
 
 // These two collect and write the changes of durable_next. After an error,
 // which is logged, the server must stop: the contents of its disk are unknown.
