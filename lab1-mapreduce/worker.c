@@ -72,9 +72,13 @@ static bool call_until_ok(struct worker *w, const char *method,
     int64_t soonest_ms = clock_now_ms() + GONE_MS;
     if (w->patience_until_ms < soonest_ms)
         w->patience_until_ms = soonest_ms;
-    while (call(w, method, request, CALL_MS, answer) != RPC_OK) {
+    // The time may also have passed because this worker was paused.
+    for (int calls = 1; call(w, method, request, CALL_MS, answer) != RPC_OK;
+         calls++) {
         rpc_answer_release(answer);
-        if (clock_now_ms() > w->patience_until_ms || process_interrupted() != 0)
+        bool is_gone =
+            calls >= GONE_MS / CALL_MS && clock_now_ms() > w->patience_until_ms;
+        if (is_gone || process_interrupted() != 0)
             return false;
         clock_sleep_ms(AGAIN_MS);
     }
