@@ -125,7 +125,7 @@ const struct plan_row plan_rows[] = {
                    .sort = PLAN_SORT_FAULT},
     [PLAN_DEED] = {.word = "deed",
                    .subject = PLAN_OF_TEST,
-                   .sort = PLAN_SORT_FAULT,
+                   .sort = PLAN_SORT_DEED,
                    .mark = PLAN_MARK_WORDS},
     [PLAN_OP] = {.word = "op",
                  .subject = PLAN_OF_TEST,
@@ -157,6 +157,9 @@ const struct plan_row plan_rows[] = {
                     .mark = PLAN_MARK_WHO,
                     .is_once = true,
                     .offer = "pause {node} for {value} ms {point}"},
+    [PLAN_PHASE] = {.word = "phase",
+                    .subject = PLAN_OF_TEST,
+                    .sort = PLAN_SORT_PHASE},
 };
 _Static_assert(sizeof plan_rows / sizeof *plan_rows == PLAN_KINDS,
                "each plan_kind needs a row");

@@ -102,6 +102,7 @@ enum plan_kind {
     PLAN_CRASH, // at a point in a node's code; these three only in a search
     PLAN_RESTART, // the same, and it is restarted at once
     PLAN_PAUSE,   // milliseconds
+    PLAN_PHASE,   // a stretch of a generated test, which takes time
     PLAN_KINDS,
 };
 
@@ -118,7 +119,9 @@ enum plan_subject {
 
 // Shrinking removes the events of one sort after the other, in this order.
 enum plan_sort {
-    PLAN_SORT_FAULT = 1,
+    PLAN_SORT_PHASE = 1, // without it, a run is shorter
+    PLAN_SORT_DEED,      // one such fault may cause thousands of the next sort
+    PLAN_SORT_FAULT,
     PLAN_SORT_ORDER, // it only changes what happens first
     PLAN_SORT_OPERATION,
 };

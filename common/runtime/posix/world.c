@@ -85,6 +85,12 @@ void world_power_fails(bool fails)
     (void)fails;
 }
 
+int64_t world_disk_bytes(const char *path)
+{
+    (void)path;
+    return -1;
+}
+
 void world_print_waits(FILE *out)
 {
     (void)out;

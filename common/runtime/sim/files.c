@@ -362,6 +362,17 @@ void disk_close(struct disk *d)
         leave(d);
 }
 
+int64_t world_disk_bytes(const char *path)
+{
+    char *key = key_of(path);
+    const struct disk *d = key != NULL ? *find_disk(key) : NULL;
+    free(key);
+    int64_t bytes = 0;
+    for (size_t i = 0; d != NULL && i < d->names->count; i++)
+        bytes += (int64_t)d->names->all[i].file->bytes.size;
+    return bytes;
+}
+
 int disk_erase(const char *path)
 {
     char *key = key_of(path);

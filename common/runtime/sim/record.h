@@ -12,7 +12,10 @@
 #include "common/runtime/sim/plan.h"
 
 enum {
-    RECORD_EVENTS_MAX = 1 << 17, // those beyond are not kept
+    RECORD_EVENTS_MAX = 1 << 18, // those beyond are not kept
+    // After so many events the seed draws no more, and only those that a test
+    // orders occur. So even a long run fits, and can be replayed.
+    RECORD_DRAWN_MAX = RECORD_EVENTS_MAX / 2,
     RECORD_OFFERS_MAX = 1 << 14,
     RECORD_MARKS_MAX = 64,
     RECORD_MARK_BYTES = 64,

@@ -18,7 +18,8 @@ enum {
     RUNS_MAX = 1500,
     SHRINK_S = 40, // of real time: runs that hang take long
     ROUNDS_MAX = 4,
-    PARTS = 16, // at least, before one of them is looked at event by event
+    LONG_RUN = 200, // events
+    PARTS = 16,     // at least, before one of them is looked at event by event
 };
 
 struct shrinking {
@@ -143,19 +144,28 @@ static void drop_by_who(struct shrinking *sh, enum plan_sort sort)
     }
 }
 
-static void drop(struct shrinking *sh, enum plan_sort sort)
+// Tries to leave out halves, quarters and so on, until there are `parts` parts
+// or each is one event.
+static void drop(struct shrinking *sh, enum plan_sort sort, size_t parts)
 {
     if (!fails_without(sh, sort, NULL, 0, SIZE_MAX))
         drop_by_who(sh, sort);
     size_t chunk = count_sort(sh, sort, NULL) / 2;
     chunk += chunk == 0;
-    while (chunk >= 1 && !is_over(sh)) {
+    while (chunk >= 1 && count_sort(sh, sort, NULL) / chunk <= parts &&
+           !is_over(sh)) {
         size_t from = 0;
         while (from < count_sort(sh, sort, NULL) && !is_over(sh))
             if (!fails_without(sh, sort, NULL, from, from + chunk))
                 from += chunk;
         chunk /= 2;
     }
+}
+
+static void drop_all_sorts(struct shrinking *sh, size_t parts)
+{
+    for (int sort = PLAN_SORT_PHASE; sort <= PLAN_SORT_OPERATION; sort++)
+        drop(sh, (enum plan_sort)sort, parts);
 }
 
 struct plan_event *seeds_shrink(struct seeds *s, uint64_t seed,
@@ -167,12 +177,14 @@ struct plan_event *seeds_shrink(struct seeds *s, uint64_t seed,
                            .until_s = real_s() + SHRINK_S};
     strcpy(sh.class, failure_class(t));
     take_events(&sh);
+    // Large parts go first, of all sorts: each shorter run is also quicker.
+    for (size_t parts = 4; sh.count > LONG_RUN && parts <= PARTS * PARTS;
+         parts *= 4)
+        drop_all_sorts(&sh, parts);
     size_t before = sh.count + 1;
     for (int i = 0; i < ROUNDS_MAX && sh.count < before; i++) {
         before = sh.count;
-        drop(&sh, PLAN_SORT_FAULT);
-        drop(&sh, PLAN_SORT_ORDER);
-        drop(&sh, PLAN_SORT_OPERATION);
+        drop_all_sorts(&sh, SIZE_MAX);
     }
     s->events = NULL;
     *count = sh.count;
