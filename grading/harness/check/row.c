@@ -114,6 +114,7 @@ void listing_write(FILE *out, size_t index, const char *suite,
     char *about = row_about(suite, program, test);
     fprintf(out, "{\"index\": %zu, ", index);
     put_text(out, "marks", test->marks);
+    fprintf(out, ", \"generated\": %d", test->generated);
     fprintf(out, ", %s}\n", about);
     free(about);
 }
@@ -132,6 +133,7 @@ bool listing_read(FILE *in, struct listing *l)
             .index = json_number(line, "index"),
             .alone = strcmp(kind, kind_text(GRADED_LIMIT)) == 0 &&
                      !setting_is_simulated(program),
+            .generated = json_number(line, "generated") != 0,
             .repetitions = (int)json_number(line, "repetitions"),
             .points = (int)json_number(line, "points"),
             .suite = json_text(line, "suite"),

@@ -48,11 +48,12 @@ struct row_end {
 char *row_make(const char *about, const struct row_end *end);
 bool row_has_folder(const char *row); // were the test's files kept?
 
-// A test as its program lists it for run-tests: `index` and `marks`, and then
-// the first half of its row.
+// A test as its program lists it for run-tests: `index`, `marks` and
+// `generated`, and then the first half of its row.
 struct listing {
     size_t index;    // what UNIT_RUN takes
     bool alone;      // nothing else may run beside it
+    bool generated;  // see struct graded_test
     int repetitions; // at least 1
     int points;
     char *suite; // these are owned

@@ -104,10 +104,15 @@ static bool part_matches(const char *part, const char *wanted)
            (part[size] == '\0' || part[size] == ' ');
 }
 
-static bool name_matches(const char *suite, const char *name, const char *text)
+// `text` is T, or NULL.
+static bool name_matches(const char *suite, const struct graded_test *test,
+                         const char *text)
 {
-    char *full = xasprintf("%s: %s", suite, name);
-    bool found = test_title_has(full, text);
+    if (text == NULL)
+        return !test->retired;
+    char *full = xasprintf("%s: %s", suite, test->name);
+    bool found =
+        test->retired ? test_title_is(full, text) : test_title_has(full, text);
     free(full);
     return found;
 }
@@ -118,7 +123,7 @@ static bool wanted(const struct run *run, const struct graded_test *test)
     const char *name = setting("T");
     return !term_drops(run->suite, test) &&
            (part == NULL || part_matches(test->part, part)) &&
-           (name == NULL || name_matches(run->suite, test->name, name));
+           name_matches(run->suite, test, name);
 }
 
 static int repetitions(const struct run *run, const struct graded_test *test)

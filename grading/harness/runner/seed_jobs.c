@@ -13,7 +13,7 @@
 enum {
     UNIT_SEEDS = 64, // the most seeds in one process
     HUNT_SEEDS = 4,  // in a hunt's first round; each round doubles that
-    OFTEN = 10,      // turns per round for a test with a nemesis
+    OFTEN = 10,      // turns per round for a test with random faults
     CALL_BYTES = 400,
     HEAVY = 2,      // times the mean cost of a seed
     CASES_MAX = 10, // that a test picks from by its seed's remainder
@@ -21,13 +21,13 @@ enum {
 
 // --- The order of tests -----------------------------------------------------
 
-// Whether a nemesis picks the test's faults, so few runs reach a given mark.
+// Whether the seed picks the test's faults, so few runs reach a given mark.
 static bool is_lucky(const struct test *t)
 {
-    return strstr(t->about.marks, "deed ") != NULL;
+    return t->about.generated || strstr(t->about.marks, "deed ") != NULL;
 }
 
-// A round has each test once, plus evenly spread extra turns for nemesis tests.
+// A round has each test once, plus evenly spread extra turns for random tests.
 static void make_round(struct run *run)
 {
     struct deal *d = &run->deal;

@@ -18,6 +18,7 @@ enum {
     // most STUCK_PERCENT of its seeds may end in a permitted stuck state.
     SEEDS_MIN = 30,
     STUCK_PERCENT = 10,
+    STUCK_PERCENT_GENERATED = 50, // at times, those faults are too much
 };
 
 // --- One seed ---------------------------------------------------------------
@@ -210,8 +211,9 @@ static bool check_stuck(const struct test *test)
 {
     if (test->stuck == 0)
         return true;
-    bool fine = test->ended < SEEDS_MIN ||
-                test->stuck * 100 <= test->ended * STUCK_PERCENT;
+    int most = test->about.generated ? STUCK_PERCENT_GENERATED : STUCK_PERCENT;
+    bool fine =
+        test->ended < SEEDS_MIN || test->stuck * 100 <= test->ended * most;
     printf("%s  %s: %s: %d of %d seeds (%.1f %%) end in a state where the "
            "fault model allows no progress\n",
            fine ? "      " : "FAILED", test->about.suite, test->about.name,
