@@ -9,6 +9,7 @@
 #include "common/kv/clerk.pb-c.h"
 #include "common/runtime/buf.h"
 #include "grading/cluster.h"
+#include "grading/swarm.h"
 
 struct cluster;
 
@@ -122,6 +123,9 @@ struct load_spec {
     unsigned operations;     // of each client; 0: as many as there is time for
     int patience;            // ticks that a client retries; 0: KV_SOON
     int rest; // ticks from one operation's begin to the next one's, at most
+    // Puts are padded to between half of so many bytes and all of them. The
+    // history has the padding's length in its place: "c1.7~4000~;".
+    int value_bytes;
 };
 
 struct load;
@@ -132,6 +136,10 @@ struct load *load_begin(struct cluster *c, const struct load_spec *spec);
 // From now on this client gives up after 1 to 32 ticks. If it then claims that
 // an operation did not run, no client may see that operation's value.
 void load_shorten_deadlines(struct load *l, const char *client);
+
+// From now on operations use only keys that `may_use` accepts; NULL: any.
+void load_limit_keys(struct load *l,
+                     bool (*may_use)(void *arg, const char *key), void *arg);
 
 // Keeps the clients at work until `count` more operations have been answered,
 // which must be within so many ticks. Other operations can still run when it
@@ -156,6 +164,16 @@ bool load_comes_to_rest(struct load *l, int ticks);
 // reads nothing, and operations that still run may have happened or not.
 void load_leave(struct load *l);
 
+// --- For generated faults (swarm.h) ----------------------------------------
+
+// As load_begin, and the seed draws the spec: the keys, the kinds of
+// operations, their rate and size, and which clients are impatient during
+// storms. Clients that were never started are left out. Some seeds write
+// awkward data first, which load_end reads.
+struct load *load_begin_drawn(struct cluster *c, const char *clients,
+                              const char *reader);
+struct swarm_work load_as_work(struct load *l); // borrows `l`
+
 // So that a failure names the line of the test.
 #ifndef CLUSTER_NO_PLACES
 #define kv_begin_get(...) CLUSTER_AT(kv_begin_get(__VA_ARGS__))
@@ -178,6 +196,7 @@ void load_leave(struct load *l);
 #define kv_put_promptly(...) CLUSTER_AT(kv_put_promptly(__VA_ARGS__))
 #define kv_expect(...) CLUSTER_AT(kv_expect(__VA_ARGS__))
 #define kv_expect_answer(...) CLUSTER_AT(kv_expect_answer(__VA_ARGS__))
+#define load_begin_drawn(...) CLUSTER_AT(load_begin_drawn(__VA_ARGS__))
 #define load_run(...) CLUSTER_AT(load_run(__VA_ARGS__))
 #define load_end(...) CLUSTER_AT(load_end(__VA_ARGS__))
 #define load_leave(...) CLUSTER_AT(load_leave(__VA_ARGS__))

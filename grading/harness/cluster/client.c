@@ -42,7 +42,8 @@ struct client {
     int64_t begun_ns; // their times
     int64_t ended_ns; // INT64_MAX: it runs
     struct cluster *cluster;
-    uint64_t history; // a hash of its answers
+    uint64_t history;  // a hash of its answers
+    bool has_given_up; // for client_expect_retries
 };
 
 // --- The thread ------------------------------------------------------------
@@ -253,6 +254,22 @@ void client_stamps(struct cluster *c, const char *client, int64_t *begun,
     cluster_stamp_keep(c, cl->begun, cl->begun_ns);
     cluster_stamp_keep(c, cl->ended, cl->ended_ns);
     mutex_unlock(&cl->lock);
+}
+
+void client_expect_retries(struct cluster *c, const char *client, int ticks)
+{
+    struct client *cl = client_of(c, client);
+    mutex_lock(&cl->lock);
+    int64_t taken = (cl->ended_ns - cl->begun_ns) / 1000000 / cluster_tick_ms();
+    bool is_early = !cl->has_given_up && taken + 1 < ticks;
+    cl->has_given_up = true;
+    mutex_unlock(&cl->lock);
+    if (is_early)
+        cluster_fail(
+            c,
+            "%s: the clerk gave up after %d of its %d ticks, although all of "
+            "its earlier operations were answered",
+            cl->what, (int)taken, ticks);
 }
 
 enum client_state client_wait(struct cluster *c, const char *client, int ticks)

@@ -163,6 +163,9 @@ void cluster_allow(struct cluster *c, const struct member *m, unsigned what,
 void cluster_allow_ahead(struct cluster *c, struct member *m, unsigned what,
                          const char *deed);
 void cluster_allow_wanted(struct cluster *c, const struct member *m);
+// Whether the node has announced, or called, a method of this name.
+bool member_has_method(struct cluster *c, const struct member *m,
+                       const char *method);
 // The methods that faults at `m` name must be served by it.
 void member_check_methods(struct cluster *c, struct member *m);
 void member_needs_method(struct cluster *c, struct member *m,
@@ -236,6 +239,11 @@ void cluster_link_new(struct cluster *c, struct member *m);
 
 // Heals the partition with this number, if there is one.
 void partitions_undo(struct cluster *c, unsigned fault);
+
+// --- spoil.c ---
+
+// Whether the point is in a call, so that it has a method.
+bool crash_is_in_call(enum crash_kind kind);
 
 // --- clients.c ---
 

@@ -210,26 +210,27 @@ void cluster_allow_wanted(struct cluster *c, const struct member *m)
 
 // --- Methods that faults name ----------------------------------------------
 
-static bool has_method(const struct count_page *page, const char *method)
+bool member_has_method(struct cluster *c, const struct member *m,
+                       const char *method)
 {
-    for (int i = 0; i < COUNT_METHODS_MAX; i++)
-        if (strcmp(count_method_name(page, i), method) == 0)
-            return true;
-    return false;
+    struct count_page *page = member_counts(c, m, 0);
+    bool has = false;
+    for (int i = 0; i < COUNT_METHODS_MAX && !has; i++)
+        has = strcmp(count_method_name(page, i), method) == 0;
+    member_counts_close(page);
+    return has;
 }
 
 void member_check_methods(struct cluster *c, struct member *m)
 {
     if (m->method_count == 0 || !m->ready)
         return;
-    struct count_page *page = member_counts(c, m, 0);
     for (size_t i = 0; i < m->method_count; i++)
-        if (!has_method(page, m->methods[i]))
+        if (!member_has_method(c, m, m->methods[i]))
             cluster_fail(c,
                          "a fault of %s cannot be applied: %s serves no such "
                          "method",
                          m->methods[i], m->name);
-    member_counts_close(page);
 }
 
 void member_needs_method(struct cluster *c, struct member *m,

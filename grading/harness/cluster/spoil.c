@@ -186,7 +186,7 @@ int64_t cluster_wall_ms(struct cluster *c, const char *name)
 
 // --- Points ----------------------------------------------------------------
 
-static bool is_of_method(enum crash_kind kind)
+bool crash_is_in_call(enum crash_kind kind)
 {
     return kind == CRASH_BEFORE_HANDLER || kind == CRASH_BEFORE_REPLY ||
            kind == CRASH_AFTER_REPLY;
@@ -205,7 +205,7 @@ static void add_point(struct cluster *c, const char *name, enum crash_kind kind,
                 passing);
     cluster_allow_ahead(c, m, holds ? ALLOW_PAUSE : ALLOW_KILL,
                         holds ? "hold" : "crash");
-    if (what != NULL && is_of_method(kind))
+    if (what != NULL && crash_is_in_call(kind))
         member_needs_method(c, m, what);
     struct fault_crash crash = {
         .kind = (uint32_t)kind, .count = count, .holds = holds};

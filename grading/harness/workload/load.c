@@ -7,46 +7,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/rpc/node.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/random.h"
 #include "common/runtime/world.h"
+#include "grading/harness/workload/load_private.h"
 #include "grading/recorder.h"
-#include "grading/workload.h"
 
 enum {
-    CLIENTS_MAX = 32,
-    KEYS_MAX = 16,
-    TEXT_MAX = 32,
     APPENDS_MAX = 50, // to a key, and then comes a Put
     NEW_KEY_ODDS = 8, // one in so many operations has the newest key
     NEW_KEY_TICKS = 4,
     SHORT_DEADLINES = 6, // 1, 2, 4, ... ticks
-};
-
-struct worker {
-    char name[NODE_NAME_MAX + 1];
-    unsigned number;       // of its last value
-    unsigned begun;        // operations, those that were left out, too
-    bool runs;             // has begun an operation that has not ended
-    enum linear_kind kind; // of that operation
-    int64_t next_ms;       // not before comes the next one
-    bool has_short_deadlines;
-};
-
-struct load {
-    struct cluster *c;
-    struct load_spec spec;
-    struct worker workers[CLIENTS_MAX + 1]; // behind the last: the reader
-    size_t worker_count;
-    char keys[KEYS_MAX][TEXT_MAX];
-    unsigned appends[KEYS_MAX]; // since the last Put
-    int64_t begun_ms;
-
-    struct recorder *recorder;
-    size_t not_run;  // operations whose clerks have claimed that
-    size_t left_out; // operations, in a simulation that replays a part of a run
+    PADDING = '~',
 };
 
 struct load *load_begin(struct cluster *c, const struct load_spec *spec)
@@ -93,6 +66,13 @@ void load_shorten_deadlines(struct load *l, const char *client)
                  client);
 }
 
+void load_limit_keys(struct load *l,
+                     bool (*may_use)(void *arg, const char *key), void *arg)
+{
+    l->may_use = may_use;
+    l->may_use_arg = arg;
+}
+
 // Operations that are answered; those that were left out count as answered.
 static size_t answered(const struct load *l)
 {
@@ -124,24 +104,75 @@ static enum linear_kind draw_kind(struct load *l, struct random *dice,
     return LINEAR_PUT;
 }
 
+// "c1.7;", with so many bytes of padding before the semicolon. Owned.
+static struct buf next_value(struct worker *w, size_t padding)
+{
+    char text[NODE_NAME_MAX + TEXT_MAX];
+    struct buf value;
+    buf_init(&value, sizeof text + padding);
+    int size = snprintf(text, sizeof text, "%s.%u", w->name, ++w->number);
+    buf_append(&value, text, (size_t)size);
+    memset(buf_reserve(&value, padding + 1), PADDING, padding);
+    value.size += padding;
+    buf_append(&value, ";", 1);
+    return value;
+}
+
+// The end of the padding that begins at `run`. Whole blocks compare faster.
+static const unsigned char *padding_end(const unsigned char *run,
+                                        const unsigned char *end)
+{
+    enum { BLOCK = 256 };
+    while (end - run > BLOCK && memcmp(run, run + 1, BLOCK) == 0)
+        run += BLOCK;
+    while (run < end && *run == PADDING)
+        run++;
+    return run;
+}
+
+// A value as the history has it. Different values stay different. Owned.
+static struct buf abridge(struct slice value)
+{
+    struct buf out;
+    buf_init(&out, 3 * value.size + 1);
+    const unsigned char *at = value.data;
+    const unsigned char *end = value.size > 0 ? at + value.size : at;
+    while (at < end) {
+        const unsigned char *run = memchr(at, PADDING, (size_t)(end - at));
+        buf_append(&out, at, (size_t)((run != NULL ? run : end) - at));
+        if (run == NULL)
+            break;
+        at = padding_end(run, end);
+        char text[TEXT_MAX];
+        int size = snprintf(text, sizeof text, "~%td~", at - run);
+        buf_append(&out, text, (size_t)size);
+    }
+    return out;
+}
+
 static void begin_operation(struct load *l, struct worker *w, const char *key,
-                            enum linear_kind kind, int ticks)
+                            enum linear_kind kind, int ticks, size_t padding)
 {
     static const Kv__Kind kinds[] = {KV__KIND__GET, KV__KIND__PUT,
                                      KV__KIND__APPEND};
-    struct linear_op op = {.kind = (uint8_t)kind};
-    char text[TEXT_MAX];
-    if (kind != LINEAR_GET) {
-        int size = snprintf(text, sizeof text, "%s.%u;", w->name, ++w->number);
-        op.argument = slice_of(text, (size_t)size);
-    }
+    struct buf value;
+    buf_init(&value, 0);
+    if (kind != LINEAR_GET)
+        value = next_value(w, padding);
     w->runs = true;
     w->kind = kind;
+    w->ticks = ticks;
     if (w->has_short_deadlines)
-        kv_begin_claiming(l->c, w->name, kinds[kind], key, op.argument, ticks);
+        kv_begin_claiming(l->c, w->name, kinds[kind], key, buf_slice(&value),
+                          ticks);
     else
-        kv_begin(l->c, w->name, kinds[kind], key, op.argument, ticks);
-    recorder_call(l->recorder, w->name, key, &op);
+        kv_begin(l->c, w->name, kinds[kind], key, buf_slice(&value), ticks);
+    struct buf recorded = abridge(buf_slice(&value));
+    recorder_call(l->recorder, w->name, key,
+                  &(struct linear_op){.kind = (uint8_t)kind,
+                                      .argument = buf_slice(&recorded)});
+    buf_release(&recorded);
+    buf_release(&value);
 }
 
 // What the answer says goes into the record. NULL: the outcome is not known.
@@ -153,11 +184,18 @@ static void note_answer(struct load *l, struct worker *w,
         answer->status != KV__STATUS__NO_KEY)
         cluster_fail(l->c, "%s: expected OK or NO_KEY; got status %d",
                      client_operation(l->c, w->name), (int)answer->status);
-    if (answer != NULL)
+    struct buf recorded;
+    buf_init(&recorded, 0);
+    if (answer != NULL) {
         op.outcome = LINEAR_OK;
+        w->answered++;
+    } else if (l->expects_retries) {
+        client_expect_retries(l->c, w->name, w->ticks);
+    }
     if (answer != NULL && w->kind != LINEAR_PUT) {
         op.seen = answer->found ? LINEAR_SAW_VALUE : LINEAR_SAW_ABSENT;
-        op.result = slice_of(answer->value.data, answer->value.len);
+        recorded = abridge(slice_of(answer->value.data, answer->value.len));
+        op.result = buf_slice(&recorded);
     }
     if (kv_did_not_run(l->c, w->name)) {
         op.outcome = LINEAR_FAILED;
@@ -165,6 +203,7 @@ static void note_answer(struct load *l, struct worker *w,
         cluster_mark(l->c, "an operation did not run");
     }
     recorder_return(l->recorder, w->name, &op);
+    buf_release(&recorded);
 }
 
 // Has its operation ended? Then that is noted.
@@ -181,6 +220,16 @@ static bool is_idle(struct load *l, struct worker *w)
 
 // --- All of them -----------------------------------------------------------
 
+// Replaces a key that may not be used now. False if it has.
+static bool keep_to_limit(const struct load *l, char key[TEXT_MAX])
+{
+    unsigned other = 0;
+    // Ends: the test allows some key.
+    while (l->may_use != NULL && !l->may_use(l->may_use_arg, key))
+        snprintf(key, TEXT_MAX, "other%u", ++other);
+    return other == 0;
+}
+
 // The next operation of a client that is idle. In a simulation that replays a
 // part of a run it may be one that is left out.
 static void begin_next(struct load *l, struct worker *w)
@@ -194,7 +243,7 @@ static void begin_next(struct load *l, struct worker *w)
         w->next_ms = clock_now_ms() +
                      cluster_tick_ms() * (int64_t)random_below(
                                              &dice, (uint64_t)l->spec.rest + 1);
-    int ticks = w->has_short_deadlines
+    int ticks = w->has_short_deadlines && !l->is_patient
                     ? 1 << random_below(&dice, SHORT_DEADLINES)
                     : l->spec.patience;
     bool is_new = l->spec.keys > 1 && random_below(&dice, NEW_KEY_ODDS) == 0;
@@ -205,16 +254,21 @@ static void begin_next(struct load *l, struct worker *w)
                              (NEW_KEY_TICKS * cluster_tick_ms())));
     else
         snprintf(name, sizeof name, "%s", l->keys[key]);
+    bool is_usual = keep_to_limit(l, name) && !is_new;
     char words[TEXT_MAX + 8];
     snprintf(words, sizeof words, "%s %s", kinds[kind], name);
     w->begun++;
     if (!world_grants(PLAN_OP, w->name, w->begun, words)) {
         l->left_out++;
+        w->answered++;
         return;
     }
-    if (!is_new && kind != LINEAR_GET)
+    if (is_usual && kind != LINEAR_GET)
         l->appends[key] = kind == LINEAR_PUT ? 0 : l->appends[key] + 1;
-    begin_operation(l, w, name, kind, ticks);
+    uint64_t half =
+        is_usual && kind == LINEAR_PUT ? (uint64_t)l->spec.value_bytes / 2 : 0;
+    begin_operation(l, w, name, kind, ticks,
+                    half + random_below(&dice, half + 1));
 }
 
 static bool may_begin(const struct load *l, const struct worker *w)
@@ -223,7 +277,7 @@ static bool may_begin(const struct load *l, const struct worker *w)
     return has_more && clock_now_ms() >= w->next_ms;
 }
 
-static void keep_busy(struct load *l)
+void load_step(struct load *l)
 {
     for (size_t i = 0; i < l->worker_count; i++) {
         struct worker *w = &l->workers[i];
@@ -238,14 +292,14 @@ void load_run(struct load *l, unsigned count, int ticks)
     struct cluster_wait wait =
         cluster_wait_for(cluster_wait_begin(l->c, "", ticks, NULL, 0),
                          " %u more operations are answered", count);
-    for (keep_busy(l); answered(l) < wanted; keep_busy(l))
+    for (load_step(l); answered(l) < wanted; load_step(l))
         cluster_wait_more(&wait);
 }
 
 void load_drift(struct load *l, int ticks)
 {
     struct cluster_wait wait = cluster_wait_begin(l->c, "", ticks, NULL, 0);
-    for (keep_busy(l); cluster_wait_not(&wait, false); keep_busy(l))
+    for (load_step(l); cluster_wait_not(&wait, false); load_step(l))
         continue;
 }
 
@@ -292,7 +346,8 @@ void load_end(struct load *l)
     await_all(l);
     struct worker *reader = &l->workers[l->worker_count];
     for (unsigned key = 0; key < l->spec.keys; key++) {
-        begin_operation(l, reader, l->keys[key], LINEAR_GET, l->spec.patience);
+        begin_operation(l, reader, l->keys[key], LINEAR_GET, l->spec.patience,
+                        0);
         if (kv_end(l->c, reader->name) == NULL)
             cluster_fail_waiting(
                 l->c,
@@ -300,5 +355,7 @@ void load_end(struct load *l)
                 client_operation(l->c, reader->name));
         is_idle(l, reader);
     }
+    if (l->has_awkward_data)
+        kv_expect_awkward(l->c, reader->name);
     load_leave(l);
 }

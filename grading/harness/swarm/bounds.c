@@ -1,0 +1,137 @@
+// bounds.c - the memory, disks and traffic of healthy servers stay bounded.
+//
+// Only a simulation checks this: a process's memory depends on its allocator,
+// and its retries on the machine's load.
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "common/runtime/alloc.h"
+#include "common/runtime/world.h"
+#include "grading/harness/swarm/swarm_private.h"
+
+enum {
+    CALL_BYTES = 1024, // of a call and its reply, besides clients' data
+};
+
+// --- Traffic ---------------------------------------------------------------
+
+struct traffic bounds_traffic_of(struct swarm *s, int from, uint64_t to)
+{
+    struct traffic sum = {0};
+    struct count_page *page =
+        member_counts(s->c, &s->c->members[from], s->c->count);
+    for (int m = 0; m < COUNT_METHODS_MAX; m++)
+        for (EACH_NODE(i, to)) {
+            const struct count *cell = count_at(page, i, m);
+            sum.calls += cell->requests_sent + cell->refused;
+            sum.bytes += cell->request_bytes + cell->reply_bytes;
+        }
+    member_counts_close(page);
+    return sum;
+}
+
+static uint64_t bytes_of_clients(struct swarm *s)
+{
+    uint64_t bytes = 0;
+    for (EACH_NODE(i, s->clients))
+        bytes += bounds_traffic_of(s, i, s->servers).bytes;
+    return bytes;
+}
+
+struct window {
+    int ticks;
+    uint64_t operations;
+    uint64_t client_bytes; // since the run began: a server may have missed them
+    struct traffic before[NAMES_MAX][NAMES_MAX];
+};
+
+static void expect_link(struct swarm *s, const struct window *w, int from,
+                        int to)
+{
+    struct traffic now = bounds_traffic_of(s, from, set_of(to));
+    uint64_t calls = now.calls - w->before[from][to].calls;
+    uint64_t bytes = now.bytes - w->before[from][to].bytes;
+    uint64_t factor = (uint64_t)s->promise->bounds.calls;
+    uint64_t most = factor * ((uint64_t)w->ticks + w->operations);
+    if (calls > most)
+        cluster_fail(s->c,
+                     "calls from %s to %s in %d ticks with %" PRIu64
+                     " operations: expected at most %" PRIu64 "; got %" PRIu64,
+                     name_of(s, from), name_of(s, to), w->ticks, w->operations,
+                     most, calls);
+    most = most * CALL_BYTES + factor * w->client_bytes;
+    if (bytes > most && set_has(s->healthy, to))
+        cluster_fail(s->c,
+                     "bytes of calls from %s to %s in %d ticks: expected at "
+                     "most %" PRIu64 "; got %" PRIu64
+                     "\nall calls of clients so far had %" PRIu64 " bytes",
+                     name_of(s, from), name_of(s, to), w->ticks, most, bytes,
+                     w->client_bytes);
+}
+
+void bounds_expect_traffic(struct swarm *s, int ticks)
+{
+    if (s->promise->bounds.calls == 0 || !world_is_simulated()) {
+        swarm_pass(s, ticks);
+        return;
+    }
+    struct window *w = xcalloc(1, sizeof *w);
+    for (EACH_NODE(from, s->healthy))
+        for (EACH_NODE(to, s->servers))
+            w->before[from][to] = bounds_traffic_of(s, from, set_of(to));
+    uint64_t answered = swarm_answered(s);
+    swarm_pass(s, ticks);
+    w->ticks = ticks;
+    w->operations = swarm_answered(s) - answered;
+    w->client_bytes = bytes_of_clients(s);
+    for (EACH_NODE(from, s->healthy))
+        for (EACH_NODE(to, s->servers))
+            expect_link(s, w, from, to);
+    free(w);
+}
+
+// --- Memory and disks ------------------------------------------------------
+
+struct usage {
+    int node;
+    const char *place;
+    int64_t bytes;
+};
+
+// The fullest memory or disk of all healthy servers.
+static struct usage largest_usage(struct swarm *s)
+{
+    struct usage largest = {.bytes = -1};
+    for (EACH_NODE(i, s->healthy)) {
+        int64_t memory = process_memory(s->c->members[i].process);
+        char *path = cluster_path(s->c, "disk/%s", name_of(s, i));
+        int64_t disk = world_disk_bytes(path);
+        free(path);
+        if (memory > largest.bytes)
+            largest = (struct usage){i, "in memory", memory};
+        if (disk > largest.bytes)
+            largest = (struct usage){i, "on its disk", disk};
+    }
+    return largest;
+}
+
+// Buffers and logs swell and shrink, so one moment within the bound is enough.
+void bounds_expect_space(struct swarm *s)
+{
+    const struct swarm_bounds *bounds = &s->promise->bounds;
+    if (bounds->memory_bytes == 0 || !world_is_simulated())
+        return;
+    int64_t most = bounds->memory_bytes + bounds->copies * s->work.data_bytes;
+    for (int ticks = 0; largest_usage(s).bytes > most; ticks++) {
+        struct usage u = largest_usage(s);
+        if (ticks == s->promise->answer_ticks)
+            cluster_fail(s->c,
+                         "KiB that %s has %s: expected at most %" PRId64
+                         "; got %" PRId64
+                         "\nthe clients' data has at most %" PRId64
+                         " KiB, and the bound was not kept once in %d ticks",
+                         name_of(s, u.node), u.place, most >> 10, u.bytes >> 10,
+                         s->work.data_bytes >> 10, ticks);
+        swarm_pass(s, 1);
+    }
+}

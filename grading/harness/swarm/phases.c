@@ -1,0 +1,497 @@
+// phases.c - the phases of a round, and what each demands: see swarm.h.
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
+#include "common/runtime/world.h"
+#include "grading/harness/swarm/swarm_private.h"
+
+enum {
+    ROUNDS_MAX = 2,
+    ANSWERS = 4,         // that each client must get in a phase
+    MUCH_DATA = 1 << 20, // bytes
+    // In ticks:
+    WARM_UP_MAX = 32,
+    STORM_MIN = 16,
+    STORM_MAX = 1000,
+    STEADY_MIN = 8, // after the first answers, while faults last
+    STEADY_MAX = 127,
+    PROCESS_TICKS = 40, // the longest phase with real processes
+};
+
+// --- Time ------------------------------------------------------------------
+
+bool swarm_is_done(const struct swarm *s)
+{
+    return s->work.is_done != NULL && s->work.is_done(s->work.arg);
+}
+
+static void begin_due_faults(struct swarm *s)
+{
+    for (size_t i = 0; i < s->source_count; i++) {
+        struct source *from = &s->sources[i];
+        if (from->next_tick > s->tick)
+            continue;
+        struct fault f = mix_next(s, from);
+        faults_begin(s, f, from->name, from->count);
+    }
+}
+
+static void sleep_ms(struct swarm *s, int64_t ms)
+{
+    if (world_is_simulated()) { // looks between two steps would only cost
+        clock_sleep_ms(ms);
+        cluster_watch(s->c);
+        return;
+    }
+    int64_t until_ms = cluster_clock_ms(s->c) + ms;
+    while (cluster_clock_ms(s->c) < until_ms)
+        cluster_step(s->c);
+}
+
+// Faults often come soon after the clients' step, while operations are running.
+static void pass_tick(struct swarm *s)
+{
+    struct random dice = dice_for(s->c, "tick", (uint64_t)s->tick);
+    int tick_ms = (int)cluster_tick_ms();
+    int first_ms = dice_scaled(&dice, 0, tick_ms);
+    if (s->work.on_tick != NULL)
+        s->work.on_tick(s->work.test);
+    s->work.step(s->work.arg);
+    sleep_ms(s, first_ms);
+    faults_end_due(s);
+    if (!swarm_is_done(s))
+        begin_due_faults(s);
+    faults_end_due(s);
+    sleep_ms(s, tick_ms - first_ms);
+    s->tick++;
+}
+
+void swarm_pass(struct swarm *s, int ticks)
+{
+    for (int i = 0; i < ticks && !swarm_is_done(s); i++)
+        pass_tick(s);
+}
+
+// False if a simulation that shrinks a failure leaves it out.
+static bool takes_place(const struct swarm *s, const char *phase)
+{
+    return world_grants(PLAN_PHASE, phase, (uint64_t)s->round + (s->round == 0),
+                        NULL);
+}
+
+// The length of a phase, within what the work and the world can afford.
+static int draw_ticks(const struct swarm *s, const char *phase, int least,
+                      int most)
+{
+    if (!takes_place(s, phase))
+        return 0;
+    if (s->work.ticks > 0 && most > s->work.ticks)
+        most = s->work.ticks;
+    if (!world_is_simulated() && most > PROCESS_TICKS)
+        most = PROCESS_TICKS;
+    struct random dice = dice_for(s->c, phase, (uint64_t)s->round);
+    if (most <= least)
+        return most;
+    return dice_percent(&dice, 50) ? dice_between(&dice, least, most)
+                                   : dice_scaled(&dice, least, most);
+}
+
+// --- Answers ---------------------------------------------------------------
+
+// What one client, or all work without clients, has been answered.
+struct waiter {
+    const char *client;
+    uint64_t answered;
+    int64_t since_ms; // of its last answer
+    int missing;      // answers
+};
+
+static size_t list_waiters(const struct swarm *s, struct waiter *waiters)
+{
+    size_t count = 0;
+    for (EACH_NODE(i, s->clients))
+        waiters[count++].client = name_of(s, i);
+    if (count == 0)
+        waiters[count++].client = NULL;
+    for (struct waiter *w = waiters; w < waiters + count; w++) {
+        w->answered = s->work.answered(s->work.arg, w->client);
+        w->since_ms = cluster_clock_ms(s->c);
+        w->missing = ANSWERS;
+    }
+    return count;
+}
+
+uint64_t swarm_answered(const struct swarm *s)
+{
+    struct waiter waiters[NAMES_MAX];
+    size_t count = list_waiters(s, waiters);
+    uint64_t all = 0;
+    for (size_t i = 0; i < count; i++)
+        all += waiters[i].answered;
+    return all;
+}
+
+static void print_lasting(const struct swarm *s, FILE *out)
+{
+    for (size_t i = 0; i < s->fault_count; i++)
+        fprintf(out, "\nthis fault lasts: %s", s->faults[i].words);
+    if (s->gone != 0)
+        fprintf(out, "\nfailed permanently: %s", nodes_names(s, s->gone).text);
+}
+
+_Noreturn static void fail_unanswered(struct swarm *s, const char *client)
+{
+    if (s->work.judge != NULL)
+        s->work.judge(s->work.arg);
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    uint64_t pins =
+        client != NULL ? s->pins[cluster_member(s->c, client)->number] : 0;
+    int ticks = s->promise->answer_ticks;
+    if (pins != 0)
+        fprintf(
+            out,
+            "%s got no answer for %d ticks through %s, after all faults had "
+            "ended\nit could call no other server of that group",
+            client, ticks, nodes_names(s, pins).text);
+    else if (client != NULL)
+        fprintf(out,
+                "%s got no answer for %d ticks, although enough servers are "
+                "healthy: %s",
+                client, ticks, s->healthy_names.text);
+    else
+        fprintf(out,
+                "no work was finished for %d ticks, although enough nodes are "
+                "healthy: %s",
+                ticks, s->healthy_names.text);
+    print_lasting(s, out);
+    fclose(out);
+    cluster_fail_waiting(s->c, "%s", text);
+}
+
+// Returns whether the client still misses answers.
+static bool look_at(struct swarm *s, struct waiter *w)
+{
+    uint64_t answered = s->work.answered(s->work.arg, w->client);
+    if (answered > w->answered) {
+        w->missing--;
+        w->answered = answered;
+        w->since_ms = cluster_clock_ms(s->c);
+    } else if (cluster_wait_is_over(s->c, w->since_ms,
+                                    s->promise->answer_ticks)) {
+        fail_unanswered(s, w->client);
+    }
+    return w->missing > 0;
+}
+
+void swarm_expect_answers(struct swarm *s)
+{
+    struct waiter waiters[NAMES_MAX];
+    size_t count = list_waiters(s, waiters);
+    bool waits = true;
+    while (waits && !swarm_is_done(s)) { // ends: in time, or the test fails
+        pass_tick(s);
+        waits = false;
+        for (size_t i = 0; i < count; i++)
+            waits = look_at(s, &waiters[i]) || waits;
+    }
+}
+
+// --- The storm -------------------------------------------------------------
+
+static void rely_on(struct swarm *s, uint64_t healthy)
+{
+    s->healthy = healthy;
+    s->healthy_names = nodes_names(s, healthy);
+    if (s->work.rely_on != NULL)
+        s->work.rely_on(s->work.arg,
+                        healthy != 0 ? s->healthy_names.text : NULL);
+}
+
+const char *swarm_healthy(const struct swarm *s)
+{
+    return s->healthy_names.text;
+}
+
+void swarm_storm(struct swarm *s)
+{
+    int most =
+        s->promise->storm_ticks > 0 ? s->promise->storm_ticks : STORM_MAX;
+    int ticks = draw_ticks(s, "storm", STORM_MIN, most);
+    cluster_log(s->c, "a storm of %d ticks begins", ticks);
+    rely_on(s, 0);
+    mix_draw(s, ticks);
+    swarm_pass(s, ticks);
+}
+
+void swarm_heal(struct swarm *s)
+{
+    s->source_count = 0;
+    faults_end_at(s, s->servers);
+    rely_on(s, s->servers & ~s->gone);
+}
+
+// --- Faults that last ------------------------------------------------------
+
+static bool suffices(struct swarm *s, uint64_t set)
+{
+    return nodes_are_enough(s, set) &&
+           (s->promise->suffices == NULL ||
+            s->promise->suffices(s->work.test, nodes_names(s, set).text));
+}
+
+// Leaves out one server after the other, mostly as long as the rest suffices,
+// and often the busiest ones first.
+static uint64_t draw_healthy(struct swarm *s, struct random *dice)
+{
+    uint64_t healthy = s->servers & ~s->gone & ~s->wiped;
+    uint64_t untried = healthy;
+    int percent = dice_percent(dice, 65) ? 100 : 50;
+    bool aims = dice_percent(dice, 50);
+    while (untried != 0) { // ends: each turn tries one
+        uint64_t one =
+            aims ? mix_busiest(s, untried) : dice_one_of(dice, untried);
+        untried &= ~one;
+        if (dice_percent(dice, percent) && suffices(s, healthy & ~one))
+            healthy &= ~one;
+    }
+    return healthy;
+}
+
+static void fail_lastingly(struct swarm *s, uint64_t victims, bool silent)
+{
+    char who[NODE_NAME_MAX + 16];
+    snprintf(who, sizeof who, "lasting-%s", name_of(s, set_next(victims, 0)));
+    uint64_t k = ++s->lasting[set_next(victims, 0)];
+    struct random dice = dice_for(s->c, who, k);
+    faults_begin(s, mix_lasting(s, victims, silent, &dice), who, k);
+}
+
+static void keep_what_may_last(struct swarm *s)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < s->source_count; i++)
+        if (s->sources[i].focus == ON_ALL_METHODS &&
+            fault_may_last(&s->sources[i].pattern))
+            s->sources[kept++] = s->sources[i];
+    s->source_count = kept;
+    for (size_t i = 0; i < s->fault_count; i++)
+        if (!fault_may_last(&s->faults[i]))
+            s->faults[i].end_tick = s->tick;
+    faults_end_due(s);
+}
+
+void swarm_outlast(struct swarm *s)
+{
+    struct random dice = dice_for(s->c, "healthy", (uint64_t)s->round);
+    // In a simulation, more storms are a better use of some of the time.
+    bool is_skipped = dice_percent(&dice, 35) && world_is_simulated();
+    if (is_skipped || swarm_is_done(s) || !takes_place(s, "outlast")) {
+        swarm_heal(s);
+        return;
+    }
+    bool silent = s->promise->needs_silence;
+    mix_note_activity(s, s->servers);
+    if (silent || dice_percent(&dice, 50)) { // the faults hit a calm service
+        swarm_heal(s);
+        swarm_expect_answers(s);
+    }
+    uint64_t healthy = draw_healthy(s, &dice);
+    cluster_log(s->c, "these servers must suffice: %s",
+                nodes_names(s, healthy).text);
+    keep_what_may_last(s);
+    faults_end_at(s, healthy);
+    rely_on(s, healthy);
+    uint64_t others = s->servers & ~healthy & ~s->gone;
+    for (EACH_NODE(i, others))
+        fail_lastingly(s, set_of(i), silent);
+    swarm_expect_answers(s);
+    bounds_expect_traffic(s, draw_ticks(s, "steady", STEADY_MIN, STEADY_MAX));
+    swarm_expect_answers(s);
+    if (!s->promise->bounds.needs_all)
+        bounds_expect_space(s);
+    s->returning = others;
+}
+
+void swarm_silence(struct swarm *s, const char *nodes)
+{
+    uint64_t victims = nodes_started(s->c, nodes) & ~s->gone;
+    rely_on(s, s->healthy & ~victims);
+    if (victims != 0)
+        fail_lastingly(s, victims, true);
+}
+
+// --- Catching up -----------------------------------------------------------
+
+// Lets a client call only `targets` of their groups. Returns the number of that
+// partition.
+static unsigned pin(struct swarm *s, int client, uint64_t targets)
+{
+    uint64_t others = nodes_of_groups(s, targets) & ~targets;
+    s->pins[client] = targets;
+    cluster_cut(s->c, name_of(s, client), nodes_names(s, others).text,
+                CUT_REFUSE);
+    return cluster_last_fault(s->c);
+}
+
+static void unpin_all(struct swarm *s, unsigned first_number)
+{
+    for (unsigned n = first_number; n <= cluster_last_fault(s->c); n++)
+        cluster_undo(s->c, n);
+    memset(s->pins, 0, sizeof s->pins);
+}
+
+// Whether any server of the group serves clients, and the others can be cut
+// off.
+static bool can_pin(const struct swarm *s, size_t group)
+{
+    return s->promise->groups[group].needs == SWARM_MAJORITY &&
+           nodes_allowing(s, s->groups[group], ALLOW_CUT) == s->groups[group];
+}
+
+// The n-th node of `set` in each group that can be pinned. With `wraps`,
+// counting goes on at a group's first node.
+static uint64_t nth_of_groups(const struct swarm *s, uint64_t set, int n,
+                              bool wraps)
+{
+    uint64_t nodes = 0;
+    for (size_t g = 0; g < SWARM_GROUPS_MAX; g++) {
+        uint64_t group = s->groups[g] & set;
+        if (group == 0 || !can_pin(s, g))
+            continue;
+        int skips = wraps ? n % set_size(group) : n;
+        for (EACH_NODE(i, group))
+            if (skips-- == 0)
+                nodes |= set_of(i);
+    }
+    return nodes;
+}
+
+// A server has caught up if it serves a client, while the others keep writing.
+static void expect_caught_up(struct swarm *s, uint64_t returned)
+{
+    int client = set_next(s->clients, 0);
+    for (int n = 0; nth_of_groups(s, returned, n, false) != 0; n++) {
+        unsigned number = pin(s, client, nth_of_groups(s, returned, n, false));
+        swarm_expect_answers(s);
+        swarm_expect_answers(s);
+        unpin_all(s, number);
+    }
+}
+
+// Servers may need clients of their own to free their memory.
+static void expect_space_of_all(struct swarm *s)
+{
+    unsigned number = cluster_last_fault(s->c) + 1;
+    if (set_size(s->clients) < set_size(s->servers) || s->gone != 0)
+        return;
+    int n = 0;
+    for (EACH_NODE(client, s->clients))
+        pin(s, client, nth_of_groups(s, s->servers, n++, true));
+    bounds_expect_space(s);
+    unpin_all(s, number);
+}
+
+void swarm_recover(struct swarm *s)
+{
+    cluster_log(s->c, "all faults end");
+    swarm_heal(s);
+    swarm_expect_answers(s);
+    if (s->clients != 0)
+        expect_caught_up(s, s->returning & ~s->gone);
+    s->returning = 0;
+    if (s->promise->bounds.needs_all)
+        expect_space_of_all(s);
+    else
+        bounds_expect_space(s);
+}
+
+// --- A whole run -----------------------------------------------------------
+
+static void draw_network(struct swarm *s)
+{
+    struct cluster *c = s->c;
+    uint32_t flags = cluster_last_flags(c);
+    if (swarm_draws(c, "callers notice a loss at once", 40))
+        flags |= FAULT_FAST_LOSS;
+    if (swarm_draws(c, "no call is refused", 10))
+        flags |= FAULT_NO_REFUSED;
+    cluster_flags(c, flags);
+    int most = s->promise->slow_ticks;
+    s->call_ticks = s->work.call_ticks;
+    // Copying much data takes time only on a slow network.
+    int percent = s->work.data_bytes > MUCH_DATA ? 80 : 25;
+    if (most > s->call_ticks && swarm_draws(c, "a slow network", percent))
+        s->call_ticks = swarm_draw(c, "ticks of a call", 1, most);
+    if (s->call_ticks == 0)
+        return;
+    uint64_t at = nodes_serving(s, nodes_allowing(s, s->servers, ALLOW_LOSS));
+    cluster_inject(
+        c, &(struct cluster_rule){.at = nodes_names(s, at).text,
+                                  .from = nodes_names(s, s->servers).text,
+                                  .delay_percent = 100,
+                                  .delay_min_ticks = s->call_ticks,
+                                  .delay_max_ticks = s->call_ticks,
+                                  .fallback = true});
+    s->slow_rule = cluster_last_fault(c);
+}
+
+struct swarm *swarm_begin(struct cluster *c,
+                          const struct swarm_promise *promise,
+                          struct swarm_work work)
+{
+    struct swarm *s = xcalloc(1, sizeof *s);
+    s->c = c;
+    s->promise = promise;
+    s->work = work;
+    s->flags = cluster_last_flags(c);
+    for (size_t g = 0; g < SWARM_GROUPS_MAX; g++) {
+        s->groups[g] = nodes_started(c, promise->groups[g].nodes);
+        s->servers |= s->groups[g];
+    }
+    s->clients = nodes_started(c, promise->clients);
+    if (s->servers == 0 || promise->answer_ticks <= 0)
+        cluster_fail(c, "a swarm's promise needs a group of started nodes, and "
+                        "answer_ticks");
+    bool is_cheap = world_is_simulated() && work.data_bytes <= MUCH_DATA;
+    s->rounds = is_cheap ? swarm_draw(c, "rounds", 1, ROUNDS_MAX) : 1;
+    s->is_careful = promise->can_crash != NULL &&
+                    !swarm_draws(c, "servers crash at any time", 20);
+    world_may_stall();
+    draw_network(s);
+    if (!swarm_draws(c, "faults from the start", 25))
+        swarm_pass(s, draw_ticks(s, "warm-up", 1, WARM_UP_MAX));
+    return s;
+}
+
+bool swarm_next_round(struct swarm *s)
+{
+    while (s->round++ < s->rounds && !swarm_is_done(s))
+        if (takes_place(s, "round"))
+            return true;
+    return false;
+}
+
+void swarm_end(struct swarm *s)
+{
+    swarm_heal(s);
+    cluster_undo(s->c, s->slow_rule);
+    cluster_flags(s->c, s->flags);
+    free(s);
+}
+
+void swarm_run(struct cluster *c, const struct swarm_promise *promise,
+               struct swarm_work work)
+{
+    struct swarm *s = swarm_begin(c, promise, work);
+    while (swarm_next_round(s)) {
+        swarm_storm(s);
+        swarm_outlast(s);
+        swarm_recover(s);
+    }
+    swarm_end(s);
+}

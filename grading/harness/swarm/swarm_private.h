@@ -1,0 +1,264 @@
+// swarm_private.h - what the files of the fault generator share (swarm.h).
+//
+//     dice.c     keyed random numbers
+//     nodes.c    sets of nodes, and what the promise says about them
+//     kinds.c    the kinds of faults: how each begins and ends
+//     mix.c      draws the sources of faults, and the faults of a source
+//     faults.c   the faults that last now
+//     phases.c   a round, and what it demands
+//     bounds.c   memory, disks and traffic
+//
+// A set of nodes has a bit for each member's number (cluster_set_of).
+#ifndef GRADING_SWARM_PRIVATE_H
+#define GRADING_SWARM_PRIVATE_H
+
+#include <limits.h>
+
+#include "grading/harness/cluster/cluster_private.h"
+#include "grading/swarm.h"
+
+enum {
+    SOURCES_MAX = 12,
+    FAULTS_MAX = 32, // that last at the same time
+    FOREVER = INT_MAX / 2,
+    WORDS_BYTES = 80,
+};
+
+// --- dice.c ---
+
+struct random dice_for(const struct cluster *c, const char *what, uint64_t k);
+bool dice_percent(struct random *dice, int percent);
+int dice_between(struct random *dice, int least, int most);
+int dice_scaled(struct random *dice, int least, int most); // as swarm_draw
+uint64_t dice_one_of(struct random *dice, uint64_t set);   // 0: it is empty
+uint64_t dice_some_of(struct random *dice, uint64_t set);  // at least one
+
+// --- Faults ---
+
+enum fault_kind {
+    KIND_KILL,
+    KIND_POWER,
+    KIND_WIPE,
+    KIND_CRASH,
+    KIND_DISK,
+    KIND_PAUSE,
+    KIND_HOLD,
+    KIND_HIDE,
+    KIND_DELETE,
+    KIND_CUT,
+    KIND_SPLIT,
+    KIND_LOSE_REQUESTS,
+    KIND_LOSE_REPLIES,
+    KIND_LATE,
+    KIND_DELAY,
+    KIND_CLOCK,
+    KINDS,
+};
+
+// Which calls between a fault's victims and its partners are affected.
+enum direction { CALLS_IN, CALLS_OUT, CALLS_BOTH };
+
+struct fault {
+    enum fault_kind kind;
+    uint64_t victims;
+    uint64_t partners;
+    enum direction direction;
+    char method[FAULT_METHOD_MAX]; // "": all
+    int percent;                   // of the messages
+    int message_ticks;             // by which they are late or delayed
+    bool refuses;                  // a partition is not silent
+    enum crash_kind point;
+    uint64_t key; // of the dice for further details
+    int ticks;    // that it lasts
+
+    // Set when it begins.
+    int end_tick;
+    unsigned first_number, last_number; // for cluster_undo
+    char words[WORDS_BYTES];
+};
+
+// What a fault occupies at its victims: no two faults have the same at once.
+enum { USES_PROCESS = 1, USES_SOCKET = 2 };
+
+struct kind {
+    const char *name; // one word, in traces and marks
+    unsigned needs;   // ALLOW_...: all of these, at the victims
+    unsigned uses;    // USES_...
+    int weight;       // how many seeds have it, relative to the other kinds
+    bool stops;       // it ends the victim's incarnation, sooner or later
+    bool has_partners;
+    bool has_messages; // it affects single messages, perhaps of one method
+    void (*begin)(struct swarm *s, const struct fault *f);
+    void (*end)(struct swarm *s, const struct fault *f); // NULL: cluster_undo
+};
+extern const struct kind kind_table[KINDS];
+
+// How a source finds the victim of each of its faults.
+enum aim {
+    AIM_SAME,    // one node, which flaps
+    AIM_ANY,     // another one each time
+    AIM_BUSIEST, // the one that has lately made most calls
+    AIM_SOME,    // several at once
+    AIM_ALL,
+};
+
+enum partners {
+    PARTNERS_ALL,
+    PARTNERS_SERVERS,
+    PARTNERS_GROUP,
+    PARTNERS_ONE,
+    PARTNERS_CLIENTS,
+    PARTNERS_KINDS,
+};
+
+enum focus_on { ON_ALL_METHODS, ON_CALLED_METHOD, ON_ANY_METHOD };
+
+// A series of similar faults, one after the other. Sources run independently,
+// so their faults overlap.
+struct source {
+    char name[32]; // in traces
+    struct fault pattern;
+    enum aim aim;
+    enum partners partners;
+    enum focus_on focus;
+    uint64_t candidates; // for victims
+    int mean_ticks;      // of a fault
+    int mean_gap;        // between two faults, in ticks
+    uint64_t count;      // faults so far
+    int next_tick;
+};
+
+struct names {
+    char text[NAMES_MAX * (NODE_NAME_MAX + 1)];
+};
+
+struct swarm {
+    struct cluster *c;
+    const struct swarm_promise *promise;
+    struct swarm_work work;
+    uint64_t groups[SWARM_GROUPS_MAX]; // the nodes of each that were started
+    uint64_t servers;
+    uint64_t clients;
+    int round, rounds;
+    int tick;
+    int call_ticks;     // that each call between servers takes
+    unsigned slow_rule; // the number of the rule for that
+    uint32_t flags;     // the test's own (cluster_flags)
+    bool is_careful;    // crashes wait for promise->can_crash
+
+    struct source sources[SOURCES_MAX];
+    size_t source_count;
+    struct fault faults[FAULTS_MAX];
+    size_t fault_count;
+
+    uint64_t healthy; // no fault may begin at these
+    struct names healthy_names;
+    uint64_t gone;                // they never serve again
+    uint64_t wiped;               // they have lost their disks
+    uint64_t returning;           // they were left out of the last `healthy`
+    uint64_t activity[NAMES_MAX]; // calls of each server, at the last look
+    uint64_t lasting[NAMES_MAX];  // lasting faults of each server so far
+    // For each client, the only servers of their groups that it may call.
+    uint64_t pins[NAMES_MAX];
+};
+
+// --- nodes.c ---
+
+// for (EACH_NODE(i, set)) ...: `i` is the number of each member of the set.
+#define EACH_NODE(i, set)                                                      \
+    int i = set_next(set, 0);                                                  \
+    i >= 0;                                                                    \
+    i = set_next(set, i + 1)
+
+// The first member whose number is at least `from`, or -1.
+static inline int set_next(uint64_t set, int from)
+{
+    if (from >= NAMES_MAX || set >> from == 0)
+        return -1;
+    return from + __builtin_ctzll(set >> from);
+}
+
+static inline uint64_t set_of(int number)
+{
+    return UINT64_C(1) << number;
+}
+
+static inline int set_size(uint64_t set)
+{
+    return __builtin_popcountll(set);
+}
+
+static inline const char *name_of(const struct swarm *s, int number)
+{
+    return s->c->members[number].name;
+}
+
+struct names nodes_names(const struct swarm *s, uint64_t set);
+uint64_t nodes_started(struct cluster *c, const char *names); // NULL: none
+uint64_t nodes_running(struct swarm *s, uint64_t set);
+uint64_t nodes_allowing(const struct swarm *s, uint64_t set, unsigned allows);
+uint64_t nodes_serving(const struct swarm *s, uint64_t set);
+uint64_t nodes_restartable(const struct swarm *s, uint64_t set);
+// These nodes and the other nodes of their groups.
+uint64_t nodes_of_groups(const struct swarm *s, uint64_t set);
+// Whether each group has as many of these nodes as it needs.
+bool nodes_are_enough(const struct swarm *s, uint64_t set);
+
+// --- kinds.c ---
+
+// The nodes of `set` at which the fault model allows this kind.
+uint64_t kind_victims(const struct swarm *s, enum fault_kind kind,
+                      uint64_t set);
+// Whether the fault would affect anything, and the fault pages have room.
+bool fault_fits(struct swarm *s, const struct fault *f);
+// The nodes whose served methods the fault may name.
+uint64_t fault_receivers(const struct swarm *s, const struct fault *f);
+// Whether it leaves a link dead, or nearly well. No assignment promises to
+// notice a node that limps: one that loses half of its calls, or one method.
+bool fault_may_last(const struct fault *f);
+void fault_describe(const struct swarm *s, struct fault *f);
+
+// --- mix.c ---
+
+// Replaces the sources with those of this round's storm.
+void mix_draw(struct swarm *s, int storm_ticks);
+// Draws the next fault of a source, and the time of the one after it.
+struct fault mix_next(struct swarm *s, struct source *from);
+// The node that matters most usually makes the most calls: the one of `nodes`
+// that has, since mix_note_activity.
+uint64_t mix_busiest(struct swarm *s, uint64_t nodes);
+void mix_note_activity(struct swarm *s, uint64_t nodes);
+// A fault that lasts, at these victims. If `silent`, they fail completely.
+struct fault mix_lasting(struct swarm *s, uint64_t victims, bool silent,
+                         struct random *dice);
+
+// --- faults.c ---
+
+// Begins the k-th fault of `who`. False: the fault model or another fault
+// prevents it now, or a replay leaves it out.
+bool faults_begin(struct swarm *s, struct fault f, const char *who, uint64_t k);
+bool faults_allow(struct swarm *s, const struct fault *f);
+void faults_end_due(struct swarm *s);
+// Ends all faults that harm one of these nodes.
+void faults_end_at(struct swarm *s, uint64_t nodes);
+
+// --- bounds.c ---
+
+// What a node has sent to the nodes `to`, and what they have replied.
+struct traffic {
+    uint64_t calls; // the refused ones too
+    uint64_t bytes;
+};
+struct traffic bounds_traffic_of(struct swarm *s, int from, uint64_t to);
+
+// Passes so many ticks, in which healthy servers must not send too much.
+void bounds_expect_traffic(struct swarm *s, int ticks);
+// Passes ticks until no healthy server has too much in memory or on its disk.
+void bounds_expect_space(struct swarm *s);
+
+// --- phases.c ---
+
+uint64_t swarm_answered(const struct swarm *s); // of all clients
+bool swarm_is_done(const struct swarm *s);
+
+#endif

@@ -1,0 +1,276 @@
+// swarm_test.c - tests the fault generator, in simulation, on echo servers.
+//
+// The client c1 calls only s1. With SWARM_VICTIMS set, this program has other
+// tests, the victims. Most of them make promises that the servers do not keep.
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "common/runtime/alloc.h"
+#include "common/runtime/process.h"
+#include "grading/swarm.h"
+#include "lab0-echo/api.pb-c.h"
+
+enum {
+    SEEDS = 40,
+    FEW_SEEDS = 6,
+    CALL_TICKS = 8,
+    SOON = 100, // ticks
+    LONG_TEXT_BYTES = 32 << 10,
+    OUTPUT_MAX = 1 << 16,
+    MORTAL = ALLOW_KILL | ALLOW_PAUSE | ALLOW_CUT | ALLOW_LOSS | ALLOW_SOCKET,
+    EVERYTHING =
+        MORTAL | ALLOW_RESTART | ALLOW_RESTART_EMPTY | ALLOW_DISK | ALLOW_CLOCK,
+};
+
+// Each test sets the fault model of the servers.
+static struct cluster_role roles[] = {
+    {.name = "server", .serves = true},
+    {.name = "clerks", .clerks = true},
+    {.name = NULL},
+};
+
+// s1 must be healthy, so c1 is answered.
+static const struct swarm_promise kept = {
+    .groups = {{"s1", SWARM_ALL}, {"s2 s3 s4", SWARM_MAJORITY}},
+    .clients = "c1",
+    .answer_ticks = SOON,
+};
+
+// --- The work ----------------------------------------------------------------
+
+struct caller {
+    struct cluster *c;
+    const char *name;
+    char *text; // of each request
+    bool has_begun;
+    uint64_t answered;
+};
+
+static void step(void *arg)
+{
+    static const struct rpc_method say = {&echo__clerk__descriptor, "Say"};
+    struct caller *caller = arg;
+    if (caller->has_begun) {
+        const ProtobufCMessage *said = NULL;
+        if (client_result(caller->c, caller->name, &said) == CLIENT_RUNNING)
+            return;
+        if (((const Echo__ClerkSaid *)said)->outcome ==
+            ECHO__CLERK_SAID__OUTCOME__OK)
+            caller->answered++;
+    }
+    Echo__ClerkSay request = ECHO__CLERK_SAY__INIT;
+    request.text = caller->text;
+    request.timeout_ms = (uint32_t)(CALL_TICKS * cluster_tick_ms());
+    client_begin(caller->c, caller->name, &say, &request.base);
+    caller->has_begun = true;
+}
+
+static uint64_t answered(void *arg, const char *client)
+{
+    (void)client;
+    return ((const struct caller *)arg)->answered;
+}
+
+static struct swarm_work start(struct cluster *c, unsigned model)
+{
+    static const char *const names[] = {"s1", "s2", "s3", "s4"};
+    static struct caller c1;
+    roles[0].allows = model;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        cluster_start(c, names[i], "server");
+    cluster_start_clerks(c, "c1", "--server s1");
+    c1 = (struct caller){.c = c, .name = "c1", .text = "hello"};
+    return (struct swarm_work){.arg = &c1, .step = step, .answered = answered};
+}
+
+// --- Promises that are kept --------------------------------------------------
+
+static void all_faults_end(struct cluster *c)
+{
+    swarm_run(c, &kept, start(c, EVERYTHING));
+    ck_assert_uint_eq(cluster_last_flags(c), 0);
+    ck_assert_msg(!cluster_has_ended(c, "s2") && !cluster_has_ended(c, "s3") &&
+                      !cluster_has_ended(c, "s4"),
+                  "a server was not restarted");
+}
+
+// The harness also fails a test that injects what a role forbids.
+static void only_faults_of_the_role_occur(struct cluster *c)
+{
+    swarm_run(c, &kept, start(c, ALLOW_PAUSE));
+    ck_assert_uint_eq(cluster_starts(c, "s2"), 1);
+}
+
+static void enough_servers_survive(struct cluster *c)
+{
+    swarm_run(c, &kept, start(c, MORTAL));
+    ck_assert(!cluster_has_ended(c, "s1"));
+    ck_assert_int_le(cluster_has_ended(c, "s2") + cluster_has_ended(c, "s3") +
+                         cluster_has_ended(c, "s4"),
+                     1);
+}
+
+static void draws_are_independent_and_spread(struct cluster *c)
+{
+    enum { DRAWS = 200, MOST = 1000000, SMALL = 100, LARGE = 10000 };
+    int first = swarm_draw(c, "size", 1, MOST);
+    int small = 0;
+    int large = 0;
+    for (int i = 0; i < DRAWS; i++) {
+        char what[32];
+        snprintf(what, sizeof what, "size %d", i);
+        int drawn = swarm_draw(c, what, 1, MOST);
+        ck_assert(drawn >= 1 && drawn <= MOST);
+        small += drawn < SMALL;
+        large += drawn > LARGE;
+    }
+    ck_assert_int_eq(swarm_draw(c, "size", 1, MOST), first);
+    ck_assert_int_ge(small, DRAWS / 6); // a third of the orders of magnitude
+    ck_assert_int_ge(large, DRAWS / 6);
+}
+
+// --- Promises that are broken ------------------------------------------------
+
+static void victim_stalls(struct cluster *c)
+{
+    struct swarm_promise promise = kept;
+    promise.groups[0] = (struct swarm_group){"s1 s2 s3 s4", SWARM_MAJORITY};
+    promise.groups[1] = (struct swarm_group){0};
+    swarm_run(c, &promise, start(c, ALLOW_PAUSE));
+}
+
+static void victim_needs_memory(struct cluster *c)
+{
+    struct swarm_promise promise = kept;
+    promise.bounds.memory_bytes = 1;
+    swarm_run(c, &promise, start(c, ALLOW_PAUSE));
+}
+
+// c2 counts as a server, and sends a long text to s1 in each tick.
+static void victim_sends_too_much(struct cluster *c)
+{
+    static char text[LONG_TEXT_BYTES + 1];
+    memset(text, 'x', LONG_TEXT_BYTES);
+    struct caller c2 = {.c = c, .name = "c2", .text = text};
+    struct swarm_work work = start(c, ALLOW_CLOCK);
+    cluster_start_clerks(c, "c2", "--server s1");
+    work.on_tick = step;
+    work.test = &c2;
+    struct swarm_promise promise = kept;
+    promise.groups[0].nodes = "s1 c2";
+    promise.bounds.calls = 2;
+    swarm_run(c, &promise, work);
+}
+
+// --- Running the victims -----------------------------------------------------
+
+// Runs the victims that have `name` in their names: directly, or with `tool` in
+// front of this program's path. Returns the exit status.
+static int run_victims(const char *tool, const char *name,
+                       char output[OUTPUT_MAX])
+{
+    char *self = process_own_path();
+    char *command = xasprintf(
+        "self='%s'; env -i PATH=\"$PATH\" TMPDIR=\"$TMPDIR\" SWARM_VICTIMS=1 "
+        "SEED=1 T='%s' %s \"$self\" 2>&1",
+        self, name, tool);
+    FILE *in = popen(command, "re");
+    ck_assert_ptr_nonnull(in);
+    output[fread(output, 1, OUTPUT_MAX - 1, in)] = '\0';
+    int status = pclose(in);
+    free(command);
+    free(self);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+// bin/sim fails if no seed reaches one of a test's marks.
+static void every_kind_occurs(struct cluster *c)
+{
+    (void)c;
+    static char output[OUTPUT_MAX];
+    int status = run_victims("\"${self%/tests/*}/bin/sim\" -n 150",
+                             "meets every kind", output);
+    ck_assert_msg(status == 0, "%.2000s", output);
+}
+
+static void expect_failure(const char *name, const char *message)
+{
+    static char output[OUTPUT_MAX];
+    int status = run_victims("", name, output);
+    ck_assert_msg(status == 1 && strstr(output, message) != NULL,
+                  "expected status 1 and '%s'; got %d and:\n%.2000s", message,
+                  status, output);
+}
+
+static void a_stall_fails(struct cluster *c)
+{
+    (void)c;
+    expect_failure("stalls", "this fault lasts: pause s1");
+}
+
+static void too_much_memory_fails(struct cluster *c)
+{
+    (void)c;
+    expect_failure("needs memory", "in memory: expected at most 0");
+}
+
+static void too_much_traffic_fails(struct cluster *c)
+{
+    (void)c;
+    expect_failure("sends too much", "bytes of calls from c2 to s1");
+}
+
+static void a_retired_test_needs_its_whole_name(struct cluster *c)
+{
+    (void)c;
+    static char output[OUTPUT_MAX];
+    run_victims("", "is retired", output);
+    ck_assert_msg(strstr(output, "in memory") == NULL, "%.2000s", output);
+    expect_failure("a victim is retired", "in memory");
+}
+
+#define TEST(...)                                                              \
+    CLUSTER_TEST("harness", 60, "s1 s2 s3 s4 c1 c2", NULL, 0, GRADED_SAFETY,   \
+                 __VA_ARGS__)
+
+static const struct cluster_test tests[] = {
+    TEST("all faults end", all_faults_end, NULL, .repetitions = SEEDS),
+    TEST("only faults that the role allows occur",
+         only_faults_of_the_role_occur, NULL, .repetitions = SEEDS),
+    TEST("enough servers survive", enough_servers_survive, NULL,
+         .repetitions = SEEDS),
+    TEST("draws are independent, and of all sizes",
+         draws_are_independent_and_spread, NULL),
+    TEST("every kind of fault occurs", every_kind_occurs, NULL),
+    TEST("a stall fails, and names the fault that lasts", a_stall_fails, NULL),
+    TEST("too much memory fails", too_much_memory_fails, NULL),
+    TEST("too much traffic fails", too_much_traffic_fails, NULL),
+    TEST("a retired test runs only by its whole name",
+         a_retired_test_needs_its_whole_name, NULL),
+};
+
+static const struct cluster_test victims[] = {
+    TEST("a victim meets every kind", all_faults_end, NULL, .generated = true,
+         .marks = "deed kill;deed power;deed wipe;deed crash;deed disk;"
+                  "deed pause;deed hold;deed hide;deed delete;deed cut;"
+                  "deed split;deed lose;deed lose-replies;deed late;"
+                  "deed delay;deed clock"),
+    TEST("a victim stalls", victim_stalls, NULL, .repetitions = SEEDS),
+    TEST("a victim needs memory", victim_needs_memory, NULL),
+    TEST("a victim sends too much", victim_sends_too_much, NULL,
+         .repetitions = FEW_SEEDS),
+    TEST("a victim is retired", victim_needs_memory, NULL, .retired = true),
+};
+
+int main(int argc, char **argv)
+{
+    static const struct cluster_lab lab = {"lab0", "lab0", roles,
+                                           "each test has its own"};
+    if (getenv("SWARM_VICTIMS") != NULL)
+        return cluster_main(argc, argv, "swarm victims", &lab, victims,
+                            sizeof victims / sizeof *victims);
+    return cluster_main(argc, argv, "swarm", &lab, tests,
+                        sizeof tests / sizeof *tests);
+}

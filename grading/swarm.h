@@ -1,0 +1,161 @@
+// swarm.h - generates faults from a lab's fault model, and checks its promise.
+//
+// Each seed draws its own mix (Groce et al., "Swarm Testing", 2012): a few of
+// the kinds of faults that the nodes' roles allow, how often they come, how
+// long they last, and the nodes, directions and methods that they concentrate
+// on. A *round* has three phases, and clients work during all of them:
+//
+//     swarm_storm     Faults overlap. Nothing has to be answered.
+//     swarm_outlast   Only a set of nodes that must suffice is healed, and the
+//                     others keep failing. Each client must be answered, and
+//                     memory, disks and traffic must stay within bounds.
+//     swarm_recover   The others are healed too. They must catch up.
+//
+// The generator knows no protocol. A test declares what its assignment promises
+// and supplies the clients; for a key/value service, see workload.h:
+//
+//     static const struct swarm_promise promise = {
+//         .groups = {{"s1 s2 s3", SWARM_MAJORITY}},
+//         .clients = "c1 c2 c3",
+//         .answer_ticks = 400,
+//     };
+//     struct load *l = load_begin_drawn(c, promise.clients, "c4");
+//     swarm_run(c, &promise, load_as_work(l));
+//     load_end(l);
+//
+// Each fault is an event of its own, so a failure shrinks to the few that it
+// needs. With real processes a run is short, and does not check bounds.
+#ifndef GRADING_SWARM_H
+#define GRADING_SWARM_H
+
+#include "grading/cluster.h"
+
+enum {
+    SWARM_GROUPS_MAX = 8,
+};
+
+// --- What a lab promises ---------------------------------------------------
+
+// How many nodes of a group must be healthy: running, and connected to all
+// other healthy nodes and to the clients.
+enum swarm_needs {
+    SWARM_ALL,
+    SWARM_MAJORITY, // each of them serves any client
+    SWARM_ONE,
+};
+
+struct swarm_group {
+    const char *nodes; // those that were never started do not count
+    enum swarm_needs needs;
+};
+
+// Limits for each healthy server. 0: the assignment promises none.
+struct swarm_bounds {
+    // Its memory and its disk may each have
+    int64_t memory_bytes; // so many bytes,
+    int copies;           // plus so many copies of the clients' data,
+    bool needs_all;       // but only while no server is down
+    int calls;            // to each node, for each tick and each operation
+};
+
+struct swarm_promise {
+    struct swarm_group groups[SWARM_GROUPS_MAX]; // all servers
+    const char *clients;                         // NULL: there are none
+    int answer_ticks; // each client is answered within so many, again and again
+    int slow_ticks;   // also while each call between servers takes so many
+    int storm_ticks;  // the longest storm that nodes must endure; 0: any
+    // The promise holds only if the other nodes fail completely: they crash,
+    // pause, or are cut off from all. Otherwise they may fail in any way.
+    bool needs_silence;
+    struct swarm_bounds bounds;
+
+    // For a service that may lose its data. Both get the work's `test`, and
+    // may be NULL.
+    // Whether one of these nodes has all data.
+    bool (*suffices)(void *test, const char *healthy);
+    // Whether the service would survive a crash now. Most storms wait for that.
+    bool (*can_crash)(void *test);
+};
+
+// --- The clients -----------------------------------------------------------
+
+struct swarm_work {
+    void *arg;
+    // Called once in each tick: begins and ends operations, and does not wait.
+    void (*step)(void *arg);
+    // How many operations of this client have been answered. Without clients,
+    // `client` is NULL and the result is any count of finished work.
+    uint64_t (*answered)(void *arg, const char *client);
+    // From now on these servers must serve, so clients must not give up early.
+    // With NULL a storm begins. May be NULL.
+    void (*rely_on)(void *arg, const char *healthy);
+    // Whether all work is done, which ends each phase. May be NULL.
+    bool (*is_done)(void *arg);
+    // The test is about to fail, since answers are missing. This may fail it
+    // first, if an earlier answer was wrong. May be NULL.
+    void (*judge)(void *arg);
+
+    // What the test itself does in each tick, such as a check. May be NULL.
+    void (*on_tick)(void *test);
+    void *test;
+
+    int64_t data_bytes; // of all values that are stored or under way, at most
+    int ticks;          // after so many, a phase costs too much; 0: no limit
+    int call_ticks; // each call takes so many, so that little work lasts longer
+};
+
+// --- Running ---------------------------------------------------------------
+
+// One or more rounds. Afterwards all faults have ended, except permanent ones.
+void swarm_run(struct cluster *c, const struct swarm_promise *promise,
+               struct swarm_work work);
+
+// The same in steps, for a test that has checks of its own between the phases.
+// The nodes must have been started. `promise` is borrowed until swarm_end.
+struct swarm *swarm_begin(struct cluster *c,
+                          const struct swarm_promise *promise,
+                          struct swarm_work work);
+bool swarm_next_round(struct swarm *s); // false: the seed has no more rounds
+void swarm_storm(struct swarm *s);
+void swarm_outlast(struct swarm *s);
+void swarm_recover(struct swarm *s);
+void swarm_end(struct swarm *s); // heals, and frees `s`
+
+// Ends all faults that can end.
+void swarm_heal(struct swarm *s);
+// Lets these nodes fail completely until they are healed, even a whole group.
+void swarm_silence(struct swarm *s, const char *nodes);
+// Keeps the clients at work, and the faults going, for so many ticks.
+void swarm_pass(struct swarm *s, int ticks);
+// The same, until each client has had a few more answers, as promised.
+void swarm_expect_answers(struct swarm *s);
+// The servers that must serve now: "s1 s3". "" during a storm.
+// Borrowed until the next phase.
+const char *swarm_healthy(const struct swarm *s);
+
+// --- Drawing a workload ----------------------------------------------------
+
+// These depend only on the seed and on `what`, so one more draw in a test
+// changes no other. Both log their result.
+
+// A number from `least` to `most`. All orders of magnitude are equally likely.
+int swarm_draw(struct cluster *c, const char *what, int least, int most);
+// True in `percent` of all seeds.
+bool swarm_draws(struct cluster *c, const char *what, int percent);
+
+// The k-th number below `n` of `client`, for its operations. Not logged.
+uint64_t swarm_roll(struct cluster *c, const char *client, uint64_t k,
+                    uint64_t n);
+// Whether the k-th operation of `client`, from 1 on, takes place. False if a
+// simulation that shrinks a failure leaves it out. `words` describe it.
+bool swarm_grants(const char *client, uint64_t k, const char *words);
+
+#ifndef CLUSTER_NO_PLACES
+#define swarm_run(...) CLUSTER_AT(swarm_run(__VA_ARGS__))
+#define swarm_storm(...) CLUSTER_AT(swarm_storm(__VA_ARGS__))
+#define swarm_outlast(...) CLUSTER_AT(swarm_outlast(__VA_ARGS__))
+#define swarm_recover(...) CLUSTER_AT(swarm_recover(__VA_ARGS__))
+#define swarm_expect_answers(...) CLUSTER_AT(swarm_expect_answers(__VA_ARGS__))
+#endif
+
+#endif
