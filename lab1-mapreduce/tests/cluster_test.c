@@ -20,10 +20,10 @@
 #include "lab1-mapreduce/job.h"
 #include "lab1-mapreduce/tests/count.h"
 #include "lab1-mapreduce/tests/files.h"
+#include "lab1-mapreduce/tests/lab1.h"
 
 enum {
-    SOON = 400,     // ticks: for what must happen in the end
-    A_WHILE = 16,   // for what must not: less than JOB_SILENT_MS, JOB_BACKUP_MS
+    A_WHILE = 16,   // ticks: less than JOB_SILENT_MS and JOB_BACKUP_MS
     EARLY_MS = 375, // how much earlier than its master a worker starts
     REDUCES = 3,    // of the job that most tests do; maps: some
 };
@@ -608,6 +608,23 @@ static void death_after_a_reduces_commit(struct cluster *c)
     die_at(c, CRASH_AFTER_COMMIT, "part-00001");
 }
 
+// The worker's request is lost, and it sleeps through its patience.
+static void a_long_pause_does_not_end_a_worker(struct cluster *c)
+{
+    enum { LONG_PAUSE = 210 }; // ticks: workers give up after 200
+    begin_job(c);
+    cluster_lose(c, "master", "Master.ReportTask", 100, 0);
+    start_workers(c, "w1");
+    eventually(c,
+               cluster_sent(c, "w1", "master", "Master.ReportTask").calls > 0,
+               SOON, "w1 reports a task");
+    cluster_pause(c, "w1");
+    cluster_clear(c);
+    never(c, false, LONG_PAUSE);
+    cluster_resume(c, "w1");
+    expect_done(c);
+}
+
 static void a_restarted_worker_gets_new_work(struct cluster *c)
 {
     begin_job(c);
@@ -883,23 +900,6 @@ static void a_master_without_its_socket_gives_up(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-static const struct cluster_role roles[] = {
-    {.name = "local", .allows = ALLOW_FILES, .may_end = true},
-    {.name = "master",
-     .allows = ALLOW_LOSS | ALLOW_SOCKET | ALLOW_FILES,
-     .serves = true,
-     .may_end = true},
-    {.name = "worker",
-     .allows = ALLOW_KILL | ALLOW_PAUSE | ALLOW_RESTART_EMPTY | ALLOW_FILES,
-     .may_end = true},
-    {.name = NULL},
-};
-
-static const struct cluster_lab lab1 = {
-    "lab1", "mr", roles,
-    "workers die, hang and join, messages may be lost or late, the master "
-    "may lose its socket, but never dies or hangs"};
-
 #define TEST(part, ...)                                                        \
     CLUSTER_TEST(part, 60, "master w1 w2 w3 w4", __VA_ARGS__)
 
@@ -1047,6 +1047,9 @@ static const struct cluster_test tests[] = {
          "a master without its socket gives up",
          a_master_without_its_socket_gives_up,
          "A master whose socket stays missing exits with an error."),
+    TEST("III", "3.3", 0, GRADED_PROGRESS, "a long pause does not end a worker",
+         a_long_pause_does_not_end_a_worker,
+         "A worker that resumes after any time asks its master again."),
 };
 
 int main(int argc, char **argv)

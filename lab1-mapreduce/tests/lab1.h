@@ -1,0 +1,14 @@
+// lab1.h - what the tests of lab 1's clusters share: nodes, and how they may
+// fail.
+#ifndef LAB1_TESTS_LAB1_H
+#define LAB1_TESTS_LAB1_H
+
+#include "grading/cluster.h"
+
+enum {
+    SOON = 400, // ticks: for what must happen in the end
+};
+
+extern const struct cluster_lab lab1;
+
+#endif

@@ -1,0 +1,146 @@
+// Part III: a job under generated faults (grading/swarm.h).
+#include "grading/swarm.h"
+#include "lab1-mapreduce/api.pb-c.h"
+#include "lab1-mapreduce/apps.h"
+#include "lab1-mapreduce/engine/sequential.h"
+#include "lab1-mapreduce/tests/count.h"
+#include "lab1-mapreduce/tests/files.h"
+#include "lab1-mapreduce/tests/lab1.h"
+
+// "Faults that last" in the assignment. Its times do not grow with the tick,
+// and a worker gives up on a master that is silent for 5 s.
+static struct swarm_promise promise(void)
+{
+    return (struct swarm_promise){
+        .groups = {{"master", SWARM_ALL}, {"w1 w2 w3 w4", SWARM_ONE}},
+        .answer_ticks = SOON,
+        .slow_ticks = 100 / (int)cluster_tick_ms(),
+        .storm_ticks = 1 + 3000 / (int)cluster_tick_ms(),
+        .needs_silence = true,
+    };
+}
+
+enum {
+    WORKERS = 4,
+};
+
+static const char *const workers[WORKERS] = {"w1", "w2", "w3", "w4"};
+static const char *inputs[] = {"files/f0", "files/f1"};
+
+struct progress {
+    struct cluster *c;
+    uint64_t tasks_done;
+    bool is_over;
+};
+
+// The master may exit at any moment.
+static void look_at_job(void *progress)
+{
+    static const struct rpc_method method = {&mr__inspect__descriptor,
+                                             "Status"};
+    struct progress *p = progress;
+    Mr__StatusRequest request = MR__STATUS_REQUEST__INIT;
+    struct rpc_answer answer;
+    if (cluster_peek(p->c, "master", &method, &request.base, &answer) ==
+        RPC_OK) {
+        const Mr__StatusReply *s = (const Mr__StatusReply *)answer.reply;
+        p->tasks_done = s->maps_done + s->reduces_done;
+        p->is_over = s->phase == MR__STATUS_REPLY__PHASE__DONE ||
+                     s->phase == MR__STATUS_REPLY__PHASE__FAILED;
+    }
+    rpc_answer_release(&answer);
+}
+
+static uint64_t tasks_done(void *progress, const char *client)
+{
+    return ((const struct progress *)progress)->tasks_done;
+}
+
+static bool is_over(void *progress)
+{
+    const struct progress *p = progress;
+    return p->is_over || cluster_has_ended(p->c, "master");
+}
+
+// Returns the number of reduce tasks.
+static uint32_t start_job(struct cluster *c, const char *app)
+{
+    int maps = swarm_draw(c, "map tasks, roughly", 2, 40);
+    int reduces = swarm_draw(c, "reduce tasks", 1, 16);
+    write_words(inputs[0], cluster_seed(c), 4 * (size_t)maps); // 40 bytes each
+    write_words(inputs[1], ~cluster_seed(c), 2 * (size_t)maps);
+    cluster_start(c, "master",
+                  "master --app %s --out files/out --split 240 --reduces %d "
+                  "%s %s",
+                  app, reduces, inputs[0], inputs[1]);
+    int count = WORKERS - swarm_draw(c, "missing workers", 0, WORKERS - 1);
+    // Until the swarm slows their calls, the workers must not finish the job.
+    cluster_inject(c, &(struct cluster_rule){.at = "master",
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = 1,
+                                             .delay_max_ticks = 1});
+    for (int i = 0; i < count; i++)
+        cluster_start(c, workers[i], "worker");
+    cluster_clear(c);
+    return (uint32_t)reduces;
+}
+
+static void finish_job(struct cluster *c)
+{
+    const struct swarm_promise promised = promise();
+    struct progress p = {.c = c};
+    struct swarm *s = swarm_begin(c, &promised,
+                                  (struct swarm_work){.arg = &p,
+                                                      .step = look_at_job,
+                                                      .answered = tasks_done,
+                                                      .is_done = is_over,
+                                                      .call_ticks = 1});
+    if (swarm_next_round(s)) { // two storms in a row would be too long
+        swarm_storm(s);
+        swarm_outlast(s);
+    }
+    if (swarm_draws(c, "the other workers return", 50))
+        swarm_heal(s);
+    while (!is_over(&p)) // ends: tasks are finished, or the test fails
+        swarm_expect_answers(s);
+    swarm_end(s);
+    for (int i = 0; i < WORKERS; i++) // one may give up once its master is gone
+        if (cluster_starts(c, workers[i]) > 0 &&
+            !cluster_has_ended(c, workers[i]))
+            cluster_kill(c, workers[i]);
+    cluster_expect_exit(c, "master", 0, SOON);
+}
+
+static void word_count_survives(struct cluster *c)
+{
+    start_job(c, "wc");
+    finish_job(c);
+    expect_word_counts("files/out", inputs, 2);
+}
+
+static void survives_generated_faults(struct cluster *c)
+{
+    uint32_t reduces = start_job(c, "index");
+    finish_job(c);
+    char *why =
+        sequential_run(&app_index, NULL, inputs, 2, reduces, "files/oracle");
+    ck_assert_msg(why == NULL, "%s", why);
+    expect_same_output("files/out", "files/oracle");
+}
+
+int main(int argc, char **argv)
+{
+    static const struct cluster_test tests[] = {
+        CLUSTER_TEST("III", 60, "master w1 w2 w3 w4", "3.6", 0, GRADED_SAFETY,
+                     "a job survives generated faults",
+                     survives_generated_faults,
+                     "Under any faults the output is correct, and one healthy "
+                     "worker is enough to finish the job.",
+                     .generated = true),
+        CLUSTER_TEST(
+            "III", 60, "master w1 w2 w3 w4", "3.6", 0, GRADED_SAFETY,
+            "word count survives generated faults", word_count_survives,
+            "The same holds for the application of part I.", .generated = true),
+    };
+    return cluster_main(argc, argv, "lab1 swarm", &lab1, tests, 2);
+}
