@@ -104,7 +104,7 @@ bool view_is(struct cluster *c, const char *primary, const char *backup)
     return is;
 }
 
-static bool is_well(const Pb__ViewStatusReply *r, const char *name)
+bool pings_regularly(const Pb__ViewStatusReply *r, const char *name)
 {
     for (size_t i = 0; i < r->n_servers; i++)
         if (strcmp(r->servers[i]->name, name) == 0)
@@ -114,8 +114,8 @@ static bool is_well(const Pb__ViewStatusReply *r, const char *name)
 
 static bool is_stable(const Pb__ViewStatusReply *r)
 {
-    return r->acknowledged && is_well(r, r->view->primary) &&
-           is_well(r, r->view->backup);
+    return r->acknowledged && pings_regularly(r, r->view->primary) &&
+           pings_regularly(r, r->view->backup);
 }
 
 // A paused server answers a query only when it resumes, and the view may have
