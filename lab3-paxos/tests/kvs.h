@@ -23,6 +23,13 @@ void start_servers(struct cluster *c, int count);
 // `servers` ("s1,s2,s3") as long as it answers.
 void start_clerks(struct cluster *c, const char *names, const char *servers);
 
+// For generated faults (grading/swarm.h): starts as many of the clients as the
+// seed draws, which begin at different servers, and their load.
+#define SWARM_SERVERS "s1 s2 s3 s4 s5"
+#define SWARM_CLIENTS "c1 c2 c3 c4 c5 c6 c7 c8"
+#define SWARM_NODES SWARM_SERVERS " " SWARM_CLIENTS " c9"
+struct load *begin_drawn_clients(struct cluster *c, int servers);
+
 // A client that sends each request once, to this server. In the open form it
 // retries there, since a server may give a request up before its deadline.
 void start_direct(struct cluster *c, const char *name, const char *server);

@@ -75,6 +75,19 @@ static void the_leader_crashes(struct cluster *c)
 }
 
 // The follower has missed many entries. Without it there is no majority later.
+// Its heartbeats still arrive. The client knows only one follower.
+static void the_leader_loses_its_socket(struct cluster *c)
+{
+    start_on_raft(c, 3);
+    start_clerks(c, "c3", "s1,s2,s3");
+    kv_append(c, "c3", "a", "1");
+    struct raft_view old = await_leader(c, NULL);
+    start_clerks(c, "c1", strcmp(old.leader, "s1") == 0 ? "s2" : "s1");
+    cluster_delete_socket(c, old.leader);
+    kv_append(c, "c1", "a", "2");
+    kv_expect(c, "c1", "a", "12");
+}
+
 static void a_server_that_was_cut_off_catches_up(struct cluster *c)
 {
     begin_raft(c);
@@ -223,7 +236,7 @@ static void a_value_is_sent_once_to_each_server(struct cluster *c)
                  __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
-    TEST("2.1", 4, GRADED_SAFETY, "any server answers clients",
+    TEST("2.1", 3, GRADED_SAFETY, "any server answers clients",
          any_server_answers_clients,
          "Any server answers, and each sees what the others have written."),
     TEST("2.4", 3, GRADED_SAFETY, "a minority gives no answers",
@@ -232,6 +245,9 @@ static const struct cluster_test tests[] = {
     TEST("2.4", 3, GRADED_PROGRESS, "the leader crashes", the_leader_crashes,
          "With the next leader the service continues, and no operation runs "
          "twice."),
+    TEST("1.5", 1, GRADED_PROGRESS, "the leader loses its socket",
+         the_leader_loses_its_socket,
+         "A leader that no server can call steps down, and the others serve."),
     TEST("2.3", 3, GRADED_PROGRESS, "a server that was cut off catches up",
          a_server_that_was_cut_off_catches_up,
          "A follower gets the entries that it has missed."),

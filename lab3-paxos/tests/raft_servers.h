@@ -15,6 +15,8 @@ extern const struct cluster_lab lab3_on_raft;
 
 // Starts servers s1 to s3, or to s5, and waits until they are ready.
 void start_on_raft(struct cluster *c, int count);
+// The same with more options, each behind a blank.
+void start_on_raft_with(struct cluster *c, int count, const char *options);
 
 // Starts a stopped server with `--start again` on its `number`-th new disk.
 void start_without_disk(struct cluster *c, const char *name, int count,
@@ -43,6 +45,7 @@ struct raft_view {
     uint64_t snapshot_index;
     uint64_t commit_index;
     uint64_t log_bytes;
+    uint64_t disk_bytes;
     bool rejoins; // it has lost its disk, and does not vote yet
 };
 struct raft_view raft_view(struct cluster *c, const char *name);

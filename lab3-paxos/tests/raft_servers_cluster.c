@@ -10,9 +10,10 @@
 static const struct cluster_role roles[] = {
     {.name = "kvd",
      .allows = ALLOW_KILL | ALLOW_PAUSE | ALLOW_LOSS | ALLOW_CUT |
-               ALLOW_SOCKET | ALLOW_RESTART | ALLOW_DISK,
+               ALLOW_SOCKET | ALLOW_RESTART | ALLOW_RESTART_EMPTY | ALLOW_DISK,
      .serves = true,
-     .bytes = LOG_BYTES("kv.Operation")},
+     .bytes = LOG_BYTES("kv.Operation"),
+     .empty_argument = "--start=again"},
     {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
     {.name = NULL},
 };
@@ -44,6 +45,7 @@ static bool ask(struct cluster *c, const char *name, struct raft_view *out,
                                   .snapshot_index = r->snapshot_index,
                                   .commit_index = r->commit_index,
                                   .log_bytes = r->log_bytes,
+                                  .disk_bytes = r->disk_bytes,
                                   .rejoins = r->rejoins};
         snprintf(out->leader, sizeof out->leader, "%s", r->leader);
     }
@@ -166,11 +168,16 @@ void start_without_disk(struct cluster *c, const char *name, int count,
 
 void start_on_raft(struct cluster *c, int count)
 {
+    start_on_raft_with(c, count, "");
+}
+
+void start_on_raft_with(struct cluster *c, int count, const char *options)
+{
     cluster_describe(c, describe);
     for (int i = 0; i < count; i++)
-        cluster_launch(c, names[i],
-                       "kvd --log raft --disk disk/%s --peers %s --tick %d",
-                       names[i], list_of(count), (int)cluster_tick_ms());
+        cluster_launch(
+            c, names[i], "kvd --log raft --disk disk/%s --peers %s --tick %d%s",
+            names[i], list_of(count), (int)cluster_tick_ms(), options);
     for (int i = 0; i < count; i++)
         cluster_await_ready(c, names[i]);
 }

@@ -1,0 +1,40 @@
+// Part 3b: the store under generated faults (grading/swarm.h).
+#include "grading/workload.h"
+#include "lab3-paxos/tests/kvs.h"
+
+// "Faults that last" in the assignment. The open form does not count messages.
+static struct swarm_promise promise(void)
+{
+    return (struct swarm_promise){
+        .groups = {{SWARM_SERVERS, SWARM_MAJORITY}},
+        .clients = SWARM_CLIENTS,
+        .answer_ticks = KV_SOON,
+        .bounds = {.memory_bytes = 20 << 20,
+                   .copies = 4,
+                   .needs_all = true,
+                   .calls = form_is_open() ? 0 : 8},
+    };
+}
+
+static void survives_generated_faults(struct cluster *c)
+{
+    const struct swarm_promise promised = promise();
+    int servers = swarm_draws(c, "five servers", 35) ? 5 : 3;
+    start_servers(c, servers);
+    struct load *l = begin_drawn_clients(c, servers);
+    swarm_run(c, &promised, load_as_work(l));
+    load_end(l);
+}
+
+int main(int argc, char **argv)
+{
+    static const struct cluster_test tests[] = {
+        CLUSTER_TEST("3b", 60, SWARM_NODES, "2.8", 0, GRADED_SAFETY,
+                     "the store survives generated faults",
+                     survives_generated_faults,
+                     "The store is linearizable under any faults. While a "
+                     "quorum is healthy it answers, and stays within bounds.",
+                     .generated = true),
+    };
+    return cluster_main(argc, argv, "lab3 swarm", &lab3, tests, 1);
+}
