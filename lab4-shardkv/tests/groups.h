@@ -94,6 +94,10 @@ struct owners {
     uint64_t gids[CONFIG_SHARDS_MAX]; // 0: unassigned
 };
 struct owners newest(struct cluster *c);
+// In two steps, for any number. end_with_owners also ends a change, and returns
+// its result.
+void begin_query(struct cluster *c, uint64_t number);
+struct owners end_with_owners(struct cluster *c);
 
 // The group that has a shard ('a'; '-': it is unassigned); how many shards a
 // group has, and the first of them.

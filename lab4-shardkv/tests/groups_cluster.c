@@ -303,20 +303,29 @@ void begin_any_change(struct cluster *c, struct fleet *f)
     }
 }
 
-struct owners newest(struct cluster *c)
+void begin_query(struct cluster *c, uint64_t number)
 {
     Shard__MasterOperation op = SHARD__MASTER_OPERATION__INIT;
-    op.number = CONFIG_NEWEST;
+    op.number = number;
     begin_change(c, "Query", &op);
+}
+
+struct owners end_with_owners(struct cluster *c)
+{
     const Shard__Config *config = await_change(c)->config;
     if (config == NULL || config->n_owners != shard_count)
-        cluster_fail(c,
-                     "Query of adm: expected a configuration of %u shards; "
-                     "got %zu",
-                     shard_count, config == NULL ? 0 : config->n_owners);
+        cluster_fail(c, "%s: expected a configuration of %u shards; got %zu",
+                     client_operation(c, "adm"), shard_count,
+                     config == NULL ? 0 : config->n_owners);
     struct owners o = {.number = config->number};
     memcpy(o.gids, config->owners, shard_count * sizeof *o.gids);
     return o;
+}
+
+struct owners newest(struct cluster *c)
+{
+    begin_query(c, CONFIG_NEWEST);
+    return end_with_owners(c);
 }
 
 char owner_of(const struct owners *o, unsigned shard)

@@ -46,6 +46,10 @@ void ask_refused(struct cluster *c, const char *client,
                  Shard__MasterStatus status, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
+// The second half of ask_refused.
+void ask_end_refused(struct cluster *c, const char *client,
+                     Shard__MasterStatus status);
+
 // The state of a master, which must answer; its `newest` is NULL.
 Shard__MasterStatusReply master_status(struct cluster *c, const char *name);
 

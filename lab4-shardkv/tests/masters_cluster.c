@@ -205,6 +205,12 @@ void ask_refused(struct cluster *c, const char *client,
     va_start(arguments, format);
     begin(c, client, 0, 0, format, arguments);
     va_end(arguments);
+    ask_end_refused(c, client, status);
+}
+
+void ask_end_refused(struct cluster *c, const char *client,
+                     Shard__MasterStatus status)
+{
     if (await_answer(c, client, status)->config != NULL)
         cluster_fail(c, "%s: %s, with a configuration",
                      client_operation(c, client), master_status_name(status));

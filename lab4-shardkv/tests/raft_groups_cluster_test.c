@@ -20,31 +20,6 @@ enum {
 
 // --- The cluster -----------------------------------------------------------
 
-enum {
-    REPLICA = ALLOW_KILL | ALLOW_PAUSE | ALLOW_LOSS | ALLOW_CUT | ALLOW_SOCKET |
-              ALLOW_RESTART,
-};
-
-static const struct cluster_role roles[] = {
-    {.name = "masterd",
-     .allows = REPLICA,
-     .serves = true,
-     .bytes = LOG_BYTES("shard.MasterOperation")},
-    {.name = "shardkvd",
-     .allows = REPLICA,
-     .serves = true,
-     .bytes = LOG_BYTES("shard.GroupOperation kv.operations=txn.Entry")},
-    {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
-    {.name = NULL},
-};
-
-static const struct cluster_lab lab4_on_raft = {
-    .name = "lab4",
-    .program = "lab4",
-    .roles = roles,
-    .fault_model = "Any number of servers crash, and restart with their disks.",
-};
-
 static const char *const servers[SERVERS] = {"m1", "m2", "m3", "a1", "a2",
                                              "a3", "b1", "b2", "b3"};
 
@@ -136,6 +111,9 @@ static void all_crash_while_shards_move(struct cluster *c)
 
 // --- Many clients ----------------------------------------------------------
 
+// raft_swarm_cluster_test.c replaces these two tests. They remain so that their
+// saved traces and seeds can be replayed.
+
 static void change(struct cluster *c, struct load *l, struct fleet *f)
 {
     begin_any_change(c, f);
@@ -201,11 +179,12 @@ static void transactions_survive_restarts(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define TEST(name, run, claim)                                                 \
+#define TEST(name, run, ...)                                                   \
     CLUSTER_TEST("raft", 60,                                                   \
                  MASTERS " " GROUP_A " " GROUP_B " " GROUP_C " adm " CLIENTS   \
                          " " READER,                                           \
-                 "raft", 0, GRADED_SAFETY, name, run, claim, .hidden = true)
+                 "raft", 0, GRADED_SAFETY, name, run, __VA_ARGS__,             \
+                 .hidden = true)
 
 static const struct cluster_test tests[] = {
     TEST("configurations survive a restart", configurations_survive_a_restart,
@@ -218,10 +197,12 @@ static const struct cluster_test tests[] = {
          "All servers crash again and again, and each shard arrives whole."),
     TEST("any servers crash under load", any_servers_crash_under_load,
          "What clients see is linearizable while any servers crash and restart "
-         "and shards move."),
+         "and shards move.",
+         .retired = true),
     TEST("transactions survive restarts", transactions_survive_restarts,
          "Transactions are serializable while any servers crash and "
-         "restart and shards move."),
+         "restart and shards move.",
+         .retired = true),
 };
 
 int main(int argc, char **argv)

@@ -6,7 +6,7 @@
 #ifndef LAB4_TESTS_TXN_CLIENTS_H
 #define LAB4_TESTS_TXN_CLIENTS_H
 
-#include "lab4-shardkv/tests/groups.h"
+#include "lab4-shardkv/tests/groups_swarm.h"
 #include "lab4-shardkv/transactions/api.pb-c.h"
 
 extern const char absent[]; // as `expected`: the key must not exist
@@ -69,7 +69,15 @@ void bank_step(void *bank);                 // one step, as a nemesis's `work`
 // Ends all transfers, and audits once more. Frees `b`.
 void bank_close(struct bank *b);
 
+// As swarm_store (groups_swarm.h), with a bank that the seed draws.
+enum {
+    TXN_CALLS_MAX = 4 * CALLS_MAX, // a transaction takes several slots
+};
+void swarm_bank(struct cluster *c, const char *groups,
+                struct swarm_bounds bounds);
+
 #ifndef CLUSTER_NO_PLACES
+#define swarm_bank(...) CLUSTER_AT(swarm_bank(__VA_ARGS__))
 #define txn_answer(...) CLUSTER_AT(txn_answer(__VA_ARGS__))
 #define txn_expect(...) CLUSTER_AT(txn_expect(__VA_ARGS__))
 #define txn_run(...) CLUSTER_AT(txn_run(__VA_ARGS__))

@@ -11,9 +11,11 @@
 enum {
     OPS = 16,
     CLIENTS = 16,
-    SHORT_DEADLINES = 7, // 1, 2, 4, ... ticks
-    FUNDS = 100,         // each account's initial balance
-    VALUE_SIZE = 32,     // "90 #k1.7": the balance, and its writer
+    SHORT_DEADLINES = 7,      // 1, 2, 4, ... ticks
+    AUDIT_REST = 4,           // times that of the other clients
+    PHASE_TRANSACTIONS = 400, // the cost of a phase of generated faults
+    FUNDS = 100,              // each account's initial balance
+    VALUE_SIZE = 32,          // "90 #k1.7": the balance, and its writer
 };
 
 const char absent[] = "absent";
@@ -156,7 +158,9 @@ struct customer {
     const char *keys[2];     // of the accounts that it has read
     char old[2][VALUE_SIZE]; // their values: the conditions of its transfer
     bool has_short_deadlines;
-    unsigned written; // values written so far
+    int ticks;                       // that its transaction may take
+    unsigned written;                // values written so far
+    unsigned begun, answered, rolls; // so far
 };
 
 struct bank {
@@ -169,7 +173,21 @@ struct bank {
     unsigned transfers; // committed
     unsigned audits;    // answered
     bool is_closing;
+
+    // Under generated faults:
+    bool is_drawn;     // each transaction is an event that shrinking may remove
+    bool is_patient;   // no client has short deadlines now
+    unsigned excluded; // accounts that must not be used, a bit for each
+    int rest;          // mean ticks between two transactions of a client
+    const char *groups;
 };
+
+static unsigned draw_below(struct bank *b, struct customer *who, unsigned n)
+{
+    if (b->is_drawn)
+        return (unsigned)swarm_roll(b->cluster, who->name, ++who->rolls, n);
+    return (unsigned)cluster_random(b->cluster, n);
+}
 
 // Begins a transaction, and records its call. Sorts `ops`.
 static void call(struct bank *b, struct customer *who, struct txn_op *ops,
@@ -189,9 +207,10 @@ static void call(struct bank *b, struct customer *who, struct txn_op *ops,
     }
     who->count = count;
     who->runs = true;
-    int ticks = who->moves && who->has_short_deadlines
-                    ? 1 << cluster_random(b->cluster, SHORT_DEADLINES)
+    int ticks = who->moves && who->has_short_deadlines && !b->is_patient
+                    ? 1 << draw_below(b, who, SHORT_DEADLINES)
                     : SOON;
+    who->ticks = ticks;
     txn_begin_for(b->cluster, who->name, ops, count, ticks);
     recorder_call_txn(b->recorder, who->name, who->acts, count);
 }
@@ -225,6 +244,9 @@ static const Txn__Answer *returned(struct bank *b, struct customer *who)
     client_result(b->cluster, who->name, &reply);
     const Txn__Answer *answer = (const Txn__Answer *)reply;
     who->runs = false;
+    if (b->is_drawn &&
+        (answer == NULL || txn_did_not_run(b->cluster, who->name)))
+        client_expect_retries(b->cluster, who->name, who->ticks);
     if (txn_did_not_run(b->cluster, who->name)) {
         cluster_mark(b->cluster, "a transaction did not run");
         recorder_return_txn(b->recorder, who->name, LINEAR_FAILED, NULL);
@@ -234,6 +256,7 @@ static const Txn__Answer *returned(struct bank *b, struct customer *who)
         recorder_return_txn(b->recorder, who->name, LINEAR_MAYBE, NULL);
         return NULL;
     }
+    who->answered++;
     for (size_t i = 0; i < who->count; i++)
         who->acts[i].seen = LINEAR_SAW_UNKNOWN;
     bool is_ok = answer->status == TXN__STATUS__OK;
@@ -308,14 +331,27 @@ static void check_audit(struct bank *b, const Txn__Answer *answer)
     b->audits++;
 }
 
+// Returns how many accounts are not excluded.
+static unsigned list_usable(const struct bank *b, unsigned excluded,
+                            unsigned usable[SHARDS])
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < b->accounts; i++)
+        if ((excluded >> i & 1) == 0)
+            usable[count++] = i;
+    return count;
+}
+
 // Reads two random accounts. begin_moving then updates them if unchanged.
 static void begin_reading(struct bank *b, struct customer *who)
 {
-    unsigned one = (unsigned)cluster_random(b->cluster, b->accounts);
-    unsigned more = (unsigned)cluster_random(b->cluster, b->accounts - 1);
-    unsigned other = (one + 1 + more) % b->accounts;
-    struct txn_op ops[] = {{key_in(one), NULL, NULL},
-                           {key_in(other), NULL, NULL}};
+    unsigned usable[SHARDS];
+    unsigned count = list_usable(b, b->excluded, usable);
+    ck_assert_msg(count >= 2, "the test has left %u usable accounts", count);
+    unsigned one = draw_below(b, who, count);
+    unsigned other = (one + 1 + draw_below(b, who, count - 1)) % count;
+    struct txn_op ops[] = {{key_in(usable[one]), NULL, NULL},
+                           {key_in(usable[other]), NULL, NULL}};
     who->moves = false;
     call(b, who, ops, 2);
     for (int i = 0; i < 2; i++)
@@ -327,7 +363,7 @@ static void begin_moving(struct bank *b, struct customer *who,
 {
     struct txn_op ops[2];
     char next[2][VALUE_SIZE];
-    int sum = (int)cluster_random(b->cluster, 11) - 5;
+    int sum = (int)draw_below(b, who, 11) - 5;
     for (int i = 0; i < 2; i++) {
         keep_value(who, read->found[i], who->old[i]);
         write_value(who, atoi(who->old[i]) + (i == 0 ? sum : -sum), next[i]);
@@ -335,6 +371,21 @@ static void begin_moving(struct bank *b, struct customer *who,
     }
     who->moves = true;
     call(b, who, ops, 2);
+}
+
+// Whether the client of a drawn bank begins a transfer or an audit in this
+// tick.
+static bool is_due(struct bank *b, struct customer *who, bool is_auditor)
+{
+    int rest = is_auditor ? AUDIT_REST * b->rest : b->rest;
+    if ((is_auditor && b->excluded != 0) ||
+        draw_below(b, who, (unsigned)rest) > 0)
+        return false;
+    if (swarm_grants(who->name, ++who->begun,
+                     is_auditor ? "audit" : "transfer"))
+        return true;
+    who->answered++;
+    return false;
 }
 
 static void step_customer(struct bank *b, struct customer *who)
@@ -352,7 +403,8 @@ static void step_customer(struct bank *b, struct customer *who)
     bool has_read = answer != NULL && !who->moves && !is_auditor;
     b->transfers +=
         answer != NULL && who->moves && answer->status == TXN__STATUS__OK;
-    if (b->is_closing)
+    if (b->is_closing ||
+        (b->is_drawn && !has_read && !is_due(b, who, is_auditor)))
         return;
     if (is_auditor)
         begin_audit(b, who);
@@ -440,14 +492,20 @@ void bank_drift(struct bank *b, int ticks)
         step(b);
 }
 
-void bank_close(struct bank *b)
+static void finish_all(struct bank *b)
 {
-    struct customer *auditor = &b->customers[b->count];
     b->is_closing = true;
     struct cluster_wait wait = cluster_wait_begin(
         b->cluster, "all transactions end", SOON + KV_SOON, NULL, 0);
     while (step(b)) // ends: in time, or the test fails
         cluster_wait_more(&wait);
+    b->is_closing = false;
+}
+
+void bank_close(struct bank *b)
+{
+    struct customer *auditor = &b->customers[b->count];
+    finish_all(b);
     begin_audit(b, auditor);
     txn_end(b->cluster, auditor->name);
     const Txn__Answer *answer = returned(b, auditor);
@@ -457,4 +515,71 @@ void bank_close(struct bank *b)
     recorder_end(b->recorder);
     free(b->names);
     free(b);
+}
+
+// --- Under generated faults ------------------------------------------------
+
+static uint64_t answered(void *bank, const char *client)
+{
+    const struct customer *who = ((const struct bank *)bank)->customers;
+    while (strcmp(who->name, client) != 0) // ends: it is a client of the bank
+        who++;
+    return who->answered;
+}
+
+static void rely_on(void *bank, const char *healthy)
+{
+    ((struct bank *)bank)->is_patient = healthy != NULL;
+}
+
+static void judge(void *bank)
+{
+    recorder_end(((struct bank *)bank)->recorder);
+}
+
+// A transaction has locks until all of its groups know that it has ended.
+static void rest(void *bank, struct cluster *c)
+{
+    struct bank *b = bank;
+    finish_all(b);
+    await_mostly_settled(c, b->groups);
+    eventually(c, count_ends(c, b->groups) == 0, SOON,
+               "every group has finished all of its transactions");
+}
+
+static bool limit(void *bank, unsigned shards)
+{
+    struct bank *b = bank;
+    unsigned usable[SHARDS];
+    unsigned excluded = ~shards & ((1U << b->accounts) - 1);
+    if (list_usable(b, excluded, usable) < 2)
+        return false;
+    b->excluded = excluded;
+    return true;
+}
+
+void swarm_bank(struct cluster *c, const char *groups,
+                struct swarm_bounds bounds)
+{
+    struct groups_swarm *g = groups_swarm_begin(c, groups, bounds);
+    const char *clients = draw_clients(c);
+    start_txn_clients(c, clients);
+    start_txn_clients(c, SWARM_READER);
+    struct bank *b = bank_open(c, clients, SWARM_READER,
+                               (unsigned)swarm_draw(c, "accounts", 2, SHARDS));
+    b->is_drawn = true;
+    b->groups = groups;
+    b->rest = swarm_draw(c, "ticks between transactions", 1, 7);
+    if (swarm_draws(c, "impatient clients", 70))
+        bank_shorten_deadlines(
+            b, (size_t)swarm_draw(c, "how many", 1, (int)b->count));
+    struct swarm_work work = {.arg = b,
+                              .step = bank_step,
+                              .answered = answered,
+                              .rely_on = rely_on,
+                              .judge = judge,
+                              .ticks =
+                                  PHASE_TRANSACTIONS * b->rest / (int)b->count};
+    groups_swarm_run(g, (struct shard_clients){work, rest, limit});
+    bank_close(b);
 }
