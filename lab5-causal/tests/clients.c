@@ -223,13 +223,20 @@ int run_do(struct run *r, bool put, int client, int server, int key)
     cluster_fail_waiting(r->c, "s%d never catches up with c%d", server, client);
 }
 
+bool run_sees(struct run *r, int client, int server, int put)
+{
+    int g = run_do(r, false, client, server, r->ops[put].key);
+    for (int i = 0; i < r->ops[g].count; i++)
+        if (r->ops[g].values[i] == put)
+            return true;
+    return false;
+}
+
 void run_await(struct run *r, int client, int server, int put)
 {
     for (int waited = 0; waited < SOON; waited += AGAIN) {
-        int g = run_do(r, false, client, server, r->ops[put].key);
-        for (int i = 0; i < r->ops[g].count; i++)
-            if (r->ops[g].values[i] == put)
-                return;
+        if (run_sees(r, client, server, put))
+            return;
         never(r->c, false, AGAIN);
     }
     cluster_fail_waiting(r->c,

@@ -65,6 +65,8 @@ bool run_is_idle(struct run *r, int client);
 // server is behind.
 int run_try(struct run *r, bool put, int client, int server, int key);
 int run_do(struct run *r, bool put, int client, int server, int key);
+// Reads once: is the value of `put` returned?
+bool run_sees(struct run *r, int client, int server, int put);
 // Reads until the value of `put` is returned.
 void run_await(struct run *r, int client, int server, int put);
 
