@@ -1,5 +1,6 @@
-// Measures lab 3's store on Raft: a Put's latency in round trips, and memory
-// and disk use while one of three servers is down for ten million Puts.
+// Measures lab 3's store on Raft: a Put's latency in round trips; memory and
+// disk use while one of three servers is down for ten million Puts; and the
+// time that this server needs to catch up.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,11 @@ enum {
     PUTS = 1000 * 1000, // in each phase
     SAMPLE_MS = 20,
     OUTAGE_MS = 400, // long enough for several snapshots
+    // Catching up under load:
+    BIG = 100 * 1000, // bytes of a value
+    BIG_KEYS = 40,
+    WRITERS = 8,
+    CLOSE = 4, // entries behind the leader
 };
 
 // --- Calls that take 2 ms --------------------------------------------------
@@ -144,6 +150,70 @@ static void bench_server_down(void)
     rafts_stop(&r);
 }
 
+// --- Catching up under load ------------------------------------------------
+
+static uint64_t lag_of_returned(const struct rafts *r, int leader)
+{
+    Raft__RaftStatusReply ahead, returned;
+    if (!rafts_status(r, DOWN, &returned))
+        return UINT64_MAX;
+    bench_check(rafts_status(r, leader, &ahead), "the leader");
+    return ahead.commit_index > returned.commit_index
+               ? ahead.commit_index - returned.commit_index
+               : 0;
+}
+
+// Lets s3 miss a snapshot. Returns the time from its restart until it is close
+// behind the leader, while so many clients write.
+static double return_ms(const struct outage *o, size_t writers)
+{
+    struct rafts *r = o->rafts;
+    int leader = rafts_leader(r);
+    for (int i = 0; i < BIG_KEYS; i++)
+        store_put_many(&o->clients[i], 2);
+    struct store_load *load = store_load_start(o->clients, writers);
+    int64_t begin_ms = clock_now_ms();
+    rafts_start_one(r, DOWN);
+    while (lag_of_returned(r, leader) > CLOSE) {
+        bench_check(clock_now_ms() < begin_ms + BENCH_TIMEOUT_MS,
+                    "s3 to catch up under load");
+        clock_sleep_ms(1);
+    }
+    double ms = (double)(clock_now_ms() - begin_ms);
+    store_load_stop(load);
+    process_free(r->servers[DOWN]);
+    r->servers[DOWN] = NULL;
+    return ms;
+}
+
+static double return_under_load_ms(void *outage)
+{
+    return return_ms(outage, WRITERS);
+}
+
+static double return_when_idle_ms(void *outage)
+{
+    return return_ms(outage, 0);
+}
+
+static void bench_return_under_load(void)
+{
+    struct rafts r;
+    struct store_client clients[BIG_KEYS];
+    rafts_start(&r, rafts_memory(), true);
+    process_free(r.servers[DOWN]);
+    r.servers[DOWN] = NULL;
+    for (int i = 0; i < BIG_KEYS; i++) {
+        clients[i] = rafts_client(&r);
+        clients[i].size = BIG;
+    }
+    bench_run(&(struct bench){"raft: catching up under load / when idle", "ms",
+                              return_under_load_ms, return_when_idle_ms,
+                              &(struct outage){&r, clients}, 0, false},
+              BENCH_FREE);
+    rafts_stop(&r);
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 4 && strcmp(argv[1], "serve") == 0)
@@ -152,5 +222,6 @@ int main(int argc, char **argv)
         return 0;
     bench_slow_calls();
     bench_server_down();
+    bench_return_under_load();
     return 0;
 }

@@ -83,7 +83,8 @@ void rafts_start_one(struct rafts *r, int i)
 void rafts_start(struct rafts *r, const char *disks, bool slow)
 {
     static const char *const methods[] = {"KeyValue.Put", "Raft.AppendEntries",
-                                          "Ping.Echo", NULL};
+                                          "Raft.InstallSnapshot", "Ping.Echo",
+                                          NULL};
     *r = (struct rafts){.folder = rafts_folder(getenv("TMPDIR")),
                         .disks = rafts_folder(disks),
                         .program = store_program("lab3")};
