@@ -12,7 +12,8 @@ from grading.grader.tests.builders import file_of
 from grading.support import record, workbench
 
 # Not read from grading/staff/releases, so that a line lost there is noticed.
-HANDED_OUT = ("09d3807", "ac4519a", "92518070", "442a6d0c")
+WITHOUT_FEATURES = ("09d3807", "ac4519a", "92518070", "442a6d0c")
+HANDED_OUT = (*WITHOUT_FEATURES, "2b7ffd80")
 
 
 def tests_of(lab: Lab) -> dict[str, bytes]:
@@ -47,7 +48,8 @@ def test_each_release_keeps_its_tests(place, number):
 @pytest.mark.slow
 def test_features_of_releases_that_declare_none(place):
     found = [features.of(lab_releases.export(lab_releases.commit_of(commit),
-                                             place)) for commit in HANDED_OUT]
+                                             place))
+             for commit in WITHOUT_FEATURES]
     assert [sum(each) for each in found] == [0, 4, 6, 8]
     assert [each.searches for each in found] == [False, False, True, True]
 
