@@ -1,9 +1,10 @@
 """swarm - whether generated faults alone find a bug: make bugs SWARM=60.
 
-Each bug is planted as in `run`. Then the lab's generated tests (grading/swarm.h)
-get new seeds, from SEED on, until one fails or they have had so many seconds of
-processor time. Nothing is shrunk. Only bugs that clients can see are meant to
-be found, so a bug that is not found is reported, and is not a failure.
+Each bug is planted as in `run`. Then the lab's generated tests
+(grading/swarm.h) get new seeds, from SEED on, until one fails or they have had
+so many seconds of processor time. Nothing is shrunk. Only bugs that clients
+can see are meant to be found, so a bug that is not found is reported, and is
+not a failure.
 """
 import json
 import os
@@ -85,8 +86,9 @@ def try_bug(bug: tables.Bug, base: str, tests: list[suites.Test], log: str,
 def tell(bug: tables.Bug, row: Row, known: bool) -> None:
     head = f"{bug.lab:<5} {bug.id:<4} {bug.title} "
     verdict = "found" if row["found"] else "NOT FOUND"
-    print(f"{head:.<74} {verdict}, {row['seeds']} seeds, {row['seconds']:.1f} s"
-          f"{'  (recorded)' if known else ''}", flush=True)
+    cost = f"{row['seeds']} seeds, {row['seconds']:.1f} s"
+    print(f"{head:.<74} {verdict}, {cost}{'  (recorded)' if known else ''}",
+          flush=True)
     if row["message"]:
         print(f"           {row['message']}", flush=True)
 
