@@ -22,5 +22,5 @@ void txn_clerk_stop(ProtobufCService *clerk)
 
 struct snapshots master_snapshots(struct master *m)
 {
-    return (struct snapshots){NULL, NULL, m};
+    return (struct snapshots){.state = m};
 }

@@ -84,10 +84,10 @@ END_TEST
 START_TEST(released_kinds_keep_numbers_and_words)
 {
     static const char *const plan[] = {
-        "preempt",    "priority", "delay",   "lose-request",
-        "lose-reply", "late",     "wait",    "tear",
-        "undo",       "deed",     "op",      "fail-flush",
-        "stall",      "crash",    "restart", "pause"};
+        "preempt", "priority",   "delay", "lose-request", "lose-reply",
+        "late",    "wait",       "tear",  "undo",         "deed",
+        "op",      "fail-flush", "stall", "crash",        "restart",
+        "pause",   "phase"};
     static const char *const trace[] = {
         "none",   "start",   "send",    "receive",      "reply",
         "answer", "refused", "unknown", "lost_request", "lost_reply",

@@ -93,7 +93,7 @@ static void start(size_t i)
         .peers = "s1,s2,s3",
         .tick_ms = tick_ms(),
         .disk = disk,
-        .snapshots = {save_counter, load_counter, &r->counter},
+        .snapshots = {save_counter, load_counter, &r->counter, NULL},
     };
     const struct state_machine machine = {count_operation, &r->counter};
     r->counter = (struct counter){0, 0};
