@@ -19,7 +19,7 @@ struct shardkvd_spec {
                          // text at each of them; this node is one of them
     const char *masters; // names between commas
     int64_t tick_ms;
-    size_t batch; // operations in a slot of the log, at most; 0:
+    size_t batch; // the limit on operations in a slot of the log; 0:
                   // GROUP_COMMIT_OPERATIONS
     // STAFF BEGIN
     const char *disk; // as in struct engine_spec, and so are the next two
