@@ -10,7 +10,8 @@
 #include "grading/harness/swarm/swarm_private.h"
 
 enum {
-    CALL_BYTES = 1024, // of a call and its reply, besides clients' data
+    CALL_BYTES = 1024,   // of a call and its reply, besides clients' data
+    RATE_TICKS_MIN = 50, // over which a rate is averaged
 };
 
 // --- Traffic ---------------------------------------------------------------
@@ -52,7 +53,10 @@ static void expect_link(struct swarm *s, const struct window *w, int from,
     uint64_t calls = now.calls - w->before[from][to].calls;
     uint64_t bytes = now.bytes - w->before[from][to].bytes;
     uint64_t factor = (uint64_t)s->promise->bounds.calls;
-    uint64_t most = factor * ((uint64_t)w->ticks + w->operations);
+    // The bound is a rate. A shorter window may hold nothing but a burst, such
+    // as that of a replica which catches up.
+    int ticks = w->ticks > RATE_TICKS_MIN ? w->ticks : RATE_TICKS_MIN;
+    uint64_t most = factor * ((uint64_t)ticks + w->operations);
     if (calls > most)
         cluster_fail(s->c,
                      "calls from %s to %s in %d ticks with %" PRIu64
