@@ -17,10 +17,11 @@ MACHINES = sorted({"x86_64", "aarch64", NATIVE})
 # As in rules.mk, with the shim in front. The headers of protobuf-c and uthash
 # are the same for all processors. Fortified calls may need the newer C library
 # of the machine that cuts the handout.
-CPPFLAGS = ("-D_GNU_SOURCE -U_FORTIFY_SOURCE -Ishim -I. -Ibuild/gen "
-            r"-idirafter /usr/include -Duthash_fatal\(msg\)=abort\(\)")
-CFLAGS = ("-std=c17 -O2 -g0 -pthread -fno-omit-frame-pointer -fsigned-char "
-          "-fPIC")
+CPPFLAGS = (
+    "-D_GNU_SOURCE -U_FORTIFY_SOURCE -Ishim -I. -Ibuild/gen "
+    r"-idirafter /usr/include -Duthash_fatal\(msg\)=abort\(\)"
+)
+CFLAGS = "-std=c17 -O2 -g0 -pthread -fno-omit-frame-pointer -fsigned-char " "-fPIC"
 
 # So that no text of an assertion is in an archive.
 ASSERT_H = """#include <stdlib.h>
@@ -45,18 +46,29 @@ def tool(program: str, machine: str) -> str:
 @functools.cache
 def machines() -> list[str]:
     """The processors for which a compiler and a C library are installed."""
-    return [machine for machine in MACHINES if machine == NATIVE or
-            shutil.which(tool("gcc", machine)) and subprocess.run(
-                [tool("gcc", machine), "-E", "-include", "stdio.h", "-"],
-                input=b"", capture_output=True).returncode == 0]
+    return [
+        machine
+        for machine in MACHINES
+        if machine == NATIVE
+        or shutil.which(tool("gcc", machine))
+        and subprocess.run(
+            [tool("gcc", machine), "-E", "-include", "stdio.h", "-"],
+            input=b"",
+            capture_output=True,
+        ).returncode
+        == 0
+    ]
 
 
 def pack(objects: list[str], base: str, machine: str) -> bytes:
     archive = Path(base, name(machine))
-    subprocess.run([tool("ar", machine), "rcsD", archive, *objects], cwd=base,
-                   check=True)
-    subprocess.run([tool("strip", machine), "--strip-unneeded", "-D", "-R",
-                    ".comment", archive], check=True)
+    subprocess.run(
+        [tool("ar", machine), "rcsD", archive, *objects], cwd=base, check=True
+    )
+    subprocess.run(
+        [tool("strip", machine), "--strip-unneeded", "-D", "-R", ".comment", archive],
+        check=True,
+    )
     content = archive.read_bytes()
     archive.unlink()
     return content
@@ -72,12 +84,22 @@ def archives(objects: dict[str, list[str]], base: str) -> dict[str, bytes]:
     for machine in sorted(machines(), key=lambda other: other != NATIVE):
         compiler = tool("gcc", machine)
         out = "build/release" + ("" if machine == NATIVE else f"-{compiler}")
-        paths = {directory: [f"{out}/{path}" for path in each]
-                 for directory, each in objects.items()}
+        paths = {
+            directory: [f"{out}/{path}" for path in each]
+            for directory, each in objects.items()
+        }
         if not suites.make(
-                [*(path for each in paths.values() for path in each),
-                 "VARIANT=release", f"CC={compiler}", f"CPPFLAGS={CPPFLAGS}",
-                 f"CFLAGS={CFLAGS}"], f"{base}/log", processors.count(), base):
+            [
+                *(path for each in paths.values() for path in each),
+                "VARIANT=release",
+                f"CC={compiler}",
+                f"CPPFLAGS={CPPFLAGS}",
+                f"CFLAGS={CFLAGS}",
+            ],
+            f"{base}/log",
+            processors.count(),
+            base,
+        ):
             raise Failed(Path(base, "log").read_text(errors="replace"))
         for directory, each in paths.items():
             made[f"{directory}/{name(machine)}"] = pack(each, base, machine)

@@ -13,9 +13,12 @@ from handout import assignments, labs, owned, texts, tree
 
 
 def sources(number: int) -> list[str]:
-    return [path for path in owned.tests_of(labs.LABS[number], owned.sources())
-            if labs.LABS[number].log == labs.OPEN
-            or not path.endswith("search_cluster_test.c")]
+    return [
+        path
+        for path in owned.tests_of(labs.LABS[number], owned.sources())
+        if labs.LABS[number].log == labs.OPEN
+        or not path.endswith("search_cluster_test.c")
+    ]
 
 
 def rows(number: int, paths: list[str]) -> list[dict[str, Any]]:
@@ -27,15 +30,18 @@ def rows(number: int, paths: list[str]) -> list[dict[str, Any]]:
     with tempfile.TemporaryDirectory() as scratch:
         log = f"{scratch}/log"
         if programs and not suites.make(goals, log, processors.count()):
-            raise tree.Unusable("the tests do not build:\n"
-                                + suites.tail(log, 20))
-        return [test.about for test in suites.tests_of(programs, log)
-                if test.about["part"] in tree.parts(number)]
+            raise tree.Unusable("the tests do not build:\n" + suites.tail(log, 20))
+        return [
+            test.about
+            for test in suites.tests_of(programs, log)
+            if test.about["part"] in tree.parts(number)
+        ]
 
 
 def hidden(number: int) -> list[dict[str, Any]]:
-    paths = [path for path in sources(number)
-             if tree.HIDDEN_TEST.search(tree.text_of(path))]
+    paths = [
+        path for path in sources(number) if tree.HIDDEN_TEST.search(tree.text_of(path))
+    ]
     return [row for row in rows(number, paths) if row["hidden"]]
 
 

@@ -39,7 +39,8 @@ def quota() -> tuple[float, Path]:
     for group in groups():
         limit = words(group / "cpu.max") or [  # cgroup v2, or else v1
             *words(group / "cpu.cfs_quota_us"),
-            *words(group / "cpu.cfs_period_us")]
+            *words(group / "cpu.cfs_period_us"),
+        ]
         if len(limit) == 2 and limit[0].isdigit():
             found.append((int(limit[0]) / int(limit[1]), group))
     return min(found)

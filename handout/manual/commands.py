@@ -16,7 +16,8 @@ PREFIXES = ("$", "do", "until", "time", "sudo", "grading/make/with-conda")
 # For each program, the sources that contain its subcommands and options.
 PROGRAMS = {
     "linear": ("grading/linear/program/",),
-    "grading/grade": ("grading/grade",), "course-grade": ("grading/grade",),
+    "grading/grade": ("grading/grade",),
+    "course-grade": ("grading/grade",),
     **{lab.build["program"]: (lab.folder,) for lab in labs.LABS.values()},
 }
 
@@ -39,55 +40,81 @@ def printed(text: str) -> Iterator[list[str]]:
 
 def settings_of(words: list[str]) -> dict[str, str]:
     """NAME=value among the words; a placeholder becomes the empty value."""
-    return {match[1]: "" if match[2] in ("...", "N", "NAME") else match[2]
-            for match in map(SETTING.fullmatch, words) if match}
+    return {
+        match[1]: "" if match[2] in ("...", "N", "NAME") else match[2]
+        for match in map(SETTING.fullmatch, words)
+        if match
+    }
 
 
 @functools.cache
 def ask(script: str, *arguments: str, test: str = "") -> str:
     """Runs one of make's helper scripts, and returns its output."""
     return subprocess.run(
-        [f"grading/make/{script}", *arguments], env={**os.environ, "T": test},
-        stdin=subprocess.DEVNULL, capture_output=True, text=True,
-        check=True).stdout.strip()
+        [f"grading/make/{script}", *arguments],
+        env={**os.environ, "T": test},
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=True,
+    ).stdout.strip()
 
 
 def make_faults(words: list[str], files: Files) -> Iterator[str]:
     settings = settings_of(words)
-    goals = [word.removeprefix("help-")
-             for before, word in zip(words, words[1:]) if before != "-C"
-             and not word.startswith("-") and not SETTING.match(word)]
-    makefiles = b"".join(content for path, content in files.items()
-                         if path == "Makefile" or path.endswith(".mk"))
-    targets = " ".join(re.findall(r"(?m)^([a-z][a-z -]*):(?!=)",
-                                  makefiles.decode())).split()
+    goals = [
+        word.removeprefix("help-")
+        for before, word in zip(words, words[1:])
+        if before != "-C" and not word.startswith("-") and not SETTING.match(word)
+    ]
+    makefiles = b"".join(
+        content
+        for path, content in files.items()
+        if path == "Makefile" or path.endswith(".mk")
+    )
+    targets = " ".join(
+        re.findall(r"(?m)^([a-z][a-z -]*):(?!=)", makefiles.decode())
+    ).split()
     yield from (f"no target {goal}" for goal in goals if goal not in targets)
-    if settings and (why := ask("options", " ".join(goals) or "all",
-                                *sorted(settings))):
+    if settings and (
+        why := ask("options", " ".join(goals) or "all", *sorted(settings))
+    ):
         yield why
     number = assignments.split(settings.get("LAB", "").split(",")[-1])[0]
-    tests = [path for path in files if path.endswith("_test.c")
-             and path.startswith(f"lab{number}-" if number else "")]
+    tests = [
+        path
+        for path in files
+        if path.endswith("_test.c")
+        and path.startswith(f"lab{number}-" if number else "")
+    ]
     if number[:1].isdigit() and not tests and "new-lab" not in goals:
         yield f"no lab {number}"
-    elif settings.get("T") and "test-tools" not in goals and \
-            not ask("needed", *tests, test=settings["T"]):
+    elif (
+        settings.get("T")
+        and "test-tools" not in goals
+        and not ask("needed", *tests, test=settings["T"])
+    ):
         yield "no such test"
 
 
 @functools.cache
 def strings_of(program: str) -> set[str]:
     places = (*PROGRAMS[program], "common/program/", "common/clerks/")
-    return {word for path in owned.sources()
-            if path.startswith(places) and "/tests/" not in path
-            for word in re.findall(r'"-*([\w-]+)"', tree.text_of(path))}
+    return {
+        word
+        for path in owned.sources()
+        if path.startswith(places) and "/tests/" not in path
+        for word in re.findall(r'"-*([\w-]+)"', tree.text_of(path))
+    }
 
 
 def program_faults(words: list[str]) -> Iterator[str]:
     for place, word in enumerate(words):
-        if re.fullmatch("-*[a-z][a-z-]+", word) and \
-                (place == 1 or word.startswith("--")) and \
-                word.lstrip("-") not in strings_of(words[0]):
+        if (
+            re.fullmatch("-*[a-z][a-z-]+", word)
+            and (place == 1 or word.startswith("--"))
+            and word.lstrip("-") not in strings_of(words[0])
+        ):
             yield f"{words[0]} does not accept {word}"
 
 
@@ -107,15 +134,15 @@ def unresolved(text: str, files: Files) -> Iterator[str]:
         yield from (f"`{' '.join(words)}`: {why}" for why in faults)
 
 
-def selecting_nothing(text: str, rows: list[dict[str, typing.Any]]
-                      ) -> Iterator[str]:
+def selecting_nothing(text: str, rows: list[dict[str, typing.Any]]) -> Iterator[str]:
     """Describes the commands whose T, PART and SIM together select none of
     the tests that a handout has run."""
     for words in printed(text):
         chosen = settings_of(words)
         if words[0] == "make" and not any(
-                chosen.get("T", "") in f"{row['suite']}: {row['name']}"
-                and chosen.get("PART", "") in ("", row["part"])
-                and (chosen.get("SIM") != "1" or row["suite"].endswith(" sim"))
-                for row in rows):
+            chosen.get("T", "") in f"{row['suite']}: {row['name']}"
+            and chosen.get("PART", "") in ("", row["part"])
+            and (chosen.get("SIM") != "1" or row["suite"].endswith(" sim"))
+            for row in rows
+        ):
             yield f"`{' '.join(words)}` selects no test"

@@ -19,6 +19,7 @@ DATA = r'(?s)<script type="application/json" id=%s>(.*?)</script>'
 
 class Scene(NamedTuple):
     """moment: the page opens at the first event that matches it."""
+
     title: str
     lab: str
     test: str
@@ -28,34 +29,55 @@ class Scene(NamedTuple):
 
 
 SCENES = (
-    Scene("A replaced primary", "2",
-          "three servers, one client after the other", "stale: true",
-          "s1 pauses, is replaced, and resumes. It still acts as the primary, "
-          "but its former backup refuses the Forward.",
-          "pause s1:before-the-handler-of-KeyValue.Append #1 = 300"),
-    Scene("Dueling proposers", "3", "two values are proposed",
-          "Accept .*REJECTED",
-          "s2 begins a higher ballot and rejects the Accept of s1. It then "
-          "finds the value of s1 in a promise, and must adopt it."),
-    Scene("Two Raft leaders", "3-raft", "the leader is cut off",
-          "c2 is answered .*Append",
-          "s1 still leads term 1 behind a partition, while s3 commits in term "
-          "2. Later, the uncommitted entry of s1 is overwritten."),
-    Scene("A shard moves", "4", "a shard moves between Appends",
-          "Fetch .*verdict: OK",
-          "The old group has frozen the shard, and no group serves it until "
-          "the new one has installed it through its log."),
-    Scene("A coordinator crashes", "4-transactions",
-          "lab4 txn sim: an abandoned transaction releases its locks",
-          "^kill a",
-          "a1 crashes while keys are locked, and its client is cut off. "
-          "Another server of its group finishes the transaction."))
+    Scene(
+        "A replaced primary",
+        "2",
+        "three servers, one client after the other",
+        "stale: true",
+        "s1 pauses, is replaced, and resumes. It still acts as the primary, "
+        "but its former backup refuses the Forward.",
+        "pause s1:before-the-handler-of-KeyValue.Append #1 = 300",
+    ),
+    Scene(
+        "Dueling proposers",
+        "3",
+        "two values are proposed",
+        "Accept .*REJECTED",
+        "s2 begins a higher ballot and rejects the Accept of s1. It then "
+        "finds the value of s1 in a promise, and must adopt it.",
+    ),
+    Scene(
+        "Two Raft leaders",
+        "3-raft",
+        "the leader is cut off",
+        "c2 is answered .*Append",
+        "s1 still leads term 1 behind a partition, while s3 commits in term "
+        "2. Later, the uncommitted entry of s1 is overwritten.",
+    ),
+    Scene(
+        "A shard moves",
+        "4",
+        "a shard moves between Appends",
+        "Fetch .*verdict: OK",
+        "The old group has frozen the shard, and no group serves it until "
+        "the new one has installed it through its log.",
+    ),
+    Scene(
+        "A coordinator crashes",
+        "4-transactions",
+        "lab4 txn sim: an abandoned transaction releases its locks",
+        "^kill a",
+        "a1 crashes while keys are locked, and its client is cut off. "
+        "Another server of its group finishes the transaction.",
+    ),
+)
 
 
 def open_at(page: str, moment: str) -> str:
     """The page with this event selected."""
-    first, more = (json.loads(re.findall(DATA % name, page)[0])
-                   for name in ("data", "more"))
+    first, more = (
+        json.loads(re.findall(DATA % name, page)[0]) for name in ("data", "more")
+    )
     events = {event["i"]: event for event in first["events"] + more}
     found = []
     for i, event in events.items():
@@ -70,25 +92,41 @@ def open_at(page: str, moment: str) -> str:
 
 def draw(scene: Scene) -> str:
     run = subprocess.run(
-        ["make", "show", f"LAB={scene.lab}", f"T={scene.test}", "SEED=1",
-         f"FAULTS={scene.faults}"],
-        env=suites.environment(), capture_output=True, text=True, check=False)
+        [
+            "make",
+            "show",
+            f"LAB={scene.lab}",
+            f"T={scene.test}",
+            "SEED=1",
+            f"FAULTS={scene.faults}",
+        ],
+        env=suites.environment(),
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     drawn = re.search(r"(?m)^the run passes: (.*)", run.stdout)
     if run.returncode != 0 or not drawn:
-        raise tree.Unusable(f"gallery: '{scene.test}' does not pass:\n"
-                            f"{run.stdout[-500:]}{run.stderr}")
+        raise tree.Unusable(
+            f"gallery: '{scene.test}' does not pass:\n"
+            f"{run.stdout[-500:]}{run.stderr}"
+        )
     page = Path(drawn[1])
     (page.parent / "log/.offers").unlink(missing_ok=True)
-    subprocess.run([f"{suites.OUT}/bin/trace", str(page.parent), "--no-log",
-                    "--page", str(page)], check=True)
+    subprocess.run(
+        [f"{suites.OUT}/bin/trace", str(page.parent), "--no-log", "--page", str(page)],
+        check=True,
+    )
     return open_at(page.read_text("utf-8"), scene.moment)
 
 
 def files(names: list[str]) -> Files:
     """The scenes of these assignments and their index, if there are any."""
     found: Files = {}
-    index = ("# Gallery\n\nEach page is a simulated run of the reference, "
-             "opened at its decisive moment. Arrow keys step through it.\n")
+    index = (
+        "# Gallery\n\nEach page is a simulated run of the reference, "
+        "opened at its decisive moment. Arrow keys step through it.\n"
+    )
     for scene in SCENES:
         if scene.lab in names:
             name = scene.title.lower().replace(" ", "-") + ".html"

@@ -16,8 +16,11 @@ def rules_of(source: str) -> list[str]:
 def prose(comment: str) -> str:
     """A comment as a paragraph, in which only backquotes are markup."""
     text = " ".join(re.sub(r"(?m)^//", "", comment).split())
-    return re.sub(markdown.SPAN.pattern + r"|[\\*_<>&#\[\]]",
-                  lambda match: "\\" * (not match[1]) + match[0], text)
+    return re.sub(
+        markdown.SPAN.pattern + r"|[\\*_<>&#\[\]]",
+        lambda match: "\\" * (not match[1]) + match[0],
+        text,
+    )
 
 
 def kind_of(line: str) -> str:
@@ -42,7 +45,10 @@ def blocks(source: str) -> Iterator[str]:
 def page(path: str, source: str) -> str:
     parts, done = [f"# {path}"], 0
     for rule in RULE.finditer(source):
-        parts += [*blocks(source[done:rule.start()]), f"### {rule[1]}",
-                  "> " + prose(rule[2])]
+        parts += [
+            *blocks(source[done : rule.start()]),
+            f"### {rule[1]}",
+            "> " + prose(rule[2]),
+        ]
         done = rule.end()
     return "\n\n".join([*parts, *blocks(source[done:])]) + "\n"

@@ -14,8 +14,9 @@ from handout.manual import markdown
 def highlighted(code: str, language: str, _attributes: str) -> str:
     if language != "c":
         return ""
-    spans = pygments.highlight(code, pygments.lexers.CLexer(),
-                               pygments.formatters.HtmlFormatter(nowrap=True))
+    spans = pygments.highlight(
+        code, pygments.lexers.CLexer(), pygments.formatters.HtmlFormatter(nowrap=True)
+    )
     return f'<pre class="highlight"><code>{spans}</code></pre>'
 
 
@@ -26,8 +27,9 @@ def on_config(config: Any) -> None:
 def on_page_content(_html: str, page: Any, **_: Any) -> str:
     """Replaces MkDocs' rendering, which merges and renumbers nested lists.
     Repeated headings are numbered as in its table of contents."""
-    parser = markdown_it.MarkdownIt(
-        "commonmark", {"highlight": highlighted}).enable("table")
+    parser = markdown_it.MarkdownIt("commonmark", {"highlight": highlighted}).enable(
+        "table"
+    )
     tokens = parser.parse(page.markdown)
     seen: list[str] = []
     for opening, title in zip(tokens, tokens[1:]):
@@ -38,8 +40,11 @@ def on_page_content(_html: str, page: Any, **_: Any) -> str:
             seen.append(name)
     html = parser.renderer.render(tokens, parser.options, {})
     html = re.sub(r'<img src="([^"]*)"[^>]*>', r'<a href="\1">\g<0></a>', html)
-    return re.sub(r'(href="[^":#]*)\.md', lambda link: re.sub(
-        "README$", "index", link[1]) + ".html", html)
+    return re.sub(
+        r'(href="[^":#]*)\.md',
+        lambda link: re.sub("README$", "index", link[1]) + ".html",
+        html,
+    )
 
 
 def on_post_build(config: Any) -> None:
@@ -48,7 +53,7 @@ def on_post_build(config: Any) -> None:
     index = (site / "search/search_index.json").read_text("utf-8")
     worker = next(site.glob("assets/javascripts/workers/search*.js"))
     # Material 9 loads this file by itself; version 8 looks for __search.
-    (site / "search/search_index.js").write_text(f"var __index = {index};",
-                                                 "utf-8")
+    (site / "search/search_index.js").write_text(f"var __index = {index};", "utf-8")
     (site / "search/offline.js").write_text(
-        f"var __worker = {json.dumps(worker.read_text('utf-8'))};", "utf-8")
+        f"var __worker = {json.dumps(worker.read_text('utf-8'))};", "utf-8"
+    )

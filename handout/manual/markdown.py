@@ -12,8 +12,11 @@ EXAMPLES = re.compile(r"<!-- examples: (.*?) -->")
 
 
 def pages_of(files: Files) -> dict[str, str]:
-    return {path: content.decode() for path, content in sorted(files.items())
-            if path.endswith(".md")}
+    return {
+        path: content.decode()
+        for path, content in sorted(files.items())
+        if path.endswith(".md")
+    }
 
 
 def slug(heading: str, separator: str = "-") -> str:
@@ -27,14 +30,15 @@ def anchors(text: str) -> set[str]:
 
 def target(page: str, link: str) -> str:
     """The path that a link leads to, from the root of the tree."""
-    return os.path.normpath(os.path.join(os.path.dirname(page), link)) \
-        if link else page
+    return os.path.normpath(os.path.join(os.path.dirname(page), link)) if link else page
 
 
 def links(page: str, text: str) -> list[tuple[str, str]]:
     """The path and the anchor of each link or image within the tree."""
-    return [(target(page, match[3]), match[4] or "")
-            for match in LINK.finditer(BLOCK.sub("", text))]
+    return [
+        (target(page, match[3]), match[4] or "")
+        for match in LINK.finditer(BLOCK.sub("", text))
+    ]
 
 
 def code(text: str) -> Iterator[str]:

@@ -14,16 +14,22 @@ from handout.manual.markdown import Files
 
 ASSIGNMENT_WORDS = 4500  # without the table of points
 WORD = re.compile(r"[\w./*<>{}$~@-]+")
-FILE = re.compile(r"(\.\./)*(\w[\w./-]*\.(c|h|md|proto|py|sh|mk)"
-                  r"|(common|docs|grading|handout|lab\d+-[a-z]+)/[\w./-]*)")
+FILE = re.compile(
+    r"(\.\./)*(\w[\w./-]*\.(c|h|md|proto|py|sh|mk)"
+    r"|(common|docs|grading|handout|lab\d+-[a-z]+)/[\w./-]*)"
+)
 NOT_A_SOURCE = re.compile(r"^build/|\.pb-c\.|labN|NAME|\.\.\.")
 
 
 def names_of(files: Iterable[str]) -> set[str]:
     """Every name by which a page may refer to these files or directories."""
-    return {"/".join(parts[begin:end]) for path in files
-            for parts in [path.split("/")] for begin in range(len(parts))
-            for end in range(begin + 1, len(parts) + 1)}
+    return {
+        "/".join(parts[begin:end])
+        for path in files
+        for parts in [path.split("/")]
+        for begin in range(len(parts))
+        for end in range(begin + 1, len(parts) + 1)
+    }
 
 
 def dead_links(page: str, text: str, files: Files) -> Iterator[str]:
@@ -35,8 +41,10 @@ def dead_links(page: str, text: str, files: Files) -> Iterator[str]:
 
 
 def missing_files(text: str, names: set[str]) -> Iterator[str]:
-    words = {word.rstrip("./") if not NOT_A_SOURCE.search(word) else ""
-             for word in WORD.findall(markdown.LINK.sub(r" \2 ", text))}
+    words = {
+        word.rstrip("./") if not NOT_A_SOURCE.search(word) else ""
+        for word in WORD.findall(markdown.LINK.sub(r" \2 ", text))
+    }
     for word in sorted(words - markdown.examples(text)):
         if (match := FILE.fullmatch(word)) and match[2] not in names:
             yield f"names {word}, which is missing"
@@ -48,9 +56,11 @@ def faults(files: Files, compiled: Iterable[str] = ()) -> Iterator[str]:
     names = names_of([*files, *compiled, *labs.THIRD_PARTY])
     for page, text in markdown.pages_of(files).items():
         if page != labs.WELCOME:  # a template: checked in each handout
-            for why in (*dead_links(page, text, files),
-                        *missing_files(text, names),
-                        *commands.unresolved(text, files)):
+            for why in (
+                *dead_links(page, text, files),
+                *missing_files(text, names),
+                *commands.unresolved(text, files),
+            ):
                 yield f"{page}: {why}"
 
 
@@ -71,8 +81,7 @@ def manual_faults(files: Files) -> Iterator[str]:
         yield f"{page}: no chain of links leads here from README.md"
     for page, text in pages.items():
         words = len(texts.replace(text, {"points": ""}).split())
-        if os.path.basename(page) == tree.ASSIGNMENT and \
-                words > ASSIGNMENT_WORDS:
+        if os.path.basename(page) == tree.ASSIGNMENT and words > ASSIGNMENT_WORDS:
             yield f"{page}: {words} words; the limit is {ASSIGNMENT_WORDS}"
 
 
@@ -80,24 +89,32 @@ def unlisted(handout: tree.Handout) -> Iterator[str]:
     """Describes the headers that the solution needs and lab.json omits.
     Functions in the students' own .c files need none."""
     lab, parts = labs.LABS[handout.number], tree.parts(handout.number)
-    solution = "".join(line for path in handout.owned
-                       for piece in handout.reference.pieces[path]
-                       if piece.part in parts for line in piece.lines)
+    solution = "".join(
+        line
+        for path in handout.owned
+        for piece in handout.reference.pieces[path]
+        if piece.part in parts
+        for line in piece.lines
+    )
     known = [*lab.headers, *(p for p in handout.owned if p.endswith(".c"))]
     for path, names in api.unlisted(solution, handout.files, known).items():
         if lab.headers:
-            yield (f"{lab.folder}/lab.json: add {path} to headers: the "
-                   f"solution calls {', '.join(names)}")
+            yield (
+                f"{lab.folder}/lab.json: add {path} to headers: the "
+                f"solution calls {', '.join(names)}"
+            )
 
 
-def handouts(whole: tree.Reference, names: list[str]
-             ) -> Iterator[tuple[str, tree.Handout]]:
+def handouts(
+    whole: tree.Reference, names: list[str]
+) -> Iterator[tuple[str, tree.Handout]]:
     """Cuts these assignments without their prebuilt archives. Each remains its
     lab's chosen form until the next one is cut."""
     for name in names:
         if name not in assignments.NAMES:
-            raise tree.Unusable(f"unknown LAB \"{name}\"; expected one of "
-                                + ", ".join(assignments.NAMES))
+            raise tree.Unusable(
+                f'unknown LAB "{name}"; expected one of ' + ", ".join(assignments.NAMES)
+            )
         number, log = assignments.NAMES[name]
         tree.choose(int(number), log)
         try:
@@ -108,14 +125,17 @@ def handouts(whole: tree.Reference, names: list[str]
 
 def main() -> int:
     files = {path: tree.page_or_file(path) for path in owned.sources()}
-    found = {"tree": [*faults(files), *manual_faults(files),
-                      *reference.stale()]}
+    found = {"tree": [*faults(files), *manual_faults(files), *reference.stale()]}
     for name, handout in handouts(tree.Reference(), list(assignments.NAMES)):
         path = tree.text_path(handout.number)
         found[f"handout {name}"] = [
-            *faults(handout.files), *unlisted(handout), *(
-                f"{path}: {why}" for why in
-                texts.stale(tree.text_of(path), texts.blocks_of(handout)))]
+            *faults(handout.files),
+            *unlisted(handout),
+            *(
+                f"{path}: {why}"
+                for why in texts.stale(tree.text_of(path), texts.blocks_of(handout))
+            ),
+        ]
     places: dict[str, list[str]] = {}
     for place, some in found.items():
         for fault in dict.fromkeys(some):
@@ -124,8 +144,10 @@ def main() -> int:
         print(f"{fault} ({', '.join(where)})")
     pages = markdown.pages_of(files).values()
     failed = sum(map(bool, found.values()))
-    print(f"{len(pages)} pages, {sum(len(p.split()) for p in pages)} words\n"
-          f"{len(found) - failed} passed, {failed} failed")
+    print(
+        f"{len(pages)} pages, {sum(len(p.split()) for p in pages)} words\n"
+        f"{len(found) - failed} passed, {failed} failed"
+    )
     return 1 if failed else 0
 
 

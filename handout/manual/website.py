@@ -24,18 +24,26 @@ from handout.manual.markdown import Files
 
 PLACE = Path("build/site")
 HERE = Path(__file__).resolve().parent
-HEADER = re.compile(r"(?!.*/tests/)(common/(runtime|rpc|kv|clerks)|grading"
-                    r"|lab\d.*)/\w+\.(h|proto)")
+HEADER = re.compile(
+    r"(?!.*/tests/)(common/(runtime|rpc|kv|clerks)|grading" r"|lab\d.*)/\w+\.(h|proto)"
+)
 # A page is in the first tab whose pattern it matches.
-TABS = {"Course": r"README\.md", "Assignments": r".*/(assignment|api)\.md",
-        "Learn": "docs/learn/.*", "Background": tree.BACKGROUND + ".*",
-        "Gallery": gallery.PLACE + ".*",
-        "Teach": "docs/teach/.*", "Reference": "docs/reference/.*",
-        "Maintain": "docs/maintain/.*", "Code": r".*\.md"}
+TABS = {
+    "Course": r"README\.md",
+    "Assignments": r".*/(assignment|api)\.md",
+    "Learn": "docs/learn/.*",
+    "Background": tree.BACKGROUND + ".*",
+    "Gallery": gallery.PLACE + ".*",
+    "Teach": "docs/teach/.*",
+    "Reference": "docs/reference/.*",
+    "Maintain": "docs/maintain/.*",
+    "Code": r".*\.md",
+}
 # Matches text that must stay unlinked, then the names that become links.
 LINKABLE = re.compile(
     markdown.BLOCK.pattern + r"|^#[^\n]*|\[[^]]*\]\([^)]*\)"
-    r"|`(?P<file>[^`]+)`|\b(?P<rule>[A-Z]\d+)\b")
+    r"|`(?P<file>[^`]+)`|\b(?P<rule>[A-Z]\d+)\b"
+)
 
 
 def students_files(whole: tree.Reference, names: list[str]) -> Files:
@@ -45,14 +53,20 @@ def students_files(whole: tree.Reference, names: list[str]) -> Files:
     for _, handout in pages.handouts(whole, names):
         for path, content in handout.files.items():
             files[path] = max(files.get(path, b""), content, key=len)
-    front = ["# Distributed systems, in C\n\n[Set up your machine]"
-             "(docs/learn/setup.md), take the tour in lab 0, and then open "
-             "your assignment."]
+    front = [
+        "# Distributed systems, in C\n\n[Set up your machine]"
+        "(docs/learn/setup.md), take the tour in lab 0, and then open "
+        "your assignment."
+    ]
     for tab in "Assignments", "Learn":
-        front += [f"\n## {tab}\n", *(
-            f"- [{text.splitlines()[0].lstrip('# ')}]({path})"
-            for path, text in markdown.pages_of(files).items()
-            if re.fullmatch(TABS[tab], path))]
+        front += [
+            f"\n## {tab}\n",
+            *(
+                f"- [{text.splitlines()[0].lstrip('# ')}]({path})"
+                for path, text in markdown.pages_of(files).items()
+                if re.fullmatch(TABS[tab], path)
+            ),
+        ]
     return {**files, "README.md": "\n".join(front).encode() + b"\n"}
 
 
@@ -61,8 +75,12 @@ def with_links(page: str, shown: dict[str, str]) -> str:
     outside of the site into plain text."""
     here = os.path.dirname(page) or "."
     sources = list(filter(HEADER.fullmatch, shown))
-    rules = {rule: path for path in sources if os.path.dirname(path) == here
-             for rule in headers.rules_of(shown[path])}
+    rules = {
+        rule: path
+        for path in sources
+        if os.path.dirname(path) == here
+        for rule in headers.rules_of(shown[path])
+    }
 
     def existing(link: re.Match[str]) -> str:
         path = markdown.target(page, link[3])
@@ -73,13 +91,18 @@ def with_links(page: str, shown: dict[str, str]) -> str:
     def added(match: re.Match[str]) -> str:
         if name := match["file"]:
             near = markdown.target(page, name)
-            fits = [near] if near in sources else \
-                [p for p in sources if f"/{p}".endswith(f"/{name}")]
+            fits = (
+                [near]
+                if near in sources
+                else [p for p in sources if f"/{p}".endswith(f"/{name}")]
+            )
             if len(fits) == 1:
                 return f"[{match[0]}]({os.path.relpath(fits[0], here)}.md)"
         elif (name := match["rule"]) in rules:
-            return (f"[{name}]({os.path.basename(rules[name])}.md"
-                    f"#{markdown.slug(name)})")
+            return (
+                f"[{name}]({os.path.basename(rules[name])}.md"
+                f"#{markdown.slug(name)})"
+            )
         return match[0]
 
     return LINKABLE.sub(added, markdown.LINK.sub(existing, shown[page]))
@@ -91,8 +114,13 @@ def navigation(shown: dict[str, str]) -> list[dict[str, object]]:
     directories: dict[str, list[object]] = {}
     for path in dict.fromkeys([*pages.reachable(shown), *sorted(shown)]):
         if path.endswith(".md"):
-            tabs[next(name for name, pattern in TABS.items()
-                      if re.fullmatch(pattern, path))].append(path)
+            tabs[
+                next(
+                    name
+                    for name, pattern in TABS.items()
+                    if re.fullmatch(pattern, path)
+                )
+            ].append(path)
         elif HEADER.fullmatch(path):
             directory, name = os.path.split(path)
             directories.setdefault(directory, []).append({name: path + ".md"})
@@ -103,11 +131,16 @@ def navigation(shown: dict[str, str]) -> list[dict[str, object]]:
 
 def render(files: Files, title: str, work: Path) -> Path:
     """Runs MkDocs in the directory `work`, and returns the site."""
-    shown = {path: content.decode() for path, content in files.items()
-             if path.startswith(gallery.PLACE)
-             or HEADER.fullmatch(path) or path.startswith(tree.FIGURES)
-             and path.endswith(".svg")
-             or path.endswith(".md") and path != labs.WELCOME}
+    shown = {
+        path: content.decode()
+        for path, content in files.items()
+        if path.startswith(gallery.PLACE)
+        or HEADER.fullmatch(path)
+        or path.startswith(tree.FIGURES)
+        and path.endswith(".svg")
+        or path.endswith(".md")
+        and path != labs.WELCOME
+    }
     for path, text in shown.items():
         if HEADER.fullmatch(path):
             path, text = path + ".md", headers.page(path, text)
@@ -115,13 +148,29 @@ def render(files: Files, title: str, work: Path) -> Path:
             text = with_links(path, shown)
         workbench.lay({path: text.encode()}, str(work / "docs"))
     shutil.copytree(HERE / "theme", work / "theme")
-    (work / "mkdocs.yml").write_text(json.dumps({
-        "INHERIT": str(HERE / "mkdocs.yml"), "hooks": [str(HERE / "hooks.py")],
-        "site_name": title, "nav": navigation(shown)}), "utf-8")
+    (work / "mkdocs.yml").write_text(
+        json.dumps(
+            {
+                "INHERIT": str(HERE / "mkdocs.yml"),
+                "hooks": [str(HERE / "hooks.py")],
+                "site_name": title,
+                "nav": navigation(shown),
+            }
+        ),
+        "utf-8",
+    )
     run = subprocess.run(
-        ["mkdocs", "build"], cwd=work, capture_output=True, text=True,
-        env={**suites.environment(), "PYTHONPATH": labs.TOP,
-             "PYTHONDONTWRITEBYTECODE": "1"}, check=False)
+        ["mkdocs", "build"],
+        cwd=work,
+        capture_output=True,
+        text=True,
+        env={
+            **suites.environment(),
+            "PYTHONPATH": labs.TOP,
+            "PYTHONDONTWRITEBYTECODE": "1",
+        },
+        check=False,
+    )
     if run.returncode != 0:
         raise tree.Unusable(f"MkDocs (1.4 or later) failed:\n{run.stderr}")
     (work / "site/404.html").unlink()  # its links assume a server's root
@@ -130,35 +179,45 @@ def render(files: Files, title: str, work: Path) -> Path:
 
 def secrets_of(whole: tree.Reference) -> leaks.Secrets:
     """The solution text that appears in no assignment's given code."""
-    pieces = [piece for path, some in whole.pieces.items() for piece in some
-              if not owned.matches(path, labs.STAFF)]
+    pieces = [
+        piece
+        for path, some in whole.pieces.items()
+        for piece in some
+        if not owned.matches(path, labs.STAFF)
+    ]
     return leaks.Secrets(
         ["".join(p.lines[1:-1]) for p in pieces if p.kind == "solution"],
-        ["".join(p.lines) for p in pieces
-         if p.kind in ("text", "lab") or p.kind == "staff" and p.part])
+        [
+            "".join(p.lines)
+            for p in pieces
+            if p.kind in ("text", "lab") or p.kind == "staff" and p.part
+        ],
+    )
 
 
 def faults(site: Path, secrets: leaks.Secrets) -> Iterator[str]:
     """Describes the leaks, dead links and network requests of a built site."""
-    texts = {str(path.relative_to(site)): path.read_text("utf-8")
-             for path in (*site.rglob("*.html"), *site.rglob("*.svg"))}
+    texts = {
+        str(path.relative_to(site)): path.read_text("utf-8")
+        for path in (*site.rglob("*.html"), *site.rglob("*.svg"))
+    }
     for page, text in sorted(texts.items()):
         for address in re.findall(
-                r'(?:src|<link[^>]*href)="((?:https?:)?//[^"]*)', text):
+            r'(?:src|<link[^>]*href)="((?:https?:)?//[^"]*)', text
+        ):
             yield f"{page}: loads {address}"
         body = text.split("<article")[-1].split("</article>")[0]
         # Highlighting puts tags into the lines of code.
         yield from leaks.in_text(
-            page, html.unescape(re.sub(r"<[^>]+>", "", body)), secrets)
-        for link, anchor in re.findall(r'(?:href|src)="([^"#:]*)#?([^":]*)"',
-                                       body):
+            page, html.unescape(re.sub(r"<[^>]+>", "", body)), secrets
+        )
+        for link, anchor in re.findall(r'(?:href|src)="([^"#:]*)#?([^":]*)"', body):
             there = texts.get(markdown.target(page, link))
             if there is None or anchor and f'id="{anchor}"' not in there:
                 yield f"{page}: dead link to {link}#{anchor}"
 
 
-def publish(files: Files, title: str, secrets: leaks.Secrets, out: Path
-            ) -> bool:
+def publish(files: Files, title: str, secrets: leaks.Secrets, out: Path) -> bool:
     """Replaces `out` with the site for these files, unless it has a fault."""
     with tempfile.TemporaryDirectory(prefix="site-") as work:
         site = render(files, title, Path(work))
@@ -175,19 +234,22 @@ def main() -> int:
     whole = tree.Reference()
     names = os.environ.get("LAB", "").replace(",", " ").split()
     title = "Distributed systems, in C"
-    names = names or [n for n in assignments.NAMES
-                      if n not in assignments.OPEN]
+    names = names or [n for n in assignments.NAMES if n not in assignments.OPEN]
     for name, why in assignments.given_away(names).items():
         raise tree.Unusable(f"LAB includes {name}, but {why}")
     students = students_files(whole, names)
     scenes = gallery.files(names)
-    return 0 if publish(
-        students | scenes, title,
-        secrets_of(whole), PLACE / "students"
-    ) and publish(
-        {path: tree.page_or_file(path) for path in whole.files} | scenes,
-        f"{title} (private: has solutions)", leaks.Secrets([], []),
-        PLACE / "staff") else 1
+    return (
+        0
+        if publish(students | scenes, title, secrets_of(whole), PLACE / "students")
+        and publish(
+            {path: tree.page_or_file(path) for path in whole.files} | scenes,
+            f"{title} (private: has solutions)",
+            leaks.Secrets([], []),
+            PLACE / "staff",
+        )
+        else 1
+    )
 
 
 if __name__ == "__main__":

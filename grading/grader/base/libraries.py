@@ -16,8 +16,9 @@ def load(name: str, purpose: str) -> ModuleType:
     if not util.find_spec(name):
         spec = machinery.PathFinder.find_spec(name, [DEBIAN])
         if spec is None or spec.loader is None:
-            raise Fatal(f"{purpose} needs a library: install the package "
-                        f"python3-{name}")
+            raise Fatal(
+                f"{purpose} needs a library: install the package " f"python3-{name}"
+            )
         sys.modules[name] = util.module_from_spec(spec)
         spec.loader.exec_module(sys.modules[name])
     return import_module(name)

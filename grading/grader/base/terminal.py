@@ -22,9 +22,14 @@ def columns() -> int:
 
 def width(text: str) -> int:
     """Chinese characters take two columns, combining accents none."""
-    return sum(0 if unicodedata.category(c) in ("Mn", "Me", "Cf") else
-               2 if unicodedata.east_asian_width(c) in "WF" else 1
-               for c in text)
+    return sum(
+        0
+        if unicodedata.category(c) in ("Mn", "Me", "Cf")
+        else 2
+        if unicodedata.east_asian_width(c) in "WF"
+        else 1
+        for c in text
+    )
 
 
 def wrap(text: str, indent: str = "") -> list[str]:
@@ -52,16 +57,20 @@ def table(head: Row, rows: Sequence[Row]) -> list[str]:
     """Columns that do not fit continue in another table below. A long name
     gets a line of its own, and so does a long note."""
     head = head._replace(cells=[title[:TITLE_MAX] for title in head.cells])
-    rows = [Row(" ".join(clean(row.name).split()), list(map(clean, row.cells)),
-                row.note) for row in (head, *rows)]
-    first = max((size for row in rows
-                 if (size := width(row.name)) <= 0.4 * columns()), default=0)
-    sizes = [2 + max(map(width, column))
-             for column in zip(*(row.cells for row in rows))]
+    rows = [
+        Row(" ".join(clean(row.name).split()), list(map(clean, row.cells)), row.note)
+        for row in (head, *rows)
+    ]
+    first = max(
+        (size for row in rows if (size := width(row.name)) <= 0.4 * columns()),
+        default=0,
+    )
+    sizes = [
+        2 + max(map(width, column)) for column in zip(*(row.cells for row in rows))
+    ]
     blocks: list[list[int]] = [[]]
     for at, size in enumerate(sizes):
-        if blocks[-1] and \
-                first + sum(sizes[i] for i in blocks[-1]) + size > columns():
+        if blocks[-1] and first + sum(sizes[i] for i in blocks[-1]) + size > columns():
             blocks.append([])
         blocks[-1].append(at)
     lines = []
@@ -71,11 +80,13 @@ def table(head: Row, rows: Sequence[Row]) -> list[str]:
             if width(name) > first:
                 lines += wrap(name)
                 name = ""
-            line = name + " " * (first - width(name)) + "".join(
-                " " * (sizes[i] - width(cells[i])) + cells[i] for i in block)
+            line = (
+                name
+                + " " * (first - width(name))
+                + "".join(" " * (sizes[i] - width(cells[i])) + cells[i] for i in block)
+            )
             below = wrap(note, INDENT) if block is blocks[-1] else []
-            if len(below) == 1 and \
-                    width(f"{line}  {below[0].strip()}") <= columns():
+            if len(below) == 1 and width(f"{line}  {below[0].strip()}") <= columns():
                 line += "  " + below.pop().strip()
             lines += [line.rstrip(), *below]
     return lines[1:]

@@ -20,9 +20,14 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
         out = args.out or replay.default_folder(args.student, args.test)
         solutions.private.append(out)
         with grading_dir.lock(out):
-            return replay.replay(out, args.student, args.test,
-                                 Sandbox(not args.no_sandbox),
-                                 scheduler.PROCESSORS, given)
+            return replay.replay(
+                out,
+                args.student,
+                args.test,
+                Sandbox(not args.no_sandbox),
+                scheduler.PROCESSORS,
+                given,
+            )
     dry = args.action == "grade" and args.dry_run
     out = args.out or grading_dir.default(Lab(args.lab).number, move=not dry)
     solutions.private.append(out)
@@ -37,11 +42,11 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
         report.show(report.again(out, args.lab, listed, args.reveal))
         return 0
     if args.action == "export":
-        return export.export(out, args.lab, args.what, args.column, given,
-                             listed, args.reveal)
+        return export.export(
+            out, args.lab, args.what, args.column, given, listed, args.reveal
+        )
     with grading_dir.lock(out):
         if args.action == "merge":
-            report.show(merge.merge(out, args.lab, args.batches,
-                                    args.roster))
+            report.show(merge.merge(out, args.lab, args.batches, args.roster))
             return merge.status(out, args.lab)
         return grade_class.grade(args, out, releases)

@@ -15,8 +15,11 @@ def whom(books: list[Book], student: str) -> list[str]:
     errors = []
     for book in books:
         try:
-            return list(decisions.Reader(book, book.attempts, []).whom(
-                "explain", student, "any deadline"))
+            return list(
+                decisions.Reader(book, book.attempts, []).whom(
+                    "explain", student, "any deadline"
+                )
+            )
         except Fatal as error:
             errors.append(error)
     raise errors[0] if errors else Fatal("nothing has been graded yet")
@@ -27,24 +30,32 @@ def say(book: Book, uid: str) -> None:
     if grade is None:
         return
     now, was = changes.shown(book, grade), changes.last_shown(book).grades
-    changed = changes.sentence(
-        was.get(book.people.local.get(uid, uid), now), now)
+    changed = changes.sentence(was.get(book.people.local.get(uid, uid), now), now)
     terminal.say(
-        f"{now.name}, lab {book.name}: {now}", *(f"  {line}" for line in (
-            *map(derivation.decision, grade.decisions),
-            *derivation.lines(book, grade, [grade]),
-            *[f"not exported: {grade.doubt}"] *
-            bool(grade.doubt and grade.score),
-            *[f"changed since the last report: {changed}"] * bool(changed),
-            *(f"ignored: {error}" for error in book.wrong))))
+        f"{now.name}, lab {book.name}: {now}",
+        *(
+            f"  {line}"
+            for line in (
+                *map(derivation.decision, grade.decisions),
+                *derivation.lines(book, grade, [grade]),
+                *[f"not exported: {grade.doubt}"] * bool(grade.doubt and grade.score),
+                *[f"changed since the last report: {changed}"] * bool(changed),
+                *(f"ignored: {error}" for error in book.wrong),
+            )
+        ),
+    )
 
 
 def explain(out: str | None, student: str) -> int:
     """Outside a term, each grading directory has its own students."""
-    places = [out] if out else sorted(
-        glob.glob(f"{glob.escape(grading_dir.DEFAULT)}/lab*"))
-    books = [Ledger(place).book(place, lab) for place in places
-             for lab in results.labs(place)]
+    places = (
+        [out] if out else sorted(glob.glob(f"{glob.escape(grading_dir.DEFAULT)}/lab*"))
+    )
+    books = [
+        Ledger(place).book(place, lab)
+        for place in places
+        for lab in results.labs(place)
+    ]
     whom(books, student)
     for book in books:
         try:

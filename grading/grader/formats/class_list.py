@@ -20,9 +20,12 @@ from grading.grader.formats.people import Index, Person
 
 FILE, REGISTER, WHO = "roster.csv", "people.json", "who.csv"
 # Other tables that name students, and their sorted titles if these are fixed.
-NOT_LISTS = {"late.csv": "rule,student,value",
-             "overrides.csv": "by,date,points,reason,student,test",
-             "manual.csv": "", WHO: "student,submission"}
+NOT_LISTS = {
+    "late.csv": "rule,student,value",
+    "overrides.csv": "by,date,points,reason,student,test",
+    "manual.csv": "",
+    WHO: "student,submission",
+}
 
 
 @dataclasses.dataclass
@@ -51,12 +54,15 @@ def read(path: str, given: bool = False) -> ClassList | None:
     data = Path(path).read_bytes()
     table = spreadsheet.table_in(path, data, people.KNOWN)
     for name, titles in NOT_LISTS.items() if given else ():
-        if os.path.basename(path) == name or \
-                ",".join(sorted(filter(None, table.titles))) == titles:
-            raise Fatal(f"--roster {path} is not a class list: {name} is "
-                        "read from the grading directory, without an option")
-    return ClassList(path, data, table,
-                     remarks=[table.remark] * bool(table.remark))
+        if (
+            os.path.basename(path) == name
+            or ",".join(sorted(filter(None, table.titles))) == titles
+        ):
+            raise Fatal(
+                f"--roster {path} is not a class list: {name} is "
+                "read from the grading directory, without an option"
+            )
+    return ClassList(path, data, table, remarks=[table.remark] * bool(table.remark))
 
 
 def signature(row: Person) -> str:
@@ -78,34 +84,52 @@ class Register:
         try:
             stored = json.loads(Path(path).read_bytes())
             for uid, one in stored["people"].items():
-                self._add(uid, Person(0, one["name"], one["id"],
-                                      {*one["keys"]}, {*one["names"]}))
-            self.known = {row: self.people[uid].uid
-                          for row, uid in stored["rows"].items()}
+                self._add(
+                    uid,
+                    Person(0, one["name"], one["id"], {*one["keys"]}, {*one["names"]}),
+                )
+            self.known = {
+                row: self.people[uid].uid for row, uid in stored["rows"].items()
+            }
             self.enrolled = {*stored["enrolled"]}
         except (ValueError, KeyError, TypeError, AttributeError):
-            raise Fatal(f"{path} is damaged: restore it from a backup") \
-                from None
+            raise Fatal(f"{path} is damaged: restore it from a backup") from None
 
     def stored(self) -> bytes:
-        return json.dumps({
-            "format": 1, "people": {
-                uid: {"name": one.name, "id": one.id, "keys": sorted(one.keys),
-                      "names": sorted(one.names)}
-                for uid, one in self.people.items()},
-            "rows": self.known, "enrolled": sorted(self.enrolled)},
-            indent=1).encode()
+        return json.dumps(
+            {
+                "format": 1,
+                "people": {
+                    uid: {
+                        "name": one.name,
+                        "id": one.id,
+                        "keys": sorted(one.keys),
+                        "names": sorted(one.names),
+                    }
+                    for uid, one in self.people.items()
+                },
+                "rows": self.known,
+                "enrolled": sorted(self.enrolled),
+            },
+            indent=1,
+        ).encode()
 
     def _add(self, uid: str, row: Person) -> Person:
         self.count += 1
-        one = self.people[uid] = Person(self.count, row.name, row.id,
-                                        {*row.keys}, {*row.names}, uid=uid)
+        one = self.people[uid] = Person(
+            self.count, row.name, row.id, {*row.keys}, {*row.names}, uid=uid
+        )
         self.index.add(one)
         return one
 
     def _with(self, words: set[str]) -> list[Person]:
-        return list({one.uid: one for word in words
-                     for one in self.index.by_word.get(word, ())}.values())
+        return list(
+            {
+                one.uid: one
+                for word in words
+                for one in self.index.by_word.get(word, ())
+            }.values()
+        )
 
     def merge(self, listed: ClassList) -> None:
         """Matches each row to a person: by an identical earlier row, by id and
@@ -118,43 +142,60 @@ class Register:
 
         def match(candidates: Callable[[Person], list[Person]]) -> None:
             taken = {one.uid for one in found.values()}
-            wanted = {row.row: [one for one in candidates(row)
-                                if one.uid not in taken]
-                      for row in rows if row.row not in found}
+            wanted = {
+                row.row: [one for one in candidates(row) if one.uid not in taken]
+                for row in rows
+                if row.row not in found
+            }
             claims = collections.Counter(
-                one.uid for some in wanted.values() for one in some)
-            found.update({at: some[0] for at, some in wanted.items()
-                          if len(some) == 1 == claims[some[0].uid]})
+                one.uid for some in wanted.values() for one in some
+            )
+            found.update(
+                {
+                    at: some[0]
+                    for at, some in wanted.items()
+                    if len(some) == 1 == claims[some[0].uid]
+                }
+            )
 
         def by_key(row: Person) -> list[Person]:
             return [one for one in self._with(row.keys) if one.keys & row.keys]
 
         def by_name(row: Person) -> list[Person]:
-            return [one for one in self._with(row.names)
-                    if one.names & row.names]
+            return [one for one in self._with(row.names) if one.names & row.names]
 
-        match(lambda row: [self.people[uid] for uid in
-                           [self.known.get(signature(row))] if uid])
-        match(lambda row: [one for one in by_key(row)
-                           if one.names & row.names])
+        match(
+            lambda row: [
+                self.people[uid] for uid in [self.known.get(signature(row))] if uid
+            ]
+        )
+        match(lambda row: [one for one in by_key(row) if one.names & row.names])
         match(by_key)
-        comparable = any(row.keys & found[row.row].keys
-                         for row in rows if row.row in found)
-        match(lambda row: [one for one in by_name(row)
-                           if not (comparable and one.keys and row.keys)])
+        comparable = any(
+            row.keys & found[row.row].keys for row in rows if row.row in found
+        )
+        match(
+            lambda row: [
+                one
+                for one in by_name(row)
+                if not (comparable and one.keys and row.keys)
+            ]
+        )
         listed.remarks += [
             f"{listed.path}: {row.name} counts as a new student, since "
             "earlier lists have several students of that name: add ids"
-            for row in rows if row.row not in found and not row.keys and
-            by_name(row)[1:]]
+            for row in rows
+            if row.row not in found and not row.keys and by_name(row)[1:]
+        ]
         for row in rows:
             listed.rows[self._learn(row, found.get(row.row))] = row
 
     def _learn(self, row: Person, one: Person | None) -> str:
         if one is None:
             uid = min(row.keys, default=row.name)
-            one = self._add(uid if uid not in self.people else
-                            f"{uid} ({self.count + 1})", row)
+            one = self._add(
+                uid if uid not in self.people else f"{uid} ({self.count + 1})", row
+            )
         elif signature(row) not in self.known:
             one.keys |= row.keys
             one.names |= row.names
@@ -164,8 +205,9 @@ class Register:
         self.known[signature(row)] = one.uid
         return one.uid
 
-    def stranger(self, name: str, keys: list[str], submission: str,
-                 present: Container[str]) -> Person:
+    def stranger(
+        self, name: str, keys: list[str], submission: str, present: Container[str]
+    ) -> Person:
         """Finds or creates the author of a submission that matches no list. A
         name alone does not link two submissions for one deadline. present: the
         uids of strangers who already have a submission for it."""
@@ -174,17 +216,26 @@ class Register:
         def fits(one: Person) -> bool:
             if one.uid not in present:
                 return bool(one.keys & ids or not (ids and one.keys))
-            return bool(one.keys & ids and one.names & people.spellings(name)
-                        or not ids and people.key_of(name) in one.keys)
-        found = [*filter(fits, self.strangers.find(name,
-                                                   sorted(ids) or [name]))]
+            return bool(
+                one.keys & ids
+                and one.names & people.spellings(name)
+                or not ids
+                and people.key_of(name) in one.keys
+            )
+
+        found = [*filter(fits, self.strangers.find(name, sorted(ids) or [name]))]
         if len(found) == 1:
             found[0].keys |= ids
             self.strangers.add(found[0])
             return found[0]
         self.count += 1
-        one = Person(self.count, name, people.first_of(keys), ids,
-                     people.spellings(name),
-                     uid=f"?{name} {min(ids, default=submission)}")
+        one = Person(
+            self.count,
+            name,
+            people.first_of(keys),
+            ids,
+            people.spellings(name),
+            uid=f"?{name} {min(ids, default=submission)}",
+        )
         self.strangers.add(one)
         return one

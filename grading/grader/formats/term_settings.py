@@ -39,6 +39,7 @@ class Assignment:
 @dataclasses.dataclass
 class Deadline:
     """Work that is due at one time: an assignment, or some of its parts."""
+
     term: "Term"
     lab: Assignment
     name: str  # "2", "1-a"
@@ -75,22 +76,28 @@ class Term:
 
     def lab(self, name: str) -> Assignment:
         if name not in self.labs:
-            raise Fatal(f"{self.path} has no [lab.{name}]"
-                        + nearest(name, self.labs))
+            raise Fatal(f"{self.path} has no [lab.{name}]" + nearest(name, self.labs))
         return self.labs[name]
 
     def deadline(self, name: str) -> Deadline:
         known = {each.name: each for each in self.deadlines}
         if name not in known:
-            raise Fatal(f"{self.path}: no deadline is called {name}; choose "
-                        "from "
-                        + ", ".join(known))
+            raise Fatal(
+                f"{self.path}: no deadline is called {name}; choose "
+                "from " + ", ".join(known)
+            )
         return known[name]
 
     def deadline_at(self, out: str) -> Deadline | None:
         """Returns the deadline whose directory is or contains `out`."""
-        return next((each for each in self.deadlines
-                     if Path(out).resolve().is_relative_to(each.out)), None)
+        return next(
+            (
+                each
+                for each in self.deadlines
+                if Path(out).resolve().is_relative_to(each.out)
+            ),
+            None,
+        )
 
     def deadlines_of(self, lab: Assignment) -> list[Deadline]:
         return [each for each in self.deadlines if each.lab is lab]
@@ -100,7 +107,7 @@ def nearest(text: str, names: Iterable[str]) -> str:
     """Suggests the most similar name, as the end of an error message."""
     known = {name.casefold(): name for name in names}
     like = difflib.get_close_matches(text.casefold(), known, 1, 0)
-    return f"; the nearest is \"{known[like[0]]}\"" if like else ""
+    return f'; the nearest is "{known[like[0]]}"' if like else ""
 
 
 class Section:
@@ -137,23 +144,27 @@ class Section:
     def choice(self, name: str, choices: tuple[str, ...]) -> str:
         value = self.text(name, choices[0])
         if value not in choices:
-            self.refuse(name, f"\"{value}\" is not one of {', '.join(choices)}"
-                        + nearest(value, choices))
+            self.refuse(
+                name,
+                f"\"{value}\" is not one of {', '.join(choices)}"
+                + nearest(value, choices),
+            )
         return value
 
     def texts(self, name: str) -> list[str]:
         value = self.values.get(name, [])
-        if not isinstance(value, list) or \
-                not all(isinstance(each, str) for each in value):
+        if not isinstance(value, list) or not all(
+            isinstance(each, str) for each in value
+        ):
             self.refuse(name, 'expected a list: ["one", "another"]')
         return value
 
-    def number(self, name: str, default: int = 0,
-               most: int = NUMBER_MAX) -> float:
+    def number(self, name: str, default: int = 0, most: int = NUMBER_MAX) -> float:
         value = self.values.get(name, default)
         if type(value) not in (int, float) or not 0 <= value <= most:
-            self.refuse(name, f"expected a number from 0 to {most}, without "
-                        "quotation marks")
+            self.refuse(
+                name, f"expected a number from 0 to {most}, without " "quotation marks"
+            )
         return float(value)
 
     def whole(self, name: str, most: int = NUMBER_MAX) -> int:
@@ -164,64 +175,81 @@ class Section:
     def moment(self, name: str, zone: datetime.tzinfo) -> datetime.datetime:
         """A bare date means 23:59."""
         text = str(self.values.get(name, ""))
-        found, in_utc = (datetimes.moment(f"{text} 23:59", each) or
-                         datetimes.moment(text, each)
-                         for each in (zone, datetime.timezone.utc))
+        found, in_utc = (
+            datetimes.moment(f"{text} 23:59", each) or datetimes.moment(text, each)
+            for each in (zone, datetime.timezone.utc)
+        )
         if not found or not in_utc or not 1970 < found.year < 3000:
-            self.refuse(name, f"\"{text}\" is not a date; write it as "
-                        '"2026-10-12 23:59"')
+            self.refuse(
+                name, f'"{text}" is not a date; write it as ' '"2026-10-12 23:59"'
+            )
         there = found.astimezone(datetime.timezone.utc).astimezone(zone)
         if found != in_utc and there.time() != in_utc.time():
-            self.refuse(name, f"daylight saving time in {zone} skips "
-                        f"\"{text}\"")
+            self.refuse(name, f"daylight saving time in {zone} skips " f'"{text}"')
         return there
 
 
 def parse(path: Path) -> Section:
-    toml = libraries.load(
-        "tomllib" if sys.version_info >= (3, 11) else "tomli", FILE)
+    toml = libraries.load("tomllib" if sys.version_info >= (3, 11) else "tomli", FILE)
     try:
         text, _ = spreadsheet.decode(str(path), path.read_bytes())
     except Fatal as error:
-        raise Fatal(str(error).replace(spreadsheet.SAVE_AS,
-                                       "save it as text in UTF-8")) from None
+        raise Fatal(
+            str(error).replace(spreadsheet.SAVE_AS, "save it as text in UTF-8")
+        ) from None
     text = text.replace("\xa0", " ")  # in text copied from a web page
     try:
         return Section(path, "", toml.loads(text))
     except (ValueError, RecursionError) as error:
         at = re.search(r"at line (\d+)", str(error))
         line = text.split("\n")[int(at[1]) - 1].strip() if at else ""
-        hint = '; text and dates need straight quotation marks: "..."' \
-            if "=" in line and '"' not in line else ""
+        hint = (
+            '; text and dates need straight quotation marks: "..."'
+            if "=" in line and '"' not in line
+            else ""
+        )
         raise Fatal(clean(f"{path}: {error}: {line[:100]}{hint}")) from None
 
 
-def deadline_of(term: Term, lab: Assignment, name: str,
-                table: Section) -> Deadline:
+def deadline_of(term: Term, lab: Assignment, name: str, table: Section) -> Deadline:
     manual = table.table("manual")
     return Deadline(
-        term, lab, name, table.key, table.texts("parts"),
-        table.moment("due", term.zone), table.number("weight", 1),
+        term,
+        lab,
+        name,
+        table.key,
+        table.texts("parts"),
+        table.moment("due", term.zone),
+        table.number("weight", 1),
         table.text("column", ""),
-        {item: manual.number(item) for item in manual.values})
+        {item: manual.number(item) for item in manual.values},
+    )
 
 
 def add_lab(term: Term, name: str, table: Section) -> None:
     table.allow(*LAB_KEYS, *DEADLINE_KEYS)
     points, several = table.table("points"), table.table("deadline")
     lab = term.labs[name] = Assignment(
-        name, {test: points.whole(test) for test in points.values},
-        table.texts("drop"), table.number("safety_cap", most=100)
-        if "safety_cap" in table.values else None,
-        table.choice("reveal", REVEAL), table.choice("earlier", tree.EARLIER))
+        name,
+        {test: points.whole(test) for test in points.values},
+        table.texts("drop"),
+        table.number("safety_cap", most=100) if "safety_cap" in table.values else None,
+        table.choice("reveal", REVEAL),
+        table.choice("earlier", tree.EARLIER),
+    )
     if not several.values:
         term.deadlines.append(deadline_of(term, lab, name, table))
     for label in several.values:
         for key in sorted(table.values.keys() & DEADLINE_KEYS):
-            table.refuse(key, "this lab has several deadlines: move the key "
-                         f"into one, such as [{several.key_of(label)}]")
-        if not re.fullmatch("[A-Za-z0-9]{1,20}", label) or \
-                f"{name}-{label}" in assignments.NAMES:
+            table.refuse(
+                key,
+                "this lab has several deadlines: move the key "
+                f"into one, such as [{several.key_of(label)}]",
+            )
+        if (
+            not re.fullmatch("[A-Za-z0-9]{1,20}", label)
+            or f"{name}-{label}" in assignments.NAMES
+        ):
             several.refuse(label, "choose another name, of letters and digits")
         one = several.table(label).allow("parts", *DEADLINE_KEYS)
         if not one.texts("parts"):
@@ -232,8 +260,11 @@ def add_lab(term: Term, name: str, table: Section) -> None:
 def read(top: Path) -> Term:
     table = parse(top / FILE)
     if table.number("format", FORMAT) != FORMAT:
-        table.refuse("format", f"this release reads format = {FORMAT}; a "
-                     "higher format needs a newer release of the course")
+        table.refuse(
+            "format",
+            f"this release reads format = {FORMAT}; a "
+            "higher format needs a newer release of the course",
+        )
     table.allow("format", "name", "zone", "late", "lab")
     for key in sorted({"format", "name", "zone"} - table.values.keys()):
         table.refuse(key, "is missing")
@@ -246,11 +277,19 @@ def read(top: Path) -> Term:
     late = table.table("late").allow(*SETTINGS)
     for key in late.values:
         most, whole, words = SETTINGS[key]
-        setattr(term.late, key, late.choice(key, words) if words else
-                late.whole(key, most) if whole else late.number(key, 0, most))
+        setattr(
+            term.late,
+            key,
+            late.choice(key, words)
+            if words
+            else late.whole(key, most)
+            if whole
+            else late.number(key, 0, most),
+        )
     labs = table.table("lab").allow(
         *(name for name in assignments.NAMES if name != "0"),
-        *(path.stem[3:] for path in top.glob("record/lab*.json")))
+        *(path.stem[3:] for path in top.glob("record/lab*.json")),
+    )
     for name, why in assignments.given_away(list(labs.values)).items():
         labs.refuse(name, why)
     for name in labs.values:
@@ -262,5 +301,6 @@ def read(top: Path) -> Term:
 def around(directory: str) -> Term | None:
     """Returns the term that contains `directory`, or None."""
     start = Path(directory).resolve()
-    return next((read(top) for top in (start, *start.parents)
-                 if (top / FILE).is_file()), None)
+    return next(
+        (read(top) for top in (start, *start.parents) if (top / FILE).is_file()), None
+    )

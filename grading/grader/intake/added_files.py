@@ -18,23 +18,32 @@ def left_out(lab: Lab, files: Mapping[str, bytes]) -> dict[str, str]:
     added = sorted(set(files) - set(lab.owned))
     if not added or not lab.features.added_files:
         return {}
-    given = {path: lab.read(path) for path in lab.given - lab.unshipped
-             if path.startswith(lab.folder + "/")
-             and path.endswith((".c", ".proto"))} | lab.owned
-    manifest = f"lab {lab.number}\nnew {lab.home}\n" + \
-        "".join(f"locked - {path}\n" for path in given)
+    given = {
+        path: lab.read(path)
+        for path in lab.given - lab.unshipped
+        if path.startswith(lab.folder + "/") and path.endswith((".c", ".proto"))
+    } | lab.owned
+    manifest = f"lab {lab.number}\nnew {lab.home}\n" + "".join(
+        f"locked - {path}\n" for path in given
+    )
     with tempfile.TemporaryDirectory(prefix="added-") as tree:
         try:
-            workbench.lay({**given, **files, "MANIFEST": manifest.encode()},
-                          tree)
+            workbench.lay({**given, **files, "MANIFEST": manifest.encode()}, tree)
         except (NotADirectoryError, IsADirectoryError, FileExistsError):
-            raise Rejected("one of its directories has the name of a file of "
-                           "the lab: rename it") from None
+            raise Rejected(
+                "one of its directories has the name of a file of " "the lab: rename it"
+            ) from None
         said = subprocess.run(
-            ["sh", lab.path(RULE), "list", lab.folder], cwd=tree,
-            capture_output=True, check=True).stdout.decode(errors="replace")
+            ["sh", lab.path(RULE), "list", lab.folder],
+            cwd=tree,
+            capture_output=True,
+            check=True,
+        ).stdout.decode(errors="replace")
     rows = [line.split("\t") for line in said.split("\n") if line]
     new = {path for kind, path, _ in rows if kind == "new"}
     reasons = {path: why for _, path, why in rows}
-    return {path: reasons.get(path, "make does not build it")
-            for path in added if path not in new}
+    return {
+        path: reasons.get(path, "make does not build it")
+        for path in added
+        if path not in new
+    }

@@ -13,12 +13,15 @@ if TYPE_CHECKING:
     from grading.grader.intake.intake import Submission
 
 HANDOUT, REFERENCE = "the handout", "the reference"
-NOTES = {HANDOUT: "identical to the handout: nothing is solved",
-         REFERENCE: "identical to the reference solution"}
+NOTES = {
+    HANDOUT: "identical to the handout: nothing is solved",
+    REFERENCE: "identical to the reference solution",
+}
 
 
 class Work(Protocol):
     """A submission, or its result."""
+
     hash: str
     identical: list[str]
 
@@ -37,36 +40,48 @@ def compare(submissions: Sequence[Submission]) -> None:
             each.identical = [HANDOUT]
         else:
             each.identical = [
-                *[REFERENCE] * any(is_copy(each.files, files) for files in
-                                   (each.lab.solution, each.lab.solved)),
-                *(name for name in by_hash[each.hash] if name != each.name)]
+                *[REFERENCE]
+                * any(
+                    is_copy(each.files, files)
+                    for files in (each.lab.solution, each.lab.solved)
+                ),
+                *(name for name in by_hash[each.hash] if name != each.name),
+            ]
         each.notes += notes(each)
 
 
 def notes(work: Work) -> list[str]:
     """Returns notes for a gradebook row; other tables use groups()."""
     others = [name for name in work.identical if name not in NOTES]
-    return [note for what, note in NOTES.items() if what in work.identical] + \
-        [f"identical to {first(others)}"] * bool(others)
+    return [note for what, note in NOTES.items() if what in work.identical] + [
+        f"identical to {first(others)}"
+    ] * bool(others)
 
 
 def groups(works: Iterable[W]) -> list[tuple[str, list[W]]]:
     """Returns (title, members) for each group of identical, nonempty work."""
     found: dict[str, list[W]] = {what: [] for what in NOTES}
     for work in works:
-        found.setdefault(next((what for what in NOTES if what in
-                               work.identical), work.hash), []).append(work)
-    return [(f"identical to {key}" if key in NOTES else "the same files",
-             group) for key, group in found.items()
-            if len(group) >= (1 if key in NOTES else 2)]
+        found.setdefault(
+            next((what for what in NOTES if what in work.identical), work.hash), []
+        ).append(work)
+    return [
+        (f"identical to {key}" if key in NOTES else "the same files", group)
+        for key, group in found.items()
+        if len(group) >= (1 if key in NOTES else 2)
+    ]
 
 
 def is_copy(files: dict[str, bytes], of: dict[str, bytes]) -> bool:
     """Ignores the solution marks, which only the reference has."""
-    return all(path in of and bare(data) == bare(of[path])
-               for path, data in files.items())
+    return all(
+        path in of and bare(data) == bare(of[path]) for path, data in files.items()
+    )
 
 
 def bare(data: bytes) -> list[str]:
-    return [line.rstrip() for line in data.decode(errors="replace").split("\n")
-            if not regions.ANY_MARK.search(line)]
+    return [
+        line.rstrip()
+        for line in data.decode(errors="replace").split("\n")
+        if not regions.ANY_MARK.search(line)
+    ]

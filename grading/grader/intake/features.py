@@ -35,25 +35,32 @@ def of(root: str) -> Features:
         raise Fatal(f"{path} is not JSON: {error}") from None
     for name in Features._fields:
         if not isinstance(declared, dict) or not isinstance(
-                declared.get(name, Features._field_defaults.get(name)), bool):
+            declared.get(name, Features._field_defaults.get(name)), bool
+        ):
             raise Fatal(f'{path}: "{name}" must be true or false')
     # A term may have been handed out with a newer release than this grader.
-    return Features(**{name: value for name, value in declared.items()
-                       if name in Features._fields})
+    return Features(
+        **{name: value for name, value in declared.items() if name in Features._fields}
+    )
 
 
 def probe(root: Path) -> Features:
     def text(*paths: str) -> bytes:
-        return b"".join((root / path).read_bytes() for path in paths
-                        if (root / path).exists())
+        return b"".join(
+            (root / path).read_bytes() for path in paths if (root / path).exists()
+        )
+
     unit = text("grading/harness/check/unit.h", "common/check/unit.h")
     has_rule = (root / "grading/make/sources").exists()
     return Features(
-        added_files=has_rule, portable_flags=has_rule,
+        added_files=has_rule,
+        portable_flags=has_rule,
         failure_pages=b"UNIT_PAGE" in unit,
         harness_directory=(root / "grading/harness").is_dir(),
         memory_check=b"UNIT_ONCE" in unit,
         node_sandboxes=b"LAB_SANDBOX" in text("grading/cluster.h"),
         sealed_results=b"fd:N" in unit,
-        searches=bool(text("grading/grader/judging/search_check.py",
-                           "grading/grader/searches.py")))
+        searches=bool(
+            text("grading/grader/judging/search_check.py", "grading/grader/searches.py")
+        ),
+    )

@@ -24,19 +24,24 @@ REASON_CHARACTERS = 500
 def machine() -> str:
     """Identifies this machine and boot; a cluster shares the cache files."""
     with open(BOOT, encoding="ascii") as file:
-        return repr((os.uname(), file.read(),
-                     [resource.getrlimit(kind) for kind in LIMITS]))
+        return repr(
+            (os.uname(), file.read(), [resource.getrlimit(kind) for kind in LIMITS])
+        )
 
 
-def run(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
-        seed: int) -> str:
+def run(
+    check: sim_checks.Check, box: Sandbox, place: str, factor: float, seed: int
+) -> str:
     """Returns a message if the reference fails the check, else "". place,
     factor: as in sim_checks.Tree."""
     lab = check.course.lab
     try:
         with sim_checks.Tree(check, box, place, lab.solution, factor) as tree:
-            why = next(check.failures(tree, seed), "") if tree.builds() else \
-                f"it does not build: {tree.build_log[-REASON_CHARACTERS:]}"
+            why = (
+                next(check.failures(tree, seed), "")
+                if tree.builds()
+                else f"it does not build: {tree.build_log[-REASON_CHARACTERS:]}"
+            )
     except Fatal as error:  # the check's own build failed
         for directory in place, check.course.place:
             disk_space.expect(directory)
@@ -44,22 +49,30 @@ def run(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
     return why and (
         f"--{check.name} deducts no points on {os.uname().nodename}, where "
         f"the reference of lab {lab.name}, {lab.release}, fails this check: "
-        + " ".join(clean(why).split()))
+        + " ".join(clean(why).split())
+    )
 
 
-def run_once(check: sim_checks.Check, box: Sandbox, place: str, factor: float,
-             seed: int) -> str:
+def run_once(
+    check: sim_checks.Check, box: Sandbox, place: str, factor: float, seed: int
+) -> str:
     """Like run(), but skipped if the reference passed in the same setting."""
     titles = [test.title for test in check.tests]  # depends on --parts
     key = hashlib.sha256(repr((machine(), box.level, seed, titles)).encode())
-    passed = os.path.join(os.path.dirname(check.course.base), "passed",
-                          f"{check.name}-{key.hexdigest()[:16]}")
+    passed = os.path.join(
+        os.path.dirname(check.course.base),
+        "passed",
+        f"{check.name}-{key.hexdigest()[:16]}",
+    )
     if os.path.exists(passed):
         check.prepare()  # the cached tree may have expired
         return ""
     lab = check.course.lab
-    print(f"trying --{check.name} on the reference of lab {lab.name}, "
-          f"{lab.release} (once per machine)", flush=True)
+    print(
+        f"trying --{check.name} on the reference of lab {lab.name}, "
+        f"{lab.release} (once per machine)",
+        flush=True,
+    )
     why = run(check, box, place, factor, seed)
     if why:
         print(why, flush=True)

@@ -24,12 +24,19 @@ from grading.support import record, suites
 
 DEFAULT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
 # The files that the first release wrote directly into DEFAULT.
-RELEASED = ("runs", "key", "overrides.csv", "results.json", "gradebook.csv",
-            "index.html", "pages")
+RELEASED = (
+    "runs",
+    "key",
+    "overrides.csv",
+    "results.json",
+    "gradebook.csv",
+    "index.html",
+    "pages",
+)
 KEY_BYTES_MIN = 16
-MEASURED = 5   # measurements; the best one approximates an idle machine
-SHARED = 2     # tests share the processors, so they get twice the time
-SLOWEST = 2    # a higher measured factor is temporary load
+MEASURED = 5  # measurements; the best one approximates an idle machine
+SHARED = 2  # tests share the processors, so they get twice the time
+SLOWEST = 2  # a higher measured factor is temporary load
 
 
 def default(lab: str, move: bool = True) -> str:
@@ -43,8 +50,7 @@ def default(lab: str, move: bool = True) -> str:
         return DEFAULT
     os.makedirs(out + ".half", exist_ok=True)  # exists after an interruption
     for name in RELEASED[::-1]:  # results.json names the lab: move it last
-        if name != "results.json" and \
-                os.path.exists(os.path.join(DEFAULT, name)):
+        if name != "results.json" and os.path.exists(os.path.join(DEFAULT, name)):
             shutil.move(os.path.join(DEFAULT, name), out + ".half")
     shutil.move(os.path.join(DEFAULT, "results.json"), out + ".half")
     os.rename(out + ".half", out)
@@ -58,12 +64,14 @@ def lock(out: str) -> IO[bytes]:
     except (FileExistsError, NotADirectoryError):
         raise Fatal(f"--out {out} is not a directory") from None
     except PermissionError as error:
-        raise Fatal(f"{error.filename}: permission denied: name another "
-                    "directory with --out") from None
+        raise Fatal(
+            f"{error.filename}: permission denied: name another " "directory with --out"
+        ) from None
     if held is None:
-        raise Fatal(f"another grader is using {out}: wait for it" +
-                    ", or name another directory with --out" *
-                    (not term_settings.around(out)))
+        raise Fatal(
+            f"another grader is using {out}: wait for it"
+            + ", or name another directory with --out" * (not term_settings.around(out))
+        )
     return held
 
 
@@ -90,8 +98,10 @@ def options(out: str) -> dict[str, str]:
     try:
         return read_json(os.path.join(out, "options")) or {}
     except ValueError:
-        raise Fatal(f"{out}/options is damaged: delete it, and pass "
-                    "--release, --parts and --reveal again") from None
+        raise Fatal(
+            f"{out}/options is damaged: delete it, and pass "
+            "--release, --parts and --reveal again"
+        ) from None
 
 
 def keep_options(out: str, **given: str | None) -> None:
@@ -109,14 +119,15 @@ def read_key(out: str, path: Optional[str]) -> bytes:
     with open(path or kept, "rb") as file:
         key = file.read()
     if len(key) < KEY_BYTES_MIN:
-        raise Fatal(f"{path or kept}: a key needs at least {KEY_BYTES_MIN} "
-                    "bytes")
+        raise Fatal(f"{path or kept}: a key needs at least {KEY_BYTES_MIN} " "bytes")
     if not os.path.exists(kept):
         write_whole(kept, key, mode=0o600)
     with open(kept, "rb") as file:
         if file.read() != key:
-            print(f"{path} is not the key that {out} was graded with: "
-                  "finished runs keep their seeds, and new runs use this key")
+            print(
+                f"{path} is not the key that {out} was graded with: "
+                "finished runs keep their seeds, and new runs use this key"
+            )
     return key
 
 
@@ -144,13 +155,16 @@ def time_factor(out: str, course: Course, test: Test) -> float:
         except ValueError:
             factor = 0
         if not 1 <= factor <= 100:
-            raise Fatal(f"{path}: \"{text[:40]}\" is not a time-limit factor "
-                        "from 1 to 100; delete the file to measure it again")
+            raise Fatal(
+                f'{path}: "{text[:40]}" is not a time-limit factor '
+                "from 1 to 100; delete the file to measure it again"
+            )
         return factor
     slow = min(slowness(course, test) for _ in range(MEASURED))
     if slow > SLOWEST:
-        print("this machine is busy: grading takes longer, and repeats more "
-              "failures")
+        print(
+            "this machine is busy: grading takes longer, and repeats more " "failures"
+        )
     factor = SHARED * min(slow, SLOWEST)
     write_whole(path, f"{factor:g}\n".encode())
     return factor
@@ -162,7 +176,11 @@ def slowness(course: Course, test: Test) -> float:
         rows = os.path.join(scratch, "rows")
         subprocess.run(
             suites.dying_with_us([suites.RUN_TESTS, "-o", rows, test.program]),
-            cwd=course.reference, env=suites.environment(T=test.title),
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=False)
+            cwd=course.reference,
+            env=suites.environment(T=test.title),
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            check=False,
+        )
         row = read_json(rows) if test.repetitions == 1 else None
     return float(row["machine_factor"]) if row else 1.0

@@ -10,6 +10,7 @@ WITHHELD = "This test is hidden: its input and output are not shown."
 @dataclasses.dataclass
 class Renamed(Test):
     """A test with a display name; `title` still finds outcomes and points."""
+
     key: str = ""
 
     @property
@@ -31,12 +32,25 @@ def masked(result: Result, reveal: str) -> Result:
     runs = list(result.runs)
     for at, run in enumerate(runs):
         if run["test"] in shown and reveal == "all":
-            runs[at] = {**run, "block": "\n".join(  # students cannot run it
-                line for line in run.get("block", "").split("\n")
-                if not ("make " in line and " T=" in line))}
+            runs[at] = {
+                **run,
+                "block": "\n".join(  # students cannot run it
+                    line
+                    for line in run.get("block", "").split("\n")
+                    if not ("make " in line and " T=" in line)
+                ),
+            }
         elif run["test"] in shown:
-            runs[at] = {**failure_pages.without(run), "block": "",
-                        "message": WITHHELD, "where": ""}
+            runs[at] = {
+                **failure_pages.without(run),
+                "block": "",
+                "message": WITHHELD,
+                "where": "",
+            }
     return dataclasses.replace(
-        result, runs=runs, notes=notes, hidden_log="",
-        tests=[shown.get(test.title, test) for test in result.tests])
+        result,
+        runs=runs,
+        notes=notes,
+        hidden_log="",
+        tests=[shown.get(test.title, test) for test in result.tests],
+    )

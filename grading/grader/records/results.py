@@ -56,6 +56,7 @@ class Result:
     """A submission as it was graded. The fields from `student` to
     `release_why` are intake.Submission's; `taken` has the names of its files.
     """
+
     name: str
     student: str = ""
     id: str = ""
@@ -117,19 +118,28 @@ class Result:
     def label(self) -> str:
         """Identifies this attempt among those with the same name."""
         facts = f"{self.hash} {self.uploaded} {self.upload}"
-        return f"{self.name}@" + hashlib.sha256(
-            facts.encode(errors="replace")).hexdigest()[:6]
+        return (
+            f"{self.name}@"
+            + hashlib.sha256(facts.encode(errors="replace")).hexdigest()[:6]
+        )
 
     @property
     def by_hand(self) -> bool:
         """Whether the attempt did not come from a course system."""
-        return not (self.uploaded or self.id or self.keys or self.upload or
-                    self.late is not None)
+        return not (
+            self.uploaded
+            or self.id
+            or self.keys
+            or self.upload
+            or self.late is not None
+        )
 
     @property
     def files(self) -> dict[str, bytes]:
-        return {path: text.encode(errors="surrogateescape")
-                for path, text in self.code.items()}
+        return {
+            path: text.encode(errors="surrogateescape")
+            for path, text in self.code.items()
+        }
 
     @property
     def built(self) -> bool:
@@ -138,20 +148,26 @@ class Result:
     @property
     def shown(self) -> str:
         """The student's name for display, with an id if it is ambiguous."""
-        return f"{self.student} ({self.id or self.name})" if self.shared \
-            else self.student
+        return (
+            f"{self.student} ({self.id or self.name})" if self.shared else self.student
+        )
 
     @property
     def named(self) -> list[list[str]]:
         """The submission's authors; earlier releases stored only a name."""
-        return [[*one, self.name] for one in self.people or [
-            [each, self.id] for each in
-            (self.called or self.student).split(" and ")]]
+        return [
+            [*one, self.name]
+            for one in self.people
+            or [
+                [each, self.id] for each in (self.called or self.student).split(" and ")
+            ]
+        ]
 
     @property
     def release_name(self) -> str:
-        return "the current release" if self.release == HERE else \
-            f"release {self.release}"
+        return (
+            "the current release" if self.release == HERE else f"release {self.release}"
+        )
 
     def run_of(self, test: Test) -> Run | None:
         """Returns the run that decided the test's outcome."""
@@ -166,18 +182,23 @@ class Result:
 
 # --- from a grading ----------------------------------------------------------
 
+
 def lab_title(number: str, root: str = TOP) -> str:
     """Returns the heading of the lab's assignment."""
-    path = next(iter(glob.glob(os.path.join(
-        glob.escape(root), f"lab{number}-*", "assignment.md"))),
-                os.path.join(root, "handout", f"lab{number}.md"))
+    path = next(
+        iter(
+            glob.glob(
+                os.path.join(glob.escape(root), f"lab{number}-*", "assignment.md")
+            )
+        ),
+        os.path.join(root, "handout", f"lab{number}.md"),
+    )
     try:
         with open(path, encoding="utf-8") as file:
             heading = file.readline()
     except OSError:
         heading = ""
-    return heading[1:].strip() if heading.startswith("# ") else \
-        f"Lab {number}"
+    return heading[1:].strip() if heading.startswith("# ") else f"Lab {number}"
 
 
 def is_given(path: str, given: set[str]) -> bool:
@@ -195,34 +216,67 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
     runs = graded.runs
     decided = [o.run for o in graded.outcomes.values()]
     return Result(
-        graded.name, handed_in.student, handed_in.id, handed_in.path,
-        handed_in.date, handed_in.uploaded, handed_in.late, handed_in.hash,
-        handed_in.rejected, taken=sorted(handed_in.files),
+        graded.name,
+        handed_in.student,
+        handed_in.id,
+        handed_in.path,
+        handed_in.date,
+        handed_in.uploaded,
+        handed_in.late,
+        handed_in.hash,
+        handed_in.rejected,
+        taken=sorted(handed_in.files),
         missing=handed_in.missing,
-        renamed=handed_in.renamed, ignored=sorted(ignored),
+        renamed=handed_in.renamed,
+        ignored=sorted(ignored),
         given=len(handed_in.ignored) - len(ignored),
         notes=handed_in.notes + graded.notes,
-        identical=handed_in.identical, release_why=handed_in.release_why,
-        lab=lab.number, title=lab_title(lab.name, lab.root),
-        release=lab.release, safety_cap=lab.safety_cap,
-        parts=[part for part in lab.parts if not graded.tests or
-               any(test.part == part for test in graded.tests)],
-        code={path: data.decode(errors="surrogateescape")
-              for path, data in sorted(handed_in.files.items())},
-        tests=[Test(t.suite, t.name, t.part, t.points, t.kind, t.claim,
-                    t.section, t.hidden) for t in graded.tests],
-        outcomes={title: outcome_of(outcome, runs)
-                  for title, outcome in graded.outcomes.items()},
+        identical=handed_in.identical,
+        release_why=handed_in.release_why,
+        lab=lab.number,
+        title=lab_title(lab.name, lab.root),
+        release=lab.release,
+        safety_cap=lab.safety_cap,
+        parts=[
+            part
+            for part in lab.parts
+            if not graded.tests or any(test.part == part for test in graded.tests)
+        ],
+        code={
+            path: data.decode(errors="surrogateescape")
+            for path, data in sorted(handed_in.files.items())
+        },
+        tests=[
+            Test(
+                t.suite, t.name, t.part, t.points, t.kind, t.claim, t.section, t.hidden
+            )
+            for t in graded.tests
+        ],
+        outcomes={
+            title: outcome_of(outcome, runs)
+            for title, outcome in graded.outcomes.items()
+        },
         # Students who handed in the same files share the runs of the first.
-        runs=[{**(run if run in decided else failure_pages.without(run)),
-               "submission": graded.name} for run in runs],
-        build_log=graded.build_log, direct=graded.direct, graded=record.now(),
-        sandbox=isolation(runs), unchecked=graded.unchecked,
+        runs=[
+            {
+                **(run if run in decided else failure_pages.without(run)),
+                "submission": graded.name,
+            }
+            for run in runs
+        ],
+        build_log=graded.build_log,
+        direct=graded.direct,
+        graded=record.now(),
+        sandbox=isolation(runs),
+        unchecked=graded.unchecked,
         checks=graded.checks,
         intake_notes=len(handed_in.notes),
-        people=handed_in.people, keys=keys_of(handed_in.people),
-        names=handed_in.names, seen=handed_in.seen,
-        hidden_log=graded.hidden_log)
+        people=handed_in.people,
+        keys=keys_of(handed_in.people),
+        names=handed_in.names,
+        seen=handed_in.seen,
+        hidden_log=graded.hidden_log,
+    )
 
 
 def isolation(runs: list[Run]) -> str:
@@ -250,6 +304,7 @@ def key_of(run: Run) -> tuple[str, int, str]:
 
 # --- on disk -----------------------------------------------------------
 
+
 def from_json(row: dict[str, typing.Any]) -> Result:
     """Ignores fields that a later release has added."""
     known = {f.name for f in dataclasses.fields(Result)}
@@ -264,22 +319,29 @@ def from_json(row: dict[str, typing.Any]) -> Result:
 
 
 def file_of(out: str, result: Result) -> str:
-    first, own = (f"{out}/students/lab{result.lab}/{name}.json"
-                  for name in (result.name, result.label))
-    return own if os.path.exists(own) or os.path.exists(first) and \
-        load_one(first).label != result.label else first
+    first, own = (
+        f"{out}/students/lab{result.lab}/{name}.json"
+        for name in (result.name, result.label)
+    )
+    return (
+        own
+        if os.path.exists(own)
+        or os.path.exists(first)
+        and load_one(first).label != result.label
+        else first
+    )
 
 
 def renewed(old: Result | None, new: Result) -> Result:
     """Keeps a regraded attempt's position among the student's attempts."""
-    return dataclasses.replace(new, seen=(old.seen[0], new.seen[1])) if old \
-        else new
+    return dataclasses.replace(new, seen=(old.seen[0], new.seen[1])) if old else new
 
 
 def save(out: str, result: Result) -> None:
     result = complete(result)
-    write_whole(file_of(out, result), json.dumps(
-        dataclasses.asdict(result), indent=1).encode())
+    write_whole(
+        file_of(out, result), json.dumps(dataclasses.asdict(result), indent=1).encode()
+    )
 
 
 def load_one(path: str) -> Result:
@@ -287,15 +349,18 @@ def load_one(path: str) -> Result:
         with open(path, encoding="utf-8") as file:
             return from_json(json.load(file))
     except (ValueError, TypeError, KeyError, AttributeError) as error:
-        raise Fatal(f"{path} is damaged ({error!r}): delete it and grade "
-                    "this student again") from None
+        raise Fatal(
+            f"{path} is damaged ({error!r}): delete it and grade " "this student again"
+        ) from None
 
 
 def labs(out: str) -> list[str]:
     """Returns the numbers of the labs graded into this directory."""
     adopt_released(out)
-    return sorted(os.path.basename(path)[len("lab"):]
-                  for path in glob.glob(os.path.join(out, "students", "lab*")))
+    return sorted(
+        os.path.basename(path)[len("lab") :]
+        for path in glob.glob(os.path.join(out, "students", "lab*"))
+    )
 
 
 def are_in(out: str) -> bool:
@@ -321,8 +386,10 @@ def each_of(out: str, lab: str) -> typing.Iterator[Result]:
 
 def load(out: str, lab: str) -> dict[str, Result]:
     """Loads all attempts at a lab, keyed by their file names."""
-    return {key_in(result): dataclasses.replace(result, abridged="")
-            for result in each_of(out, lab)}
+    return {
+        key_in(result): dataclasses.replace(result, abridged="")
+        for result in each_of(out, lab)
+    }
 
 
 def load_brief(out: str, lab: str) -> dict[str, Result]:
@@ -333,15 +400,20 @@ def load_brief(out: str, lab: str) -> dict[str, Result]:
     runs: dict[tuple[str, ...], Run] = {}
     for result in each_of(out, lab):
         result.code, result.build_log = {}, ""
-        result.tests = [tests.setdefault(tuple(vars(test).values()), test)
-                        for test in result.tests]
-        result.outcomes = {sys.intern(title): outcome
-                           for title, outcome in result.outcomes.items()}
-        brief = ({key: run.get(key, "").partition("\n")[0] for key in
-                  ("test", "attempt", "verdict", "message")}
-                 for run in result.runs)
-        result.runs = [runs.setdefault(tuple(run.values()), run)
-                       for run in brief]
+        result.tests = [
+            tests.setdefault(tuple(vars(test).values()), test) for test in result.tests
+        ]
+        result.outcomes = {
+            sys.intern(title): outcome for title, outcome in result.outcomes.items()
+        }
+        brief = (
+            {
+                key: run.get(key, "").partition("\n")[0]
+                for key in ("test", "attempt", "verdict", "message")
+            }
+            for run in result.runs
+        )
+        result.runs = [runs.setdefault(tuple(run.values()), run) for run in brief]
         found[key_in(result)] = result
     return found
 
@@ -351,8 +423,13 @@ def complete(result: Result) -> Result:
     if not result.abridged:
         return result
     stored = load_one(result.abridged)
-    return dataclasses.replace(result, runs=stored.runs, code=stored.code,
-                               build_log=stored.build_log, abridged="")
+    return dataclasses.replace(
+        result,
+        runs=stored.runs,
+        code=stored.code,
+        build_log=stored.build_log,
+        abridged="",
+    )
 
 
 def summary(out: str) -> dict[str, typing.Any]:
@@ -378,6 +455,5 @@ def adopt_released(out: str) -> None:
     for row in results_v1.read(out):
         result = from_json(row)
         result.title = lab_title(result.lab)
-        if not os.path.exists(
-                f"{out}/students/lab{result.lab}/{result.name}.json"):
+        if not os.path.exists(f"{out}/students/lab{result.lab}/{result.name}.json"):
             save(out, result)

@@ -20,7 +20,8 @@ TEST = re.compile(
     r'<tr class="\w+"><td>(?P<part>[^<]*)</td><td>(?:<a href="#t\d+">)?'
     r'(?P<name>[^<]*)(?:</a>)?<br><span class="dim">(?P<claim>[^<]*?) '
     r'<span class="dim">\(section (?P<section>[^<]*)\)</span>.*?'
-    r'of (?P<points>[\d.]+)</td></tr>')
+    r"of (?P<points>[\d.]+)</td></tr>"
+)
 
 
 def read(out: str) -> list[Row]:
@@ -36,30 +37,42 @@ def read(out: str) -> list[Row]:
         tests = tests_of(out, old)
         return [student(out, old, name, tests) for name in old["submissions"]]
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise Fatal(f"{path} is damaged ({error!r}): delete it and grade all "
-                    "submissions again") from None
+        raise Fatal(
+            f"{path} is damaged ({error!r}): delete it and grade all "
+            "submissions again"
+        ) from None
 
 
 def tests_of(out: str, old: Row) -> list[Row]:
     """Returns all tests, which were the same for every student."""
-    titles = sorted({t for s in old["submissions"].values()
-                     for t in s["outcomes"]})
+    titles = sorted({t for s in old["submissions"].values() for t in s["outcomes"]})
     runs = {r["test"]: r for r in old["runs"]}
     found = []
     for row in read_page(out):
         mine = [t for t in titles if t.endswith(f": {row['name']}")]
         # Two suites may have a test of one name, in different parts.
-        mine = [t for t in mine if t in runs and
-                runs[t]["part"] == row["part"]] or mine
+        mine = [t for t in mine if t in runs and runs[t]["part"] == row["part"]] or mine
         if mine:
             titles.remove(mine[0])
-            found.append(row | {"suite": mine[0][:-len(row["name"]) - 2],
-                                "kind": runs.get(mine[0], {}).get("kind", "")})
+            found.append(
+                row
+                | {
+                    "suite": mine[0][: -len(row["name"]) - 2],
+                    "kind": runs.get(mine[0], {}).get("kind", ""),
+                }
+            )
     for title in titles:  # tests that no page lists
         run = runs.get(title, {"part": "", "points": 0, "kind": ""})
         suite, _, name = title.partition(": ")
-        found.append({"suite": suite, "name": name, "part": run["part"],
-                      "points": run["points"], "kind": run["kind"]})
+        found.append(
+            {
+                "suite": suite,
+                "name": name,
+                "part": run["part"],
+                "points": run["points"],
+                "kind": run["kind"],
+            }
+        )
     return found
 
 
@@ -68,8 +81,10 @@ def read_page(out: str) -> list[Row]:
     folder = os.path.join(glob.escape(out), "pages")
     for path in sorted(glob.glob(os.path.join(folder, "*.html"))):
         with open(path, encoding="utf-8") as file:
-            rows = [{k: html.unescape(v) for k, v in m.groupdict().items()}
-                    for m in TEST.finditer(file.read())]
+            rows = [
+                {k: html.unescape(v) for k, v in m.groupdict().items()}
+                for m in TEST.finditer(file.read())
+            ]
         if rows:
             return [r | {"points": float(r["points"])} for r in rows]
     return []
@@ -77,43 +92,71 @@ def read_page(out: str) -> list[Row]:
 
 def decided(runs: list[Row], title: str) -> int | None:
     """Returns the index of the last repetition whose first run failed."""
-    failed = [(run["repetition"], i) for i, run in enumerate(runs)
-              if run["test"] == title and run["attempt"] == "graded"
-              and run["verdict"] != "pass"]
+    failed = [
+        (run["repetition"], i)
+        for i, run in enumerate(runs)
+        if run["test"] == title
+        and run["attempt"] == "graded"
+        and run["verdict"] != "pass"
+    ]
     return max(failed)[1] if failed else None
 
 
 def student(out: str, old: Row, name: str, tests: list[Row]) -> Row:
     about = old["submissions"][name]
     # Two students with the same files have the same runs, once for each.
-    runs = list({(r["test"], r["repetition"], r["attempt"]):
-                 r | {"submission": intake.name_now(name)} for r in old["runs"]
-                 if r["hash"] == about["hash"]}.values())
+    runs = list(
+        {
+            (r["test"], r["repetition"], r["attempt"]): r
+            | {"submission": intake.name_now(name)}
+            for r in old["runs"]
+            if r["hash"] == about["hash"]
+        }.values()
+    )
     log, why = build_of(out, about)
-    reasons = {"not run": why, "infrastructure":
-               "the reference failed on this machine, too"}
+    reasons = {
+        "not run": why,
+        "infrastructure": "the reference failed on this machine, too",
+    }
     written = datetime.datetime.fromtimestamp(
-        os.path.getmtime(os.path.join(out, "results.json")),
-        datetime.timezone.utc)
+        os.path.getmtime(os.path.join(out, "results.json")), datetime.timezone.utc
+    )
     return {
-        "name": intake.name_now(name), "student": name, "lab": old["lab"],
-        "release": "09d3807", "path": about["path"], "hash": about["hash"],
+        "name": intake.name_now(name),
+        "student": name,
+        "lab": old["lab"],
+        "release": "09d3807",
+        "path": about["path"],
+        "hash": about["hash"],
         "parts": list(dict.fromkeys(t["part"] for t in tests)),
-        "rejected": about["rejected"], "taken": about["taken"],
-        "ignored": about["ignored"], "tests": tests, "outcomes": {
-            title: {"word": word, "why": reasons.get(word, ""),
-                    "run": decided(runs, title)}
-            for title, word in about["outcomes"].items()},
-        "runs": runs, "build_log": log, "sandbox": old["sandbox"],
-        "graded": written.isoformat(timespec="seconds")}
+        "rejected": about["rejected"],
+        "taken": about["taken"],
+        "ignored": about["ignored"],
+        "tests": tests,
+        "outcomes": {
+            title: {
+                "word": word,
+                "why": reasons.get(word, ""),
+                "run": decided(runs, title),
+            }
+            for title, word in about["outcomes"].items()
+        },
+        "runs": runs,
+        "build_log": log,
+        "sandbox": old["sandbox"],
+        "graded": written.isoformat(timespec="seconds"),
+    }
 
 
 def build_of(out: str, about: Row) -> tuple[str, str]:
     """Returns the compiler's output, and the reason if no test ran."""
     if about["rejected"] is not None:
         return "", about["rejected"]
-    for path in sorted(glob.glob(os.path.join(
-            glob.escape(out), "runs", f"build-{about['hash']}-*.json"))):
+    for path in sorted(
+        glob.glob(
+            os.path.join(glob.escape(out), "runs", f"build-{about['hash']}-*.json")
+        )
+    ):
         with open(path, encoding="utf-8") as file:
             row = json.load(file)
         if not row["built"]:

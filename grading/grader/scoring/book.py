@@ -27,6 +27,7 @@ STRANGERS = "a submission matches no student: see who.csv"
 
 class Remark(typing.NamedTuple):
     """A remark for the instructor about some submissions."""
+
     what: str
     whose: list[Result]
     times: bool = False  # also show their upload times, unparsed
@@ -38,6 +39,7 @@ class Book:
     instructor's files that matches nothing; grades: by uid; scored: the
     attempts that count; members: each such attempt's grades, by its name;
     replaced: the other attempts."""
+
     lab: str
     people: Roster
     rules: Rules
@@ -59,33 +61,57 @@ class Book:
     fits: bool = True  # some submission matches the class list
     reveal: str = term_settings.REVEAL[0]
 
-    def unknown_work(self, attempts: list[Attempt],
-                     waiting: list[list[Person]]) -> dict[str, str]:
+    def unknown_work(
+        self, attempts: list[Attempt], waiting: list[list[Person]]
+    ) -> dict[str, str]:
         """Says, by uid, why a student may have work that has no grade yet."""
         people = self.people
-        foreign = [one.result for one in attempts if people.sheet and
-                   one.owners[0] not in people.people]
-        self.unclear = [one.result for one in attempts
-                        if one.result.name in people.unclear]
+        foreign = [
+            one.result
+            for one in attempts
+            if people.sheet and one.owners[0] not in people.people
+        ]
+        self.unclear = [
+            one.result for one in attempts if one.result.name in people.unclear
+        ]
         self.strangers = [r for r in foreign if r.name not in people.unclear]
         self.fits = len(self.strangers) < len(attempts) or not attempts
         working = {uid for one in attempts for uid in one.members}
-        found = {uid: why for uid in people.listed - working if (
-            why := UNCLEAR if uid in people.maybe else GROUPS if people.groups
-            else STRANGERS if self.strangers else "")}
-        return found | {one.uid: WAITING for some in waiting
-                        for one in people.members(some)}
+        found = {
+            uid: why
+            for uid in people.listed - working
+            if (
+                why := UNCLEAR
+                if uid in people.maybe
+                else GROUPS
+                if people.groups
+                else STRANGERS
+                if self.strangers
+                else ""
+            )
+        }
+        return found | {
+            one.uid: WAITING for some in waiting for one in people.members(some)
+        }
 
     def is_pending(self, why: str) -> bool:
         """Whether this doubt means that the student probably has work."""
-        return why in (WAITING, UNCLEAR, GROUPS, EXTENDED) or \
-            why == STRANGERS and not self.fits
+        return (
+            why in (WAITING, UNCLEAR, GROUPS, EXTENDED)
+            or why == STRANGERS
+            and not self.fits
+        )
 
     def fill(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
         """Stores the grades, omitting dropped students who have no work."""
-        self.grades = {uid: grade for uid, grade in grades.items()
-                       if grade.counted or uid in self.people.listed or
-                       grade.excused or grade.doubt == WAITING}
+        self.grades = {
+            uid: grade
+            for uid, grade in grades.items()
+            if grade.counted
+            or uid in self.people.listed
+            or grade.excused
+            or grade.doubt == WAITING
+        }
         counting: dict[Attempt, list[Grade]] = collections.defaultdict(list)
         for grade in self.grades.values():
             if grade.counted:
@@ -100,20 +126,26 @@ class Book:
                 result.name = attempt.label
             if rated.like:
                 like = rated.like.result
-                result.date, result.uploaded, result.late = \
-                    like.date, like.uploaded, like.late
+                result.date, result.uploaded, result.late = (
+                    like.date,
+                    like.uploaded,
+                    like.late,
+                )
             result.shared = names[result.student] > 1
             if self.deadline:
-                result.title = f"Lab {self.name}: " + \
-                    result.title.split(": ", 1)[-1]
+                result.title = f"Lab {self.name}: " + result.title.split(": ", 1)[-1]
             self.members[result.name] = some
             self.scored.append((result, some[0].score))
         counted = {id(one.result) for one in counting}
         self.strangers, self.unclear = (
             [result for result in some if id(result) in counted]
-            for some in (self.strangers, self.unclear))
-        self.reveal = self.deadline.lab.reveal if self.deadline else \
-            grading_dir.options(self.out).get("reveal", self.reveal)
+            for some in (self.strangers, self.unclear)
+        )
+        self.reveal = (
+            self.deadline.lab.reveal
+            if self.deadline
+            else grading_dir.options(self.out).get("reveal", self.reveal)
+        )
 
     def checked(self) -> "Book":
         if self.wrong:
@@ -126,15 +158,16 @@ class Book:
 
     @property
     def due(self) -> str:
-        return f"due {datetimes.said(self.rules.due)}" if self.rules.due \
-            else ""
+        return f"due {datetimes.said(self.rules.due)}" if self.rules.due else ""
 
     @property
     def missing(self) -> list[Person]:
         """The students who have handed in nothing."""
-        return [grade.person for grade in self.grades.values()
-                if not (grade.counted or grade.excused or
-                        self.is_pending(grade.doubt))]
+        return [
+            grade.person
+            for grade in self.grades.values()
+            if not (grade.counted or grade.excused or self.is_pending(grade.doubt))
+        ]
 
     def rated(self, result: Result) -> Rated:
         found = self.members[result.name][0].counted
@@ -145,14 +178,19 @@ class Book:
         """Returns the full result, masked for the student to see."""
         return hidden_tests.masked(complete(result), self.reveal)
 
-    def export(self, place: str, suffix: str, document: typing.Callable[
-            [Result, Score], bytes]) -> list[str]:
+    def export(
+        self, place: str, suffix: str, document: typing.Callable[[Result, Score], bytes]
+    ) -> list[str]:
         """Writes a file for each student, and returns the paths."""
         paths = [f"{place}/{r.name}{suffix}" for r, _ in self.scored]
         for path, (result, score) in zip(paths, self.scored):
-            write_whole(path, document(
-                self.for_student(result), dataclasses.replace(
-                    score, total=points.exported(result, score))))
+            write_whole(
+                path,
+                document(
+                    self.for_student(result),
+                    dataclasses.replace(score, total=points.exported(result, score)),
+                ),
+            )
         return paths
 
     @property
@@ -160,15 +198,22 @@ class Book:
         """Lists the submissions whose lateness is unknown."""
         open_ = [r for r, _ in self.scored if self.rated(r).days is None]
         found = [
-            Remark("late by an unknown number of days: add \"days\" to "
-                   "late.csv",
-                   [r for r in open_ if r.late and not r.uploaded]),
-            Remark("the upload time is not understood: add \"days\" to "
-                   "late.csv", [r for r in open_ if r.uploaded], True),
-            Remark("no upload time, so no late penalty: pass --roster a list "
-                   "with times, such as Moodle's grading worksheet, or add "
-                   "late.csv lines such as days,2,NAME",
-                   [r for r in open_ if not r.late and not r.uploaded])]
+            Remark(
+                'late by an unknown number of days: add "days" to ' "late.csv",
+                [r for r in open_ if r.late and not r.uploaded],
+            ),
+            Remark(
+                'the upload time is not understood: add "days" to ' "late.csv",
+                [r for r in open_ if r.uploaded],
+                True,
+            ),
+            Remark(
+                "no upload time, so no late penalty: pass --roster a list "
+                "with times, such as Moodle's grading worksheet, or add "
+                "late.csv lines such as days,2,NAME",
+                [r for r in open_ if not r.late and not r.uploaded],
+            ),
+        ]
         return [remark for remark in found if remark.whose]
 
     @property
@@ -183,6 +228,8 @@ class Book:
     @property
     def isolation(self) -> dict[str, list[Result]]:
         """Maps each sandbox level, weakest first, to its submissions."""
-        found = {words: [r for r, _ in self.scored if r.sandbox == words]
-                 for words in LEVELS.values()}
+        found = {
+            words: [r for r, _ in self.scored if r.sandbox == words]
+            for words in LEVELS.values()
+        }
         return {words: whose for words, whose in found.items() if whose}

@@ -13,17 +13,20 @@ FILE = Path(__file__).parents[2] / "harness/check/renamed.def"
 @functools.cache
 def renames() -> list[tuple[str, str, str]]:
     """Suite, old name and current name of each renamed test."""
-    return re.findall(r'(?m)^\{"(.*)", "(.*)", "(.*)"\},$',
-                      FILE.read_text(encoding="utf-8"))
+    return re.findall(
+        r'(?m)^\{"(.*)", "(.*)", "(.*)"\},$', FILE.read_text(encoding="utf-8")
+    )
 
 
 @functools.cache
 def names(title: str) -> list[str]:
     """All names of the test "suite: name", with and without its suite."""
     suite, _, name = title.partition(": ")
-    current = {old: new for each, old, new in renames()
-               if each == suite.removesuffix(" sim")}
+    current = {
+        old: new for each, old, new in renames() if each == suite.removesuffix(" sim")
+    }
     now = current.get(name, name)
     found = [name, now, *(old for old in current if current[old] == now)]
-    return [text for each in dict.fromkeys(found)
-            for text in (each, f"{suite}: {each}")]
+    return [
+        text for each in dict.fromkeys(found) for text in (each, f"{suite}: {each}")
+    ]

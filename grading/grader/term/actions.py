@@ -26,9 +26,11 @@ def term_of(args: Namespace) -> Term | None:
     """Finds the term from --term, --out or the working directory."""
     term = term_settings.around(args.term or getattr(args, "out", "") or ".")
     if term is None and (args.term or args.action == "term"):
-        raise Fatal(f"there is no {FILE} in {args.term or 'this directory'}: "
-                    "name the term with --term, or create one with "
-                    "grading/grade term new DIR")
+        raise Fatal(
+            f"there is no {FILE} in {args.term or 'this directory'}: "
+            "name the term with --term, or create one with "
+            "grading/grade term new DIR"
+        )
     if term:
         solutions.private.append(str(term.top))
         check_files(term)
@@ -46,21 +48,27 @@ def check_readable(path: str, depth: int) -> None:
 def check_files(term: Term) -> None:
     """Refuses files that contradict the settings, or that nothing reads."""
     outs = [each.out for each in term.deadlines]
-    for directory in (*editions.KINDS, "grades",
-                      *(f"{out}/students" for out in outs)):
+    for directory in (*editions.KINDS, "grades", *(f"{out}/students" for out in outs)):
         check_readable(str(term.top / directory), 1)
     for path in term.top.glob("grades/*/students"):
         if str(path.parent) not in outs:
-            free = [f"lab{each.name}" for each in term.deadlines
-                    if each.number in results.labs(str(path.parent))
-                    and not results.any_in(each.out)]
-            raise Fatal(f"{path.parent} has results, but no deadline in "
-                        f"{term.path}: rename it, or move it out of the term"
-                        + nearest(path.parent.name, free))
+            free = [
+                f"lab{each.name}"
+                for each in term.deadlines
+                if each.number in results.labs(str(path.parent))
+                and not results.any_in(each.out)
+            ]
+            raise Fatal(
+                f"{path.parent} has results, but no deadline in "
+                f"{term.path}: rename it, or move it out of the term"
+                + nearest(path.parent.name, free)
+            )
     for name in class_scores.FILES:
         if name != "roster.csv" and (term.top / name).exists():
-            raise Fatal(f"{term.top / name} belongs in the directory of a "
-                        "deadline, below grades/")
+            raise Fatal(
+                f"{term.top / name} belongs in the directory of a "
+                "deadline, below grades/"
+            )
     for each in term.deadlines:
         lateness.read(f"{each.out}/late.csv", each)
         manual_items.read(each.out, each)
@@ -77,6 +85,7 @@ def locked(term: Term, name: str) -> Iterator[None]:
 
 # --- grade term ... ----------------------------------------------------------
 
+
 def copy_settings(old: str, top: Path) -> None:
     """Copies an earlier term's settings and tests, but no grades."""
     source = Path(old).resolve()
@@ -84,14 +93,24 @@ def copy_settings(old: str, top: Path) -> None:
         raise Fatal(f"--from {old}: there is no {FILE} in it")
     for kind in editions.KINDS:
         check_readable(str(source / kind), 1)
-    files = {path.relative_to(source): path.read_bytes() for path in (
-        *(path for kind in editions.KINDS
-          for path in (source / kind).rglob("[!.]*.[ch]")), source / FILE)}
+    files = {
+        path.relative_to(source): path.read_bytes()
+        for path in (
+            *(
+                path
+                for kind in editions.KINDS
+                for path in (source / kind).rglob("[!.]*.[ch]")
+            ),
+            source / FILE,
+        )
+    }
     make_private(top)
     for path, data in files.items():  # course.toml last: it marks a term
         write_whole(str(top / path), data)
-    print(f"change the name and the dates in {top / FILE}, then run in that "
-          f"directory: {COMMAND} term check")
+    print(
+        f"change the name and the dates in {top / FILE}, then run in that "
+        f"directory: {COMMAND} term check"
+    )
 
 
 def make_private(top: Path) -> None:
@@ -103,8 +122,7 @@ def new(directory: str, old: str | None) -> int:
     top = Path(directory).resolve()
     if top.is_relative_to(os.path.realpath(TOP)):
         raise Fatal(f"{directory}: a term must be outside the course's tree")
-    if any(not path.name.startswith((".git", FILE + "."))
-           for path in top.glob("*")):
+    if any(not path.name.startswith((".git", FILE + ".")) for path in top.glob("*")):
         raise Fatal(f"{directory} is not empty: name a new directory")
     if old:
         copy_settings(old, top)
@@ -112,9 +130,9 @@ def new(directory: str, old: str | None) -> int:
     make_private(top)
     text = Path(__file__).with_name("template.toml").read_text("utf-8")
     for name, value in {
-            "COMMAND": COMMAND,
-            "ASSIGNMENTS": ", ".join(n for n in assignments.NAMES if n != "0"),
-            "DUE": str(datetime.date.today() + datetime.timedelta(weeks=4))
+        "COMMAND": COMMAND,
+        "ASSIGNMENTS": ", ".join(n for n in assignments.NAMES if n != "0"),
+        "DUE": str(datetime.date.today() + datetime.timedelta(weeks=4)),
     }.items():
         text = text.replace(f"@{name}@", value)
     write_whole(str(top / FILE), text.encode())
@@ -125,8 +143,7 @@ def new(directory: str, old: str | None) -> int:
 def drafted(term: Term, name: str, upgrade: bool = False) -> Edition:
     edition = editions.draft(term, term.lab(name), upgrade)
     edition.told = publish.announcement(term, edition)
-    if edition.release not in [each.release for each in
-                               editions.history(term, name)]:
+    if edition.release not in [each.release for each in editions.history(term, name)]:
         editions.try_on_reference(term, edition)
     return edition
 
@@ -136,14 +153,19 @@ def describe(term: Term, edition: Edition) -> None:
         terminal.say(
             f"lab {each.name}: due {datetimes.said(each.due)}; parts "
             f"{', '.join(publish.parts_of(each, edition))}; weight "
-            f"{each.weight:g}; points {publish.worth(each, edition)}")
+            f"{each.weight:g}; points {publish.worth(each, edition)}"
+        )
 
 
 def conclude(term: Term) -> None:
     """Announces changed grades, and published files that are out of date."""
     grades.refresh(term)
-    terminal.say(*(f"{path} is out of date: run {COMMAND} term {words}"
-                   for path, words in publish.stale(term)))
+    terminal.say(
+        *(
+            f"{path} is out of date: run {COMMAND} term {words}"
+            for path, words in publish.stale(term)
+        )
+    )
 
 
 def check(term: Term, args: Namespace) -> int:
@@ -153,13 +175,16 @@ def check(term: Term, args: Namespace) -> int:
         if not last:
             print(f"  not handed out: {COMMAND} term handout {edition.name}")
         elif last != [edition]:
-            print("  changed since it was handed out: "
-                  f"{COMMAND} term correct {edition.name}")
+            print(
+                "  changed since it was handed out: "
+                f"{COMMAND} term correct {edition.name}"
+            )
         elif edition.course != editions.installed():
-            print("  handed out with another release of the course, which is "
-                  "still used for grading")
-    terminal.say(" ".join(term.late.sentences()) or
-                 "Late work loses no points.")
+            print(
+                "  handed out with another release of the course, which is "
+                "still used for grading"
+            )
+    terminal.say(" ".join(term.late.sentences()) or "Late work loses no points.")
     conclude(term)
     return 0
 
@@ -177,42 +202,51 @@ def tests(term: Term, args: Namespace, name: str, file: str = "") -> int:
         print(f"{copy}{file} now replaces the course's file")
         return 0
     rows = []
-    for test in sorted(edition.tests,
-                       key=lambda test: edition.parts.index(test["part"])):
+    for test in sorted(
+        edition.tests, key=lambda test: edition.parts.index(test["part"])
+    ):
         points = edition.points[test["title"]]
         if points or test["points"]:
             shown = "drop" if points == scheme.DROPPED else points
-            rows.append(terminal.Row(
-                os.path.basename(test["program"]) + ".c",
-                [test["part"], str(shown)],
-                test["title"] + " (hidden)" * test["hidden"]))
-    print(*terminal.table(terminal.Row("file", ["part", "points"], "test"),
-                          rows), sep="\n")
+            rows.append(
+                terminal.Row(
+                    os.path.basename(test["program"]) + ".c",
+                    [test["part"], str(shown)],
+                    test["title"] + " (hidden)" * test["hidden"],
+                )
+            )
+    print(
+        *terminal.table(terminal.Row("file", ["part", "points"], "test"), rows),
+        sep="\n",
+    )
     return 0
 
 
 def hand_out(term: Term, edition: Edition) -> None:
     """Records this version of the lab first, so each handout has a record."""
     known = editions.history(term, edition.name)
-    packed = publish.handout(term, edition,
-                             len(known) + ([edition] != known[-1:]))
+    packed = publish.handout(term, edition, len(known) + ([edition] != known[-1:]))
     editions.save(term, edition)
     path = f"{term.top}/handouts/lab{edition.name}.tar.gz"
     write_whole(path, packed)
     describe(term, edition)
     print(path)
     if editions.history(term, edition.name)[1:]:
-        print("students with an earlier handout run: make update "
-              f"FROM=../lab{edition.name}.tar.gz")
+        print(
+            "students with an earlier handout run: make update "
+            f"FROM=../lab{edition.name}.tar.gz"
+        )
 
 
 def handout(term: Term, args: Namespace, name: str) -> int:
     edition = drafted(term, name, args.upgrade)
-    if any(correction.outdated(each, edition)
-           for each in term.deadlines_of(term.lab(name))):
-        raise Fatal(f"lab {name} was graded with other tests or points: run "
-                    f"grading/grade term correct {name}"
-                    + " --upgrade" * args.upgrade)
+    if any(
+        correction.outdated(each, edition) for each in term.deadlines_of(term.lab(name))
+    ):
+        raise Fatal(
+            f"lab {name} was graded with other tests or points: run "
+            f"grading/grade term correct {name}" + " --upgrade" * args.upgrade
+        )
     hand_out(term, edition)
     conclude(term)
     return 0
@@ -224,8 +258,10 @@ def correct(term: Term, args: Namespace, name: str) -> int:
     stale = correction.check_overrides(term, edition)
     if not args.dry_run:
         hand_out(term, edition)
-    status = max(correction.regrade(each, edition, args, chosen)
-                 for each in term.deadlines_of(term.lab(name)))
+    status = max(
+        correction.regrade(each, edition, args, chosen)
+        for each in term.deadlines_of(term.lab(name))
+    )
     terminal.say(*stale)
     if args.dry_run:
         describe(term, edition)
@@ -238,8 +274,9 @@ def correct(term: Term, args: Namespace, name: str) -> int:
 def gradescope(term: Term, args: Namespace, name: str) -> int:
     deadline = term.deadline(name)
     path = f"{term.top}/handouts/gradescope-lab{name}.zip"
-    write_whole(path, publish.autograder(
-        deadline, editions.current(term, deadline.lab)))
+    write_whole(
+        path, publish.autograder(deadline, editions.current(term, deadline.lab))
+    )
     publish.note(term, f"gradescope {name}")
     print(path)
     conclude(term)
@@ -247,8 +284,11 @@ def gradescope(term: Term, args: Namespace, name: str) -> int:
 
 
 def site(term: Term, args: Namespace) -> int:
-    handed_out = [editions.current(term, lab) for lab in term.labs.values()
-                  if editions.history(term, lab.name)]
+    handed_out = [
+        editions.current(term, lab)
+        for lab in term.labs.values()
+        if editions.history(term, lab.name)
+    ]
     if not handed_out:
         raise Fatal("the site would be empty: no lab has been handed out yet")
     for edition in handed_out:
@@ -262,14 +302,17 @@ def site(term: Term, args: Namespace) -> int:
 
 # Each action's function, its arguments, and the OPTIONS that it accepts.
 ACTIONS: dict[str, tuple[Callable[..., int], str, str]] = {
-    "new": (new, "DIR", "from"), "check": (check, "", ""),
-    "tests": (tests, "LAB [FILE]", ""), "handout": (handout, "LAB", "upgrade"),
+    "new": (new, "DIR", "from"),
+    "check": (check, "", ""),
+    "tests": (tests, "LAB [FILE]", ""),
+    "handout": (handout, "LAB", "upgrade"),
     "correct": (correct, "LAB", "upgrade dry-run memory search"),
     "table": (grades.table, "", "roster"),
     "export": (grades.export_all, "WHAT", "roster column"),
-    "gradescope": (gradescope, "LAB", ""), "site": (site, "", "")}
-OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search",
-           "from")
+    "gradescope": (gradescope, "LAB", ""),
+    "site": (site, "", ""),
+}
+OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search", "from")
 
 
 def run(args: Namespace) -> int:
@@ -285,6 +328,8 @@ def run(args: Namespace) -> int:
         return new(args.words[0], getattr(args, "from"))
     term = term_of(args)
     assert term is not None
-    with locked(term, args.words[0]) if action in (handout, correct) else \
-            contextlib.nullcontext():
+    with locked(term, args.words[0]) if action in (
+        handout,
+        correct,
+    ) else contextlib.nullcontext():
         return action(term, args, *args.words)

@@ -26,16 +26,17 @@ def graded(deadlines: list[Deadline]) -> list[Deadline]:
 
 
 def check_corrected(deadline: Deadline) -> None:
-    if correction.outdated(deadline,
-                           editions.current(deadline.term, deadline.lab)):
-        raise Fatal(f"lab {deadline.name} has results of earlier tests, "
-                    "points or parts: run grading/grade term correct "
-                    + deadline.lab.name)
+    if correction.outdated(deadline, editions.current(deadline.term, deadline.lab)):
+        raise Fatal(
+            f"lab {deadline.name} has results of earlier tests, "
+            "points or parts: run grading/grade term correct " + deadline.lab.name
+        )
 
 
 def books_of(term: Term, ledger: Ledger) -> dict[str, Book]:
-    return {each.name: ledger.book(each.out, each.number)
-            for each in graded(term.deadlines)}
+    return {
+        each.name: ledger.book(each.out, each.number) for each in graded(term.deadlines)
+    }
 
 
 def refresh(term: Term, done: Deadline | None = None) -> None:
@@ -50,8 +51,12 @@ def refresh(term: Term, done: Deadline | None = None) -> None:
                     changes.of_deadline(report.publish(ledger, book))
             except Fatal as error:
                 errors[str(error)] = each.name
-        terminal.say(*(f"lab {name}: its grades were not checked: {error}"
-                       for error, name in errors.items()))
+        terminal.say(
+            *(
+                f"lab {name}: its grades were not checked: {error}"
+                for error, name in errors.items()
+            )
+        )
         if not errors and (term.top / changes.FILE).exists():
             Table(term, ledger, books_of(term, ledger)).publish()
 
@@ -62,31 +67,49 @@ def start_manual(deadline: Deadline) -> None:
     if not deadline.manual or os.path.exists(path) or not graded([deadline]):
         return
     book = Ledger(deadline.out).book(deadline.out, deadline.number)
-    names = [next((name for name in (person.name, *sorted(person.keys))
-                   if book.people.named(name) is person), result.name)
-             for result, _ in book.scored
-             for person in [book.members[result.name][0].person]]
-    write_whole(path, gradebook.as_csv(
-        [["student", *map(gradebook.cell, deadline.manual), "comment"]] +
-        [[gradebook.cell(name), *[""] * len(deadline.manual), ""]
-         for name in names]))
-    print(f"enter the points for {clean(', '.join(deadline.manual))} in "
-          f"{path}, then run: {COMMAND} report {deadline.name}")
+    names = [
+        next(
+            (
+                name
+                for name in (person.name, *sorted(person.keys))
+                if book.people.named(name) is person
+            ),
+            result.name,
+        )
+        for result, _ in book.scored
+        for person in [book.members[result.name][0].person]
+    ]
+    write_whole(
+        path,
+        gradebook.as_csv(
+            [["student", *map(gradebook.cell, deadline.manual), "comment"]]
+            + [
+                [gradebook.cell(name), *[""] * len(deadline.manual), ""]
+                for name in names
+            ]
+        ),
+    )
+    print(
+        f"enter the points for {clean(', '.join(deadline.manual))} in "
+        f"{path}, then run: {COMMAND} report {deadline.name}"
+    )
 
 
 def deadline_of(term: Term, args: Namespace) -> Deadline:
     for option in "release", "parts", "reveal":
         if getattr(args, option, None):
-            raise Fatal(f"--{option}: not allowed in a term; {term.path} and "
-                        "the recorded handout set it")
+            raise Fatal(
+                f"--{option}: not allowed in a term; {term.path} and "
+                "the recorded handout set it"
+            )
     if args.action == "replay":
-        out = args.out or replay.default_folder(args.student, args.test,
-                                                f"{term.top}/grades")
+        out = args.out or replay.default_folder(
+            args.student, args.test, f"{term.top}/grades"
+        )
         return term.deadline(Path(out).resolve().name.removeprefix("lab"))
     deadline = term.deadline(args.name)
     if args.out and os.path.realpath(args.out) != deadline.out:
-        raise Fatal(f"--out: in this term, lab {args.name} is in "
-                    f"{deadline.out}")
+        raise Fatal(f"--out: in this term, lab {args.name} is in " f"{deadline.out}")
     return deadline
 
 
@@ -100,7 +123,8 @@ def in_term(term: Term, args: Namespace) -> int:
         args.parts = ",".join(deadline.parts) or "all"
     status = dispatch.run(args, editions.Pinned(lab))
     if args.action != "replay" and not (
-            args.action == "grade" and (args.dry_run or args.batch)):
+        args.action == "grade" and (args.dry_run or args.batch)
+    ):
         start_manual(deadline)
         refresh(term, deadline)
     return status
@@ -111,8 +135,9 @@ def examine(term: Term, args: Namespace) -> int:
     args.name, args.out = args.name or term.deadlines[0].name, None
     lab = deadline_of(term, args).lab
     handed_out = editions.history(term, lab.name)
-    given = editions.lab_of(term, handed_out[-1] if handed_out else
-                            editions.draft(term, lab))
+    given = editions.lab_of(
+        term, handed_out[-1] if handed_out else editions.draft(term, lab)
+    )
     return doctor.examine(given.number, None, given)
 
 
@@ -122,9 +147,12 @@ def explain_all(term: Term, student: str) -> int:
     for uid in explain.whom(list(whole.books.values()), student):
         for book in whole.books.values():
             explain.say(book, uid)
-        terminal.say(whole.arithmetic(whole.rows[uid]) if uid in whole.rows
-                     else f"{ledger.register.people[uid].name} is no longer "
-                     "in the class list, and has no work")
+        terminal.say(
+            whole.arithmetic(whole.rows[uid])
+            if uid in whole.rows
+            else f"{ledger.register.people[uid].name} is no longer "
+            "in the class list, and has no work"
+        )
     return 0
 
 
@@ -133,8 +161,11 @@ def joined(term: Term, listed: str | None) -> Table:
     for each in graded(term.deadlines):
         check_corrected(each)
     ledger = Ledger(str(term.top), Given(listed))
-    return Table(term, ledger, {name: book.checked() for name, book in
-                                books_of(term, ledger).items()})
+    return Table(
+        term,
+        ledger,
+        {name: book.checked() for name, book in books_of(term, ledger).items()},
+    )
 
 
 def publish(whole: Table) -> None:
@@ -143,11 +174,14 @@ def publish(whole: Table) -> None:
     for name, book in whole.books.items():
         report.publish(whole.ledger, book)
         if new and any(
-                row.team not in ("", book.people.kept.teams.get(uid))
-                for uid, row in new.rows.items()):
-            terminal.say(f"lab {name} keeps the teams that it was graded "
-                         f"with; `{COMMAND} report {name} --roster FILE` "
-                         "changes them")
+            row.team not in ("", book.people.kept.teams.get(uid))
+            for uid, row in new.rows.items()
+        ):
+            terminal.say(
+                f"lab {name} keeps the teams that it was graded "
+                f"with; `{COMMAND} report {name} --roster FILE` "
+                "changes them"
+            )
 
 
 def table(term: Term, args: Namespace) -> int:
@@ -164,17 +198,21 @@ def table(term: Term, args: Namespace) -> int:
 
 def export_all(term: Term, args: Namespace, system: str) -> int:
     if system not in course_systems.SYSTEMS:
-        raise Fatal(f"term export {system}: choose from "
-                    + ", ".join(course_systems.SYSTEMS))
+        raise Fatal(
+            f"term export {system}: choose from " + ", ".join(course_systems.SYSTEMS)
+        )
     with grading_dir.writing(str(term.top)):
         whole = joined(term, args.roster)
         for book in whole.books.values():
             export.check(book, system)
-        no_total = "the total is exported when all deadlines are graded" + \
-            "".join(f"; lab {name} is not" for name in whole.open) \
-            if whole.open or not whole.books else \
-            "to export the total, pass its Moodle worksheet with --roster" \
-            if system == "moodle" and not args.roster else ""
+        no_total = (
+            "the total is exported when all deadlines are graded"
+            + "".join(f"; lab {name} is not" for name in whole.open)
+            if whole.open or not whole.books
+            else "to export the total, pass its Moodle worksheet with --roster"
+            if system == "moodle" and not args.roster
+            else ""
+        )
         if not no_total:
             export.check(whole.totals(), system, args.column)
         publish(whole)
@@ -184,7 +222,8 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
         if no_total:
             print(no_total)
         else:
-            print(*course_systems.fill(system, str(term.top), whole.totals(),
-                                       args.column))
+            print(
+                *course_systems.fill(system, str(term.top), whole.totals(), args.column)
+            )
         whole.publish("" if no_total else system)
     return 0

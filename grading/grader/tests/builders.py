@@ -21,15 +21,15 @@ from handout import labs
 
 JOB, OLD, MASTER = b"int job;\n", b"int last_week;\n", b"int master;\n"
 ONE: Tree = {"lab1-mapreduce": {"job.c": JOB}}
-CANVAS = '''Student,ID,SIS User ID,SIS Login ID,Section,Lab 2: store (77),\
+CANVAS = """Student,ID,SIS User ID,SIS Login ID,Section,Lab 2: store (77),\
 Lab 12 (78),Current Score
     Points Possible,,,,,50,10,(read only)
 "Doe, Jane",101,s101,jdoe,Sec 1,,,1
 "Müller, Eva",102,s102,emueller,Sec 1,,,
 "Roe, Max",103,s103,mroe,Sec 2,,,
 "Student, Test",999,,,Sec 1,,,
-'''
-MOODLE = '''Identifier,Full name,Email address,Status,Grade,Maximum Grade,\
+"""
+MOODLE = """Identifier,Full name,Email address,Status,Grade,Maximum Grade,\
 Grade can be changed,Last modified (submission),Last modified (grade),\
 Feedback comments
 Participant 101,Jane Doe,jane@u.example,Submitted,,200.00,Yes,\
@@ -37,42 +37,86 @@ Participant 101,Jane Doe,jane@u.example,Submitted,,200.00,Yes,\
 Participant 102,Eva Müller,eva@u.example,Submitted,,200.00,Yes,\
 "Wednesday, 14 October 2026, 12:01 AM",-,good
 Participant 103,Max Roe,max@u.example,No submission,7,200.00,Yes,-,-,
-'''
+"""
 LAB: typing.Any = types.SimpleNamespace(
-    number="1", name="1", parts=["I", "II"], release="r1", given={"Makefile"},
-    root=".", safety_cap=None)
+    number="1",
+    name="1",
+    parts=["I", "II"],
+    release="r1",
+    given={"Makefile"},
+    root=".",
+    safety_cap=None,
+)
 ABOUT = types.SimpleNamespace(machine=2.26, seconds=7200, processor=9000)
 TESTS: list[dict[str, typing.Any]] = [
-    {"suite": "s", "name": "n", "part": "I", "points": 3, "kind": "safety",
-     "claim": "c", "section": "1.1"},
-    {"suite": "s", "name": "<i>m</i>", "part": "II", "points": 3,
-     "kind": "limit", "claim": "c", "section": "1.1"}]
+    {
+        "suite": "s",
+        "name": "n",
+        "part": "I",
+        "points": 3,
+        "kind": "safety",
+        "claim": "c",
+        "section": "1.1",
+    },
+    {
+        "suite": "s",
+        "name": "<i>m</i>",
+        "part": "II",
+        "points": 3,
+        "kind": "limit",
+        "claim": "c",
+        "section": "1.1",
+    },
+]
 
 
-def a_result(name: str, student: str, id_: str = "", word: str = "fail",
-             **more: object) -> Result:
+def a_result(
+    name: str, student: str, id_: str = "", word: str = "fail", **more: object
+) -> Result:
     """A result with two tests: one of 10 points that ends as `word`, and a
     passed one of 90."""
-    tests = [Test("lab2", "a <Put> | is\x1b kept", "2a", 10, "safety",
-                  "It is."),
-             Test("lab2", "no, 100% : lost", "2b", 90)]
-    rows = [{"test": t.title, "repetition": 1, "attempt": "graded",
-             "verdict": v, "seconds": 0.25, "message": "x: 3 of 7, 50%\nlost",
-             "block": "FAILED\n::error::forged\x00", "seed": 1,
-             "submission": name}
-            for t, v in zip(tests, ("fail", "pass"))]
-    found = Result(name, student, id_, lab="2", title="Lab 2: the store",
-                   parts=["2a", "2b"], tests=tests, runs=rows, outcomes={
-                       tests[0].title: Outcome(word, "", 0),
-                       tests[1].title: Outcome("pass", "", 1)})
+    tests = [
+        Test("lab2", "a <Put> | is\x1b kept", "2a", 10, "safety", "It is."),
+        Test("lab2", "no, 100% : lost", "2b", 90),
+    ]
+    rows = [
+        {
+            "test": t.title,
+            "repetition": 1,
+            "attempt": "graded",
+            "verdict": v,
+            "seconds": 0.25,
+            "message": "x: 3 of 7, 50%\nlost",
+            "block": "FAILED\n::error::forged\x00",
+            "seed": 1,
+            "submission": name,
+        }
+        for t, v in zip(tests, ("fail", "pass"))
+    ]
+    found = Result(
+        name,
+        student,
+        id_,
+        lab="2",
+        title="Lab 2: the store",
+        parts=["2a", "2b"],
+        tests=tests,
+        runs=rows,
+        outcomes={
+            tests[0].title: Outcome(word, "", 0),
+            tests[1].title: Outcome("pass", "", 1),
+        },
+    )
     for field, value in more.items():
         setattr(found, field, value)
     return found
 
 
-CLASS = [a_result("doejane_101", "doejane", "101"),
-         a_result("eva", "Eva Müller", uploaded="2026-10-14T00:01:00"),
-         a_result("zoe", "Zoe Stranger", late=True)]
+CLASS = [
+    a_result("doejane_101", "doejane", "101"),
+    a_result("eva", "Eva Müller", uploaded="2026-10-14T00:01:00"),
+    a_result("zoe", "Zoe Stranger", late=True),
+]
 
 
 def write(place: str, name: str, text: str | bytes) -> None:
@@ -86,8 +130,12 @@ def a_book(place: str, found: list[Result] | None = None) -> Book:
 
 
 def override(place: str, *lines: str) -> None:
-    write(place, "overrides.csv", "student,test,points,reason,by,date\n"
-          + "".join(f"{line},,\n" for line in lines))
+    write(
+        place,
+        "overrides.csv",
+        "student,test,points,reason,by,date\n"
+        + "".join(f"{line},,\n" for line in lines),
+    )
 
 
 def printed(whole: Book, graded: list[judge.Graded] | None = None) -> str:
@@ -112,32 +160,62 @@ def refused(place: str) -> str:
         return str(error)
 
 
-def a_graded(name: str, word: str = "fail", why: str = "",
-             **more: typing.Any) -> judge.Graded:
+def a_graded(
+    name: str, word: str = "fail", why: str = "", **more: typing.Any
+) -> judge.Graded:
     """The first test has ended as `word` says, the second has passed."""
     tests = [runs.Test(about) for about in TESTS]
-    submission: typing.Any = types.SimpleNamespace(**{
-        "name": name, "student": name, "id": "", "path": name, "hash": name,
-        "date": "", "uploaded": "", "late": None, "rejected": None,
-        "missing": [], "renamed": {}, "notes": [], "files": {"a.c": b""},
-        "ignored": ["x/Makefile", "<b>.c"], "lab": LAB, "identical": [],
-        "release_why": "", "people": [[name]], "names": "",
-        "seen": (time.time(),) * 2, **more})
+    submission: typing.Any = types.SimpleNamespace(
+        **{
+            "name": name,
+            "student": name,
+            "id": "",
+            "path": name,
+            "hash": name,
+            "date": "",
+            "uploaded": "",
+            "late": None,
+            "rejected": None,
+            "missing": [],
+            "renamed": {},
+            "notes": [],
+            "files": {"a.c": b""},
+            "ignored": ["x/Makefile", "<b>.c"],
+            "lab": LAB,
+            "identical": [],
+            "release_why": "",
+            "people": [[name]],
+            "names": "",
+            "seen": (time.time(),) * 2,
+            **more,
+        }
+    )
     graded = judge.Graded(submission, tests)
     for test, verdict in zip(tests, ("fail", "pass")):
-        run = {"block": "<script>alert(1)</script>", "message": "", "seed": 7,
-               "submission": name, "test": test.title, "repetition": 1,
-               "attempt": "graded", "verdict": verdict, "sandbox": True}
+        run = {
+            "block": "<script>alert(1)</script>",
+            "message": "",
+            "seed": 7,
+            "submission": name,
+            "test": test.title,
+            "repetition": 1,
+            "attempt": "graded",
+            "verdict": verdict,
+            "sandbox": True,
+        }
         graded.runs.append(run)
         graded.outcomes[test.title] = judge.Outcome(
-            word if verdict == "fail" else "pass", run, why)
+            word if verdict == "fail" else "pass", run, why
+        )
     return graded
 
 
 def not_built(name: str, log: str, **more: typing.Any) -> judge.Graded:
     graded = a_graded(name, **more)
-    graded.outcomes = {t: judge.Outcome("not run", None, "it does not compile")
-                       for t in graded.outcomes}
+    graded.outcomes = {
+        t: judge.Outcome("not run", None, "it does not compile")
+        for t in graded.outcomes
+    }
     graded.build_log = log
     return graded
 
@@ -150,8 +228,9 @@ def read(out: str, name: str) -> str:
 def book_of(out: str) -> dict[str, dict[str, str]]:
     """Reads the gradebook's rows by submission, each keyed by title."""
     text = read(out, "gradebook.csv").removeprefix("\ufeff")
-    return {row["submission"]: row
-            for row in csv.DictReader(io.StringIO(text, newline=""))}
+    return {
+        row["submission"]: row for row in csv.DictReader(io.StringIO(text, newline=""))
+    }
 
 
 def file_of(data: bytes) -> File:
@@ -160,5 +239,9 @@ def file_of(data: bytes) -> File:
 
 @functools.cache
 def every_lab() -> list[Lab]:
-    return [Lab(str(number), form=form) for number, lab in labs.LABS.items()
-            if lab.parts for form in ("", *lab.logs)]
+    return [
+        Lab(str(number), form=form)
+        for number, lab in labs.LABS.items()
+        if lab.parts
+        for form in ("", *lab.logs)
+    ]

@@ -7,7 +7,8 @@ import sys
 
 import pytest
 import yaml
-from hypothesis import example, given, strategies as st
+from hypothesis import example, given
+from hypothesis import strategies as st
 
 from grading.grader.base import libraries
 from grading.grader.base.errors import Fatal
@@ -17,16 +18,23 @@ from grading.grader.intake import export_metadata
 from grading.grader.intake.uploads import Entry
 from grading.grader.tests.builders import file_of
 
-WORDS = st.text(st.characters(whitelist_categories=("L", "N", "P")) |
-                st.sampled_from("'\"\\,;:#"), min_size=1, max_size=12)
+WORDS = st.text(
+    st.characters(whitelist_categories=("L", "N", "P")) | st.sampled_from("'\"\\,;:#"),
+    min_size=1,
+    max_size=12,
+)
 NAMES = st.lists(WORDS, min_size=1, max_size=12).map(" ".join)
 
 
 def submitters(text):
     directory = Directory()
     directory.files[export_metadata.GRADESCOPE] = file_of(text.encode())
-    return [entry.people for entry in export_metadata.completed(
-        [Entry(name, Directory()) for name in "ab"], directory)]
+    return [
+        entry.people
+        for entry in export_metadata.completed(
+            [Entry(name, Directory()) for name in "ab"], directory
+        )
+    ]
 
 
 @given(NAMES, st.booleans())
@@ -34,30 +42,43 @@ def submitters(text):
 @example("María " * 20 + "Ruiz", True)
 def test_gradescope_names_are_read_whole(name, unescaped):
     entry = {":submitters": [{":name": name, ":sid": "007"}], ":score": 1}
-    text = "...\n".join(yaml.dump({key: entry}, allow_unicode=unescaped)
-                        for key in "ab")
+    text = "...\n".join(
+        yaml.dump({key: entry}, allow_unicode=unescaped) for key in "ab"
+    )
     assert submitters(text) == [([name, "007"],)] * 2
 
 
-@pytest.mark.parametrize("junk", (
-    "x", "[[a]]", "\n  - :name: [a]", "'", "*a", "[" * 900, '"\\UFFFFFFFF"'))
+@pytest.mark.parametrize(
+    "junk", ("x", "[[a]]", "\n  - :name: [a]", "'", "*a", "[" * 900, '"\\UFFFFFFFF"')
+)
 def test_a_malformed_entry_is_named_and_spares_the_others(capsys, junk):
-    assert submitters("a:\n  :submitters:\n  - :name: Ann\n"
-                      f"b:\n  :submitters: {junk}\n") == [(["Ann"],), ()]
+    assert submitters(
+        "a:\n  :submitters:\n  - :name: Ann\n" f"b:\n  :submitters: {junk}\n"
+    ) == [(["Ann"],), ()]
     assert "submission_metadata.yml:4: " in capsys.readouterr().err
 
 
 def test_a_python_without_the_library_finds_debians():
-    subprocess.run([sys.executable, "-BSc", f"""
+    subprocess.run(
+        [
+            sys.executable,
+            "-BSc",
+            f"""
 from grading.grader.base import libraries
 libraries.DEBIAN = {yaml.__path__[0]!r} + "/.."
-assert libraries.load("yaml", "").safe_load("[1]") == [1]"""], check=True)
+assert libraries.load("yaml", "").safe_load("[1]") == [1]""",
+        ],
+        check=True,
+    )
     with pytest.raises(Fatal, match="install the package python3-absent"):
         libraries.load("absent", "this test")
 
 
-@given(st.lists(st.lists(NAMES, min_size=2, max_size=2), max_size=3),
-       st.sampled_from(",;\t"), st.sampled_from(("utf-8", "utf-16")))
+@given(
+    st.lists(st.lists(NAMES, min_size=2, max_size=2), max_size=3),
+    st.sampled_from(",;\t"),
+    st.sampled_from(("utf-8", "utf-16")),
+)
 def test_a_class_list_is_read_as_saved(rows, delimiter, encoding):
     text = io.StringIO()
     csv.writer(text, delimiter=delimiter).writerows([["Name", "ID"], *rows])

@@ -26,20 +26,23 @@ def check_assignment(releases, commit, old):
     manifest = f"lab {old.number}\nrelease {commit}\nlog {old.form}\n"
     written = {path: file_of(data) for path, data in old.solution.items()}
     lab, _ = releases.choose(manifest, written)
-    assert lab.version == old.version and all(map(lab.takes, written)), \
-        f"{what} is graded with the release in its MANIFEST"
+    assert lab.version == old.version and all(
+        map(lab.takes, written)
+    ), f"{what} is graded with the release in its MANIFEST"
     given = {path: file_of(data) for path, data in tests_of(old).items()}
     lab, _ = releases.choose(None, given | written)
-    assert lab.form == old.form and tests_of(lab) == tests_of(old), \
-        f"{what}, without a MANIFEST, is graded with the tests in it"
+    assert lab.form == old.form and tests_of(lab) == tests_of(
+        old
+    ), f"{what}, without a MANIFEST, is graded with the tests in it"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("number", "1234")
 def test_each_release_keeps_its_tests(place, number):
     releases = Releases(number, place)
-    for commit in dict.fromkeys([*map(lab_releases.commit_of, HANDED_OUT),
-                                 *lab_releases.known_releases()]):
+    for commit in dict.fromkeys(
+        [*map(lab_releases.commit_of, HANDED_OUT), *lab_releases.known_releases()]
+    ):
         root = lab_releases.export(commit, place)
         for form in "", *Lab(number, root).forms:
             check_assignment(releases, commit, Lab(number, root, form=form))
@@ -47,20 +50,23 @@ def test_each_release_keeps_its_tests(place, number):
 
 @pytest.mark.slow
 def test_features_of_releases_that_declare_none(place):
-    found = [features.of(lab_releases.export(lab_releases.commit_of(commit),
-                                             place))
-             for commit in WITHOUT_FEATURES]
+    found = [
+        features.of(lab_releases.export(lab_releases.commit_of(commit), place))
+        for commit in WITHOUT_FEATURES
+    ]
     assert [sum(each) for each in found] == [0, 4, 6, 8]
     assert [each.searches for each in found] == [False, False, True, True]
 
 
 def test_comments_do_not_change_features(place):
-    workbench.copy(".", place, [path for path in record.sources()
-                                if not path.startswith(("docs", "lab5"))])
+    workbench.copy(
+        ".",
+        place,
+        [path for path in record.sources() if not path.startswith(("docs", "lab5"))],
+    )
     for path in Path(place, "grading").rglob("*.h"):
         path.write_bytes(re.sub(rb"(?m)^//.*", b"", path.read_bytes()))
-    assert all(Lab("2", place).features) and not all(
-        features.probe(Path(place)))
+    assert all(Lab("2", place).features) and not all(features.probe(Path(place)))
 
 
 @pytest.mark.parametrize("text", ("", "[]", '{"searches": true}'))

@@ -12,16 +12,30 @@ from grading.grader.term import scheme
 from grading.grader.tests.builders import a_book, error_of, write
 
 OLD, NEW = "a Get sees no half", "a Get never sees a partial transaction"
-EITHER = pytest.mark.parametrize("written, stored", [
-    (OLD, NEW), (NEW, OLD), (OLD, OLD), (f"lab4 txn: {OLD}", NEW)])
+EITHER = pytest.mark.parametrize(
+    "written, stored", [(OLD, NEW), (NEW, OLD), (OLD, OLD), (f"lab4 txn: {OLD}", NEW)]
+)
 
 
 def a_book_with(place, written, test):
-    write(place, "overrides.csv", "student,test,points,reason,by,date\n"
-          f"ann,{written},2,right,,\n")
-    return a_book(place, [Result(
-        "ann", "ann", lab="1", parts=["I"], tests=[test],
-        outcomes={test.title: Outcome("fail")})]).checked()
+    write(
+        place,
+        "overrides.csv",
+        "student,test,points,reason,by,date\n" f"ann,{written},2,right,,\n",
+    )
+    return a_book(
+        place,
+        [
+            Result(
+                "ann",
+                "ann",
+                lab="1",
+                parts=["I"],
+                tests=[test],
+                outcomes={test.title: Outcome("fail")},
+            )
+        ],
+    ).checked()
 
 
 @EITHER
@@ -32,18 +46,21 @@ def test_overrides(place, written, stored):
 
 def test_an_old_name_belongs_to_its_suite(place):
     assert "there is no test" in error_of(
-        lambda: a_book_with(place, OLD, Test("lab1", NEW, "I", 3)))
+        lambda: a_book_with(place, OLD, Test("lab1", NEW, "I", 3))
+    )
 
 
 @EITHER
 def test_points_of_a_term(place, written, stored):
-    write(place, "course.toml", 'format = 1\nname = "x"\nzone = "UTC"\n'
-          f'[lab.2]\ndue = "2026-10-12"\npoints = {{"{written}" = 7}}\n')
+    write(
+        place,
+        "course.toml",
+        'format = 1\nname = "x"\nzone = "UTC"\n'
+        f'[lab.2]\ndue = "2026-10-12"\npoints = {{"{written}" = 7}}\n',
+    )
     term = term_settings.read(Path(place))
-    row = {"name": stored, "title": f"lab4 txn: {stored}", "part": "2a",
-           "points": 3}
-    assert scheme.points(term, term.lab("2"), [row], ["2a"]) == \
-        {row["title"]: 7}
+    row = {"name": stored, "title": f"lab4 txn: {stored}", "part": "2a", "points": 3}
+    assert scheme.points(term, term.lab("2"), [row], ["2a"]) == {row["title"]: 7}
 
 
 def test_make_builds_each_test_for_its_old_name():
@@ -54,6 +71,8 @@ def test_make_builds_each_test_for_its_old_name():
     for suite, old, new in rows:
         mine = [path for path in sources if f'"{suite}"' in path.read_text()]
         found = subprocess.check_output(
-            ["grading/make/needed", os.devnull, *mine], text=True,
-            env={**os.environ, "T": f"{suite} sim: {old}"}).split()
+            ["grading/make/needed", os.devnull, *mine],
+            text=True,
+            env={**os.environ, "T": f"{suite} sim: {old}"},
+        ).split()
         assert found and f'"{new}"' in Path(found[0]).read_text(), old

@@ -7,7 +7,8 @@ from argparse import Namespace
 from pathlib import Path
 
 import pytest
-from hypothesis import HealthCheck, given, settings, strategies as st
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
 
 from grading.grader.commands import export
 from grading.grader.formats import people, submission_names, term_settings
@@ -20,7 +21,16 @@ from grading.grader.scoring.class_scores import Given, Ledger
 from grading.grader.term import actions, grades, scheme
 from grading.grader.term.table import Table
 from grading.grader.tests.builders import (
-    CANVAS, MOODLE, a_book, a_result, book_of, error_of, read, refused, write)
+    CANVAS,
+    MOODLE,
+    a_book,
+    a_result,
+    book_of,
+    error_of,
+    read,
+    refused,
+    write,
+)
 from grading.support import workbench
 from handout import tree
 from handout.labs import TOP
@@ -33,9 +43,15 @@ free_days = 2
 [lab.2]
 due = "2026-10-12"
 """
-TESTS = [{"name": name, "title": f"s: {name}", "part": part, "points": worth}
-         for name, part, worth in (("puts", "2a", 2), ("gets", "2a", 4),
-                                   ("views", "2a", 1), ("pings", "2b", 5))]
+TESTS = [
+    {"name": name, "title": f"s: {name}", "part": part, "points": worth}
+    for name, part, worth in (
+        ("puts", "2a", 2),
+        ("gets", "2a", 4),
+        ("views", "2a", 1),
+        ("pings", "2b", 5),
+    )
+]
 OVERRIDES = "student,test,points,reason,by,date\n"
 LATE = "rule,value,student\n"
 
@@ -47,8 +63,7 @@ def a_term(top, text=SETTINGS):
 
 def points_of(top, text):
     term = a_term(top, text)
-    return list(scheme.points(term, term.lab("2"), TESTS,
-                              ["2a", "2b"]).values())
+    return list(scheme.points(term, term.lab("2"), TESTS, ["2a", "2b"]).values())
 
 
 def store(out, *found):
@@ -57,30 +72,46 @@ def store(out, *found):
     report.again(out, "2")
 
 
-@pytest.mark.parametrize("old, new, said", [
-    ("free_days", "freedays", 'late.freedays: unknown key; the nearest is '
-     '"free_days"'),
-    (SETTINGS, "f\0o", "truncated"), ("format = 1", "\xa0", "is missing"),
-    ("lab.2", "lab.3-rfat", '"3-raft"'), ("Berlin", "Berlni", "zone: "),
-    ("= 1", "= 2", "newer release"), ("= 2", "= true", "late.free_days"),
-    ("10-12", "02-30", "lab.2.due"), ("10-12", "03-29 02:30", "skip"),
-    ('"2026-10-12"', "2026-02-30", "due = 2026-02-30"),
-    ("due", "weight = nan\ndue", "lab.2.weight"),
-    ("due", "points.putz = 1\ndue", 'points.putz: there is no test "putz"; '
-     'the nearest is "puts"'),
-    ("due", 'points."part 2a" = 2\ndue', "at least 3"),
-    ("2]", '2.deadline.a]\nparts = ["2a"]', "no deadline has part 2b")])
+@pytest.mark.parametrize(
+    "old, new, said",
+    [
+        (
+            "free_days",
+            "freedays",
+            "late.freedays: unknown key; the nearest is " '"free_days"',
+        ),
+        (SETTINGS, "f\0o", "truncated"),
+        ("format = 1", "\xa0", "is missing"),
+        ("lab.2", "lab.3-rfat", '"3-raft"'),
+        ("Berlin", "Berlni", "zone: "),
+        ("= 1", "= 2", "newer release"),
+        ("= 2", "= true", "late.free_days"),
+        ("10-12", "02-30", "lab.2.due"),
+        ("10-12", "03-29 02:30", "skip"),
+        ('"2026-10-12"', "2026-02-30", "due = 2026-02-30"),
+        ("due", "weight = nan\ndue", "lab.2.weight"),
+        (
+            "due",
+            "points.putz = 1\ndue",
+            'points.putz: there is no test "putz"; ' 'the nearest is "puts"',
+        ),
+        ("due", 'points."part 2a" = 2\ndue', "at least 3"),
+        ("2]", '2.deadline.a]\nparts = ["2a"]', "no deadline has part 2b"),
+    ],
+)
 def test_mistakes(scratch, old, new, said):
     why = error_of(points_of, scratch, SETTINGS.replace(old, new))
     assert why.startswith(f"{scratch}/course.toml") and said in why
 
 
 @settings(suppress_health_check=list(HealthCheck))
-@given(at=st.integers(0, len(SETTINGS)), cut=st.integers(0, 14),
-       text=st.text('[]{}=".\n 019-:adé\0', max_size=5))
+@given(
+    at=st.integers(0, len(SETTINGS)),
+    cut=st.integers(0, 14),
+    text=st.text('[]{}=".\n 019-:adé\0', max_size=5),
+)
 def test_damaged_settings(scratch, at, cut, text):
-    why = error_of(points_of, scratch,
-                   SETTINGS[:at] + text + SETTINGS[at + cut:])
+    why = error_of(points_of, scratch, SETTINGS[:at] + text + SETTINGS[at + cut :])
     assert not why or "course.toml" in why
 
 
@@ -88,19 +119,22 @@ def test_damaged_settings(scratch, at, cut, text):
 def test_saved_on_windows(scratch, encoding):
     term = a_term(scratch, SETTINGS.replace("\n", "\r\n").encode(encoding))
     assert (term.name, str(term.deadlines[0].due)) == (
-        "<i>Systèmes</i>", "2026-10-12 23:59:00+02:00")
+        "<i>Systèmes</i>",
+        "2026-10-12 23:59:00+02:00",
+    )
 
 
 def test_points(scratch):
-    assert points_of(scratch, SETTINGS + 'drop = ["pings"]\n'
-                     'points = {"Part 2a" = 25, views = 7}') == [
-        6, 12, 7, scheme.DROPPED]
+    assert points_of(
+        scratch, SETTINGS + 'drop = ["pings"]\n' 'points = {"Part 2a" = 25, views = 7}'
+    ) == [6, 12, 7, scheme.DROPPED]
 
 
 @given(st.lists(st.integers(1, 9), min_size=1), st.integers(1, 5))
 def test_shares_keep_proportions(weights, times):
     assert scheme.shares(sum(weights) * times, weights) == [
-        weight * times for weight in weights]
+        weight * times for weight in weights
+    ]
 
 
 def test_contradictions(scratch, place):
@@ -113,16 +147,28 @@ def test_contradictions(scratch, place):
 
 def test_free_days_are_spent_once(scratch):
     for name, day in ("z", 10), ("a", 20):
-        write(f"{scratch}/{name}", "late.csv", LATE + f"due,2026-10-{day},\n"
-              "free days,1,\npercent a day,10,\ndays,1,ann\n")
+        write(
+            f"{scratch}/{name}",
+            "late.csv",
+            LATE + f"due,2026-10-{day},\n"
+            "free days,1,\npercent a day,10,\ndays,1,ann\n",
+        )
         store(f"{scratch}/{name}", a_result("ann", "ann"))
-    assert [book_of(f"{scratch}/{name}")["ann"]["percent"]
-            for name in "za"] == ["90", "81"]
+    assert [book_of(f"{scratch}/{name}")["ann"]["percent"] for name in "za"] == [
+        "90",
+        "81",
+    ]
 
 
-@pytest.mark.parametrize("run, total", [
-    ({}, 50), ({"verdict": "unsolved"}, 90), ({"attempt": "memory"}, 90),
-    ({"message": "not within 4 ticks"}, 90)])
+@pytest.mark.parametrize(
+    "run, total",
+    [
+        ({}, 50),
+        ({"verdict": "unsolved"}, 90),
+        ({"attempt": "memory"}, 90),
+        ({"message": "not within 4 ticks"}, 90),
+    ],
+)
 def test_safety_cap(run, total):
     result = a_result("ann", "ann", safety_cap=50)
     result.tests[1].part = "2a"
@@ -130,8 +176,9 @@ def test_safety_cap(run, total):
     assert points.score(result).total == total
 
 
-@pytest.mark.parametrize("reveal, shown", [
-    ("points", []), ("names", ["Put"]), ("all", ["Put", "forged"])])
+@pytest.mark.parametrize(
+    "reveal, shown", [("points", []), ("names", ["Put"]), ("all", ["Put", "forged"])]
+)
 def test_hidden(scratch, reveal, shown):
     out = a_term(scratch, SETTINGS + f'reveal = "{reveal}"').deadlines[0].out
     result = a_result("ann", "ann")
@@ -139,20 +186,29 @@ def test_hidden(scratch, reveal, shown):
     store(out, result)
     for kind in "junit", "gradescope":
         export.export(out, "2", kind)
-    for path in ("pages/ann.html", "export/junit/ann.xml",
-                 "export/gradescope/ann.json"):
+    for path in (
+        "pages/ann.html",
+        "export/junit/ann.xml",
+        "export/gradescope/ann.json",
+    ):
         assert [w for w in ("Put", "forged") if w in read(out, path)] == shown
 
 
 def test_page(scratch):
     out = a_term(scratch).deadlines[0].out
-    result = a_result("ann", "ann", code={"a.c": "#include <x.h>"},
-                      uploaded="2026-10-13 12:00")
+    result = a_result(
+        "ann", "ann", code={"a.c": "#include <x.h>"}, uploaded="2026-10-13 12:00"
+    )
     result.runs[0]["verdict"] = "unsolved"
     store(out, result)
     page = read(out, "pages/ann.html")
-    for text in ("1  #include &lt;x.h&gt;", "due Monday, 12 October",
-                 "free days left: 1", "all its tests", "&lt;i&gt;Syst"):
+    for text in (
+        "1  #include &lt;x.h&gt;",
+        "due Monday, 12 October",
+        "free days left: 1",
+        "all its tests",
+        "&lt;i&gt;Syst",
+    ):
         assert text in page
     assert "Put" not in page
 
@@ -162,8 +218,7 @@ def test_manual_items_and_overrides_for_all(place):
     write(place, "manual.csv", 'student,oral (20)\njdoe,"7,5"\nmroe,20\n')
     write(place, "overrides.csv", OVERRIDES + "*,part 2a,4,our fault,,\n")
     store(place, a_result("j", "Jane Doe"), a_result("e", "Eva Müller"))
-    assert [row["all (120)"] for row in book_of(place).values()] == [
-        "", "101.5", "24"]
+    assert [row["all (120)"] for row in book_of(place).values()] == ["", "101.5", "24"]
     write(place, "manual.csv", "student,oral (20)\njdoe,21\n")
     assert "manual.csv:2: oral" in refused(place)
 
@@ -172,8 +227,9 @@ def test_unread_work_is_not_zero(scratch):
     term = a_term(scratch)
     out = term.deadlines[0].out
     write(scratch, "roster.csv", CANVAS.replace("Roe,", "=<b>"))
-    store(out, a_result("j", "Jane Doe"),
-          a_result("e", "Eva Müller", rejected="damaged"))
+    store(
+        out, a_result("j", "Jane Doe"), a_result("e", "Eva Müller", rejected="damaged")
+    )
     ledger = Ledger(scratch)
     table = Table(term, ledger, grades.books_of(term, ledger))
     assert [row.total for row in table.rows.values()] == [90, None, 0]
@@ -192,57 +248,90 @@ def test_unread_work_is_not_zero(scratch):
 def test_who_is_who(place, monkeypatch):
     monkeypatch.setattr(submission_names, "listed", {"o_hara", "hara"})
     pattern = submission_names.Pattern("{login}_{file}")
-    assert pattern.match("o_hara_app_wc.c") == {"login": "o_hara",
-                                                "file": "app_wc.c"}
+    assert pattern.match("o_hara_app_wc.c") == {"login": "o_hara", "file": "app_wc.c"}
     for one, other in ("राम", "रीमा"), ("かき", "がき"):
         assert not people.spellings(one) & people.spellings(other)
     write(place, "roster.csv", CANVAS)
     write(place, "who.csv", "Lab 2, who\nstudent;submission\n102;x\n")
-    assert not a_book(place, [a_result("t", "jdoe+mroe"),
-                              a_result("x", "x")]).missing
+    assert not a_book(place, [a_result("t", "jdoe+mroe"), a_result("x", "x")]).missing
 
 
 def test_update_loses_no_work(scratch):
     def handout(text, *paths):
         digest = hashlib.sha256(text).hexdigest()
-        return {**dict.fromkeys(paths, text), "MANIFEST": "".join(
-            ["lab 1\n", "edition 2\n" * (text == b"new"),
-             *(f"{'owned' if path == 'mine' else 'locked'} {digest} {path}\n"
-               for path in paths)]).encode()}
+        return {
+            **dict.fromkeys(paths, text),
+            "MANIFEST": "".join(
+                [
+                    "lab 1\n",
+                    "edition 2\n" * (text == b"new"),
+                    *(
+                        f"{'owned' if path == 'mine' else 'locked'} {digest} {path}\n"
+                        for path in paths
+                    ),
+                ]
+            ).encode(),
+        }
+
     work = Path(scratch, "work")
-    workbench.lay({**handout(b"old", "mine", "edited", "given", "gone"),
-                   "mine": b"work", "edited": b"printf"}, work)
-    write(scratch, "new.tgz", tree.tar_of(
-        handout(b"new", "mine", "edited", "given", "added"), "lab1"))
-    subprocess.run([f"{TOP}/grading/make/update.sh", "../new.tgz"], cwd=work,
-                   check=True)
+    workbench.lay(
+        {
+            **handout(b"old", "mine", "edited", "given", "gone"),
+            "mine": b"work",
+            "edited": b"printf",
+        },
+        work,
+    )
+    write(
+        scratch,
+        "new.tgz",
+        tree.tar_of(handout(b"new", "mine", "edited", "given", "added"), "lab1"),
+    )
+    subprocess.run(
+        [f"{TOP}/grading/make/update.sh", "../new.tgz"], cwd=work, check=True
+    )
     assert {p.name: p.read_text() for p in work.glob("[a-z]*")} == {
-        "mine": "work", "edited": "new", "given": "new", "added": "new"}
+        "mine": "work",
+        "edited": "new",
+        "given": "new",
+        "added": "new",
+    }
     assert {p.name: p.read_text() for p in work.glob(".update/*/*")} == {
-        "mine.new": "new", "edited.yours": "printf"}
+        "mine.new": "new",
+        "edited.yours": "printf",
+    }
     write(scratch, "old.tgz", tree.tar_of(handout(b"old", "given"), "lab1"))
-    assert b"is older" in subprocess.run(
-        [f"{TOP}/grading/make/update.sh", "../old.tgz"], cwd=work,
-        capture_output=True).stderr
+    assert (
+        b"is older"
+        in subprocess.run(
+            [f"{TOP}/grading/make/update.sh", "../old.tgz"],
+            cwd=work,
+            capture_output=True,
+        ).stderr
+    )
     assert (work / "given").read_text() == "new"
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path, read_", [
-    ("/usr/include/stdio.h",) * 2,
-    ("/usr/include/net", "/usr/include/net/if.h")])
+@pytest.mark.parametrize(
+    "path, read_",
+    [("/usr/include/stdio.h",) * 2, ("/usr/include/net", "/usr/include/net/if.h")],
+)
 def test_sandboxes_hide_solutions(path, read_, monkeypatch):
     def seen():
-        return subprocess.run(Sandbox().command("/usr/bin", ["cat", read_]),
-                              capture_output=True).stdout
+        return subprocess.run(
+            Sandbox().command("/usr/bin", ["cat", read_]), capture_output=True
+        ).stdout
+
     assert seen()
     monkeypatch.setattr(solutions, "private", [path])
     assert not seen()
 
 
 @pytest.mark.parametrize("mode", [0, 0o444])
-@pytest.mark.parametrize("closed", [
-    "hidden", "tests/2", "grades/lab2", "grades/lab2/students/lab2"])
+@pytest.mark.parametrize(
+    "closed", ["hidden", "tests/2", "grades/lab2", "grades/lab2/students/lab2"]
+)
 def test_an_unreadable_directory_is_not_empty(scratch, closed, mode):
     term = a_term(scratch)
     (term.top / closed).mkdir(parents=True)
@@ -274,10 +363,14 @@ def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):
     assert "Cy Doe" in read(scratch, "roster-before.csv")
 
 
-@pytest.mark.parametrize("name, text, said", [
-    ("days.csv", LATE + "days,1,jdoe\n", "not a class list"),
-    ("manual.csv", "student,style\njdoe,1\n", "not a class list"),
-    ("other.csv", "name\nAnn Lee\n", "has no students in common")])
+@pytest.mark.parametrize(
+    "name, text, said",
+    [
+        ("days.csv", LATE + "days,1,jdoe\n", "not a class list"),
+        ("manual.csv", "student,style\njdoe,1\n", "not a class list"),
+        ("other.csv", "name\nAnn Lee\n", "has no students in common"),
+    ],
+)
 def test_other_tables_do_not_replace_the_class_list(scratch, name, text, said):
     term = a_term(scratch)
     write(scratch, "roster.csv", CANVAS)
@@ -291,23 +384,33 @@ def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
     monkeypatch.setattr(grades, "check_corrected", lambda _: None)
     term = a_term(scratch, SETTINGS + "manual = {style = 20}")
     out = term.deadlines[0].out
-    write(scratch, "roster.csv", "Student,ID,Section,Lab 2 (7)\n"
-          "Points Possible,,,12\nAnn A,1,s,\nBob B,2,s,\nCy C,3,s,\n")
+    write(
+        scratch,
+        "roster.csv",
+        "Student,ID,Section,Lab 2 (7)\n"
+        "Points Possible,,,12\nAnn A,1,s,\nBob B,2,s,\nCy C,3,s,\n",
+    )
     write(out, "manual.csv", "student,style,comment\na,10\n")
     store(out, a_result("a", "Ann A"), a_result("b", "Bob B"))
     grades.export_all(term, Namespace(roster=None, column=""), "canvas")
     said = capsys.readouterr().err
     assert "points out of 120 are scaled to 12," in said
     assert "left out (lab 2: manual.csv lacks style): Bob B\n" in said
-    assert said.count("students without work (1)") == 2 and \
-        "handed in nothing: Cy C\n" in said, "for the lab, and for the total"
+    assert (
+        said.count("students without work (1)") == 2
+        and "handed in nothing: Cy C\n" in said
+    ), "for the lab, and for the total"
     assert "lab 2: manual.csv lacks style" in read(scratch, "term.csv")
 
 
 def test_the_column_of_a_deadline(scratch):
     out = a_term(scratch).deadlines[0].out
-    write(out, "roster.csv", "Username,Views Points Grade <Numeric "
-          "MaxPoints:50>,End-of-Line Indicator\n#jdoe,,#\n")
+    write(
+        out,
+        "roster.csv",
+        "Username,Views Points Grade <Numeric "
+        "MaxPoints:50>,End-of-Line Indicator\n#jdoe,,#\n",
+    )
     store(out, a_result("j", "jdoe"), a_result("e", "Eva Müller"))
     assert "lab.2.column" in error_of(export.export, out, "2", "brightspace")
     a_term(scratch, SETTINGS + 'column = "Views"')
@@ -321,7 +424,8 @@ def test_the_column_of_a_deadline(scratch):
 def test_a_renamed_deadline_is_suggested(scratch):
     text = SETTINGS.replace("2]", "1]") + "".join(
         f'[lab.2.deadline.{name}]\nparts = ["2{name}"]\ndue = "2026-11-01"\n'
-        for name in "ab")
+        for name in "ab"
+    )
     for each in a_term(scratch, text).deadlines[1:]:
         store(each.out, a_result("ann", "ann"))
     renamed = a_term(scratch, text.replace(".a]", ".views]"))

@@ -23,8 +23,10 @@ def load() -> Ranges:
                     name, mode, low, high = line.split("\t")
                     ranges[name, mode] = float(low), float(high)
             except ValueError:
-                raise ValueError(f"{PATH}:{number}: expected a name, a mode "
-                                 "and two numbers, with tabs") from None
+                raise ValueError(
+                    f"{PATH}:{number}: expected a name, a mode "
+                    "and two numbers, with tabs"
+                ) from None
     return ranges
 
 
@@ -34,7 +36,8 @@ def record(rows: list[Row], whole: bool) -> None:
     ends: dict[tuple[str, str], list[float]] = {}
     for row in rows:
         ends.setdefault((row["name"], row["mode"]), []).extend(
-            row["quartiles"] if row["baseline"] else [row["value"]])
+            row["quartiles"] if row["baseline"] else [row["value"]]
+        )
     ranges = {} if whole else load()
     ranges |= {key: (min(each), max(each)) for key, each in ends.items()}
     with open(f"{PATH}.new", "w", encoding="utf-8") as file:

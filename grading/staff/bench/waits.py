@@ -27,6 +27,7 @@ class Row(NamedTuple):
     """Shell commands: `prepare` runs once, `reset` before each timed one.
     needs: a path without which a commit cannot run the command.
     goal: a release, and the highest ratio to it that is wanted."""
+
     name: str
     command: str
     unit: str
@@ -39,31 +40,63 @@ class Row(NamedTuple):
 
 ROWS = [
     # Earlier releases have no `make demo`.
-    Row("fresh clone", "make $(grep -q '^demo:' grading/make/staff.mk &&"
-        " echo demo || echo grade) && make test", ELAPSED, 1,
-        reset="make clean"),
-    *(Row(f"first result, lab {lab}",
-          f"cd build/lab{lab} && ! make test LAB={lab} T='lab{lab} {suite}'"
-          " && grep -q unsolved build/tests-debug.jsonl", ELAPSED, 5,
-          prepare=f"make handout LAB={lab}",
-          reset=f"cd build && rm -rf lab{lab} &&"
-                f" tar xf handout/lab{lab}.tar.gz",
-          goal=("92518070", 0.5))
-      for lab, suite in ((1, "apps"), (3, "acceptor"))),
-    *(Row(f"search, lab {lab}", f"make search LAB={lab}", PER_RUN, 3,
-          prepare=f"make search LAB={lab} K=0") for lab in (2, 3)),
-    *(Row(f"hunt, lab {lab}", f"make hunt LAB={lab} N={seeds} SEED=1", PER_RUN,
-          3, prepare=f"make hunt LAB={lab} N=1", goal=("442a6d0c", 0.5),
-          needs=labs.LABS[lab].folder)
-      for lab, seeds in ((2, 2000), (3, 2000), (4, 1000), (5, 1000))),
+    Row(
+        "fresh clone",
+        "make $(grep -q '^demo:' grading/make/staff.mk &&"
+        " echo demo || echo grade) && make test",
+        ELAPSED,
+        1,
+        reset="make clean",
+    ),
+    *(
+        Row(
+            f"first result, lab {lab}",
+            f"cd build/lab{lab} && ! make test LAB={lab} T='lab{lab} {suite}'"
+            " && grep -q unsolved build/tests-debug.jsonl",
+            ELAPSED,
+            5,
+            prepare=f"make handout LAB={lab}",
+            reset=f"cd build && rm -rf lab{lab} &&" f" tar xf handout/lab{lab}.tar.gz",
+            goal=("92518070", 0.5),
+        )
+        for lab, suite in ((1, "apps"), (3, "acceptor"))
+    ),
+    *(
+        Row(
+            f"search, lab {lab}",
+            f"make search LAB={lab}",
+            PER_RUN,
+            3,
+            prepare=f"make search LAB={lab} K=0",
+        )
+        for lab in (2, 3)
+    ),
+    *(
+        Row(
+            f"hunt, lab {lab}",
+            f"make hunt LAB={lab} N={seeds} SEED=1",
+            PER_RUN,
+            3,
+            prepare=f"make hunt LAB={lab} N=1",
+            goal=("442a6d0c", 0.5),
+            needs=labs.LABS[lab].folder,
+        )
+        for lab, seeds in ((2, 2000), (3, 2000), (4, 1000), (5, 1000))
+    ),
     # Keep the key: with a new one, the reference would rerun its checks, which
     # it does only once per class.
-    *(Row(f"grading, lab {lab}",
-          f"grading/grade {lab} build/samples/perfect-{lab}"
-          f" --out build/grade/perfect-{lab}", PROCESSOR, 1,
-          prepare=f"make grade-time LAB={lab} N=1",
-          reset=f"cd build/grade/perfect-{lab} && rm -r runs students")
-      for lab in (2, 3, 4)),
+    *(
+        Row(
+            f"grading, lab {lab}",
+            f"grading/grade {lab} build/samples/perfect-{lab}"
+            f" --out build/grade/perfect-{lab}",
+            PROCESSOR,
+            1,
+            prepare=f"make grade-time LAB={lab} N=1",
+            reset=f"cd build/grade/perfect-{lab} && rm -r runs students",
+        )
+        for lab in (2, 3, 4)
+    ),
 ]
 
 
@@ -75,8 +108,10 @@ def call(tree: str, command: str) -> None:
     # When timeout(1) is terminated, it ends the whole process group.
     words = ["timeout", "-k", "10", "1h", "sh", "-c", command]
     if ci.follow(words, LOG, False, tree) != 0:
-        raise Failed(f"`{command}` failed in {tree}/; {LOG} ends with:\n"
-                     + (suites.tail(LOG) or "nothing (is the disk full?)"))
+        raise Failed(
+            f"`{command}` failed in {tree}/; {LOG} ends with:\n"
+            + (suites.tail(LOG) or "nothing (is the disk full?)")
+        )
 
 
 def cost(row: Row, tree: str) -> float:
@@ -89,8 +124,10 @@ def cost(row: Row, tree: str) -> float:
     if row.unit != PER_RUN:
         return seconds
     with open(LOG, encoding="utf-8", errors="replace") as log:
-        runs = re.findall(r"(?m)(?<=holds in all )\d+|^\d+(?= seeds 0 failed)",
-                          log.read().replace(",", ""))
+        runs = re.findall(
+            r"(?m)(?<=holds in all )\d+|^\d+(?= seeds 0 failed)",
+            log.read().replace(",", ""),
+        )
     if not runs:
         raise Failed(f"`{row.command}` reported no runs in {LOG}")
     return 1000 * seconds / sum(map(int, runs))
@@ -105,8 +142,10 @@ def measure(row: Row, trees: list[str], base: str) -> None:
     for number in range(row.rounds):
         for tree in trees[::-1] if number % 2 else trees:
             costs[tree].append(cost(row, tree))
-    line = "".join(f"{statistics.median(each):8.2f}"
-                   for each in costs.values()) + f" {row.unit:<12}"
+    line = (
+        "".join(f"{statistics.median(each):8.2f}" for each in costs.values())
+        + f" {row.unit:<12}"
+    )
     if base:
         ratios = [a / b for a, b in zip(*costs.values())]
         ratio = statistics.median(ratios)
@@ -120,18 +159,23 @@ def chosen_rows() -> list[Row]:
     only, rounds = os.environ.get("ONLY", ""), os.environ.get("N", "")
     if not re.fullmatch("([1-9][0-9]?)?", rounds):
         raise Failed(f"N={rounds}: expected 1 to 99 rounds")
-    rows = [row._replace(rounds=int(rounds or row.rounds)) for row in ROWS
-            if row.name.startswith(only)]
+    rows = [
+        row._replace(rounds=int(rounds or row.rounds))
+        for row in ROWS
+        if row.name.startswith(only)
+    ]
     if not rows:
-        raise Failed(f"ONLY={only}: the rows are "
-                     + "; ".join(row.name for row in ROWS))
+        raise Failed(
+            f"ONLY={only}: the rows are " + "; ".join(row.name for row in ROWS)
+        )
     return rows
 
 
 def main() -> int:
     rows, name = chosen_rows(), os.environ.get("BASE", "")
-    base = name and record.git("rev-parse", "--verify", "--end-of-options",
-                               name + "^{commit}")
+    base = name and record.git(
+        "rev-parse", "--verify", "--end-of-options", name + "^{commit}"
+    )
     if base == "?":
         raise Failed(f"BASE={name}: git finds no such commit here")
     lock = record.lock("build/waits.lock")
@@ -149,10 +193,10 @@ def main() -> int:
         commits[f"{place}/BASE"] = base
     try:
         for tree, commit in commits.items():
-            call(".", f"git clone -q . {tree} && "
-                      f"git -C {tree} checkout -q {commit}")
-        print(f"{'HEAD':>28}"
-              + f"{'BASE':>8}{'':13}ratio (range)    goal" * bool(base))
+            call(
+                ".", f"git clone -q . {tree} && " f"git -C {tree} checkout -q {commit}"
+            )
+        print(f"{'HEAD':>28}" + f"{'BASE':>8}{'':13}ratio (range)    goal" * bool(base))
         for row in rows:
             if all(os.path.exists(f"{tree}/{row.needs}") for tree in commits):
                 measure(row, list(commits), base)

@@ -27,6 +27,7 @@ UNBUILT = "does not compile"
 
 class Design(NamedTuple):
     """A correct sample; files: those that differ from the reference's."""
+
     lab: str
     name: str
     files: tuple[tuple[str, bytes], ...]
@@ -34,6 +35,7 @@ class Design(NamedTuple):
 
 class Mutant(NamedTuple):
     """parts: the assignment's parts whose tests may catch the mutant."""
+
     name: str
     design: Design
     parts: tuple[str, ...]
@@ -50,27 +52,36 @@ def of_assignment(number: str) -> Iterator[Mutant]:
         if set(sample.points) != {"all"}:
             continue
         files = lab.solve(sample.made)
-        design = Design(number, sample.name, tuple(
-            (path, text) for path, text in files.items()
-            if text != reference.get(path)))
+        design = Design(
+            number,
+            sample.name,
+            tuple(
+                (path, text)
+                for path, text in files.items()
+                if text != reference.get(path)
+            ),
+        )
         for path, text in files.items():
             if not path.endswith(".c") or (lab.log and "/open/" not in path):
                 continue
             parts = tuple(lab.handout.owned.get(path, lab.parts))
             for each in mutations.mutations(
-                    text.decode(), lab.given.get(path, b"").decode()):
+                text.decode(), lab.given.get(path, b"").decode()
+            ):
                 name = f"{os.path.basename(path)} {each.name}"
                 if name not in seen:
                     seen.add(name)
-                    yield Mutant(f"{number} {sample.name} {name}", design,
-                                 parts, path, each.text)
+                    yield Mutant(
+                        f"{number} {sample.name} {name}", design, parts, path, each.text
+                    )
 
 
 def in_random_order(seed: str) -> list[Mutant]:
     """Sorts by hash, so that a code change does not reorder other mutants."""
     return sorted(
         (mutant for lab in ASSIGNMENTS for mutant in of_assignment(lab)),
-        key=lambda m: hashlib.sha256(f"{seed} {m.name}".encode()).digest())
+        key=lambda m: hashlib.sha256(f"{seed} {m.name}".encode()).digest(),
+    )
 
 
 def read_reasons() -> dict[str, str]:
@@ -86,13 +97,17 @@ def read_reasons() -> dict[str, str]:
 
 # --- one mutant --------------------------------------------------------------
 
+
 def fails_simulated(place: str, test: suites.Test, seeds: int) -> bool:
     """Runs the test directly: run-tests would shrink and draw a failure."""
     run = subprocess.run(
-        suites.dying_with_us([test.program]), cwd=place, check=False,
-        env=suites.environment(SIM_RUN=f"{test.index} 1 1 {seeds}",
-                               SIM_HUNT="1"),
-        stdin=subprocess.DEVNULL, capture_output=True)
+        suites.dying_with_us([test.program]),
+        cwd=place,
+        check=False,
+        env=suites.environment(SIM_RUN=f"{test.index} 1 1 {seeds}", SIM_HUNT="1"),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+    )
     return run.stdout.count(b'"verdict": "pass"') < seeds
 
 
@@ -105,33 +120,41 @@ def lost_by(place: str, lab: str, tests: list[suites.Test]) -> str:
     searches = [t for t in tests if t.program.endswith(suites.SEARCHES)]
     linked = searches[0].program.rpartition("/tests/")[0]
     program = f"lab{lab.partition('-')[0]}"
-    if not builds(place, lab, [f"{linked}/bin/{program}",
-                               f"{linked}/sim/{program}.so"]):
+    if not builds(
+        place, lab, [f"{linked}/bin/{program}", f"{linked}/sim/{program}.so"]
+    ):
         return UNBUILT
     twins = {rules.in_processes(t): t for t in tests if t.simulated}
     graded = [t for t in tests if t.points and not t.simulated]
     suspects = []
     for test in graded:
         if test.title in twins and fails_simulated(
-                place, twins[test.title], test.about["repetitions"]):
+            place, twins[test.title], test.about["repetitions"]
+        ):
             suspects.append(test)
             if len(suspects) == MANY:
                 return suspects[0].title
     others = [t for t in graded if t.title not in twins]
     if others and not builds(place, lab, [t.program for t in others]):
         return UNBUILT
-    return next((t.title for t in suspects + others + searches
-                 if open_form.fails(place, t.program, t.title)), "")
+    return next(
+        (
+            t.title
+            for t in suspects + others + searches
+            if open_form.fails(place, t.program, t.title)
+        ),
+        "",
+    )
 
 
-def of_parts(tests: list[suites.Test],
-             parts: tuple[str, ...]) -> list[suites.Test]:
+def of_parts(tests: list[suites.Test], parts: tuple[str, ...]) -> list[suites.Test]:
     """The tests of the first of these parts, and of later ones."""
     return [test for test in tests if test.about["part"] >= min(parts)]
 
 
-def try_design(design: Design, mutants: list[Mutant],
-               tests: list[suites.Test]) -> Iterator[tuple[Mutant, str]]:
+def try_design(
+    design: Design, mutants: list[Mutant], tests: list[suites.Test]
+) -> Iterator[tuple[Mutant, str]]:
     """Each mutant with the result of lost_by. trials.TREE has been built."""
     places: queue.Queue[str] = queue.Queue()
     for number in range(WORKERS):
@@ -145,8 +168,7 @@ def try_design(design: Design, mutants: list[Mutant],
             original = file.read()
         try:
             trials.replace(place, {mutant.path: mutant.text.encode()})
-            return mutant, lost_by(place, design.lab,
-                                   of_parts(tests, mutant.parts))
+            return mutant, lost_by(place, design.lab, of_parts(tests, mutant.parts))
         finally:
             trials.replace(place, {mutant.path: original})
             places.put(place)
@@ -155,8 +177,9 @@ def try_design(design: Design, mutants: list[Mutant],
     try:
         lost = lost_by(place, design.lab, of_parts(tests, mutants[0].parts))
         if lost:
-            raise ValueError(f"{design.lab} {design.name}, without a "
-                             f"mutation: {lost}")
+            raise ValueError(
+                f"{design.lab} {design.name}, without a " f"mutation: {lost}"
+            )
         yield from pool.map(try_one, mutants)
     finally:
         pool.shutdown(cancel_futures=True)

@@ -9,23 +9,34 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-NOT_CODE = re.compile(r"""//.*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|^#.*""",
-                      re.MULTILINE)
+NOT_CODE = re.compile(
+    r"""//.*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|^#.*""", re.MULTILINE
+)
 # A call, an assignment or a jump; a declaration begins with two words.
 STATEMENT = re.compile(
     r"^ +((?:(?:break|continue|return);|(?!(?:if|for|while|switch|else|do|"
     r"return|case)\b)[*(]*\w+(?:[(\[.]|->|\+\+|--| [-+|]?= |\))[^;]*;))",
-    re.MULTILINE)
+    re.MULTILINE,
+)
 CONDITION = re.compile(r"\b(?:if|while) \(")
 OPERATOR = re.compile(r"(?<= )(?:[=!<>]=|[<>]|[-+] 1\b)(?=[ ;,)\]\n])")
-OTHER = {"==": "!=", "!=": "==", "<": "<=", "<=": "<", ">": ">=", ">=": ">",
-         "+ 1": "+ 0", "- 1": "- 0"}
+OTHER = {
+    "==": "!=",
+    "!=": "==",
+    "<": "<=",
+    "<=": "<",
+    ">": ">=",
+    ">=": ">",
+    "+ 1": "+ 0",
+    "- 1": "- 0",
+}
 FUNCTION = re.compile(r"^(?:\w.*?)?\b(\w+)\(", re.MULTILINE)
 SHOWN = 60  # characters of a line, in a name
 
 
 class Mutation(NamedTuple):
     """name: unaffected by edits to other functions. text: the whole file."""
+
     name: str
     text: str
 
@@ -44,9 +55,10 @@ def edits(text: str, code: str) -> Iterator[tuple[int, int, str, str]]:
     """(start, end, replacement, its name). code: `text` with comments and
     literals blanked out."""
     for found in STATEMENT.finditer(code):
-        before = code[:found.start()].rstrip()
-        if before.endswith((";", "{", "}", ")", "else")) and \
-                before.count("(") == before.count(")"):
+        before = code[: found.start()].rstrip()
+        if before.endswith((";", "{", "}", ")", "else")) and before.count(
+            "("
+        ) == before.count(")"):
             yield *found.span(1), ";", "drop"
     for found in CONDITION.finditer(code):
         start, end = found.end(), closing(code, found.end())
@@ -60,8 +72,11 @@ def mutations(text: str, given: str) -> Iterator[Mutation]:
     code = NOT_CODE.sub(lambda found: " " * len(found[0]), text)
     lines = text.split("\n")
     matcher = difflib.SequenceMatcher(None, lines, given.split("\n"), False)
-    kept = {start + i for start, _, size in matcher.get_matching_blocks()
-            for i in range(size)}
+    kept = {
+        start + i
+        for start, _, size in matcher.get_matching_blocks()
+        for i in range(size)
+    }
     seen: collections.Counter[str] = collections.Counter()
     for start, end, new, verb in sorted(edits(text, code)):
         line = text.count("\n", 0, start)
@@ -71,5 +86,7 @@ def mutations(text: str, given: str) -> Iterator[Mutation]:
         shown = lines[line].partition(" // ")[0].strip()[:SHOWN].rstrip()
         name = f"{functions[-1]}: {verb} {shown}"
         seen[name] += 1
-        yield Mutation(name + (f" #{seen[name]}" if seen[name] > 1 else ""),
-                       text[:start] + new + text[end:])
+        yield Mutation(
+            name + (f" #{seen[name]}" if seen[name] > 1 else ""),
+            text[:start] + new + text[end:],
+        )

@@ -32,12 +32,12 @@ def first_seed() -> int:
 
 def programs(tests: list[suites.Test]) -> list[str]:
     """The lab's simulated programs that have generated tests."""
-    return sorted({test.program for test in tests
-                   if test.simulated and test.about["generated"]})
+    return sorted(
+        {test.program for test in tests if test.simulated and test.about["generated"]}
+    )
 
 
-def tests_of_assignment(bug: tables.Bug,
-                        tests: list[suites.Test]) -> list[suites.Test]:
+def tests_of_assignment(bug: tables.Bug, tests: list[suites.Test]) -> list[suites.Test]:
     """Without those of the other assignments in the lab's directory."""
     if bug.lab in assignments.OTHERS:
         lab = assignments.OTHERS[bug.lab]
@@ -64,11 +64,24 @@ def hunt(base: str, log: str, picked: list[str], first: int) -> Row:
     return result
 
 
-def try_bug(bug: tables.Bug, base: str, tests: list[suites.Test], log: str,
-            jobs: int, keep: str, only: str) -> Row:
+def try_bug(
+    bug: tables.Bug,
+    base: str,
+    tests: list[suites.Test],
+    log: str,
+    jobs: int,
+    keep: str,
+    only: str,
+) -> Row:
     """A row: found, seeds, seconds, message; limit and first, as asked for."""
-    row: Row = {"found": False, "seeds": 0, "seconds": 0, "message": "",
-                "limit": limit_s(), "first": first_seed()}
+    row: Row = {
+        "found": False,
+        "seeds": 0,
+        "seconds": 0,
+        "message": "",
+        "limit": limit_s(),
+        "first": first_seed(),
+    }
     begun_s = processor_s()
     first = first_seed()
     picked = programs(tests_of_assignment(bug, tests))
@@ -87,8 +100,7 @@ def tell(bug: tables.Bug, row: Row, known: bool) -> None:
     head = f"{bug.lab:<5} {bug.id:<4} {bug.title} "
     verdict = "found" if row["found"] else "NOT FOUND"
     cost = f"{row['seeds']} seeds, {row['seconds']:.1f} s"
-    print(f"{head:.<74} {verdict}, {cost}{'  (recorded)' if known else ''}",
-          flush=True)
+    print(f"{head:.<74} {verdict}, {cost}{'  (recorded)' if known else ''}", flush=True)
     if row["message"]:
         print(f"           {row['message']}", flush=True)
 
@@ -101,6 +113,8 @@ def is_enough(row: Row) -> bool:
 def sum_up(rows: list[tuple[tables.Bug, Row]]) -> int:
     """The last line, and the exit status."""
     found = sum(row["found"] for _, row in rows)
-    print(f"{len(rows)} bugs, {found} found by generated faults within "
-          f"{limit_s()} s each")
+    print(
+        f"{len(rows)} bugs, {found} found by generated faults within "
+        f"{limit_s()} s each"
+    )
     return 0 if rows else 1

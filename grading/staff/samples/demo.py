@@ -26,8 +26,9 @@ def sandbox_options() -> list[str]:
     try:
         Sandbox()
     except Bad:
-        terminal.say("The sandbox does not work here; `grading/grade doctor` "
-                     "says why.")
+        terminal.say(
+            "The sandbox does not work here; `grading/grade doctor` " "says why."
+        )
         return ["--no-sandbox"]
     return []
 
@@ -38,27 +39,44 @@ def show_violation() -> bool:
     if run is None or not run["message"].startswith(VIOLATION):
         terminal.say(f'FAILED {STUDENT}: "{TEST}" found no stale read')
         return False
-    terminal.say(f'\n{STUDENT} fails "{TEST}":', *(
-        f"    {line}" for line in run["message"].splitlines()[:6]))
+    terminal.say(
+        f'\n{STUDENT} fails "{TEST}":',
+        *(f"    {line}" for line in run["message"].splitlines()[:6]),
+    )
     return True
 
 
 def demo() -> int:
     workbench.remove(PLACE)
     wanted = sample_class.make("2", PLACE, ["demo"])
-    terminal.say("Grading four submissions of lab 2, a primary/backup store. "
-                 "The tests start its", "servers as processes, kill them, "
-                 "delete their sockets and partition the network.")
-    command = ["grading/grade", "2", f"{PLACE}/demo", "--out", OUT, "--memory",
-               "none", "--search", "none", *sandbox_options()]
+    terminal.say(
+        "Grading four submissions of lab 2, a primary/backup store. "
+        "The tests start its",
+        "servers as processes, kill them, "
+        "delete their sockets and partition the network.",
+    )
+    command = [
+        "grading/grade",
+        "2",
+        f"{PLACE}/demo",
+        "--out",
+        OUT,
+        "--memory",
+        "none",
+        "--search",
+        "none",
+        *sandbox_options(),
+    ]
     print("$", shlex.join(command), flush=True)
     status = subprocess.call(suites.dying_with_us(command))
     if status not in (0, 1):
         return 2
     failed = expected.compare(expected.read_book(OUT), wanted)
     failed = failed or int(not show_violation())
-    print("\nLeft out: the memory check and the search of small worlds.\n"
-          f"Open the student's report: {OUT}/pages/{STUDENT}.html")
+    print(
+        "\nLeft out: the memory check and the search of small worlds.\n"
+        f"Open the student's report: {OUT}/pages/{STUDENT}.html"
+    )
     return 1 if failed else 0
 
 
@@ -67,8 +85,7 @@ def main() -> int:
         with record.waiting_lock(f"{PLACE}.lock"):
             return demo()
     except (solutions.BadSample, OSError) as error:
-        said = disk_space.in_words(error) if isinstance(error, OSError) \
-            else error
+        said = disk_space.in_words(error) if isinstance(error, OSError) else error
         print(f"demo: {said}", file=sys.stderr)
         return 2
     except KeyboardInterrupt:

@@ -25,6 +25,7 @@ POINTS: dict[str, Callable[[float, float], bool]] = {
 class Expected(NamedTuple):
     """One sample's expected result. path: the submission's path, or a prefix
     of it; tests: tests that must fail."""
+
     path: str
     points: list[str]  # words of POINTS, by part
     note: str
@@ -33,6 +34,7 @@ class Expected(NamedTuple):
 
 class Row(NamedTuple):
     """The grader's result for one submission."""
+
     name: str
     path: str
     points: list[Optional[float]]  # by part; None: not known
@@ -43,12 +45,14 @@ class Row(NamedTuple):
 
 
 def read_tests(out: str, name: str) -> dict[str, tuple[str, float]]:
-    for path in glob.glob(f"{glob.escape(out)}/students/*/"
-                          f"{glob.escape(name)}.json"):
+    for path in glob.glob(
+        f"{glob.escape(out)}/students/*/" f"{glob.escape(name)}.json"
+    ):
         with open(path, encoding="utf-8") as file:
-            return {f"{t['suite']}: {t['name']}":
-                    (t.get("section", ""), t["points"])
-                    for t in json.load(file).get("tests") or ()}
+            return {
+                f"{t['suite']}: {t['name']}": (t.get("section", ""), t["points"])
+                for t in json.load(file).get("tests") or ()
+            }
     return {}
 
 
@@ -56,55 +60,69 @@ def read_book(out: str) -> list[Row]:
     """Reads the results that `grading/grade` wrote to the directory `out`."""
     with open(f"{out}/results.json", encoding="utf-8") as file:
         submissions = json.load(file)["submissions"]
-    with open(f"{out}/gradebook.csv", encoding="utf-8-sig",
-              newline="") as file:
-        notes = {line["submission"]: line["note"]
-                 for line in csv.DictReader(file)}
-    return [Row(name, about["path"],
-                [part["points"] for part in about["parts"].values()],
-                [part["of"] for part in about["parts"].values()],
-                notes[name], about["outcomes"], read_tests(out, name))
-            for name, about in submissions.items()]
+    with open(f"{out}/gradebook.csv", encoding="utf-8-sig", newline="") as file:
+        notes = {line["submission"]: line["note"] for line in csv.DictReader(file)}
+    return [
+        Row(
+            name,
+            about["path"],
+            [part["points"] for part in about["parts"].values()],
+            [part["of"] for part in about["parts"].values()],
+            notes[name],
+            about["outcomes"],
+            read_tests(out, name),
+        )
+        for name, about in submissions.items()
+    ]
 
 
 def row_of(rows: list[Row], want: Expected) -> Optional[Row]:
     exact = [r for r in rows if r.path == want.path]
-    return next(iter(exact or [r for r in rows
-                               if r.path.startswith(want.path)]), None)
+    return next(iter(exact or [r for r in rows if r.path.startswith(want.path)]), None)
 
 
 def share(row: Row) -> str:
-    return " ".join("?" if got is None else f"{got:g}/{most:g}"
-                    for got, most in zip(row.points, row.most))
+    return " ".join(
+        "?" if got is None else f"{got:g}/{most:g}"
+        for got, most in zip(row.points, row.most)
+    )
 
 
 def of_sections(row: Row, sections: str) -> Row:
     """The row with these sections as its only part."""
-    tests = {title: points for title, (section, points) in row.tests.items()
-             if section in sections.split(",")}
-    got = sum(points for title, points in tests.items()
-              if row.outcomes.get(title) == "pass")
+    tests = {
+        title: points
+        for title, (section, points) in row.tests.items()
+        if section in sections.split(",")
+    }
+    got = sum(
+        points for title, points in tests.items() if row.outcomes.get(title) == "pass"
+    )
     # A misspelled section must fail the check, not count as zero points.
     known = set(sections.split(",")) <= {s for s, _ in row.tests.values()}
-    return row._replace(points=[got if known else None],
-                        most=[sum(tests.values())])
+    return row._replace(points=[got if known else None], most=[sum(tests.values())])
 
 
 def differences(row: Row, want: Expected) -> Iterator[str]:
     """Describes how the row differs from the expected result."""
     if want.points == UNREADABLE:
         want = want._replace(points=["0"] * max(len(row.points), 1))
-    as_wanted = [got is not None and POINTS[word](got, most)
-                 for got, most, word in zip(row.points, row.most, want.points)]
+    as_wanted = [
+        got is not None and POINTS[word](got, most)
+        for got, most, word in zip(row.points, row.most, want.points)
+    ]
     if as_wanted != [True] * len(want.points):
         yield f"got {share(row)}, expected {' '.join(want.points)}"
     if want.note.startswith("not:"):
         if want.note.removeprefix("not:") in row.note:
-            yield f"its note is \"{row.note}\""
+            yield f'its note is "{row.note}"'
     elif want.note not in row.note:
-        yield f"its note is \"{row.note}\", without \"{want.note}\""
-    named = {title: word for title, word in row.outcomes.items()
-             if title in want.tests or title.split(": ")[1] in want.tests}
+        yield f'its note is "{row.note}", without "{want.note}"'
+    named = {
+        title: word
+        for title, word in row.outcomes.items()
+        if title in want.tests or title.split(": ")[1] in want.tests
+    }
     for title, word in named.items():
         if word != "fail":
             yield f"{title}: {word}, but should fail"
@@ -114,8 +132,11 @@ def differences(row: Row, want: Expected) -> Iterator[str]:
 
 def explain(row: Row) -> Iterator[str]:
     """Lists the failed tests and the submission's report page."""
-    failed = [f"{title}: {word}" for title, word in
-              sorted(row.outcomes.items()) if word != "pass"]
+    failed = [
+        f"{title}: {word}"
+        for title, word in sorted(row.outcomes.items())
+        if word != "pass"
+    ]
     yield from failed[:TESTS_SHOWN]
     if len(failed) > TESTS_SHOWN:
         yield f"and {len(failed) - TESTS_SHOWN} more"
@@ -131,8 +152,9 @@ def compare(rows: list[Row], wanted: list[Expected]) -> int:
         word, _, sections = want.points[0].partition(":")
         if row and sections:
             whole, row = share(row), of_sections(row, sections)
-            print(f"{row.name}: {share(row)} in sections {sections}; by part: "
-                  f"{whole}")
+            print(
+                f"{row.name}: {share(row)} in sections {sections}; by part: " f"{whole}"
+            )
             want = want._replace(points=[word])
         found = list(differences(row, want)) if row else ["was not graded"]
         if found:

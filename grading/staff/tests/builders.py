@@ -8,8 +8,14 @@ from grading.support import suites
 
 
 def run(*words, cwd=None, **env):
-    return subprocess.run(words, cwd=cwd, env={**suites.environment(), **env},
-                          capture_output=True, text=True, check=False)
+    return subprocess.run(
+        words,
+        cwd=cwd,
+        env={**suites.environment(), **env},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
 
 
 def show(lab, test, *more, cwd="."):
@@ -19,5 +25,4 @@ def show(lab, test, *more, cwd="."):
 
 
 def changes_of(page):
-    return json.loads(re.search(r"(?s)id=changes>(.*?)</script>",
-                                page.read_text())[1])
+    return json.loads(re.search(r"(?s)id=changes>(.*?)</script>", page.read_text())[1])

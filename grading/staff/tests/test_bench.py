@@ -9,9 +9,18 @@ import pytest
 from grading.staff.bench import guards
 from grading.support import record
 
-ROW = {"name": "row", "mode": "free", "value": 20, "unit": "us",
-       "baseline": 10, "ratio": 2, "quartiles": [1.9, 2.1], "at_least": False,
-       "goal": "<= 1.00", "met": False}
+ROW = {
+    "name": "row",
+    "mode": "free",
+    "value": 20,
+    "unit": "us",
+    "baseline": 10,
+    "ratio": 2,
+    "quartiles": [1.9, 2.1],
+    "at_least": False,
+    "goal": "<= 1.00",
+    "met": False,
+}
 
 
 @pytest.fixture
@@ -28,17 +37,24 @@ def bench(scratch, monkeypatch, capsys):
     def run(record="", brief="", status=0, **changes):
         program.write_text(
             f"#!/bin/sh\n[ $1 != free ] || echo '{json.dumps(ROW | changes)}'"
-            f" >$BENCH_OUT\n[ $1 = free ] || exit {status}\n")
+            f" >$BENCH_OUT\n[ $1 = free ] || exit {status}\n"
+        )
         program.chmod(0o755)
         monkeypatch.setenv("BENCH_RECORD", record)
         monkeypatch.setenv("BENCH_BRIEF", brief)
         return main(), "".join(capsys.readouterr())
+
     return run
 
 
-@pytest.mark.parametrize("kind, figure, kept, broken", (
-    ({}, "ratio", 2.7, 2.75), ({"at_least": True}, "ratio", 1.35, 1.3),
-    ({"baseline": 0, "ratio": 0}, "value", 23.9, 24.1)))
+@pytest.mark.parametrize(
+    "kind, figure, kept, broken",
+    (
+        ({}, "ratio", 2.7, 2.75),
+        ({"at_least": True}, "ratio", 1.35, 1.3),
+        ({"baseline": 0, "ratio": 0}, "value", 23.9, 24.1),
+    ),
+)
 def test_the_guard_decides_and_not_the_goal(bench, kind, figure, kept, broken):
     assert bench(record="2", **kind)[0] == 0
     status, said = bench(**kind | {figure: kept})
@@ -77,8 +93,9 @@ def test_bad_settings_are_named(bench):
     assert status == 2 and "guards.tsv:2: expected" in said
 
 
-@pytest.mark.parametrize("words, wanted", (
-    (["--help"], 0), ([], 2), (["a", "b", "c", "d"], 2)))
+@pytest.mark.parametrize(
+    "words, wanted", ((["--help"], 0), ([], 2), (["a", "b", "c", "d"], 2))
+)
 def test_usage(bench, monkeypatch, words, wanted):
     monkeypatch.setattr(sys, "argv", ["run", *words])
     status, said = bench()

@@ -10,6 +10,7 @@ from grading.staff.bugs import simulated, tables
 def bug(monkeypatch):
     def hang(*_, **__):
         raise subprocess.TimeoutExpired("sim", simulated.HUNT_S)
+
     monkeypatch.setattr(simulated, "call_sim", hang)
     found = next(bug for bug in tables.read("lab2")[0] if bug.id == "P108")
     monkeypatch.setattr(found, "simulation", "One seed takes minutes.")

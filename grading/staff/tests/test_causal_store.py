@@ -21,10 +21,15 @@ def kv(scratch):
     subprocess.run(["make", "-s", LAB5], env=suites.environment(), check=True)
 
     def run(*words, status=0, command="kv", cluster=scratch):
-        done = subprocess.run([LAB5, command, "--cluster", cluster, *words],
-                              capture_output=True, text=True, timeout=20)
+        done = subprocess.run(
+            [LAB5, command, "--cluster", cluster, *words],
+            capture_output=True,
+            text=True,
+            timeout=20,
+        )
         assert status in (None, done.returncode), done.stderr
         return done.stdout + done.stderr
+
     return run
 
 
@@ -39,14 +44,19 @@ def until(condition):
 def kvd(scratch, kv):
     @contextlib.contextmanager
     def running(name):
-        with subprocess.Popen([LAB5, "kvd", "--cluster", scratch, "--name",
-                               name, "--tick", "20"]) as server:
+        with subprocess.Popen(
+            [LAB5, "kvd", "--cluster", scratch, "--name", name, "--tick", "20"]
+        ) as server:
             try:
-                until(lambda: not kv("--name", name, "--server", name,
-                                     "get", "unused", status=None))
+                until(
+                    lambda: not kv(
+                        "--name", name, "--server", name, "get", "unused", status=None
+                    )
+                )
                 yield server
             finally:
                 server.kill()
+
     return running
 
 
@@ -58,15 +68,18 @@ def test_a_session_moves_and_merges_siblings(kv, kvd):
         kv("--server=s2", "--name=bob", "put", "cart", "eggs")
         assert "s2 is behind" in kv("--server=s2", "get", "cart", status=1)
         with kvd("s1"):
-            until(lambda: kv("--server=s2", "get", "cart", status=None)
-                  == "milk\neggs\n")
+            until(
+                lambda: kv("--server=s2", "get", "cart", status=None) == "milk\neggs\n"
+            )
         kv("--server=s2", "put", "cart", "both")
         assert kv("--server=s2", "get", "cart") == "both\n"
 
 
-@pytest.mark.parametrize("keys, value, limit", (
-    (["k"] * 129, "v", "128 siblings"),
-    ([*map(str, range(255))], LARGEST, "16 MiB")), ids=("siblings", "bytes"))
+@pytest.mark.parametrize(
+    "keys, value, limit",
+    ((["k"] * 129, "v", "128 siblings"), ([*map(str, range(255))], LARGEST, "16 MiB")),
+    ids=("siblings", "bytes"),
+)
 def test_a_full_server_still_accepts_overwrites(kv, kvd, keys, value, limit):
     with kvd("s1"):
         for key in keys[:-1]:
@@ -75,8 +88,10 @@ def test_a_full_server_still_accepts_overwrites(kv, kvd, keys, value, limit):
         kv("get", keys[0])
         kv("put", keys[0], value.upper())
         with kvd("s2"):
-            until(lambda: kv("--server=s2", "get", keys[0], status=None)
-                  == value.upper() + "\n")
+            until(
+                lambda: kv("--server=s2", "get", keys[0], status=None)
+                == value.upper() + "\n"
+            )
 
 
 def test_bad_input_is_refused(kv, kvd, scratch):
@@ -91,13 +106,13 @@ def test_bad_input_is_refused(kv, kvd, scratch):
         session.write_bytes(b"?")
         assert "session" in kv("get", "k", status=1)
     assert "belongs to s1 of s1,s2,s3" in kv(
-        "--name=s1", "--peers=s0,s1", command="kvd", status=2)
+        "--name=s1", "--peers=s0,s1", command="kvd", status=2
+    )
 
 
 @pytest.mark.parametrize("loss", ("older copy", "journal deleted"))
 @pytest.mark.parametrize("put_first", (False, True))
-def test_a_restored_disk_recovers_or_stops(kv, kvd, scratch, capfd, loss,
-                                           put_first):
+def test_a_restored_disk_recovers_or_stops(kv, kvd, scratch, capfd, loss, put_first):
     disk = Path(scratch, "s1.disk")
     with kvd("s1"):
         kv("put", "a", "1")
@@ -134,22 +149,23 @@ def test_tokens_of_another_store_are_refused(kv, kvd, scratch, server):
         shutil.rmtree(f"{scratch}/{name}")
     with kvd("s1"), kvd("s2"):
         kv("--name=bob", "put", "cart", "new")
-        until(lambda: kv("--name=bob", "--server=s2", "get", "cart",
-                         status=None) == "new\n")
+        until(
+            lambda: kv("--name=bob", "--server=s2", "get", "cart", status=None)
+            == "new\n"
+        )
         said = kv("--server", server, "put", "cart", "jam", status=1)
         assert "another store" in said and f"{scratch}/kv.tokens" in said
         Path(scratch, "kv.tokens/session").unlink()
-        assert "key and store" in kv("--server", server, "put", "cart", "jam",
-                                     status=1)
+        assert "key and store" in kv("--server", server, "put", "cart", "jam", status=1)
 
 
 def test_disks_and_tokens_of_the_fourth_release_open(kv, kvd, scratch):
-    shutil.copytree("grading/staff/tests/data/lab5-442a6d0c", scratch,
-                    dirs_exist_ok=True)
+    shutil.copytree(
+        "grading/staff/tests/data/lab5-442a6d0c", scratch, dirs_exist_ok=True
+    )
     with kvd("s1"), kvd("s2"):
         kv("put", "cart", "both")  # with the stored context
-        until(lambda: kv("--server=s2", "get", "cart", status=None)
-              == "both\n")
+        until(lambda: kv("--server=s2", "get", "cart", status=None) == "both\n")
 
 
 def test_a_server_that_cannot_start_names_the_path(kv, scratch):
@@ -157,7 +173,8 @@ def test_a_server_that_cannot_start_names_the_path(kv, scratch):
     said = kv("--name=s1", command="kvd", status=1)
     assert "file deltas: " in said and f"{scratch}/s1.disk: " in said
     assert "none: no such directory (create it" in kv(
-        "get", "k", cluster=f"{scratch}/none", status=2)
+        "get", "k", cluster=f"{scratch}/none", status=2
+    )
 
 
 def test_the_log_is_trimmed_and_a_full_disk_loses_nothing(kv, kvd):
@@ -166,8 +183,7 @@ def test_the_log_is_trimmed_and_a_full_disk_loses_nothing(kv, kvd):
         for _ in range(50):
             kv("get", "k")
             kv("put", "k", LARGEST)
-        failed = next(i for i in range(50)
-                      if kv("put", str(i), LARGEST, status=None))
+        failed = next(i for i in range(50) if kv("put", str(i), LARGEST, status=None))
         assert server.wait(20) == 1
     with kvd("s1"):
         for key in "k", *range(failed):

@@ -14,43 +14,74 @@ import pytest
 pytestmark = pytest.mark.slow
 LENGTH, DRAWN = (4, 30000) if os.environ.get("ALL_HISTORIES") else (3, 1000)
 UNKNOWN, DONE, BEHIND = range(3)
-Op = collections.namedtuple("Op", "begun ended put settled outcome client "
-                            "server key previous context values ms tie")
+Op = collections.namedtuple(
+    "Op",
+    "begun ended put settled outcome client "
+    "server key previous context values ms tie",
+)
 
 
 class COp(C.Structure):
-    _fields_ = list(zip((*Op._fields[:10], "count", *Op._fields[10:]), (
-        *[C.c_int64] * 2, *[C.c_bool] * 2, *[C.c_int] * 7, C.POINTER(C.c_int),
-        *[C.c_int64] * 2)))
+    _fields_ = list(
+        zip(
+            (*Op._fields[:10], "count", *Op._fields[10:]),
+            (
+                *[C.c_int64] * 2,
+                *[C.c_bool] * 2,
+                *[C.c_int] * 7,
+                C.POINTER(C.c_int),
+                *[C.c_int64] * 2,
+            ),
+        )
+    )
 
 
 class Checker(C.Structure):
-    _fields_ = [("op_size", C.c_size_t), ("is_legal", C.CFUNCTYPE(
-        C.c_bool, C.c_void_p, C.c_int, C.c_void_p))]
+    _fields_ = [
+        ("op_size", C.c_size_t),
+        ("is_legal", C.CFUNCTYPE(C.c_bool, C.c_void_p, C.c_int, C.c_void_p)),
+    ]
 
 
 @pytest.fixture
 def judge(scratch):
     """Returns "legal", or the name of a history's anomaly."""
-    subprocess.run(["gcc", "-shared", "-fPIC", "-D_GNU_SOURCE", "-I.", "-o",
-                    f"{scratch}/c.so", "lab5-causal/tests/causality.c",
-                    "common/runtime/alloc.c"], check=True)
+    subprocess.run(
+        [
+            "gcc",
+            "-shared",
+            "-fPIC",
+            "-D_GNU_SOURCE",
+            "-I.",
+            "-o",
+            f"{scratch}/c.so",
+            "lab5-causal/tests/causality.c",
+            "common/runtime/alloc.c",
+        ],
+        check=True,
+    )
     checker = Checker.in_dll(C.CDLL(f"{scratch}/c.so"), "causality")
     assert checker.op_size == C.sizeof(COp)
 
     def verdict(h):
-        ops = [COp(*o[:10], len(o.values),
-                   (C.c_int * len(o.values))(*o.values), *o[11:]) for o in h]
+        ops = [
+            COp(*o[:10], len(o.values), (C.c_int * len(o.values))(*o.values), *o[11:])
+            for o in h
+        ]
         why = C.create_string_buffer(4096)
         if checker.is_legal((COp * len(h))(*ops), len(h), why):
             return "legal"
         return why.value.decode().split(":")[0]
+
     return verdict
 
 
 def subsets(items):
-    return [frozenset(s) for n in range(len(items) + 1)
-            for s in itertools.combinations(items, n)]
+    return [
+        frozenset(s)
+        for n in range(len(items) + 1)
+        for s in itertools.combinations(items, n)
+    ]
 
 
 def legal(h):
@@ -70,31 +101,50 @@ def legal(h):
         return of_key(view.get(h[p].context, ()), p)
 
     def keeps(g):
-        return all(of_key(view[e], g) <= view[g] for e in of_key(view, g)
-                   if h[g].settled or
-                   h[e].server == h[g].server and h[e].ended < h[g].begun)
+        return all(
+            of_key(view[e], g) <= view[g]
+            for e in of_key(view, g)
+            if h[g].settled or h[e].server == h[g].server and h[e].ended < h[g].begun
+        )
 
     def search(g=None, *later):
         if g is None:
             return all(map(keeps, done - acked)) and all(
-                h[q][-2:] < h[p][-2:] for p in acked for q in past(p) & acked)
-        for v in subsets([p for p, o in enumerate(h) if o.put and
-                          o.outcome != BEHIND and o.begun < h[g].ended]):
+                h[q][-2:] < h[p][-2:] for p in acked for q in past(p) & acked
+            )
+        for v in subsets(
+            [
+                p
+                for p, o in enumerate(h)
+                if o.put and o.outcome != BEHIND and o.begun < h[g].ended
+            ]
+        ):
             shown = of_key(v, g).difference(*map(replaces, v))
-            if sorted(shown) == sorted(h[g].values) and past(g) <= v and \
-                    all(past(p) | replaces(p) <= v for p in v):
+            if (
+                sorted(shown) == sorted(h[g].values)
+                and past(g) <= v
+                and all(past(p) | replaces(p) <= v for p in v)
+            ):
                 view[g] = v
                 if search(*later):
                     return True
         return False
+
     return search(*sorted(done - acked, key=lambda g: h[g].ended))
 
 
 def last(h, client, key=None):
     """A client's last answered operation; with a key, its last such Get."""
-    return max((i for i, o in enumerate(h) if o.client == client and
-                o.outcome == DONE and
-                (key is None or o.key == key and not o.put)), default=-1)
+    return max(
+        (
+            i
+            for i, o in enumerate(h)
+            if o.client == client
+            and o.outcome == DONE
+            and (key is None or o.key == key and not o.put)
+        ),
+        default=-1,
+    )
 
 
 def puts_of(h, key):
@@ -105,35 +155,61 @@ def every(sessions, h=()):
     """Sequential histories of two clients, servers and keys."""
     i, final = len(h), len(h) == LENGTH - 1
     for c, s, k in itertools.product(range(2 if h else 1), repeat=3):
-        op = Op(2 * i, 2 * i + 1, False, False, DONE, c, s, k,
-                last(h, c) if sessions else -1, -1, (), i, 0)
-        more = [op._replace(values=tuple(v), settled=settled)
-                for v in subsets(puts_of(h, k)) for settled in {False, final}]
-        more += [op._replace(put=True, outcome=o, context=last(h, c, k))
-                 for o in (DONE, UNKNOWN) if not final]
+        op = Op(
+            2 * i,
+            2 * i + 1,
+            False,
+            False,
+            DONE,
+            c,
+            s,
+            k,
+            last(h, c) if sessions else -1,
+            -1,
+            (),
+            i,
+            0,
+        )
+        more = [
+            op._replace(values=tuple(v), settled=settled)
+            for v in subsets(puts_of(h, k))
+            for settled in {False, final}
+        ]
+        more += [
+            op._replace(put=True, outcome=o, context=last(h, c, k))
+            for o in (DONE, UNKNOWN)
+            if not final
+        ]
         for o in more:
             yield from [(*h, o)] if final else every(sessions, (*h, o))
 
 
 def drawn(r, judge):
     """A random history, mostly legal, so that anomalies come late in it."""
-    h, free, sessions, n = [], [0] * 3, r.random() < .7, r.randint(5, 12)
+    h, free, sessions, n = [], [0] * 3, r.random() < 0.7, r.randint(5, 12)
     for i in range(n):
         c, k = r.randrange(3), r.randrange(2)
         begun = max(free[c], 2 * i)
         free[c] = begun + r.choice((2, 2, 2, 7))
-        put = i < n - 1 and r.random() < .5 and sum(o.put for o in h) < 6
-        op = Op(16 * begun + i, 16 * (free[c] - 1) + i, put,
-                not put and r.random() < .05,
-                r.choice([DONE] * 9 + [UNKNOWN] * 2 + [BEHIND]),
-                c, r.randrange(5), k, last(h, c) if sessions else -1,
-                last(h, c, k) if put and r.random() < .9 else -1, (),
-                *divmod(r.randrange(i + 1) if r.random() < .05 else i, 3))
+        put = i < n - 1 and r.random() < 0.5 and sum(o.put for o in h) < 6
+        op = Op(
+            16 * begun + i,
+            16 * (free[c] - 1) + i,
+            put,
+            not put and r.random() < 0.05,
+            r.choice([DONE] * 9 + [UNKNOWN] * 2 + [BEHIND]),
+            c,
+            r.randrange(5),
+            k,
+            last(h, c) if sessions else -1,
+            last(h, c, k) if put and r.random() < 0.9 else -1,
+            (),
+            *divmod(r.randrange(i + 1) if r.random() < 0.05 else i, 3),
+        )
         tries = 0 if put or op.outcome != DONE else 1 if i == n - 1 else 9
         for _ in range(tries):
-            op = op._replace(values=[p for p in puts_of(h, k)
-                                     if r.random() < .6])
-            if r.random() < .01:
+            op = op._replace(values=[p for p in puts_of(h, k) if r.random() < 0.6])
+            if r.random() < 0.01:
                 op.values.append(r.randrange(-1, n))
                 break
             if judge(h + [op]) == "legal":
@@ -144,8 +220,9 @@ def drawn(r, judge):
 
 def test_the_checker_agrees_with_brute_force(judge):
     r, seen = random.Random(1), collections.Counter()
-    for h in itertools.chain(every(True), every(False),
-                             (drawn(r, judge) for _ in range(DRAWN))):
+    for h in itertools.chain(
+        every(True), every(False), (drawn(r, judge) for _ in range(DRAWN))
+    ):
         verdict = judge(h)
         seen[verdict] += 1
         assert (verdict == "legal") == legal(h), (verdict, h)

@@ -9,27 +9,47 @@ from grading.support import record, suites, workbench
 from handout import api, labs, tree
 from handout.manual import pages
 
-ASK = ("say: ; @echo bin/$(call program_of,lab11-x) "
-       "$(sort $(call stands_on,lab11-x,$(LAB_FOLDERS)))")
+ASK = (
+    "say: ; @echo bin/$(call program_of,lab11-x) "
+    "$(sort $(call stands_on,lab11-x,$(LAB_FOLDERS)))"
+)
 
 
-@pytest.mark.parametrize("about, lab_mk, program, on", [
-    ({"program": "xd", "on": [4]}, "", "xd", [2, 3, 4]),
-    ({"on": []}, "", "lab11", []),
-    ({}, "", "lab11", [2]),
-    ({"on": []}, "PROGRAM.lab11-x = xd # why\nUSES.lab11-x := \\\n lab3-paxos",
-     "xd", [2, 3])])
+@pytest.mark.parametrize(
+    "about, lab_mk, program, on",
+    [
+        ({"program": "xd", "on": [4]}, "", "xd", [2, 3, 4]),
+        ({"on": []}, "", "lab11", []),
+        ({}, "", "lab11", [2]),
+        (
+            {"on": []},
+            "PROGRAM.lab11-x = xd # why\nUSES.lab11-x := \\\n lab3-paxos",
+            "xd",
+            [2, 3],
+        ),
+    ],
+)
 def test_all_tools_read_the_same_lab(scratch, about, lab_mk, program, on):
     workbench.copy(".", scratch, record.sources())
     parts = [{"name": "x", "why": '"}, "on": [1], "program": "y'}]
-    workbench.lay({
-        "lab11-x/lab.json": json.dumps({"parts": parts, **about}).encode(),
-        "lab11-x/lab.mk": lab_mk.encode(),
-        "lab11-x/main.c": b"// SOLUTION BEGIN x\n// SOLUTION END\n"}, scratch)
+    workbench.lay(
+        {
+            "lab11-x/lab.json": json.dumps({"parts": parts, **about}).encode(),
+            "lab11-x/lab.mk": lab_mk.encode(),
+            "lab11-x/main.c": b"// SOLUTION BEGIN x\n// SOLUTION END\n",
+        },
+        scratch,
+    )
     wanted = [program, *(labs.LABS[n].folder for n in on)]
-    assert subprocess.check_output(
-        ["make", "-s", "--eval", ASK, "say"], cwd=scratch, text=True,
-        env=suites.environment()) == f"bin/{' '.join(wanted)}\n"
+    assert (
+        subprocess.check_output(
+            ["make", "-s", "--eval", ASK, "say"],
+            cwd=scratch,
+            text=True,
+            env=suites.environment(),
+        )
+        == f"bin/{' '.join(wanted)}\n"
+    )
     graded = Lab("11", scratch)
     assert [graded.program, *graded.folders[1:]] == wanted
 
@@ -49,7 +69,10 @@ def test_a_handout_lists_the_headers_that_its_solution_needs(monkeypatch):
 
 
 def test_functions_are_told_from_other_declarations():
-    assert list(api.functions(
-        b"// int a(void);\nstruct s {\n    int (*b)(int);\n};\n"
-        b"typedef int c(void);\nchar *d(int x,\n    void (*e)(int));\n"
-        b"#define f(...) g(1)\n#define H (1)\n")) == ["d", "f"]
+    assert list(
+        api.functions(
+            b"// int a(void);\nstruct s {\n    int (*b)(int);\n};\n"
+            b"typedef int c(void);\nchar *d(int x,\n    void (*e)(int));\n"
+            b"#define f(...) g(1)\n#define H (1)\n"
+        )
+    ) == ["d", "f"]

@@ -10,18 +10,38 @@ import pytest
 
 from grading.support import record
 
-LAYERS = ("grading/support/", "handout/", *(
-    f"grading/grader/{name}/" for name in (
-        "base", "formats", "intake", "sandbox", "judging", "records",
-        "scoring", "reports", "exports", "commands", "term", "gradescope")),
-    "grading/staff/")
+LAYERS = (
+    "grading/support/",
+    "handout/",
+    *(
+        f"grading/grader/{name}/"
+        for name in (
+            "base",
+            "formats",
+            "intake",
+            "sandbox",
+            "judging",
+            "records",
+            "scoring",
+            "reports",
+            "exports",
+            "commands",
+            "term",
+            "gradescope",
+        )
+    ),
+    "grading/staff/",
+)
 MODULES_MAX = 12
 
 
 @pytest.fixture
 def modules():
-    return [path for path in record.sources() if path.endswith(".py")
-            and not path.endswith(("__init__.py", "conftest.py"))]
+    return [
+        path
+        for path in record.sources()
+        if path.endswith(".py") and not path.endswith(("__init__.py", "conftest.py"))
+    ]
 
 
 def layer(path):
@@ -39,8 +59,11 @@ def imports(path):
         elif isinstance(node, ast.ImportFrom):
             assert not node.level, f"{path}: import from the root of the tree"
             names += [f"{node.module}.{each.name}" for each in node.names]
-    return [name.replace(".", "/") + "/" for name in names
-            if name.startswith(("grading.", "handout."))]
+    return [
+        name.replace(".", "/") + "/"
+        for name in names
+        if name.startswith(("grading.", "handout."))
+    ]
 
 
 def test_no_import_goes_upward(modules):
@@ -53,16 +76,16 @@ def test_no_import_goes_upward(modules):
 
 
 def test_packages_are_small_and_described(modules):
-    for path, size in collections.Counter(
-            map(os.path.dirname, modules)).items():
+    for path, size in collections.Counter(map(os.path.dirname, modules)).items():
         assert size <= MODULES_MAX or path.endswith("/tests")
         assert Path(path, "__init__.py").read_bytes().startswith(b'"""')
 
 
 def test_no_module_edits_the_import_path(modules):
     # solutions.py contains a script that runs in earlier releases' trees.
-    assert [path for path in modules if b"sys" b".path" in Path(
-        path).read_bytes()] == ["grading/staff/samples/solutions.py"]
+    assert [path for path in modules if b"sys" b".path" in Path(path).read_bytes()] == [
+        "grading/staff/samples/solutions.py"
+    ]
 
 
 def test_each_command_finds_its_modules():

@@ -16,7 +16,10 @@ def call(*words):
 def test_help_fits_80_columns_and_explains_each_variable():
     text = call("make", "help").stdout
     assert re.findall(r"(?m)^For (\w+):", text) == [
-        "students", "instructors", "maintainers"]
+        "students",
+        "instructors",
+        "maintainers",
+    ]
     for target in re.findall(r"(?m)^  (\S+)", text):
         text += call("grading/make/help", target).stdout
     assert not re.findall(r"(?m)^(?:.{81,}|.* )$", text)
@@ -30,15 +33,23 @@ def test_tools_are_selected_by_plain_text():
     assert "no test has" in call("make", "test-tools", "T=it's not").stderr
 
 
-@pytest.mark.parametrize("words, wanted", (
-    ("3", ("3", "")), ("3-raft", ("3", "raft")), ("raft", ("3", "raft")),
-    ("3 raft", ("3", "raft")), ("4-raft", ("4-raft", ""))))
+@pytest.mark.parametrize(
+    "words, wanted",
+    (
+        ("3", ("3", "")),
+        ("3-raft", ("3", "raft")),
+        ("raft", ("3", "raft")),
+        ("3 raft", ("3", "raft")),
+        ("4-raft", ("4-raft", "")),
+    ),
+)
 def test_spellings(words, wanted):
     assert assignments.split(*words.split()) == wanted
 
 
-@pytest.mark.parametrize("name, word", (
-    ("3-raft", "raft"), ("4-transactions", "txn|transactions")))
+@pytest.mark.parametrize(
+    "name, word", (("3-raft", "raft"), ("4-transactions", "txn|transactions"))
+)
 def test_make_picks_the_tests_of_an_assignment(name, word):
     said = call("make", "--eval=run:; @echo $(RUN)", "run", f"LAB={name}")
     assert {bool(re.search(word, p)) for p in said.stdout.split()} == {True}

@@ -16,14 +16,16 @@ import pytest
 from grading.staff.tests.builders import changes_of, show
 
 pytestmark = pytest.mark.slow
-RUNS = [("0", "lab0 sim: lost messages are retried"),
-        ("1", "lab1 sim: lost and late reports are harmless"),
-        ("2", "lab2 load sim: anything happens"),
-        ("3", "lab3 kv sim: two of five servers crash"),
-        ("3-raft", "lab3 raft sim: the leader crashes"),
-        ("4", "lab4 load sim: servers crash under load"),
-        ("4", "lab4 txn sim: a retry gets the decision after a crash"),
-        ("5", "lab5 random sim: three servers converge")]
+RUNS = [
+    ("0", "lab0 sim: lost messages are retried"),
+    ("1", "lab1 sim: lost and late reports are harmless"),
+    ("2", "lab2 load sim: anything happens"),
+    ("3", "lab3 kv sim: two of five servers crash"),
+    ("3-raft", "lab3 raft sim: the leader crashes"),
+    ("4", "lab4 load sim: servers crash under load"),
+    ("4", "lab4 txn sim: a retry gets the decision after a crash"),
+    ("5", "lab5 random sim: three servers converge"),
+]
 ROW = 32
 
 
@@ -37,7 +39,7 @@ def fields_of(header):
         while kind != 1 and header[at] & 128:
             at += 1
         at += kind != 1
-        found[number] = header[at:at + size]
+        found[number] = header[at : at + size]
         at += size
     return found
 
@@ -58,23 +60,29 @@ def carried(notes):
 class Page:
     def __init__(self, path):
         text = path.read_text()
-        data, more = (json.loads(re.search(f"(?s)id={name}>(.*?)</script>",
-                                           text)[1])
-                      for name in ("data", "more"))
+        data, more = (
+            json.loads(re.search(f"(?s)id={name}>(.*?)</script>", text)[1])
+            for name in ("data", "more")
+        )
         self.events = {e["i"]: e for e in data["events"] + more}
         for e in self.events.values():
             e["node"] = data["nodes"][e["node"]] if "node" in e else None
         view = text.split('"view v2"')[1].split("</section>")[0]
         self.is_cut_short = "are left out" in view
-        self.y = {int(i): int(y) + ROW // 2 for items, y in re.findall(
-            r'data-items="([\d ]+)"><rect class=bg x=1 y=(\d+)', view)
-            for i in items.split()}
-        lanes = {int(x): name for x, name in re.findall(
-            r'left:(\d+)px">([^<]*)', view)}
+        self.y = {
+            int(i): int(y) + ROW // 2
+            for items, y in re.findall(
+                r'data-items="([\d ]+)"><rect class=bg x=1 y=(\d+)', view
+            )
+            for i in items.split()
+        }
+        lanes = {int(x): name for x, name in re.findall(r'left:(\d+)px">([^<]*)', view)}
         self.bands = [
             (kind, lanes[int(x) + int(width) // 2], int(y), int(y) + int(tall))
             for kind, x, y, width, tall in re.findall(
-                r'band (\w+)" x=(\d+) y=(\d+) width=(\d+) height=(\d+)', view)]
+                r'band (\w+)" x=(\d+) y=(\d+) width=(\d+) height=(\d+)', view
+            )
+        ]
 
     def of_kind(self, *kinds):
         return [e for e in self.events.values() if e.get("kind") in kinds]
@@ -83,30 +91,39 @@ class Page:
         return self.events[e["call"]]["node"]
 
     def marked(self, kind, item):
-        return {node for k, node, top, bottom in self.bands
-                if k == kind and top < self.y[item] < bottom}
+        return {
+            node
+            for k, node, top, bottom in self.bands
+            if k == kind and top < self.y[item] < bottom
+        }
 
 
 def check_messages(page, notes):
     requests, replies = carried(notes)
-    sent, arrived = (Counter((page.caller(e), e["method"], e["bytes"])
-                             for e in page.of_kind(kind))
-                     for kind in ("asks", "gets"))
+    sent, arrived = (
+        Counter((page.caller(e), e["method"], e["bytes"]) for e in page.of_kind(kind))
+        for kind in ("asks", "gets")
+    )
     assert arrived and not arrived - requests and not requests - sent
-    given, taken = (Counter(e["bytes"] for e in page.of_kind(kind))
-                    for kind in ("replies", "ok"))
+    given, taken = (
+        Counter(e["bytes"] for e in page.of_kind(kind)) for kind in ("replies", "ok")
+    )
     assert taken and not taken - replies and not replies - given
     for e in page.of_kind("asks", "replies"):
         sizes = [int(n) for n in re.findall(r"(\d+) bytes\)", e["text"])]
-        assert e["bytes"] <= 512 or e["text"].endswith("...") or \
-            sizes[-1] == e["bytes"] >= max(sizes)
+        assert (
+            e["bytes"] <= 512
+            or e["text"].endswith("...")
+            or sizes[-1] == e["bytes"] >= max(sizes)
+        )
 
 
 def cuts_by_item(page, harness):
     """For each item, the links that are cut, as (caller, server)."""
     steps = [line.split(" ms  ", 1)[1] for line in harness.splitlines()]
-    assert steps == [e["title"] for _, e in sorted(page.events.items())
-                     if e["node"] is None]
+    assert steps == [
+        e["title"] for _, e in sorted(page.events.items()) if e["node"] is None
+    ]
     active, cuts = [], {}
     for i, e in sorted(page.events.items()):
         word, _, rest = e["title"].partition(" ")
@@ -114,21 +131,30 @@ def cuts_by_item(page, harness):
             active.append(rest.rpartition(",")[0])
         elif e["node"] is None and word == "heal":
             active.remove(rest) if rest else active.clear()
-        cuts[i] = {link for left, both, right in re.findall(
-                       "(.*) (<?)->(.*)", "\n".join(active))
-                   for a in left.split() for b in right.split()
-                   for link in [(a, b), (b, a)][:1 + len(both)] if a != b}
+        cuts[i] = {
+            link
+            for left, both, right in re.findall("(.*) (<?)->(.*)", "\n".join(active))
+            for a in left.split()
+            for b in right.split()
+            for link in [(a, b), (b, a)][: 1 + len(both)]
+            if a != b
+        }
     return cuts
 
 
 def check_losses(page, cuts, trace):
-    done = Counter(re.findall(
-        r"(?m)^(lose-request|lose-reply|late) (\S+)>([^:]+):(\S+) #", trace))
+    done = Counter(
+        re.findall(r"(?m)^(lose-request|lose-reply|late) (\S+)>([^:]+):(\S+) #", trace)
+    )
     shown, unexplained = Counter(), Counter()
     for e in page.of_kind("LOST", "LATE"):
-        kind = "late" if e["kind"] == "LATE" else \
-            "lose-reply" if e["text"].startswith("the reply") else \
-            "lose-request"
+        kind = (
+            "late"
+            if e["kind"] == "LATE"
+            else "lose-reply"
+            if e["text"].startswith("the reply")
+            else "lose-request"
+        )
         key = kind, page.caller(e), e["to"], e["method"]
         shown[key] += 1
         # Within one instant, the page puts the harness's steps first.
@@ -136,7 +162,8 @@ def check_losses(page, cuts, trace):
         while first and page.events[first]["time"] == time:
             first -= 1
         unexplained[key] += not any(
-            key[1:3] in cuts[i] for i in range(first, e["i"] + 1))
+            key[1:3] in cuts[i] for i in range(first, e["i"] + 1)
+        )
     # A handler may give no reply, which then cannot be lost.
     assert {key[0] for key in done - shown} <= {"lose-reply"}
     assert not unexplained - done
@@ -152,11 +179,15 @@ def check_bands(page, cuts, changes):
     for e in page.of_kind("asks", "gets", "replies", "ok", "log"):
         assert e["node"] not in page.marked("dead", e["i"])
     end = max(page.events)
-    died = {(node, i) for i, node, _, field, values in changes
-            if field == "" and values[0]["text"] == "dead"}
+    died = {
+        (node, i)
+        for i, node, _, field, values in changes
+        if field == "" and values[0]["text"] == "dead"
+    }
     for node, i in died:  # a state belongs to the first item of its instant
-        assert any(node in page.marked("dead", k)
-                   for k in range(i, min(i + 100, end + 1)))
+        assert any(
+            node in page.marked("dead", k) for k in range(i, min(i + 100, end + 1))
+        )
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PAGE_SEEDS", 1))))
@@ -165,8 +196,10 @@ def test_a_page_shows_what_the_simulator_did(lab, test, seed, out):
     path = show(lab, test, f"SEED={seed + 1}", f"SIM_NOTES_TO={out}")
     page = Page(path)
     starts = {e["node"] for e in page.of_kind("starts")}
-    if page.is_cut_short or \
-            {e["node"] for e in page.events.values()} - {None} != starts:
+    if (
+        page.is_cut_short
+        or {e["node"] for e in page.events.values()} - {None} != starts
+    ):
         assert seed > 0
         pytest.skip("the run is too long for a trace or a page")
     cuts = cuts_by_item(page, (path.parent / "log/harness").read_text())

@@ -27,8 +27,7 @@ def source_of(path):
 
 
 def test_each_released_test_is_found_or_declared_gone():
-    current = {(suite, old): new
-               for suite, old, new in renamed_tests.renames()}
+    current = {(suite, old): new for suite, old, new in renamed_tests.renames()}
     wrong = []
     for path, suite, line in released_tests():
         name = line.removeprefix(GONE)

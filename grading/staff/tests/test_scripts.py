@@ -16,10 +16,11 @@ import pytest
 
 pytestmark = pytest.mark.slow
 
-FUNCTIONS = [pytest.param(path, name, id=f"{path.name}-{name}")
-             for path in sorted(Path(__file__).parent.glob("*.sh"))
-             for name in re.findall(r"(?m)^test_([\w-]+)\(\)",
-                                    path.read_text("utf-8"))]
+FUNCTIONS = [
+    pytest.param(path, name, id=f"{path.name}-{name}")
+    for path in sorted(Path(__file__).parent.glob("*.sh"))
+    for name in re.findall(r"(?m)^test_([\w-]+)\(\)", path.read_text("utf-8"))
+]
 CALL = """set -u; top=$PWD work=$3 shared=$4
 once() { [ -e "$shared/$1.done" ] || { ("$1") && touch "$shared/$1.done"; }; }
 . "$1"; "test_$2"
@@ -39,8 +40,14 @@ def test_shell(path, name, scratch, shared):
     assert subprocess.call(words, stdin=subprocess.DEVNULL) == 0
 
 
-@pytest.mark.parametrize("path", (
-    "grading/staff/lint-proof", "grading/staff/bugs/proof", "handout/proof",
-    "grading/grader/proof"))
+@pytest.mark.parametrize(
+    "path",
+    (
+        "grading/staff/lint-proof",
+        "grading/staff/bugs/proof",
+        "handout/proof",
+        "grading/grader/proof",
+    ),
+)
 def test_script(path):
     assert subprocess.call([sys.executable, path]) == 0

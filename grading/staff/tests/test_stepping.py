@@ -28,8 +28,8 @@ TAKEOVER = "lab2 sim: the backup takes over"
 
 # --- States ------------------------------------------------------------------
 
-@pytest.mark.parametrize("source", sorted(glob.glob(
-    "lab*/tests/*cluster_test.c")))
+
+@pytest.mark.parametrize("source", sorted(glob.glob("lab*/tests/*cluster_test.c")))
 def test_states_leave_the_hash_alone(source, out):
     """One run of each program; with ALL_STATES, each test under 3 seeds."""
     program = f"build/debug/tests/{source.replace('/tests', '')[:-2]}-sim"
@@ -38,13 +38,16 @@ def test_states_leave_the_hash_alone(source, out):
         program = program.replace("/tests/", "/open/tests/")
     assert run("make", program, *form).returncode == 0
     run(program, UNIT_LIST=out)
-    tests, seeds = (len(Path(out).read_text().splitlines()), 3) \
-        if os.environ.get("ALL_STATES") else (1, 1)
+    tests, seeds = (
+        (len(Path(out).read_text().splitlines()), 3)
+        if os.environ.get("ALL_STATES")
+        else (1, 1)
+    )
     for index in range(tests):
         plain, read = (
-            run(program, SIM_RUN=f"{index} 1 1 {seeds}",
-                SIM_STATES_TO=to).stdout
-            for to in ("", out))
+            run(program, SIM_RUN=f"{index} 1 1 {seeds}", SIM_STATES_TO=to).stdout
+            for to in ("", out)
+        )
         assert plain.count('"hash"') == seeds and plain == read
         assert re.match(rb"\d+ ", Path(out).read_bytes())
 
@@ -64,7 +67,7 @@ def test_damaged_records_still_give_a_page(out):
     rng = random.Random(1)
     for _ in range(40):
         for path, content in whole.items():
-            damaged = bytearray(content[:rng.randint(1, len(content))])
+            damaged = bytearray(content[: rng.randint(1, len(content))])
             for _ in range(5):
                 damaged[rng.randrange(len(damaged))] = rng.randrange(256)
             path.write_bytes(damaged)
@@ -73,19 +76,24 @@ def test_damaged_records_still_give_a_page(out):
         assert isinstance(changes_of(page), list)
 
 
-@pytest.mark.parametrize("test, faults, words", [
-    (WORLD, "lose it", "got 'lose it'"),
-    (WORLD, PAUSE + "ms", "expected a fault"),
-    (WORLD, "lose-reply a>b:No.Such #1", "no place for"),
-    (WORLD, f"{PAUSE};" * 33, "at most 32"),
-    (TAKEOVER, PAUSE, "takes no FAULTS"),
-    ("lab2 search", "", "One test is needed")])
+@pytest.mark.parametrize(
+    "test, faults, words",
+    [
+        (WORLD, "lose it", "got 'lose it'"),
+        (WORLD, PAUSE + "ms", "expected a fault"),
+        (WORLD, "lose-reply a>b:No.Such #1", "no place for"),
+        (WORLD, f"{PAUSE};" * 33, "at most 32"),
+        (TAKEOVER, PAUSE, "takes no FAULTS"),
+        ("lab2 search", "", "One test is needed"),
+    ],
+)
 def test_bad_requests_are_refused(test, faults, words):
     done = run("make", "show", "LAB=2", f"T={test}", f"FAULTS={faults}")
     assert "Error 2" in done.stderr and words in done.stderr
 
 
 # --- Failures ----------------------------------------------------------------
+
 
 @contextlib.contextmanager
 def edited(path, pattern, replacement):
@@ -103,20 +111,29 @@ def edited(path, pattern, replacement):
 def broken(tmp_path_factory):
     """A copy of the tree whose backup does not apply what it acknowledges."""
     tree = tmp_path_factory.mktemp("broken")
-    workbench.copy(".", str(tree), [
-        path for path in workbench.checkout() if path != suites.OUT] + [
-        path for path in glob.glob(f"{suites.OUT}/*")
-        if not re.search("/(tests|bench|lab[13-9].*)$", path)])
-    with edited(tree / "lab2-pbservice/forward.c",
-                r"(void handle_forward.*?)group_commit_apply_locked\([^;]*",
-                r"\1(void)0"):
+    workbench.copy(
+        ".",
+        str(tree),
+        [path for path in workbench.checkout() if path != suites.OUT]
+        + [
+            path
+            for path in glob.glob(f"{suites.OUT}/*")
+            if not re.search("/(tests|bench|lab[13-9].*)$", path)
+        ],
+    )
+    with edited(
+        tree / "lab2-pbservice/forward.c",
+        r"(void handle_forward.*?)group_commit_apply_locked\([^;]*",
+        r"\1(void)0",
+    ):
         yield tree
     workbench.remove(str(tree))
 
 
 def test_the_first_view_shows_a_lost_put(broken):
-    said = run("make", "test", "LAB=2", "SIM=1", "SEED=1", f"T={TAKEOVER}",
-               cwd=broken).stdout
+    said = run(
+        "make", "test", "LAB=2", "SIM=1", "SEED=1", f"T={TAKEOVER}", cwd=broken
+    ).stdout
     page = broken / re.search(r"\S+/page.html", said)[0]
     first = page.read_text().split("</section>")[0]
     assert "c1 asks s1: Put" in first
@@ -129,44 +146,59 @@ def test_the_first_view_shows_a_lost_put(broken):
     heading = Path(path).read_text().splitlines()[int(line) - 1]
     assert f"section {heading.lstrip('# ')}</summary>" in first
     assert ["s2", "ServerInspect", "state", "PRIMARY"] in [
-        [*change[1:4], change[4][0]["text"]] for change in changes_of(page)
-        if change[4]]
-    assert re.search(r'"places":.*forward.c:\d+ \(handle_forward\)',
-                     page.read_text())
+        [*change[1:4], change[4][0]["text"]] for change in changes_of(page) if change[4]
+    ]
+    assert re.search(r'"places":.*forward.c:\d+ \(handle_forward\)', page.read_text())
 
 
 def test_history_and_diagram_use_the_same_clock(broken):
-    said = run("make", "test", "LAB=2", "SIM=1", "SEED=1", "T=lab2 load sim",
-               cwd=broken).stdout
+    said = run(
+        "make", "test", "LAB=2", "SIM=1", "SEED=1", "T=lab2 load sim", cwd=broken
+    ).stdout
     time, page = re.search(
-        r"(?s)certain from millisecond (\d+).*?(\S+/page.html)", said).groups()
-    failed = re.search(r'class="r fail".*?>([\d.]+)</text>.*(repl|answered)',
-                       (broken / page).read_text())
+        r"(?s)certain from millisecond (\d+).*?(\S+/page.html)", said
+    ).groups()
+    failed = re.search(
+        r'class="r fail".*?>([\d.]+)</text>.*(repl|answered)',
+        (broken / page).read_text(),
+    )
     assert abs(float(failed[1]) - int(time)) < 2
 
 
 def lead_of(tree, test, *more):
     """What the terminal says, and the page up to its diagram."""
-    said = run("make", "test", "LAB=2", "SEED=1", f"T={test}", *more,
-               cwd=tree).stdout
+    said = run("make", "test", "LAB=2", "SEED=1", f"T={test}", *more, cwd=tree).stdout
     page = (tree / re.search(r"\S+/page.html", said)[0]).read_text()
     return said, page.split("id=views>")[0], page
 
 
-@pytest.mark.parametrize("suite", [
-    pytest.param("lab2", marks=pytest.mark.long), "lab2 sim"])
-@pytest.mark.parametrize("code, words", [
-    ("*(volatile int *)0 = 0", "crashes in view_ping"),
-    ("mutex_lock(&v->lock)", "a mutex was locked a second time"),
-    ("for (;;) clock_sleep_ms(100000)", "keeps a mutex locked in view_ping"),
-    ("mutex_unlock(&v->lock); clock_sleep_ms(100000)",
-     "after its caller's deadline"),
-    ("static const Pb__PingRequest *old; if (old) (void)*(volatile int *)"
-     "old->base.descriptor; old = request", "after it had been released")])
+@pytest.mark.parametrize(
+    "suite", [pytest.param("lab2", marks=pytest.mark.long), "lab2 sim"]
+)
+@pytest.mark.parametrize(
+    "code, words",
+    [
+        ("*(volatile int *)0 = 0", "crashes in view_ping"),
+        ("mutex_lock(&v->lock)", "a mutex was locked a second time"),
+        ("for (;;) clock_sleep_ms(100000)", "keeps a mutex locked in view_ping"),
+        (
+            "mutex_unlock(&v->lock); clock_sleep_ms(100000)",
+            "after its caller's deadline",
+        ),
+        (
+            "static const Pb__PingRequest *old; if (old) (void)*(volatile int *)"
+            "old->base.descriptor; old = request",
+            "after it had been released",
+        ),
+    ],
+)
 def test_a_failure_leads_to_the_line(broken, suite, code, words):
     path = broken / "lab2-pbservice/viewd.c"
-    with edited(path, r"(#include .common.*?void view_ping.*?mutex_lock\S*)",
-                rf'#include "common/runtime/clock.h"\n\1\n{code};'):
+    with edited(
+        path,
+        r"(#include .common.*?void view_ping.*?mutex_lock\S*)",
+        rf'#include "common/runtime/clock.h"\n\1\n{code};',
+    ):
         line = path.read_text().splitlines().index(f"{code};") + 1
         said, top, page = lead_of(broken, f"{suite}: the backup takes over")
     for text in said, top:
@@ -179,23 +211,31 @@ def test_a_failure_leads_to_the_line(broken, suite, code, words):
 
 def test_a_report_for_the_grader_quotes_no_source(broken, out):
     program = "build/debug/tests/lab2-pbservice/pb_cluster_test-sim"
-    with edited(broken / "lab2-pbservice/viewd.c",
-                r"(void view_ping.*?mutex_lock\S*)",
-                r"\1 abort(); // secret\n"), \
-            open(out, "w+") as page:
+    with edited(
+        broken / "lab2-pbservice/viewd.c",
+        r"(void view_ping.*?mutex_lock\S*)",
+        r"\1 abort(); // secret\n",
+    ), open(out, "w+") as page:
         run("make", program, "all", "LAB=2", cwd=broken)
         said = subprocess.run(
-            [program], cwd=broken, pass_fds=[page.fileno()], text=True,
-            capture_output=True, check=False, env=suites.environment(
-                UNIT_RUN="0", UNIT_PAGE=f"fd:{page.fileno()}")).stdout
+            [program],
+            cwd=broken,
+            pass_fds=[page.fileno()],
+            text=True,
+            capture_output=True,
+            check=False,
+            env=suites.environment(UNIT_RUN="0", UNIT_PAGE=f"fd:{page.fileno()}"),
+        ).stdout
     for text in said, Path(out).read_text():
         assert "(view_ping)" in text and "secret" not in text
 
 
 def test_a_call_without_progress_is_named(broken):
-    with edited(broken / "lab2-pbservice/transfer.c",
-                r"(void handle_transfer.*?)(reply\(&(\w+))",
-                r"\1\3.done = false; \2"):
+    with edited(
+        broken / "lab2-pbservice/transfer.c",
+        r"(void handle_transfer.*?)(reply\(&(\w+))",
+        r"\1\3.done = false; \2",
+    ):
         said, top, _ = lead_of(broken, TAKEOVER)
     for text in said, top:
         assert "s1 calls Replica.Transfer at s2 without progress" in text
@@ -205,8 +245,10 @@ def test_a_call_without_progress_is_named(broken):
 def test_the_page_is_of_the_repetition_that_is_shown(broken):
     said, top, _ = lead_of(broken, "lab2 load sim: anything happens")
     assert "failed, too" in said
-    assert re.search(r"again .*SEED=(\d+)", said)[1] == \
-        re.search(r"again .*SEED=(\d+)", top)[1]
+    assert (
+        re.search(r"again .*SEED=(\d+)", said)[1]
+        == re.search(r"again .*SEED=(\d+)", top)[1]
+    )
 
 
 def test_a_test_keeps_what_a_search_has_saved(broken):
@@ -217,11 +259,15 @@ def test_a_test_keeps_what_a_search_has_saved(broken):
     assert changes_of(broken / re.search(r"\S+/page.html", said)[0])
 
 
-@pytest.mark.parametrize("code", [
-    "for (int i = 0; i < 20; i++) views_tick(v->views);", "abort();"])
+@pytest.mark.parametrize(
+    "code", ["for (int i = 0; i < 20; i++) views_tick(v->views);", "abort();"]
+)
 def test_a_faulty_status_handler_only_loses_the_states(broken, code):
-    with edited(broken / "lab2-pbservice/viewd.c", r"(?=answer.ticks =)",
-                f"if (request->base.n_unknown_fields > 0) {{ {code} }}"):
+    with edited(
+        broken / "lab2-pbservice/viewd.c",
+        r"(?=answer.ticks =)",
+        f"if (request->base.n_unknown_fields > 0) {{ {code} }}",
+    ):
         page = show(2, "views sim: the second server is backup", cwd=broken)
     assert "This run passes" in page.read_text() and not changes_of(page)
 
@@ -230,9 +276,12 @@ def on_terminal(tree, *words, **env):
     ours, theirs = pty.openpty()
     said = b""
     with subprocess.Popen(
-            ["make", "test", "LAB=2", "SIM=1", "T=lab2 sim: the", "SEED=1",
-             *words], cwd=tree, stdout=theirs, stderr=theirs,
-            env={**suites.environment(), "TERM": "xterm", **env}):
+        ["make", "test", "LAB=2", "SIM=1", "T=lab2 sim: the", "SEED=1", *words],
+        cwd=tree,
+        stdout=theirs,
+        stderr=theirs,
+        env={**suites.environment(), "TERM": "xterm", **env},
+    ):
         os.close(theirs)
         with contextlib.suppress(OSError):  # at the end of the output
             while more := os.read(ours, 65536):
@@ -252,14 +301,20 @@ def test_a_terminal_is_quiet(broken):
 
 # --- Steering ----------------------------------------------------------------
 
+
 @pytest.fixture(scope="module")
 def address():
-    with subprocess.Popen(["make", "steer", "LAB=2", f"T={WORLD}"], text=True,
-                          env=suites.environment(), stdout=subprocess.PIPE,
-                          start_new_session=True) as server:
+    with subprocess.Popen(
+        ["make", "steer", "LAB=2", f"T={WORLD}"],
+        text=True,
+        env=suites.environment(),
+        stdout=subprocess.PIPE,
+        start_new_session=True,
+    ) as server:
         try:
-            yield next(line.split()[1] for line in server.stdout
-                       if line.startswith("open "))
+            yield next(
+                line.split()[1] for line in server.stdout if line.startswith("open ")
+            )
         finally:
             server.terminate()  # only make, not its children
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -268,9 +323,17 @@ def address():
                 os.killpg(server.pid, signal.SIGINT)
 
 
-@pytest.mark.parametrize("path, status", [
-    ("{}", 200), ("/", 403), ("{}x", 403), ("{}/../Makefile", 403),
-    ("{}?<b>", 400), ("{}?%00", 400)])
+@pytest.mark.parametrize(
+    "path, status",
+    [
+        ("{}", 200),
+        ("/", 403),
+        ("{}x", 403),
+        ("{}/../Makefile", 403),
+        ("{}?<b>", 400),
+        ("{}?%00", 400),
+    ],
+)
 def test_the_server_serves_only_its_run(address, path, status):
     url = urllib.parse.urlsplit(address)
     with contextlib.closing(http.client.HTTPConnection(url.netloc)) as link:
@@ -280,11 +343,17 @@ def test_the_server_serves_only_its_run(address, path, status):
         assert ("html" in reply.headers["Content-Type"]) == (status == 200)
 
 
-@pytest.mark.parametrize("marker, published, listens", (
-    (False, "", "127.0.0.1"), (True, "", "127.0.0.1"),
-    (True, "8642", "0.0.0.0"), (False, "8642", None), (True, "0", None)))
-def test_loopback_unless_a_port_is_published(marker, published, listens,
-                                             monkeypatch):
+@pytest.mark.parametrize(
+    "marker, published, listens",
+    (
+        (False, "", "127.0.0.1"),
+        (True, "", "127.0.0.1"),
+        (True, "8642", "0.0.0.0"),
+        (False, "8642", None),
+        (True, "0", None),
+    ),
+)
+def test_loopback_unless_a_port_is_published(marker, published, listens, monkeypatch):
     steer = runpy.run_path("grading/harness/seeds/steer")
     monkeypatch.setenv("STEER_PUBLISHED", published)
     monkeypatch.setattr(os.path, "exists", lambda _: marker)
@@ -296,29 +365,35 @@ def test_loopback_unless_a_port_is_published(marker, published, listens,
 def browser():
     from selenium import webdriver
     from selenium.webdriver.chrome.service import Service
+
     options = webdriver.ChromeOptions()
-    for word in ("headless disable-gpu disable-quic no-first-run disable-sync "
-                 "disable-background-networking disable-component-update "
-                 "window-size=1500,1000").split():
+    for word in (
+        "headless disable-gpu disable-quic no-first-run disable-sync "
+        "disable-background-networking disable-component-update "
+        "window-size=1500,1000"
+    ).split():
         options.add_argument(f"--{word}")
     if os.geteuid() == 0:
         options.add_argument("--no-sandbox")
-    with webdriver.Chrome(service=Service(shutil.which("chromedriver")),
-                          options=options) as driver:
+    with webdriver.Chrome(
+        service=Service(shutil.which("chromedriver")), options=options
+    ) as driver:
         yield driver
-        assert not [line for line in driver.get_log("browser")
-                    if line["source"] == "javascript"]
+        assert not [
+            line for line in driver.get_log("browser") if line["source"] == "javascript"
+        ]
 
 
 def text_of(browser, selector):
-    return browser.find_element("css selector", selector).get_property(
-        "innerText")
+    return browser.find_element("css selector", selector).get_property("innerText")
 
 
 def select(browser, words):
     browser.find_element(
-        "xpath", f"//section[@class='view v1']//*[@class='what']"
-        f"[contains(., '{words}')]/../*[@class='time']").click()
+        "xpath",
+        f"//section[@class='view v1']//*[@class='what']"
+        f"[contains(., '{words}')]/../*[@class='time']",
+    ).click()
 
 
 @pytest.mark.browser
@@ -332,8 +407,7 @@ def test_select_read_add_a_fault_and_go_back(browser, address, out):
     assert re.search(r"state\t\w+\tPRIMARY\t", text_of(browser, ".states"))
     assert browser.find_elements("css selector", "[data-role='primary 3']")
     Path(out).write_text(browser.execute_script("return traceText"))
-    assert "\nthe same run" in "\n" + run(
-        "build/debug/bin/sim", "--replay", out).stdout
+    assert "\nthe same run" in "\n" + run("build/debug/bin/sim", "--replay", out).stdout
     browser.back()
     assert "undo" not in text_of(browser, ".chosen")
     assert "stale: true" not in text_of(browser, ".v1")
@@ -354,7 +428,8 @@ def test_html_in_states_is_escaped(browser, out):
     name = b"</script><img src=x>"
     view = b"\x12%c\x12%c%s" % (len(name) + 2, len(name), name)
     Path(out, "log/.states").write_bytes(
-        b"0 <img> pb ServerInspect %d\n%s" % (len(view), view))
+        b"0 <img> pb ServerInspect %d\n%s" % (len(view), view)
+    )
     run("build/debug/bin/trace", out, "--page", f"{out}/page.html")
     browser.get(f"file://{out}/page.html")
     assert name.decode() in text_of(browser, ".states")
@@ -364,25 +439,29 @@ def test_html_in_states_is_escaped(browser, out):
 @pytest.mark.browser
 def test_ten_thousand_events_stay_usable(browser):
     browser.get(show(4, "txn sim: transfers while servers crash").as_uri())
-    assert browser.execute_script(
-        "return rows().flatMap(itemsOf).length") >= 10000
-    browser.execute_cdp_cmd("Performance.enable",
-                            {"timeDomain": "threadTicks"})
+    assert browser.execute_script("return rows().flatMap(itemsOf).length") >= 10000
+    browser.execute_cdp_cmd("Performance.enable", {"timeDomain": "threadTicks"})
     browser.find_element("tag name", "body").send_keys("n" * 5)
     assert browser.execute_script("return itemOf(rows()[5]) === selected")
-    used = {each["name"]: each["value"] for each in browser.execute_cdp_cmd(
-        "Performance.getMetrics", {})["metrics"]}
+    used = {
+        each["name"]: each["value"]
+        for each in browser.execute_cdp_cmd("Performance.getMetrics", {})["metrics"]
+    }
     print("seconds of processor time for a key:", used["TaskDuration"] / 5)
     assert used["TaskDuration"] / 5 < 0.5
 
 
 @pytest.mark.browser
 def test_the_site_is_searched_without_a_server(browser, scratch):
-    site = website.render({"README.md": b"# A\n", "docs/learn/b.md":
-                           b"# B\n\nA quorum.\n"}, "t", Path(scratch))
+    site = website.render(
+        {"README.md": b"# A\n", "docs/learn/b.md": b"# B\n\nA quorum.\n"},
+        "t",
+        Path(scratch),
+    )
     browser.get((site / "index.html").as_uri())
     browser.implicitly_wait(30)
     browser.find_element("name", "query").send_keys("quorum")
     assert "learn/b.html" in browser.find_element(
-        "css selector", ".md-search-result__link").get_attribute("href")
+        "css selector", ".md-search-result__link"
+    ).get_attribute("href")
     browser.implicitly_wait(0)

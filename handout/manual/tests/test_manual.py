@@ -18,76 +18,130 @@ int view_end(void);
 
 def faults_of(text):
     """The faults of a page with this text, in a minimal handout of lab 0."""
-    files = {path: tree.read(path) for path in (
-        "Makefile", "lab0-echo/tests/cluster_test.c")}
-    return list(pages.faults({**files, "docs/b.md": b"# The `b` page\n",
-                              "docs/a.md": text.encode()}))
+    files = {
+        path: tree.read(path) for path in ("Makefile", "lab0-echo/tests/cluster_test.c")
+    }
+    return list(
+        pages.faults(
+            {**files, "docs/b.md": b"# The `b` page\n", "docs/a.md": text.encode()}
+        )
+    )
 
 
-@pytest.mark.parametrize("good, bad, said", [
-    ("[b](b.md)", "[b](../b.md)", "links to b.md"),
-    ("[b](b.md#the-b-page)", "[b](b.md#page)", "not a heading"),
-    ("[x](https://example.org/x)", "![x](x.svg)", "links to docs/x.svg"),
-    ("[b.md](b.md)", "[old.md](b.md)", "names old.md"),
-    ("See tests/cluster_test.c.", "See gone.h.", "names gone.h"),
-    ("`lab0-echo/tests/`", "`grading/staff/lint`", "names grading/staff/lint"),
-    ("x.c <!-- examples: x.c -->", "x.c <!-- examples: y -->", "names x.c"),
-    ("`make -C lab0-echo\ntest`", "`make\nhandout`", "no target handout"),
-    ("`make sim N=3`", "`make test N=3`", "does not accept N"),
-    ("```\nmake test LAB=0\n```", "```\nmake test LAB=2\n```", "no lab 2"),
-    ("`T='lab0: a call'`", "a\n\n    $ cd x && make test T='key/value'\n",
-     "no such test"),
-    ("`lab0 say --name a`", "`lab0 say --nome a`", "does not accept --nome"),
-    ("`lab0 status --help`", "`lab0 shout --help`", "does not accept shout"),
-])
+@pytest.mark.parametrize(
+    "good, bad, said",
+    [
+        ("[b](b.md)", "[b](../b.md)", "links to b.md"),
+        ("[b](b.md#the-b-page)", "[b](b.md#page)", "not a heading"),
+        ("[x](https://example.org/x)", "![x](x.svg)", "links to docs/x.svg"),
+        ("[b.md](b.md)", "[old.md](b.md)", "names old.md"),
+        ("See tests/cluster_test.c.", "See gone.h.", "names gone.h"),
+        ("`lab0-echo/tests/`", "`grading/staff/lint`", "names grading/staff/lint"),
+        ("x.c <!-- examples: x.c -->", "x.c <!-- examples: y -->", "names x.c"),
+        ("`make -C lab0-echo\ntest`", "`make\nhandout`", "no target handout"),
+        ("`make sim N=3`", "`make test N=3`", "does not accept N"),
+        ("```\nmake test LAB=0\n```", "```\nmake test LAB=2\n```", "no lab 2"),
+        (
+            "`T='lab0: a call'`",
+            "a\n\n    $ cd x && make test T='key/value'\n",
+            "no such test",
+        ),
+        ("`lab0 say --name a`", "`lab0 say --nome a`", "does not accept --nome"),
+        ("`lab0 status --help`", "`lab0 shout --help`", "does not accept shout"),
+    ],
+)
 def test_a_fault_is_found(good, bad, said):
     assert faults_of(good) == []
     [found] = faults_of(bad)
     assert found.startswith("docs/a.md: ") and said in found
 
 
-@given(strategies.lists(strategies.sampled_from([
-    "`", "```", "\n", "\n\n    ", "make ", "lab0 ", "--x", "'", "\\", "[",
-    "](", ")", "#", "b.md", "../", " ", "é", "$ "])).map("".join))
+@given(
+    strategies.lists(
+        strategies.sampled_from(
+            [
+                "`",
+                "```",
+                "\n",
+                "\n\n    ",
+                "make ",
+                "lab0 ",
+                "--x",
+                "'",
+                "\\",
+                "[",
+                "](",
+                ")",
+                "#",
+                "b.md",
+                "../",
+                " ",
+                "é",
+                "$ ",
+            ]
+        )
+    ).map("".join)
+)
 def test_any_text_can_be_checked(text):
     assert all(found.startswith("docs/a.md: ") for found in faults_of(text))
 
 
-@pytest.mark.parametrize("settings, selects", [
-    ("T='core: it' PART=2a", True), ("T=steps PART=2b", False),
-    ("T=steps SIM=1", False), ("PART=2b SIM=1", True)])
+@pytest.mark.parametrize(
+    "settings, selects",
+    [
+        ("T='core: it' PART=2a", True),
+        ("T=steps PART=2b", False),
+        ("T=steps SIM=1", False),
+        ("PART=2b SIM=1", True),
+    ],
+)
 def test_settings_select_tests_together(settings, selects):
-    rows = [{"suite": "lab2 core", "name": "it steps", "part": "2a"},
-            {"suite": "lab2 sim", "name": "it runs", "part": "2b"}]
-    assert selects != any(
-        commands.selecting_nothing(f"`make test {settings}`", rows))
+    rows = [
+        {"suite": "lab2 core", "name": "it steps", "part": "2a"},
+        {"suite": "lab2 sim", "name": "it runs", "part": "2b"},
+    ]
+    assert selects != any(commands.selecting_nothing(f"`make test {settings}`", rows))
 
 
 def test_unreachable_and_long_pages_are_found():
     words = b"word " * (pages.ASSIGNMENT_WORDS + 1)
-    found = pages.manual_faults({
-        "README.md": b"[a](a/assignment.md)", "lost.md": b"[me](lost.md)",
-        "a/assignment.md": b"[b](../b/assignment.md)\n<!-- BEGIN points -->\n"
-        + words + b"\n<!-- END points -->\n", "b/assignment.md": words})
-    assert [each.split(":")[0] for each in found] == [
-        "lost.md", "b/assignment.md"]
+    found = pages.manual_faults(
+        {
+            "README.md": b"[a](a/assignment.md)",
+            "lost.md": b"[me](lost.md)",
+            "a/assignment.md": b"[b](../b/assignment.md)\n<!-- BEGIN points -->\n"
+            + words
+            + b"\n<!-- END points -->\n",
+            "b/assignment.md": words,
+        }
+    )
+    assert [each.split(":")[0] for each in found] == ["lost.md", "b/assignment.md"]
 
 
 def test_rules_get_anchors_and_links():
     assert headers.page("lab2/a.h", RULES) == (
         "# lab2/a.h\n\na.h - \\*not\\* \\<markup\\>\n\n### V1\n\n"
-        "> A view ends late.\n\n```c\nint view_end(void);\n```\n")
-    assert website.with_links("lab2/a.md", {
-        "lab2/a.h": RULES, "lab2/a.md": "V1, V2, `V1`, `a.h`, [x](x.md)"
-    }) == "[V1](a.h.md#v1), V2, `V1`, [`a.h`](a.h.md), x"
+        "> A view ends late.\n\n```c\nint view_end(void);\n```\n"
+    )
+    assert (
+        website.with_links(
+            "lab2/a.md",
+            {"lab2/a.h": RULES, "lab2/a.md": "V1, V2, `V1`, `a.h`, [x](x.md)"},
+        )
+        == "[V1](a.h.md#v1), V2, `V1`, [`a.h`](a.h.md), x"
+    )
 
 
-@pytest.mark.parametrize("body, said", [
-    ("<b>return</b> first &lt; <i>second</i> + 1;", "a line of a solution"),
-    ('<a href="gone.html">', "dead link"), ('<a href="#gone">', "dead link"),
-    ('<script src="https://example.org/a.js">', "loads https")])
-def test_a_faulty_site_is_not_published(scratch, monkeypatch, capsys, body,
-                                        said):
+@pytest.mark.parametrize(
+    "body, said",
+    [
+        ("<b>return</b> first &lt; <i>second</i> + 1;", "a line of a solution"),
+        ('<a href="gone.html">', "dead link"),
+        ('<a href="#gone">', "dead link"),
+        ('<script src="https://example.org/a.js">', "loads https"),
+    ],
+)
+def test_a_faulty_site_is_not_published(scratch, monkeypatch, capsys, body, said):
     def render(files, _title, work):
         (work / "index.html").write_text(f"<article>{files}</article>")
         return work
@@ -106,20 +160,35 @@ def test_students_get_only_cut_and_released_labs():
     files = website.students_files(tree.Reference(), ["1"])
     assert b"Your code here" in files["lab1-mapreduce/job_private.h"]
     assert "docs/figures/attempts.svg" in files
-    assert not [path for path in files if path.startswith(
-        ("lab2", "docs/teach", "docs/figures/paxos"))]
+    assert not [
+        path
+        for path in files
+        if path.startswith(("lab2", "docs/teach", "docs/figures/paxos"))
+    ]
 
 
-@pytest.mark.parametrize("name, absent", (
-    ("0", "adopt found submission"), ("1", "adopt found"), ("3", "adopt"),
-    ("3-raft", "adopt found"), ("4-open", "adopt")))
+@pytest.mark.parametrize(
+    "name, absent",
+    (
+        ("0", "adopt found submission"),
+        ("1", "adopt found"),
+        ("3", "adopt"),
+        ("3-raft", "adopt found"),
+        ("4-open", "adopt"),
+    ),
+)
 def test_a_handouts_help_lists_only_what_works_there(name, absent, scratch):
     def help_of(*target):
-        return subprocess.check_output(["grading/make/help", *target],
-                                       cwd=scratch, text=True)
+        return subprocess.check_output(
+            ["grading/make/help", *target], cwd=scratch, text=True
+        )
+
     for _, handout in pages.handouts(tree.Reference(), [name]):
         tree.write_tree(handout.files, {}, scratch)
-    assert [target for target in ("adopt", "found", "submission", "test")
-            if f"\n  {target} " not in help_of()] == absent.split()
+    assert [
+        target
+        for target in ("adopt", "found", "submission", "test")
+        if f"\n  {target} " not in help_of()
+    ] == absent.split()
     assert f" LAB={name} " in help_of("test")
     assert f" LAB={0 if name == '1' else name} " in help_of("search")
