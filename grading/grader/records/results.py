@@ -51,6 +51,13 @@ class Outcome:
     run: int | None = None  # the one that decided: an index of Result.runs
 
 
+class Seen(typing.NamedTuple):
+    """When the grader first and last received an attempt, as Unix times."""
+
+    first: float
+    last: float
+
+
 @dataclasses.dataclass
 class Result:
     """A submission as it was graded. The fields from `student` to
@@ -105,8 +112,7 @@ class Result:
     # The graded files; earlier releases did not store them.
     code: dict[str, str] = dataclasses.field(default_factory=dict)
     abridged: str = ""  # after load_brief(): the file with the full result
-    # When the grader first and last received it, as Unix times.
-    seen: tuple[float, float] = (0, 0)
+    seen: Seen = Seen(0, 0)
     # For the instructor: why hidden tests do not build with it.
     hidden_log: str = ""
 
@@ -274,7 +280,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         people=handed_in.people,
         keys=keys_of(handed_in.people),
         names=handed_in.names,
-        seen=handed_in.seen,
+        seen=Seen(*handed_in.seen),
         hidden_log=graded.hidden_log,
     )
 
@@ -313,8 +319,11 @@ def from_json(row: dict[str, typing.Any]) -> Result:
     found.outcomes = {t: Outcome(**o) for t, o in row["outcomes"].items()}
     # Earlier releases stored the machine's best level, whatever the runs had.
     found.sandbox = isolation(found.runs)
-    first, last = row.get("seen") or [datetimes.seconds(found.graded)] * 2
-    found.seen = first, last
+    if row.get("seen"):
+        found.seen = Seen(*row["seen"])
+    else:  # earlier releases stored only the time of the grading
+        graded = datetimes.seconds(found.graded)
+        found.seen = Seen(graded, graded)
     return found
 
 
@@ -334,7 +343,9 @@ def file_of(out: str, result: Result) -> str:
 
 def renewed(old: Result | None, new: Result) -> Result:
     """Keeps a regraded attempt's position among the student's attempts."""
-    return dataclasses.replace(new, seen=(old.seen[0], new.seen[1])) if old else new
+    if old is None:
+        return new
+    return dataclasses.replace(new, seen=Seen(old.seen.first, new.seen.last))
 
 
 def save(out: str, result: Result) -> None:
