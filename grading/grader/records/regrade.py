@@ -4,19 +4,32 @@ import dataclasses
 import json
 import os
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from grading.grader.base.errors import Fatal
 from grading.grader.judging.runs import read_json
 from grading.grader.judging.trees import write_whole
 from grading.grader.records import results
-from grading.grader.records.results import Result
+from grading.grader.records.results import Result, Seen
 
 if TYPE_CHECKING:
     from grading.grader.intake.intake import Submission
     from grading.grader.intake.lab_releases import Lab
 
-BEGUN = "begun.json"  # the submissions that are still to be graded
+BEGUN = "begun.json"  # the attempts that were received but are not graded
+# The fields that identify an attempt, its authors and its time.
+IDENTITY = (
+    "name",
+    "student",
+    "id",
+    "people",
+    "path",
+    "names",
+    "hash",
+    "uploaded",
+    "late",
+    "seen",
+)
 
 
 def check_lab(lab: "Lab", submissions: list["Submission"]) -> None:
@@ -68,38 +81,104 @@ def keep(out: str, new: Result) -> None:
     results.save(out, results.renewed(old, new))
 
 
-# --- interrupted grading -----------------------------------------------------
+# --- attempts that are not graded yet ----------------------------------------
 
 
-def begin(out: str, lab: str, submissions: list["Submission | Result"]) -> None:
-    """Records the submissions that await grading, so that reports do not list
-    their authors as having handed in nothing."""
-    if not submissions:
+def identity_of(attempt: "Submission | Result") -> dict[str, Any]:
+    return {field: getattr(attempt, field) for field in IDENTITY}
+
+
+def from_identity(identity: dict[str, Any]) -> Result:
+    attempt = Result(**{field: identity[field] for field in IDENTITY})
+    attempt.keys = results.keys_of(attempt.people)
+    attempt.seen = Seen(*attempt.seen)
+    return attempt
+
+
+def ungraded(submission: "Submission | Result") -> Result:
+    """Returns a Result without outcomes that has the submission's label."""
+    return from_identity(identity_of(submission))
+
+
+def begin(out: str, lab: str, submissions: Iterable["Submission | Result"]) -> None:
+    """Replaces the record of the attempts that await grading. Without it, a
+    report would count an older attempt of their authors, or none."""
+    by_label: dict[str, Result] = {}
+    by_name: dict[str, list[object]] = {}
+    for attempt in map(ungraded, submissions):
+        if attempt.hash:
+            label = attempt.label
+            by_label[label] = results.renewed(by_label.get(label), attempt)
+        else:  # an earlier release recorded it, by name only
+            by_name[attempt.name] = [attempt.student, attempt.id, attempt.people]
+    for attempt in by_label.values():
+        by_name.pop(attempt.name, None)
+
+    path = os.path.join(out, BEGUN)
+    if not by_label and not by_name:
         with contextlib.suppress(FileNotFoundError):
-            os.remove(os.path.join(out, BEGUN))
+            os.remove(path)
         return
-    write_whole(
-        os.path.join(out, BEGUN),
-        json.dumps(
-            {
-                "lab": lab,
-                "submissions": {
-                    each.name: [each.student, each.id, each.people]
-                    for each in submissions
-                },
-            }
-        ).encode(),
-    )
+    attempts = [identity_of(attempt) for attempt in by_label.values()]
+    begun = {"lab": lab, "submissions": by_name, "attempts": attempts}
+    write_whole(path, json.dumps(begun).encode())
 
 
-def waiting(out: str, lab: str, graded: Iterable[str]) -> list[Result]:
-    """Returns the submissions that still await grading."""
-    found = read_json(os.path.join(out, BEGUN))
-    if found is None or found["lab"] != lab:
+def recorded(out: str, lab: str) -> list[Result]:
+    """Returns the attempts in begun.json. Those that an earlier release
+    recorded have no hash."""
+    path = os.path.join(out, BEGUN)
+    try:
+        begun = read_json(path)
+        if begun is None or begun["lab"] != lab:
+            return []
+        by_name = [
+            Result(name, student, id_, people=people, keys=results.keys_of(people))
+            for name, (student, id_, people) in begun["submissions"].items()
+        ]
+        return by_name + [from_identity(row) for row in begun.get("attempts", [])]
+    except (ValueError, TypeError, KeyError, AttributeError) as error:
+        raise Fatal(
+            f"{path} is damaged ({error!r}): delete it and grade the downloads again"
+        ) from None
+
+
+def waiting(out: str, lab: str, stored: Iterable[Result]) -> list[Result]:
+    """Returns the recorded attempts that are not among the stored ones."""
+    attempts = recorded(out, lab)
+    if not attempts:
         return []
-    done = set(graded)
-    return [
-        Result(name, student, id_, people=people, keys=results.keys_of(people))
-        for name, (student, id_, people) in found["submissions"].items()
-        if name not in done
-    ]
+    names = {result.label: result.name for result in stored}
+
+    def is_graded(attempt: Result) -> bool:
+        if attempt.hash:
+            return attempt.label in names
+        return attempt.name in names.values()
+
+    return [attempt for attempt in attempts if not is_graded(attempt)]
+
+
+def still_waiting(out: str, lab: str) -> list[Result]:
+    """Like waiting(), for the attempts that are stored in `out` now."""
+    return waiting(out, lab, results.each_of(out, lab))
+
+
+def finish(out: str, lab: str) -> None:
+    """Removes the graded attempts from the record, so that deleting a stored
+    attempt does not make it wait again."""
+    begin(out, lab, still_waiting(out, lab))
+
+
+def receive_again(out: str, lab: str, submissions: Iterable["Submission"]) -> None:
+    """Updates the time of each stored attempt that arrives again after another
+    one. It does not count as waiting, so an interrupted grading would otherwise
+    hide that a student went back to earlier files."""
+    arrived = {attempt.label: attempt for attempt in map(ungraded, submissions)}
+    stored = results.load_brief(out, lab).values()
+    others = [result.seen.last for result in stored if result.label not in arrived]
+    latest_other = max(others, default=0)
+    for result in stored:
+        again = arrived.get(result.label)
+        if again and result.seen.last < latest_other < again.seen.last:
+            seen = Seen(result.seen.first, again.seen.last)
+            results.save(out, dataclasses.replace(result, seen=seen))
