@@ -16,7 +16,8 @@ from pathlib import Path
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats import people, spreadsheet
-from grading.grader.formats.people import Index, Person
+from grading.grader.formats.people import Person
+from grading.grader.formats.people_index import Index
 
 FILE, REGISTER, WHO = "roster.csv", "people.json", "who.csv"
 # Other tables that name students, and their sorted titles if these are fixed.
@@ -53,20 +54,45 @@ def read(path: str, given: bool = False) -> ClassList | None:
         return None
     data = Path(path).read_bytes()
     table = spreadsheet.table_in(path, data, people.KNOWN)
-    for name, titles in NOT_LISTS.items() if given else ():
-        if (
-            os.path.basename(path) == name
-            or ",".join(sorted(filter(None, table.titles))) == titles
-        ):
+    if given:
+        refuse_other_tables(path, table)
+    remarks = [table.remark] if table.remark else []
+    return ClassList(path, data, table, remarks=remarks)
+
+
+def refuse_other_tables(path: str, table: spreadsheet.Table) -> None:
+    titles = ",".join(sorted(filter(None, table.titles)))
+    for name, fixed_titles in NOT_LISTS.items():
+        if os.path.basename(path) == name or titles == fixed_titles:
             raise Fatal(
                 f"--roster {path} is not a class list: {name} is "
                 "read from the grading directory, without an option"
             )
-    return ClassList(path, data, table, remarks=[table.remark] * bool(table.remark))
 
 
 def signature(row: Person) -> str:
     return "|".join([row.name, row.number, *sorted(row.keys)])
+
+
+def match_rows(
+    rows: list[Person],
+    matched: dict[int, Person],
+    candidates_of: Callable[[Person], list[Person]],
+) -> None:
+    """Adds to `matched`, which is by row, each remaining row that has a single
+    candidate, if no other row has that candidate."""
+    taken = {person.uid for person in matched.values()}
+    wanted = {
+        row.row: [person for person in candidates_of(row) if person.uid not in taken]
+        for row in rows
+        if row.row not in matched
+    }
+    claims = collections.Counter(
+        person.uid for candidates in wanted.values() for person in candidates
+    )
+    for index, candidates in wanted.items():
+        if len(candidates) == 1 and claims[candidates[0].uid] == 1:
+            matched[index] = candidates[0]
 
 
 class Register:
@@ -75,167 +101,165 @@ class Register:
 
     def __init__(self, path: str = os.devnull) -> None:
         self.people: dict[str, Person] = {}  # by uid
-        self.index, self.strangers = Index([]), Index([])
+        self.index = Index([])
+        self.strangers = Index([])
         self.known: dict[str, str] = {}  # a row's signature -> uid
         self.enrolled: set[str] = set()  # were in the main list at some time
-        self.count = 0
+        self.count = 0  # of people and strangers
         if not os.path.isfile(path):
             return
         try:
-            stored = json.loads(Path(path).read_bytes())
-            for uid, one in stored["people"].items():
-                self._add(
-                    uid,
-                    Person(0, one["name"], one["id"], {*one["keys"]}, {*one["names"]}),
-                )
-            self.known = {
-                row: self.people[uid].uid for row, uid in stored["rows"].items()
-            }
-            self.enrolled = {*stored["enrolled"]}
+            self._load(Path(path).read_bytes())
         except (ValueError, KeyError, TypeError, AttributeError):
             raise Fatal(f"{path} is damaged: restore it from a backup") from None
 
+    def _load(self, data: bytes) -> None:
+        stored = json.loads(data)
+        for uid, fields in stored["people"].items():
+            keys, names = set(fields["keys"]), set(fields["names"])
+            self._add(uid, Person(0, fields["name"], fields["id"], keys, names))
+        for row, uid in stored["rows"].items():
+            self.known[row] = self.people[uid].uid  # fails if the uid is unknown
+        self.enrolled = set(stored["enrolled"])
+
     def stored(self) -> bytes:
-        return json.dumps(
-            {
-                "format": 1,
-                "people": {
-                    uid: {
-                        "name": one.name,
-                        "id": one.id,
-                        "keys": sorted(one.keys),
-                        "names": sorted(one.names),
-                    }
-                    for uid, one in self.people.items()
-                },
-                "rows": self.known,
-                "enrolled": sorted(self.enrolled),
-            },
-            indent=1,
-        ).encode()
+        everyone = {
+            uid: {
+                "name": person.name,
+                "id": person.id,
+                "keys": sorted(person.keys),
+                "names": sorted(person.names),
+            }
+            for uid, person in self.people.items()
+        }
+        document = {
+            "format": 1,
+            "people": everyone,
+            "rows": self.known,
+            "enrolled": sorted(self.enrolled),
+        }
+        return json.dumps(document, indent=1).encode()
 
     def _add(self, uid: str, row: Person) -> Person:
         self.count += 1
-        one = self.people[uid] = Person(
-            self.count, row.name, row.id, {*row.keys}, {*row.names}, uid=uid
+        person = Person(
+            self.count, row.name, row.id, set(row.keys), set(row.names), uid=uid
         )
-        self.index.add(one)
-        return one
+        self.people[uid] = person
+        self.index.add(person)
+        return person
 
-    def _with(self, words: set[str]) -> list[Person]:
-        return list(
-            {
-                one.uid: one
-                for word in words
-                for one in self.index.by_word.get(word, ())
-            }.values()
-        )
+    # --- class lists ---
 
     def merge(self, listed: ClassList) -> None:
-        """Matches each row to a person: by an identical earlier row, by id and
-        name, by id, and then by name. If the list shares ids with earlier
-        lists, a namesake with other ids is a different person."""
+        """Matches each row to a person, or adds a person for it."""
         rows = people.people_of(listed.table)
         if not rows:
             raise Fatal(f"{listed.path} lists no students")
-        found: dict[int, Person] = {}
-
-        def match(candidates: Callable[[Person], list[Person]]) -> None:
-            taken = {one.uid for one in found.values()}
-            wanted = {
-                row.row: [one for one in candidates(row) if one.uid not in taken]
-                for row in rows
-                if row.row not in found
-            }
-            claims = collections.Counter(
-                one.uid for some in wanted.values() for one in some
-            )
-            found.update(
-                {
-                    at: some[0]
-                    for at, some in wanted.items()
-                    if len(some) == 1 == claims[some[0].uid]
-                }
-            )
-
-        def by_key(row: Person) -> list[Person]:
-            return [one for one in self._with(row.keys) if one.keys & row.keys]
-
-        def by_name(row: Person) -> list[Person]:
-            return [one for one in self._with(row.names) if one.names & row.names]
-
-        match(
-            lambda row: [
-                self.people[uid] for uid in [self.known.get(signature(row))] if uid
-            ]
-        )
-        match(lambda row: [one for one in by_key(row) if one.names & row.names])
-        match(by_key)
-        comparable = any(
-            row.keys & found[row.row].keys for row in rows if row.row in found
-        )
-        match(
-            lambda row: [
-                one
-                for one in by_name(row)
-                if not (comparable and one.keys and row.keys)
-            ]
-        )
-        listed.remarks += [
-            f"{listed.path}: {row.name} counts as a new student, since "
-            "earlier lists have several students of that name: add ids"
-            for row in rows
-            if row.row not in found and not row.keys and by_name(row)[1:]
-        ]
+        matched = self._match(rows)
         for row in rows:
-            listed.rows[self._learn(row, found.get(row.row))] = row
+            if row.row not in matched and not row.keys and len(self._by_name(row)) > 1:
+                listed.remarks.append(
+                    f"{listed.path}: {row.name} counts as a new student, since "
+                    "earlier lists have several students of that name: add ids"
+                )
+        for row in rows:
+            person = self._learn(row, matched.get(row.row))
+            listed.rows[person.uid] = row
 
-    def _learn(self, row: Person, one: Person | None) -> str:
-        if one is None:
-            uid = min(row.keys, default=row.name)
-            one = self._add(
-                uid if uid not in self.people else f"{uid} ({self.count + 1})", row
-            )
+    def _match(self, rows: list[Person]) -> dict[int, Person]:
+        """Returns the known people by row. Matches by an identical earlier row,
+        by id and name, by id, and then by name."""
+        matched: dict[int, Person] = {}
+        match_rows(rows, matched, self._by_signature)
+        match_rows(rows, matched, self._by_key_and_name)
+        match_rows(rows, matched, self._by_key)
+        shares_ids = any(
+            row.keys & matched[row.row].keys for row in rows if row.row in matched
+        )
+        match_rows(rows, matched, lambda row: self._by_name_alone(row, shares_ids))
+        return matched
+
+    def _by_signature(self, row: Person) -> list[Person]:
+        uid = self.known.get(signature(row))
+        return [self.people[uid]] if uid else []
+
+    def _by_key_and_name(self, row: Person) -> list[Person]:
+        return [person for person in self._by_key(row) if person.names & row.names]
+
+    def _by_key(self, row: Person) -> list[Person]:
+        near = self.index.having(row.keys)
+        return [person for person in near if person.keys & row.keys]
+
+    def _by_name(self, row: Person) -> list[Person]:
+        near = self.index.having(row.names)
+        return [person for person in near if person.names & row.names]
+
+    def _by_name_alone(self, row: Person, shares_ids: bool) -> list[Person]:
+        """If the list shares ids with earlier lists, a namesake with other ids
+        is a different person."""
+        namesakes = self._by_name(row)
+        if shares_ids and row.keys:
+            return [person for person in namesakes if not person.keys]
+        return namesakes
+
+    def _learn(self, row: Person, person: Person | None) -> Person:
+        """Adds a row's ids and names to its person; None is a new person."""
+        if person is None:
+            person = self._add(self._new_uid(row), row)
         elif signature(row) not in self.known:
-            one.keys |= row.keys
-            one.names |= row.names
-            if row.names or not one.names:
-                one.name = row.name
-            self.index.add(one)
-        self.known[signature(row)] = one.uid
-        return one.uid
+            person.keys |= row.keys
+            person.names |= row.names
+            if row.names or not person.names:
+                person.name = row.name
+            self.index.add(person)
+        self.known[signature(row)] = person.uid
+        return person
+
+    def _new_uid(self, row: Person) -> str:
+        uid = min(row.keys, default=row.name)
+        if uid in self.people:
+            return f"{uid} ({self.count + 1})"
+        return uid
+
+    # --- strangers ---
 
     def stranger(
         self, name: str, keys: list[str], submission: str, present: Container[str]
     ) -> Person:
-        """Finds or creates the author of a submission that matches no list. A
-        name alone does not link two submissions for one deadline. present: the
-        uids of strangers who already have a submission for it."""
-        ids = {people.key_of(key) for key in keys if key}
-
-        def fits(one: Person) -> bool:
-            if one.uid not in present:
-                return bool(one.keys & ids or not (ids and one.keys))
-            return bool(
-                one.keys & ids
-                and one.names & people.spellings(name)
-                or not ids
-                and people.key_of(name) in one.keys
+        """Finds or creates the author of a submission that matches no list.
+        present: the uids of strangers who already have a submission for this
+        deadline."""
+        ids = people.keys_of(keys)
+        matches = [
+            person
+            for person in self.strangers.find(name, sorted(ids) if ids else [name])
+            if is_same_stranger(person, name, ids, person.uid in present)
+        ]
+        if len(matches) == 1:
+            person = matches[0]
+            person.keys |= ids
+        else:
+            self.count += 1
+            person = Person(
+                row=self.count,
+                name=name,
+                id=people.first_of(keys),
+                keys=ids,
+                names=people.spellings(name),
+                uid=f"?{name} {min(ids, default=submission)}",
             )
+        self.strangers.add(person)
+        return person
 
-        found = [*filter(fits, self.strangers.find(name, sorted(ids) or [name]))]
-        if len(found) == 1:
-            found[0].keys |= ids
-            self.strangers.add(found[0])
-            return found[0]
-        self.count += 1
-        one = Person(
-            self.count,
-            name,
-            people.first_of(keys),
-            ids,
-            people.spellings(name),
-            uid=f"?{name} {min(ids, default=submission)}",
-        )
-        self.strangers.add(one)
-        return one
+
+def is_same_stranger(person: Person, name: str, ids: set[str], has_work: bool) -> bool:
+    """Whether a stranger with this name or id wrote another submission too. A
+    name alone links two deadlines, but not two submissions for one deadline.
+    has_work: the stranger already has a submission for this deadline."""
+    shares_id = bool(person.keys & ids)
+    if not has_work:
+        return shares_id or not ids or not person.keys
+    if not ids:
+        return people.key_of(name) in person.keys
+    return shares_id and bool(person.names & people.spellings(name))
