@@ -13,7 +13,7 @@ import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
-from typing import IO, Optional
+from typing import IO
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats import term_settings
@@ -60,18 +60,18 @@ def default(lab: str, move: bool = True) -> str:
 def lock(out: str) -> IO[bytes]:
     try:
         os.makedirs(out, exist_ok=True)
-        held: Optional[IO[bytes]] = record.lock(f"{out}/lock")
+        held: IO[bytes] | None = record.lock(f"{out}/lock")
     except (FileExistsError, NotADirectoryError):
         raise Fatal(f"--out {out} is not a directory") from None
     except PermissionError as error:
         raise Fatal(
-            f"{error.filename}: permission denied: name another " "directory with --out"
+            f"{error.filename}: permission denied: name another directory with --out"
         ) from None
     if held is None:
-        raise Fatal(
-            f"another grader is using {out}: wait for it"
-            + ", or name another directory with --out" * (not term_settings.around(out))
-        )
+        remedy = "wait for it"
+        if not term_settings.around(out):
+            remedy += ", or name another directory with --out"
+        raise Fatal(f"another grader is using {out}: {remedy}")
     return held
 
 
@@ -105,12 +105,13 @@ def options(out: str) -> dict[str, str]:
 
 
 def keep_options(out: str, **given: str | None) -> None:
-    new = options(out) | {k: v for k, v in given.items() if v is not None}
-    if new != options(out):
+    old = options(out)
+    new = old | {name: value for name, value in given.items() if value is not None}
+    if new != old:
         write_whole(os.path.join(out, "options"), json.dumps(new).encode())
 
 
-def read_key(out: str, path: Optional[str]) -> bytes:
+def read_key(out: str, path: str | None) -> bytes:
     """Returns the course's key, generating one if needed. The key is saved, so
     a later invocation without --key uses the same seeds."""
     kept = os.path.join(out, "key")
@@ -119,7 +120,7 @@ def read_key(out: str, path: Optional[str]) -> bytes:
     with open(path or kept, "rb") as file:
         key = file.read()
     if len(key) < KEY_BYTES_MIN:
-        raise Fatal(f"{path or kept}: a key needs at least {KEY_BYTES_MIN} " "bytes")
+        raise Fatal(f"{path or kept}: a key needs at least {KEY_BYTES_MIN} bytes")
     if not os.path.exists(kept):
         write_whole(kept, key, mode=0o600)
     with open(kept, "rb") as file:
@@ -134,14 +135,15 @@ def read_key(out: str, path: Optional[str]) -> bytes:
 def share_key(out: str, batch: str) -> None:
     """Gives a batch the key of `out`. The first batch supplies it: link()
     publishes the key atomically."""
-    key, mine = os.path.join(out, "key"), os.path.join(batch, "key")
-    if not os.path.exists(mine):
-        write_whole(mine, os.urandom(32).hex().encode(), mode=0o600)
+    shared_key = os.path.join(out, "key")
+    batch_key = os.path.join(batch, "key")
+    if not os.path.exists(batch_key):
+        write_whole(batch_key, os.urandom(32).hex().encode(), mode=0o600)
     try:
-        os.link(mine, key)
+        os.link(batch_key, shared_key)
     except FileExistsError:  # another batch was first
-        with open(key, "rb") as file:
-            write_whole(mine, file.read(), mode=0o600)
+        with open(shared_key, "rb") as file:
+            write_whole(batch_key, file.read(), mode=0o600)
 
 
 def time_factor(out: str, course: Course, test: Test) -> float:
@@ -162,9 +164,7 @@ def time_factor(out: str, course: Course, test: Test) -> float:
         return factor
     slow = min(slowness(course, test) for _ in range(MEASURED))
     if slow > SLOWEST:
-        print(
-            "this machine is busy: grading takes longer, and repeats more " "failures"
-        )
+        print("this machine is busy: grading takes longer, and repeats more failures")
     factor = SHARED * min(slow, SLOWEST)
     write_whole(path, f"{factor:g}\n".encode())
     return factor

@@ -2,7 +2,7 @@
 import dataclasses
 
 from grading.grader.judging import failure_pages
-from grading.grader.records.results import Result, Test
+from grading.grader.records.results import Result, Run, Test
 
 WITHHELD = "This test is hidden: its input and output are not shown."
 
@@ -18,35 +18,45 @@ class Renamed(Test):
         return self.key
 
 
+def renamed(test: Test, number: int, reveal: str) -> Renamed:
+    """number: the test's position among the hidden ones, from 1."""
+    shown = Renamed(**vars(test), key=test.title)
+    if reveal == "points":
+        shown.suite, shown.name = "hidden", f"hidden test {number}"
+        shown.claim = shown.section = ""
+    else:
+        shown.name += " (hidden test)"
+    return shown
+
+
+def is_command(line: str) -> bool:
+    """Whether a line of a failure says how to run the test again."""
+    return "make " in line and " T=" in line
+
+
+def masked_run(run: Run, reveal: str) -> Run:
+    if reveal != "all":
+        hidden = {"block": "", "message": WITHHELD, "where": ""}
+        return {**failure_pages.without(run), **hidden}
+    # Students cannot run a hidden test.
+    lines = [line for line in run.get("block", "").split("\n") if not is_command(line)]
+    return {**run, "block": "\n".join(lines)}
+
+
 def masked(result: Result, reveal: str) -> Result:
     """reveal: one of term_settings.REVEAL."""
-    shown: dict[str, Test] = {}
+    hidden = [test for test in result.tests if test.hidden]
+    shown: dict[str, Test] = {
+        test.title: renamed(test, number, reveal)
+        for number, test in enumerate(hidden, 1)
+    }
     notes = result.notes
-    for number, test in enumerate((t for t in result.tests if t.hidden), 1):
-        new = shown[test.title] = Renamed(**vars(test), key=test.title)
-        new.name += " (hidden test)"
-        if reveal == "points":
-            new.suite, new.name = "hidden", f"hidden test {number}"
-            new.claim = new.section = ""
-            notes = [note.replace(test.title, new.name) for note in notes]
-    runs = list(result.runs)
-    for at, run in enumerate(runs):
-        if run["test"] in shown and reveal == "all":
-            runs[at] = {
-                **run,
-                "block": "\n".join(  # students cannot run it
-                    line
-                    for line in run.get("block", "").split("\n")
-                    if not ("make " in line and " T=" in line)
-                ),
-            }
-        elif run["test"] in shown:
-            runs[at] = {
-                **failure_pages.without(run),
-                "block": "",
-                "message": WITHHELD,
-                "where": "",
-            }
+    if reveal == "points":
+        for title, test in shown.items():
+            notes = [note.replace(title, test.name) for note in notes]
+    runs = [
+        masked_run(run, reveal) if run["test"] in shown else run for run in result.runs
+    ]
     return dataclasses.replace(
         result,
         runs=runs,

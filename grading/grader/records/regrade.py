@@ -34,27 +34,27 @@ IDENTITY = (
 
 def check_lab(lab: "Lab", submissions: list["Submission"]) -> None:
     """Stops if the lab number is wrong, before every student gets 0."""
-    others = sorted({name for each in submissions for name in each.others})
-    if others and not any(each.files for each in submissions):
-        number = others[-1].removeprefix("lab").partition("-")[0]
-        raise Fatal(
-            f"no submission has a file of {lab.folder}/: they belong "
-            f"to lab {number} (grading/grade {number} ...)"
-        )
+    if any(submission.files for submission in submissions):
+        return
+    other_labs = {name for submission in submissions for name in submission.others}
+    if not other_labs:
+        return
+    number = max(other_labs).removeprefix("lab").partition("-")[0]
+    raise Fatal(
+        f"no submission has a file of {lab.folder}/: they belong "
+        f"to lab {number} (grading/grade {number} ...)"
+    )
 
 
 def other_lab(out: str, lab: str) -> str:
     """Returns a warning if this directory has another lab's reports."""
-    found = results.summary(out)
-    other = found.get("lab", lab) if found else lab
+    reported = results.summary(out).get("lab", lab)
+    if reported == lab:
+        return ""
     return (
-        ""
-        if other == lab
-        else (
-            f"the reports of lab {lab} replace those of lab {other} in {out}: "
-            f'"grading/grade report {other} --out {out}" restores them; another '
-            "--out keeps both"
-        )
+        f"the reports of lab {lab} replace those of lab {reported} in {out}: "
+        f'"grading/grade report {reported} --out {out}" restores them; another '
+        "--out keeps both"
     )
 
 
@@ -62,9 +62,16 @@ def other_lab(out: str, lab: str) -> str:
 
 
 def unjudged(result: Result) -> bool:
-    return result.rejected is not None or any(
-        outcome.word == "infrastructure" for outcome in result.outcomes.values()
-    )
+    """Whether the attempt could not be read, or a test could not be judged."""
+    if result.rejected is not None:
+        return True
+    return any(outcome.word == "infrastructure" for outcome in result.outcomes.values())
+
+
+def is_setback(old: Result, new: Result) -> bool:
+    """Whether this machine failed to judge an attempt that was judged before.
+    Hidden tests that do not build with the attempt are not the machine's fault."""
+    return unjudged(new) and not unjudged(old) and not new.hidden_log
 
 
 def keep(out: str, new: Result) -> None:
@@ -72,11 +79,11 @@ def keep(out: str, new: Result) -> None:
     results are kept."""
     path = results.file_of(out, new)
     old = results.load_one(path) if os.path.exists(path) else None
-    if old and unjudged(new) and not unjudged(old) and not new.hidden_log:
-        note = "not graded again: " + (
-            new.rejected or "the reference failed " "on this machine, too"
-        )
-        old.notes += [note] * (note not in old.notes)
+    if old is not None and is_setback(old, new):
+        reason = new.rejected or "the reference failed on this machine, too"
+        note = f"not graded again: {reason}"
+        if note not in old.notes:
+            old.notes.append(note)
         new = dataclasses.replace(old, seen=new.seen)
     results.save(out, results.renewed(old, new))
 

@@ -118,27 +118,22 @@ class Result:
 
     @property
     def upload(self) -> int:
+        """The course system's number for this upload, or 0."""
         return submission_names.upload_in(self.path, self.names)
 
     @property
     def label(self) -> str:
         """Identifies this attempt among those with the same name."""
         facts = f"{self.hash} {self.uploaded} {self.upload}"
-        return (
-            f"{self.name}@"
-            + hashlib.sha256(facts.encode(errors="replace")).hexdigest()[:6]
-        )
+        digest = hashlib.sha256(facts.encode(errors="replace")).hexdigest()
+        return f"{self.name}@{digest[:6]}"
 
     @property
     def by_hand(self) -> bool:
         """Whether the attempt did not come from a course system."""
-        return not (
-            self.uploaded
-            or self.id
-            or self.keys
-            or self.upload
-            or self.late is not None
-        )
+        if self.late is not None:
+            return False
+        return not any((self.uploaded, self.id, self.keys, self.upload))
 
     @property
     def files(self) -> dict[str, bytes]:
@@ -149,31 +144,29 @@ class Result:
 
     @property
     def built(self) -> bool:
-        return any(o.word != "not run" for o in self.outcomes.values())
+        return any(outcome.word != "not run" for outcome in self.outcomes.values())
 
     @property
     def shown(self) -> str:
         """The student's name for display, with an id if it is ambiguous."""
-        return (
-            f"{self.student} ({self.id or self.name})" if self.shared else self.student
-        )
+        if self.shared:
+            return f"{self.student} ({self.id or self.name})"
+        return self.student
 
     @property
     def named(self) -> list[list[str]]:
-        """The submission's authors; earlier releases stored only a name."""
-        return [
-            [*one, self.name]
-            for one in self.people
-            or [
-                [each, self.id] for each in (self.called or self.student).split(" and ")
-            ]
-        ]
+        """For each author: the name, the ids, and last the submission's name."""
+        authors = self.people
+        if not authors:  # earlier releases stored only a name
+            names = (self.called or self.student).split(" and ")
+            authors = [[name, self.id] for name in names]
+        return [[*author, self.name] for author in authors]
 
     @property
     def release_name(self) -> str:
-        return (
-            "the current release" if self.release == HERE else f"release {self.release}"
-        )
+        if self.release == HERE:
+            return "the current release"
+        return f"release {self.release}"
 
     def run_of(self, test: Test) -> Run | None:
         """Returns the run that decided the test's outcome."""
@@ -183,7 +176,7 @@ class Result:
         return self.runs[outcome.run]
 
     def runs_of(self, test: Test) -> list[Run]:
-        return [r for r in self.runs if r["test"] == test.title]
+        return [run for run in self.runs if run["test"] == test.title]
 
 
 # --- from a grading ----------------------------------------------------------
@@ -191,14 +184,9 @@ class Result:
 
 def lab_title(number: str, root: str = TOP) -> str:
     """Returns the heading of the lab's assignment."""
-    path = next(
-        iter(
-            glob.glob(
-                os.path.join(glob.escape(root), f"lab{number}-*", "assignment.md")
-            )
-        ),
-        os.path.join(root, "handout", f"lab{number}.md"),
-    )
+    pattern = os.path.join(glob.escape(root), f"lab{number}-*", "assignment.md")
+    earlier_place = os.path.join(root, "handout", f"lab{number}.md")
+    path = next(glob.iglob(pattern), earlier_place)
     try:
         with open(path, encoding="utf-8") as file:
             heading = file.readline()
@@ -214,23 +202,42 @@ def is_given(path: str, given: set[str]) -> bool:
     return any("/".join(parts[i:]) in given for i in range(len(parts)))
 
 
+def parts_graded(lab: Lab, graded: judge.Graded) -> list[str]:
+    """Returns the parts that have tests; all parts if the tests are not known."""
+    if not graded.tests:
+        return list(lab.parts)
+    tested = {test.part for test in graded.tests}
+    return [part for part in lab.parts if part in tested]
+
+
+def runs_to_store(graded: judge.Graded) -> list[Run]:
+    """Only the runs that decided an outcome keep their failure pages."""
+    deciding = [outcome.run for outcome in graded.outcomes.values()]
+    stored = []
+    for run in graded.runs:
+        if run not in deciding:
+            run = failure_pages.without(run)
+        # Students who handed in the same files share the runs of the first.
+        stored.append({**run, "submission": graded.name})
+    return stored
+
+
 def of_graded(lab: Lab, graded: judge.Graded) -> Result:
     """Builds the Result of a submission, which may not have run yet."""
     handed_in = graded.submission
     lab = handed_in.lab or lab
-    ignored = [p for p in handed_in.ignored if not is_given(p, lab.given)]
+    ignored = [path for path in handed_in.ignored if not is_given(path, lab.given)]
     runs = graded.runs
-    decided = [o.run for o in graded.outcomes.values()]
     return Result(
-        graded.name,
-        handed_in.student,
-        handed_in.id,
-        handed_in.path,
-        handed_in.date,
-        handed_in.uploaded,
-        handed_in.late,
-        handed_in.hash,
-        handed_in.rejected,
+        name=graded.name,
+        student=handed_in.student,
+        id=handed_in.id,
+        path=handed_in.path,
+        date=handed_in.date,
+        uploaded=handed_in.uploaded,
+        late=handed_in.late,
+        hash=handed_in.hash,
+        rejected=handed_in.rejected,
         taken=sorted(handed_in.files),
         missing=handed_in.missing,
         renamed=handed_in.renamed,
@@ -243,11 +250,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         title=lab_title(lab.name, lab.root),
         release=lab.release,
         safety_cap=lab.safety_cap,
-        parts=[
-            part
-            for part in lab.parts
-            if not graded.tests or any(test.part == part for test in graded.tests)
-        ],
+        parts=parts_graded(lab, graded),
         code={
             path: data.decode(errors="surrogateescape")
             for path, data in sorted(handed_in.files.items())
@@ -262,14 +265,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
             title: outcome_of(outcome, runs)
             for title, outcome in graded.outcomes.items()
         },
-        # Students who handed in the same files share the runs of the first.
-        runs=[
-            {
-                **(run if run in decided else failure_pages.without(run)),
-                "submission": graded.name,
-            }
-            for run in runs
-        ],
+        runs=runs_to_store(graded),
         build_log=graded.build_log,
         direct=graded.direct,
         graded=record.now(),
@@ -286,22 +282,25 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
 
 
 def isolation(runs: list[Run]) -> str:
-    had = {level_of(run) for run in runs if "sandbox" in run}
-    return next((words for level, words in LEVELS.items() if level in had), "")
+    """Describes the weakest sandbox level among the runs; "" if there is none."""
+    levels = {level_of(run) for run in runs if "sandbox" in run}
+    for level, description in LEVELS.items():
+        if level in levels:
+            return description
+    return ""
 
 
 def keys_of(people: list[list[str]]) -> list[str]:
-    """Returns the ids in the submission; the class list may add more. A name
-    is not a key, since other labs may identify the student by id."""
-    return [one[1].casefold() for one in people if one[1:]]
+    """Returns each author's first id; the class list may add more. A name is
+    not a key, since other labs may identify the student by id."""
+    return [ids[0].casefold() for _name, *ids in people if ids]
 
 
 def outcome_of(outcome: judge.Outcome, runs: list[Run]) -> Outcome:
-    found = Outcome(outcome.word, outcome.why)
-    if outcome.run is not None:
-        keys = [key_of(run) for run in runs]
-        found.run = keys.index(key_of(outcome.run))
-    return found
+    if outcome.run is None:
+        return Outcome(outcome.word, outcome.why)
+    keys = [key_of(run) for run in runs]
+    return Outcome(outcome.word, outcome.why, keys.index(key_of(outcome.run)))
 
 
 def key_of(run: Run) -> tuple[str, int, str]:
@@ -313,32 +312,32 @@ def key_of(run: Run) -> tuple[str, int, str]:
 
 def from_json(row: dict[str, typing.Any]) -> Result:
     """Ignores fields that a later release has added."""
-    known = {f.name for f in dataclasses.fields(Result)}
-    found = Result(**{k: v for k, v in row.items() if k in known})
-    found.tests = [Test(**t) for t in row["tests"]]
-    found.outcomes = {t: Outcome(**o) for t, o in row["outcomes"].items()}
+    known = {field.name for field in dataclasses.fields(Result)}
+    result = Result(**{name: value for name, value in row.items() if name in known})
+    result.tests = [Test(**test) for test in row["tests"]]
+    result.outcomes = {
+        title: Outcome(**outcome) for title, outcome in row["outcomes"].items()
+    }
     # Earlier releases stored the machine's best level, whatever the runs had.
-    found.sandbox = isolation(found.runs)
+    result.sandbox = isolation(result.runs)
     if row.get("seen"):
-        found.seen = Seen(*row["seen"])
+        result.seen = Seen(*row["seen"])
     else:  # earlier releases stored only the time of the grading
-        graded = datetimes.seconds(found.graded)
-        found.seen = Seen(graded, graded)
-    return found
+        graded = datetimes.seconds(result.graded)
+        result.seen = Seen(graded, graded)
+    return result
 
 
 def file_of(out: str, result: Result) -> str:
-    first, own = (
-        f"{out}/students/lab{result.lab}/{name}.json"
-        for name in (result.name, result.label)
-    )
-    return (
-        own
-        if os.path.exists(own)
-        or os.path.exists(first)
-        and load_one(first).label != result.label
-        else first
-    )
+    """Returns the attempt's file: NAME.json, unless another attempt has it."""
+    directory = f"{out}/students/lab{result.lab}"
+    by_name = f"{directory}/{result.name}.json"
+    by_label = f"{directory}/{result.label}.json"
+    if os.path.exists(by_label):
+        return by_label
+    if os.path.exists(by_name) and load_one(by_name).label != result.label:
+        return by_label
+    return by_name
 
 
 def renewed(old: Result | None, new: Result) -> Result:
@@ -361,7 +360,7 @@ def load_one(path: str) -> Result:
             return from_json(json.load(file))
     except (ValueError, TypeError, KeyError, AttributeError) as error:
         raise Fatal(
-            f"{path} is damaged ({error!r}): delete it and grade " "this student again"
+            f"{path} is damaged ({error!r}): delete it and grade this student again"
         ) from None
 
 
@@ -381,10 +380,12 @@ def are_in(out: str) -> bool:
 
 
 def any_in(out: str) -> bool:
+    """Whether `out` has a stored attempt."""
     return any(glob.iglob(f"{glob.escape(out)}/students/*/*.json"))
 
 
 def key_in(result: Result) -> str:
+    """Returns the name of the file that an attempt was loaded from."""
     return os.path.basename(result.abridged).removesuffix(".json")
 
 
@@ -403,10 +404,16 @@ def load(out: str, lab: str) -> dict[str, Result]:
     }
 
 
+def brief_run(run: Run) -> Run:
+    """Returns the first line of each field that the class's reports show."""
+    fields = ("test", "attempt", "verdict", "message")
+    return {field: run.get(field, "").partition("\n")[0] for field in fields}
+
+
 def load_brief(out: str, lab: str) -> dict[str, Result]:
     """Like load(), but without code and output, so that any class fits in
     memory. Equal tests and runs share one object."""
-    found = {}
+    attempts = {}
     tests: dict[tuple[object, ...], Test] = {}
     runs: dict[tuple[str, ...], Run] = {}
     for result in each_of(out, lab):
@@ -417,16 +424,12 @@ def load_brief(out: str, lab: str) -> dict[str, Result]:
         result.outcomes = {
             sys.intern(title): outcome for title, outcome in result.outcomes.items()
         }
-        brief = (
-            {
-                key: run.get(key, "").partition("\n")[0]
-                for key in ("test", "attempt", "verdict", "message")
-            }
-            for run in result.runs
-        )
-        result.runs = [runs.setdefault(tuple(run.values()), run) for run in brief]
-        found[key_in(result)] = result
-    return found
+        result.runs = [
+            runs.setdefault(tuple(run.values()), run)
+            for run in map(brief_run, result.runs)
+        ]
+        attempts[key_in(result)] = result
+    return attempts
 
 
 def complete(result: Result) -> Result:
@@ -456,8 +459,8 @@ def summary(out: str) -> dict[str, typing.Any]:
                 lines.append('"runs": []}')
                 break
             lines.append(line)
-    found = json.loads("".join(lines))
-    return found if isinstance(found, dict) else {}
+    content = json.loads("".join(lines))
+    return content if isinstance(content, dict) else {}
 
 
 def adopt_released(out: str) -> None:

@@ -43,76 +43,91 @@ def read(out: str) -> list[Row]:
         ) from None
 
 
+def title_of(listed: Row, titles: list[str], runs: dict[str, Row]) -> str | None:
+    """Returns the title of a test that a page lists by its name and part."""
+    same_name = [title for title in titles if title.endswith(f": {listed['name']}")]
+    # Two suites may have a test of one name, in different parts.
+    for title in same_name:
+        if title in runs and runs[title]["part"] == listed["part"]:
+            return title
+    return same_name[0] if same_name else None
+
+
+def unlisted_test(title: str, runs: dict[str, Row]) -> Row:
+    """Describes a test that no page lists, from one of its runs."""
+    run = runs.get(title, {"part": "", "points": 0, "kind": ""})
+    suite, _, name = title.partition(": ")
+    return {
+        "suite": suite,
+        "name": name,
+        "part": run["part"],
+        "points": run["points"],
+        "kind": run["kind"],
+    }
+
+
 def tests_of(out: str, old: Row) -> list[Row]:
     """Returns all tests, which were the same for every student."""
-    titles = sorted({t for s in old["submissions"].values() for t in s["outcomes"]})
-    runs = {r["test"]: r for r in old["runs"]}
-    found = []
-    for row in read_page(out):
-        mine = [t for t in titles if t.endswith(f": {row['name']}")]
-        # Two suites may have a test of one name, in different parts.
-        mine = [t for t in mine if t in runs and runs[t]["part"] == row["part"]] or mine
-        if mine:
-            titles.remove(mine[0])
-            found.append(
-                row
-                | {
-                    "suite": mine[0][: -len(row["name"]) - 2],
-                    "kind": runs.get(mine[0], {}).get("kind", ""),
-                }
-            )
-    for title in titles:  # tests that no page lists
-        run = runs.get(title, {"part": "", "points": 0, "kind": ""})
-        suite, _, name = title.partition(": ")
-        found.append(
-            {
-                "suite": suite,
-                "name": name,
-                "part": run["part"],
-                "points": run["points"],
-                "kind": run["kind"],
-            }
-        )
-    return found
+    submissions = old["submissions"].values()
+    titles = sorted({title for about in submissions for title in about["outcomes"]})
+    runs = {run["test"]: run for run in old["runs"]}
+    tests = []
+    for listed in read_page(out):
+        title = title_of(listed, titles, runs)
+        if title is None:
+            continue
+        titles.remove(title)
+        suite = title.removesuffix(f": {listed['name']}")
+        kind = runs.get(title, {}).get("kind", "")
+        tests.append(listed | {"suite": suite, "kind": kind})
+    return tests + [unlisted_test(title, runs) for title in titles]
+
+
+def listed_test(match: re.Match[str]) -> Row:
+    cells = {field: html.unescape(text) for field, text in match.groupdict().items()}
+    return {**cells, "points": float(cells["points"])}
 
 
 def read_page(out: str) -> list[Row]:
     """Returns the tests listed on a student's page."""
-    folder = os.path.join(glob.escape(out), "pages")
-    for path in sorted(glob.glob(os.path.join(folder, "*.html"))):
+    pattern = os.path.join(glob.escape(out), "pages", "*.html")
+    for path in sorted(glob.glob(pattern)):
         with open(path, encoding="utf-8") as file:
-            rows = [
-                {k: html.unescape(v) for k, v in m.groupdict().items()}
-                for m in TEST.finditer(file.read())
-            ]
-        if rows:
-            return [r | {"points": float(r["points"])} for r in rows]
+            tests = [listed_test(match) for match in TEST.finditer(file.read())]
+        if tests:
+            return tests
     return []
 
 
 def decided(runs: list[Row], title: str) -> int | None:
     """Returns the index of the last repetition whose first run failed."""
     failed = [
-        (run["repetition"], i)
-        for i, run in enumerate(runs)
+        (run["repetition"], index)
+        for index, run in enumerate(runs)
         if run["test"] == title
         and run["attempt"] == "graded"
         and run["verdict"] != "pass"
     ]
-    return max(failed)[1] if failed else None
+    if not failed:
+        return None
+    _repetition, index = max(failed)
+    return index
+
+
+def runs_of(old: Row, name: str) -> list[Row]:
+    """Returns a student's runs. Two students with the same files have the same
+    runs, and results.json lists them once for each."""
+    runs = {}
+    for run in old["runs"]:
+        if run["hash"] == old["submissions"][name]["hash"]:
+            key = run["test"], run["repetition"], run["attempt"]
+            runs[key] = run | {"submission": intake.name_now(name)}
+    return list(runs.values())
 
 
 def student(out: str, old: Row, name: str, tests: list[Row]) -> Row:
     about = old["submissions"][name]
-    # Two students with the same files have the same runs, once for each.
-    runs = list(
-        {
-            (r["test"], r["repetition"], r["attempt"]): r
-            | {"submission": intake.name_now(name)}
-            for r in old["runs"]
-            if r["hash"] == about["hash"]
-        }.values()
-    )
+    runs = runs_of(old, name)
     log, why = build_of(out, about)
     reasons = {
         "not run": why,
@@ -128,7 +143,7 @@ def student(out: str, old: Row, name: str, tests: list[Row]) -> Row:
         "release": "09d3807",
         "path": about["path"],
         "hash": about["hash"],
-        "parts": list(dict.fromkeys(t["part"] for t in tests)),
+        "parts": list(dict.fromkeys(test["part"] for test in tests)),
         "rejected": about["rejected"],
         "taken": about["taken"],
         "ignored": about["ignored"],
@@ -152,24 +167,20 @@ def build_of(out: str, about: Row) -> tuple[str, str]:
     """Returns the compiler's output, and the reason if no test ran."""
     if about["rejected"] is not None:
         return "", about["rejected"]
-    for path in sorted(
-        glob.glob(
-            os.path.join(glob.escape(out), "runs", f"build-{about['hash']}-*.json")
-        )
-    ):
+    pattern = os.path.join(glob.escape(out), "runs", f"build-{about['hash']}-*.json")
+    for path in sorted(glob.glob(pattern)):
         with open(path, encoding="utf-8") as file:
-            row = json.load(file)
-        if not row["built"]:
-            return row["log"], "it does not compile"
+            build = json.load(file)
+        if not build["built"]:
+            return build["log"], "it does not compile"
     return "", "it does not compile"
 
 
 def names_in_runs(out: str) -> set[str]:
     """Returns all students with a recorded run. The first release kept only
     the last invocation's results, but everyone's overrides."""
-    found = set()
-    folder = os.path.join(glob.escape(out), "runs")
-    for path in glob.glob(os.path.join(folder, "??", "*.json")):
+    names = set()
+    for path in glob.glob(os.path.join(glob.escape(out), "runs", "??", "*.json")):
         with open(path, encoding="utf-8") as file:
-            found.add(json.load(file).get("submission", ""))
-    return found
+            names.add(json.load(file).get("submission", ""))
+    return names
