@@ -8,9 +8,11 @@ from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
 from grading.grader.commands import dispatch, doctor, explain, export, replay
 from grading.grader.exports import course_systems
+from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
 from grading.grader.records import grading_dir, results
+from grading.grader.records.results import Result
 from grading.grader.reports import changes, gradebook, report
 from grading.grader.scoring import manual_items
 from grading.grader.scoring.book import Book
@@ -22,7 +24,7 @@ COMMAND = os.environ.get("GRADE_COMMAND", "grading/grade")
 
 
 def graded(deadlines: list[Deadline]) -> list[Deadline]:
-    return [each for each in deadlines if results.any_in(each.out)]
+    return [deadline for deadline in deadlines if results.any_in(deadline.out)]
 
 
 def check_corrected(deadline: Deadline) -> None:
@@ -35,30 +37,44 @@ def check_corrected(deadline: Deadline) -> None:
 
 def books_of(term: Term, ledger: Ledger) -> dict[str, Book]:
     return {
-        each.name: ledger.book(each.out, each.number) for each in graded(term.deadlines)
+        deadline.name: ledger.book(deadline.out, deadline.number)
+        for deadline in graded(term.deadlines)
     }
+
+
+def refresh_deadline(ledger: Ledger, deadline: Deadline) -> None:
+    """Rewrites the reports if a grade differs from the one last shown."""
+    book = ledger.book(deadline.out, deadline.number).checked()
+    if changes.of_book(book) != changes.load(deadline.out).grades:
+        changes.of_deadline(report.publish(ledger, book))
 
 
 def refresh(term: Term, done: Deadline | None = None) -> None:
     """Announces changed grades and rewrites reports, for all deadlines except
     `done`. An error in one deadline's files does not stop the others."""
+    others = [deadline for deadline in term.deadlines if deadline is not done]
     with grading_dir.writing(str(term.top)):
-        ledger, errors = Ledger(str(term.top)), {}
-        for each in graded([d for d in term.deadlines if d is not done]):
+        ledger = Ledger(str(term.top))
+        failed: dict[str, str] = {}  # by error: the last deadline that had it
+        for deadline in graded(others):
             try:
-                book = ledger.book(each.out, each.number).checked()
-                if changes.of_book(book) != changes.load(each.out).grades:
-                    changes.of_deadline(report.publish(ledger, book))
+                refresh_deadline(ledger, deadline)
             except Fatal as error:
-                errors[str(error)] = each.name
-        terminal.say(
-            *(
-                f"lab {name}: its grades were not checked: {error}"
-                for error, name in errors.items()
-            )
-        )
-        if not errors and (term.top / changes.FILE).exists():
+                failed[str(error)] = deadline.name
+        for message, name in failed.items():
+            terminal.say(f"lab {name}: its grades were not checked: {message}")
+        has_table = (term.top / changes.FILE).exists()
+        if has_table and not failed:
             Table(term, ledger, books_of(term, ledger)).publish()
+
+
+def unique_name(book: Book, result: Result) -> str:
+    """Returns a name or id that identifies the attempt's first author."""
+    person = book.members[result.name][0].person
+    for name in (person.name, *sorted(person.keys)):
+        if book.people.named(name) is person:
+            return name
+    return result.name
 
 
 def start_manual(deadline: Deadline) -> None:
@@ -67,28 +83,11 @@ def start_manual(deadline: Deadline) -> None:
     if not deadline.manual or os.path.exists(path) or not graded([deadline]):
         return
     book = Ledger(deadline.out).book(deadline.out, deadline.number)
-    names = [
-        next(
-            (
-                name
-                for name in (person.name, *sorted(person.keys))
-                if book.people.named(name) is person
-            ),
-            result.name,
-        )
-        for result, _ in book.scored
-        for person in [book.members[result.name][0].person]
-    ]
-    write_whole(
-        path,
-        gradebook.as_csv(
-            [["student", *map(gradebook.cell, deadline.manual), "comment"]]
-            + [
-                [gradebook.cell(name), *[""] * len(deadline.manual), ""]
-                for name in names
-            ]
-        ),
-    )
+    rows = [["student", *map(gradebook.cell, deadline.manual), "comment"]]
+    blanks = ["" for _item in deadline.manual]
+    for result, _score in book.scored:
+        rows.append([gradebook.cell(unique_name(book, result)), *blanks, ""])
+    write_whole(path, gradebook.as_csv(rows))
     print(
         f"enter the points for {clean(', '.join(deadline.manual))} in "
         f"{path}, then run: {COMMAND} report {deadline.name}"
@@ -109,12 +108,19 @@ def deadline_of(term: Term, args: Namespace) -> Deadline:
         return term.deadline(Path(out).resolve().name.removeprefix("lab"))
     deadline = term.deadline(args.name)
     if args.out and os.path.realpath(args.out) != deadline.out:
-        raise Fatal(f"--out: in this term, lab {args.name} is in " f"{deadline.out}")
+        raise Fatal(f"--out: in this term, lab {args.name} is in {deadline.out}")
     return deadline
 
 
+def writes_reports(args: Namespace) -> bool:
+    """Whether the command writes the deadline's reports."""
+    if args.action == "grade":
+        return not args.dry_run and not args.batch
+    return args.action != "replay"
+
+
 def in_term(term: Term, args: Namespace) -> int:
-    """Grades, reports, exports, merges or replays for one deadline."""
+    """Runs a command for one deadline, and then updates the others."""
     deadline = deadline_of(term, args)
     check_corrected(deadline)
     lab = editions.lab_of(term, editions.current(term, deadline.lab))
@@ -122,9 +128,7 @@ def in_term(term: Term, args: Namespace) -> int:
     if args.action == "grade":
         args.parts = ",".join(deadline.parts) or "all"
     status = dispatch.run(args, editions.Pinned(lab))
-    if args.action != "replay" and not (
-        args.action == "grade" and (args.dry_run or args.batch)
-    ):
+    if writes_reports(args):
         start_manual(deadline)
         refresh(term, deadline)
     return status
@@ -132,51 +136,53 @@ def in_term(term: Term, args: Namespace) -> int:
 
 def examine(term: Term, args: Namespace) -> int:
     """`grade doctor` for a deadline's edition, handed out or not."""
-    args.name, args.out = args.name or term.deadlines[0].name, None
+    args.name = args.name or term.deadlines[0].name
+    args.out = None
     lab = deadline_of(term, args).lab
     handed_out = editions.history(term, lab.name)
-    given = editions.lab_of(
-        term, handed_out[-1] if handed_out else editions.draft(term, lab)
-    )
+    edition = handed_out[-1] if handed_out else editions.draft(term, lab)
+    given = editions.lab_of(term, edition)
     return doctor.examine(given.number, None, given)
 
 
 def explain_all(term: Term, student: str) -> int:
     ledger = Ledger(str(term.top))
-    whole = Table(term, ledger, books_of(term, ledger))
-    for uid in explain.whom(list(whole.books.values()), student):
-        for book in whole.books.values():
+    term_table = Table(term, ledger, books_of(term, ledger))
+    for uid in explain.whom(list(term_table.books.values()), student):
+        for book in term_table.books.values():
             explain.say(book, uid)
-        terminal.say(
-            whole.arithmetic(whole.rows[uid])
-            if uid in whole.rows
-            else f"{ledger.register.people[uid].name} is no longer "
-            "in the class list, and has no work"
-        )
+        if uid in term_table.rows:
+            terminal.say(term_table.arithmetic(term_table.rows[uid]))
+        else:
+            name = ledger.register.people[uid].name
+            terminal.say(f"{name} is no longer in the class list, and has no work")
     return 0
 
 
 def joined(term: Term, listed: str | None) -> Table:
     """Validates all deadlines and builds the table, without writing."""
-    for each in graded(term.deadlines):
-        check_corrected(each)
+    for deadline in graded(term.deadlines):
+        check_corrected(deadline)
     ledger = Ledger(str(term.top), Given(listed))
-    return Table(
-        term,
-        ledger,
-        {name: book.checked() for name, book in books_of(term, ledger).items()},
+    books = {name: book.checked() for name, book in books_of(term, ledger).items()}
+    return Table(term, ledger, books)
+
+
+def has_other_teams(new_list: ClassList, book: Book) -> bool:
+    """Whether the list puts a student into another team than the deadline has."""
+    return any(
+        row.team and row.team != book.people.kept.teams.get(uid)
+        for uid, row in new_list.rows.items()
     )
 
 
-def publish(whole: Table) -> None:
-    new = whole.ledger.new
-    report.keep(whole.ledger, *whole.books.values())
-    for name, book in whole.books.items():
-        report.publish(whole.ledger, book)
-        if new and any(
-            row.team not in ("", book.people.kept.teams.get(uid))
-            for uid, row in new.rows.items()
-        ):
+def publish(term_table: Table) -> None:
+    """Stores a new class list, and writes the reports of all deadlines."""
+    new_list = term_table.ledger.new
+    report.keep(term_table.ledger, *term_table.books.values())
+    for name, book in term_table.books.items():
+        report.publish(term_table.ledger, book)
+        if new_list and has_other_teams(new_list, book):
             terminal.say(
                 f"lab {name} keeps the teams that it was graded "
                 f"with; `{COMMAND} report {name} --roster FILE` "
@@ -186,44 +192,48 @@ def publish(whole: Table) -> None:
 
 def table(term: Term, args: Namespace) -> int:
     with grading_dir.writing(str(term.top)):
-        whole = joined(term, args.roster)
-        publish(whole)
-    print(whole.text())
-    for book in whole.books.values():
+        term_table = joined(term, args.roster)
+        publish(term_table)
+    print(term_table.text())
+    for book in term_table.books.values():
         changes.of_deadline(book)
-    whole.publish()
+    term_table.publish()
     print(f"\n{term.top}/index.html\n{term.top}/term.csv")
     return 0
 
 
+def why_no_total(term_table: Table, system: str, listed: str | None) -> str:
+    """Says why the term's total cannot be exported; "" if it can."""
+    if term_table.open or not term_table.books:
+        ungraded = "".join(f"; lab {name} is not" for name in term_table.open)
+        return f"the total is exported when all deadlines are graded{ungraded}"
+    if system == "moodle" and not listed:
+        return "to export the total, pass its Moodle worksheet with --roster"
+    return ""
+
+
 def export_all(term: Term, args: Namespace, system: str) -> int:
+    """Exports each graded deadline, and the total once all are graded."""
     if system not in course_systems.SYSTEMS:
         raise Fatal(
             f"term export {system}: choose from " + ", ".join(course_systems.SYSTEMS)
         )
-    with grading_dir.writing(str(term.top)):
-        whole = joined(term, args.roster)
-        for book in whole.books.values():
+    top = str(term.top)
+    with grading_dir.writing(top):
+        term_table = joined(term, args.roster)
+        for book in term_table.books.values():
             export.check(book, system)
-        no_total = (
-            "the total is exported when all deadlines are graded"
-            + "".join(f"; lab {name} is not" for name in whole.open)
-            if whole.open or not whole.books
-            else "to export the total, pass its Moodle worksheet with --roster"
-            if system == "moodle" and not args.roster
-            else ""
-        )
+        no_total = why_no_total(term_table, system, args.roster)
         if not no_total:
-            export.check(whole.totals(), system, args.column)
-        publish(whole)
-        for book in whole.books.values():
+            export.check(term_table.totals(), system, args.column)
+        publish(term_table)
+        for book in term_table.books.values():
             export.write(book, system)
             changes.of_deadline(book, system)
         if no_total:
             print(no_total)
+            term_table.publish()
         else:
-            print(
-                *course_systems.fill(system, str(term.top), whole.totals(), args.column)
-            )
-        whole.publish("" if no_total else system)
+            print(*course_systems.fill(system, top, term_table.totals(), args.column))
+            term_table.publish(system)
     return 0
