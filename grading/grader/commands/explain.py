@@ -29,21 +29,18 @@ def say(book: Book, uid: str) -> None:
     grade = book.grades.get(uid)
     if grade is None:
         return
-    now, was = changes.shown(book, grade), changes.last_shown(book).grades
-    changed = changes.sentence(was.get(book.people.local.get(uid, uid), now), now)
-    terminal.say(
-        f"{now.name}, lab {book.name}: {now}",
-        *(
-            f"  {line}"
-            for line in (
-                *map(derivation.decision, grade.decisions),
-                *derivation.lines(book, grade, [grade]),
-                *[f"not exported: {grade.doubt}"] * bool(grade.doubt and grade.score),
-                *[f"changed since the last report: {changed}"] * bool(changed),
-                *(f"ignored: {error}" for error in book.wrong),
-            )
-        ),
-    )
+    now = changes.shown(book, grade)
+    last_shown = changes.last_shown(book).grades
+    before = last_shown.get(book.people.local.get(uid, uid), now)
+    lines = [derivation.decision(decision) for decision in grade.decisions]
+    lines += derivation.lines(book, grade, [grade])
+    if grade.doubt and grade.score:
+        lines.append(f"not exported: {grade.doubt}")
+    if change := changes.sentence(before, now):
+        lines.append(f"changed since the last report: {change}")
+    lines += [f"ignored: {error}" for error in book.wrong]
+    terminal.say(f"{now.name}, lab {book.name}: {now}")
+    terminal.say(*(f"  {line}" for line in lines))
 
 
 def explain(out: str | None, student: str) -> int:
