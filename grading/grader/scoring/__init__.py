@@ -1,4 +1,5 @@
 """Turns stored attempts and the instructor's decisions into grades.
 
-Start with grades.py; class_scores.py reads its input.
+Start with rules.py, which has the manual's rules. evaluation.py applies them to
+the records of grades.py, and class_scores.py reads those from files.
 """

@@ -35,25 +35,25 @@ class Remark(typing.NamedTuple):
 
 @dataclasses.dataclass
 class Book:
-    """waiting: work not graded yet; wrong: an error for each line of the
-    instructor's files that matches nothing; grades: by uid; scored: the
-    attempts that count; members: each such attempt's grades, by its name;
-    replaced: the other attempts."""
-
     lab: str
     people: Roster
     rules: Rules
     deadline: term_settings.Deadline | None
-    out: str
+    out: str  # the grading directory
+    # Work that is not graded yet.
     waiting: list[Result] = dataclasses.field(default_factory=list)
+    # An error for each line of the instructor's files that matches nothing.
     wrong: list[str] = dataclasses.field(default_factory=list)
     remarks: list[str] = dataclasses.field(default_factory=list)
-    manual: dict[str, float] = dataclasses.field(default_factory=dict)
-    grades: dict[str, Grade] = dataclasses.field(default_factory=dict)
+    manual: dict[str, float] = dataclasses.field(default_factory=dict)  # maximums
+    grades: dict[str, Grade] = dataclasses.field(default_factory=dict)  # by uid
+    # The attempts that count, and by their names the grades that they give.
     scored: list[Scored] = dataclasses.field(default_factory=list)
     members: dict[str, list[Grade]] = dataclasses.field(default_factory=dict)
+    # All attempts, and those that count for no student.
     attempts: list[Attempt] = dataclasses.field(default_factory=list)
     replaced: list[Attempt] = dataclasses.field(default_factory=list)
+    # Submissions that match no student of the class list, or several.
     strangers: list[Result] = dataclasses.field(default_factory=list)
     unclear: list[Result] = dataclasses.field(default_factory=list)
     # By uid, conflicting grades that an export found in the course system.
@@ -61,91 +61,92 @@ class Book:
     fits: bool = True  # some submission matches the class list
     reveal: str = term_settings.REVEAL[0]
 
+    # --- filling the book ---
+
+    def note_unmatched(self, attempts: list[Attempt]) -> None:
+        """Finds the submissions that match no listed student, or several."""
+        people = self.people
+        for attempt in attempts:
+            if attempt.result.name in people.unclear:
+                self.unclear.append(attempt.result)
+            elif people.sheet and attempt.owners[0] not in people.people:
+                self.strangers.append(attempt.result)
+        self.fits = not attempts or len(self.strangers) < len(attempts)
+
     def unknown_work(
-        self, attempts: list[Attempt], waiting: list[list[Person]]
+        self, attempts: list[Attempt], waiting: list[Attempt]
     ) -> dict[str, str]:
         """Says, by uid, why a student may have work that has no grade yet."""
-        people = self.people
-        foreign = [
-            one.result
-            for one in attempts
-            if people.sheet and one.owners[0] not in people.people
-        ]
-        self.unclear = [
-            one.result for one in attempts if one.result.name in people.unclear
-        ]
-        self.strangers = [r for r in foreign if r.name not in people.unclear]
-        self.fits = len(self.strangers) < len(attempts) or not attempts
-        working = {uid for one in attempts for uid in one.members}
-        found = {
-            uid: why
-            for uid in people.listed - working
-            if (
-                why := UNCLEAR
-                if uid in people.maybe
-                else GROUPS
-                if people.groups
-                else STRANGERS
-                if self.strangers
-                else ""
-            )
-        }
-        return found | {
-            one.uid: WAITING for some in waiting for one in people.members(some)
-        }
+        working = {uid for attempt in attempts for uid in attempt.members}
+        reasons = {}
+        for uid in self.people.listed - working:
+            if reason := self._why_work_may_exist(uid):
+                reasons[uid] = reason
+        for attempt in waiting:
+            reasons |= dict.fromkeys(attempt.members, WAITING)
+        return reasons
 
-    def is_pending(self, why: str) -> bool:
+    def _why_work_may_exist(self, uid: str) -> str:
+        if uid in self.people.maybe:
+            return UNCLEAR
+        if self.people.groups:
+            return GROUPS
+        return STRANGERS if self.strangers else ""
+
+    def is_pending(self, doubt: str) -> bool:
         """Whether this doubt means that the student probably has work."""
-        return (
-            why in (WAITING, UNCLEAR, GROUPS, EXTENDED)
-            or why == STRANGERS
-            and not self.fits
-        )
+        if doubt == STRANGERS:
+            return not self.fits
+        return doubt in (WAITING, UNCLEAR, GROUPS, EXTENDED)
 
     def fill(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
         """Stores the grades, omitting dropped students who have no work."""
         self.grades = {
-            uid: grade
-            for uid, grade in grades.items()
-            if grade.counted
-            or uid in self.people.listed
-            or grade.excused
-            or grade.doubt == WAITING
+            uid: grade for uid, grade in grades.items() if self._is_shown(grade)
         }
-        counting: dict[Attempt, list[Grade]] = collections.defaultdict(list)
+        teams: dict[Attempt, list[Grade]] = collections.defaultdict(list)
         for grade in self.grades.values():
             if grade.counted:
-                counting[grade.counted.attempt].append(grade)
+                teams[grade.counted.attempt].append(grade)
         self.attempts = attempts
-        self.replaced = [one for one in attempts if one not in counting]
-        names = collections.Counter(one.result.student for one in counting)
-        for attempt, some in counting.items():
-            result, rated = attempt.result, some[0].counted
-            assert some[0].score is not None and rated is not None
-            if result.name in self.members:  # another student's attempt has it
-                result.name = attempt.label
-            if rated.like:
-                like = rated.like.result
-                result.date, result.uploaded, result.late = (
-                    like.date,
-                    like.uploaded,
-                    like.late,
-                )
-            result.shared = names[result.student] > 1
-            if self.deadline:
-                result.title = f"Lab {self.name}: " + result.title.split(": ", 1)[-1]
-            self.members[result.name] = some
-            self.scored.append((result, some[0].score))
-        counted = {id(one.result) for one in counting}
-        self.strangers, self.unclear = (
-            [result for result in some if id(result) in counted]
-            for some in (self.strangers, self.unclear)
-        )
-        self.reveal = (
-            self.deadline.lab.reveal
-            if self.deadline
-            else grading_dir.options(self.out).get("reveal", self.reveal)
-        )
+        self.replaced = [attempt for attempt in attempts if attempt not in teams]
+
+        names = collections.Counter(attempt.result.student for attempt in teams)
+        for attempt, team in teams.items():
+            attempt.result.shared = names[attempt.result.student] > 1
+            self._add_scored(team)
+        counted = {id(attempt.result) for attempt in teams}
+        self.strangers = [result for result in self.strangers if id(result) in counted]
+        self.unclear = [result for result in self.unclear if id(result) in counted]
+        self.reveal = self._configured_reveal()
+
+    def _is_shown(self, grade: Grade) -> bool:
+        if grade.counted or grade.excused or grade.doubt == WAITING:
+            return True
+        return grade.person.uid in self.people.listed
+
+    def _add_scored(self, team: list[Grade]) -> None:
+        rated, score = team[0].counted, team[0].score
+        assert rated is not None and score is not None
+        result = rated.attempt.result
+        if result.name in self.members:  # another student's attempt has it
+            result.name = rated.attempt.label
+        if rated.like:
+            like = rated.like.result
+            result.date, result.uploaded = like.date, like.uploaded
+            result.late = like.late
+        if self.deadline:
+            subject = result.title.split(": ", 1)[-1]
+            result.title = f"Lab {self.name}: {subject}"
+        self.members[result.name] = team
+        self.scored.append((result, score))
+
+    def _configured_reveal(self) -> str:
+        if self.deadline:
+            return self.deadline.lab.reveal
+        return grading_dir.options(self.out).get("reveal", self.reveal)
+
+    # --- reading it ---
 
     def checked(self) -> "Book":
         if self.wrong:
@@ -170,9 +171,9 @@ class Book:
         ]
 
     def rated(self, result: Result) -> Rated:
-        found = self.members[result.name][0].counted
-        assert found is not None
-        return found
+        counted = self.members[result.name][0].counted
+        assert counted is not None
+        return counted
 
     def for_student(self, result: Result) -> Result:
         """Returns the full result, masked for the student to see."""
@@ -182,54 +183,53 @@ class Book:
         self, place: str, suffix: str, document: typing.Callable[[Result, Score], bytes]
     ) -> list[str]:
         """Writes a file for each student, and returns the paths."""
-        paths = [f"{place}/{r.name}{suffix}" for r, _ in self.scored]
-        for path, (result, score) in zip(paths, self.scored):
-            write_whole(
-                path,
-                document(
-                    self.for_student(result),
-                    dataclasses.replace(score, total=points.exported(result, score)),
-                ),
-            )
+        paths = []
+        for result, score in self.scored:
+            path = f"{place}/{result.name}{suffix}"
+            exported = dataclasses.replace(score, total=points.exported(result, score))
+            write_whole(path, document(self.for_student(result), exported))
+            paths.append(path)
         return paths
 
     @property
     def unknown(self) -> list[Remark]:
         """Lists the submissions whose lateness is unknown."""
-        open_ = [r for r, _ in self.scored if self.rated(r).days is None]
-        found = [
-            Remark(
-                'late by an unknown number of days: add "days" to ' "late.csv",
-                [r for r in open_ if r.late and not r.uploaded],
-            ),
-            Remark(
-                'the upload time is not understood: add "days" to ' "late.csv",
-                [r for r in open_ if r.uploaded],
-                True,
-            ),
-            Remark(
-                "no upload time, so no late penalty: pass --roster a list "
-                "with times, such as Moodle's grading worksheet, or add "
-                "late.csv lines such as days,2,NAME",
-                [r for r in open_ if not r.late and not r.uploaded],
-            ),
-        ]
-        return [remark for remark in found if remark.whose]
+        marked = Remark('late by an unknown number of days: add "days" to late.csv', [])
+        unparsed = Remark(
+            'the upload time is not understood: add "days" to late.csv', [], times=True
+        )
+        unmarked = Remark(
+            "no upload time, so no late penalty: pass --roster a list with times, "
+            "such as Moodle's grading worksheet, or add late.csv lines such as "
+            "days,2,NAME",
+            [],
+        )
+        for result, _ in self.scored:
+            if self.rated(result).days is not None:
+                continue
+            if result.uploaded:
+                unparsed.whose.append(result)
+            elif result.late:
+                marked.whose.append(result)
+            else:
+                unmarked.whose.append(result)
+        return [remark for remark in (marked, unparsed, unmarked) if remark.whose]
 
     @property
     def unchecked(self) -> dict[str, list[Result]]:
         """Maps each reason for a skipped check to its submissions."""
-        found: dict[str, list[Result]] = {}
+        by_reason: dict[str, list[Result]] = {}
         for result, _ in self.scored:
-            for why in result.unchecked:
-                found.setdefault(why, []).append(result)
-        return found
+            for reason in result.unchecked:
+                by_reason.setdefault(reason, []).append(result)
+        return by_reason
 
     @property
     def isolation(self) -> dict[str, list[Result]]:
         """Maps each sandbox level, weakest first, to its submissions."""
-        found = {
-            words: [r for r, _ in self.scored if r.sandbox == words]
-            for words in LEVELS.values()
-        }
-        return {words: whose for words, whose in found.items() if whose}
+        by_level = {}
+        for level in LEVELS.values():
+            results = [result for result, _ in self.scored if result.sandbox == level]
+            if results:
+                by_level[level] = results
+        return by_level

@@ -4,6 +4,7 @@ A line may name a person, a team, or any attempt of theirs. In each case it
 applies to whichever attempt counts for those people.
 """
 import collections
+import functools
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats.people import Person, spellings
@@ -15,220 +16,209 @@ from grading.grader.scoring.book import Book
 from grading.grader.scoring.grades import Attempt, Decision
 from grading.grader.scoring.overrides import close, names_of_student, plain
 
+PASS_A_LIST = "; pass a class list that has this student with --roster"
+
 
 class Reader:
-    """waiting: the owners of each of the book's waiting submissions."""
+    """waiting: the attempts that are not graded yet; lines may name them too."""
 
     def __init__(
-        self, book: Book, attempts: list[Attempt], waiting: list[list[Person]]
+        self, book: Book, attempts: list[Attempt], waiting: list[Attempt]
     ) -> None:
-        self.book, self.people, self.attempts = book, book.people, attempts
-        self.known = attempts + [
-            Attempt(result, result.name, [one.uid for one in owners], [])
-            for result, owners in zip(book.waiting, waiting)
-        ]
+        self.book = book
+        self.people = book.people
+        self.attempts = attempts
+        self.known = attempts + waiting
         self.decisions: list[Decision] = []
-        self.index: dict[str, list[Attempt]] = collections.defaultdict(list)
-        self.labels: dict[str, list[Attempt]] = collections.defaultdict(list)
-        for one in self.known:
-            for word in {one.label, one.result.name}:
-                self.labels[word].append(one)
+        self.by_label: dict[str, list[Attempt]] = collections.defaultdict(list)
+        for attempt in self.known:
+            for word in {attempt.label, attempt.result.name}:
+                self.by_label[word].append(attempt)
 
-    def called(self, text: str) -> list[Attempt]:
-        if not self.index:  # most classes need none
-            for one in self.known:
-                for word in {
-                    *map(plain, names_of_student(one.result)),
-                    *spellings(one.result.student),
-                    *spellings(one.result.called),
-                }:
-                    self.index[word].append(one)
-        near = list(
-            {
-                one: None
-                for word in (plain(text), *spellings(text))
-                for one in self.index.get(word, ())
-            }
+    # --- names ---
+
+    @functools.cached_property
+    def by_spelling(self) -> dict[str, list[Attempt]]:
+        attempts = collections.defaultdict(list)
+        for attempt in self.known:
+            result = attempt.result
+            words = {plain(name) for name in names_of_student(result)}
+            for word in words | spellings(result.student) | spellings(result.called):
+                attempts[word].append(attempt)
+        return attempts
+
+    def attempts_called(self, text: str) -> list[Attempt]:
+        similar: dict[Attempt, None] = {}
+        for word in plain(text), *spellings(text):
+            similar |= dict.fromkeys(self.by_spelling.get(word, ()))
+        named = overrides.find(
+            text, list(similar), lambda attempt: names_of_student(attempt.result)
         )
-        return (
-            overrides.find(text, near, lambda one: names_of_student(one.result)) or near
-        )
+        return named if named else list(similar)
 
     def whom(
         self, where: str, text: str, what: str, remedy: str = ""
     ) -> tuple[str, ...]:
         """Resolves the name of a person, team or attempt to uids."""
-        called, person = self.called(text), self.people.named(text)
-        found = {tuple(sorted(one.owners)): one for one in called}
-        if len(found) == 1 and not (person and person.uid in min(found)):
-            return min(found)
-        team = [person] if person else self.people.index.of_team(text)
-        if team:
-            return tuple(one.uid for one in team)
-        if found:
-            raise Fatal(
-                f'{where}: "{text}" may be '
-                + " or ".join(
-                    sorted(f"{one.result.name}.html" for one in found.values())
-                )
-                + ": write one of these"
-            )
-        namesakes = self.people.index.find(text, [text])
-        raise Fatal(
-            f"{where}: "
-            + (
-                f'several students are called "{text}": write an id'
-                if namesakes
-                else f'there is no student "{text}" (for {what})'
-                + (
-                    close(
-                        text,
-                        [
-                            *(p.name for p in self.people.people.values()),
-                            *(
-                                name
-                                for one in self.known
-                                for name in names_of_student(one.result)[:-1]
-                            ),
-                        ],
-                    )
-                    or remedy
-                )
-            )
-        )
+        by_owners = {
+            tuple(sorted(attempt.owners)): attempt
+            for attempt in self.attempts_called(text)
+        }
+        person = self.people.named(text)
+        if len(by_owners) == 1:
+            (owners,) = by_owners
+            if person is None or person.uid not in owners:
+                return owners
+        if person:
+            return (person.uid,)
+        if team := self.people.index.of_team(text):
+            return tuple(member.uid for member in team)
+        problem = self.why_unknown(text, list(by_owners.values()), what, remedy)
+        raise Fatal(f"{where}: {problem}")
+
+    def why_unknown(
+        self, text: str, matches: list[Attempt], what: str, remedy: str
+    ) -> str:
+        if matches:
+            pages = sorted(f"{attempt.result.name}.html" for attempt in matches)
+            return f'"{text}" may be {" or ".join(pages)}: write one of these'
+        if self.people.index.find(text, [text]):
+            return f'several students are called "{text}": write an id'
+        names = [person.name for person in self.people.people.values()]
+        for attempt in self.known:
+            names += names_of_student(attempt.result)[:-1]
+        hint = close(text, names) or remedy
+        return f'there is no student "{text}" (for {what}){hint}'
 
     def label(self, line: lateness.Line, people: tuple[str, ...]) -> str:
-        found = [
-            one.label
-            for one in self.labels.get(str(line.value), ())
-            if {*people} & {*one.members}
+        """Returns the label of the attempt that an `attempt` line picks."""
+        labels = [
+            attempt.label
+            for attempt in self.by_label.get(str(line.value), ())
+            if not set(people).isdisjoint(attempt.members)
         ]
-        if len(found) != 1:
+        if len(labels) != 1:
             raise Fatal(
-                f'{line.where}: "{line.value}" must name one '
-                f"attempt of {line.student}: see `grading/grade "
-                "explain`"
+                f'{line.where}: "{line.value}" must name one attempt of '
+                f"{line.student}: see `grading/grade explain`"
             )
-        return found[0]
+        return labels[0]
 
-    def add(
-        self, kind: str, where: str, student: str, value: object, what: str
-    ) -> None:
-        try:
-            people = (
-                None
-                if (kind, student) == ("override", "*")
-                else self.whom(
-                    where,
-                    student,
-                    what,
-                    "; pass a class list that has " "this student with --roster",
-                )
-            )
-            if isinstance(value, lateness.Line):
-                value = (
-                    self.label(value, people or ())
-                    if kind == "attempt"
-                    else value.value
-                )
-            self.decisions.append(Decision(kind, people, where, value))
-        except Fatal as error:
-            # Format version 1 has only the last invocation's results.
-            # Overrides for students graded earlier are valid, too.
-            if (
-                kind != "override"
-                or self.book.deadline
-                or student in self.labels
-                or student not in results_v1.names_in_runs(self.book.out)
-            ):
-                self.book.wrong.append(str(error))
+    # --- files ---
 
     def all(self, late: list[lateness.Line]) -> dict[str, float]:
         """Reads the decisions; returns the maximum of each manual item."""
         out = self.book.out
-        lines = overrides.read(f"{out}/overrides.csv")
-        self.book.remarks += [lines.remark] * bool(lines.remark)
-        for line in lines.lines:
-            self.add(
-                "excuse" if line.sign == overrides.EXCUSED else "override",
-                line.where,
-                line.student,
-                line,
-                f'"{line.test}"' if line.test else "the whole submission",
-            )
-            if line.reason.isdigit():
-                self.book.remarks.append(
-                    f"{line.where}: the reason is only a number: write "
-                    "decimals as 1.5"
-                )
-        for each in late:
-            self.add(each.rule, each.where, each.student, each, each.rule)
-        self.book.remarks += [
-            f"{one.where}: this extension ends before the class's deadline, "
-            "so it has no effect"
-            for one in self.decisions
-            if one.kind == "due" and one.value < self.book.rules.due
-        ]
-        manual, entries = manual_items.read(out, self.book.deadline)
+        file = overrides.read(f"{out}/overrides.csv")
+        if file.remark:
+            self.book.remarks.append(file.remark)
+        for line in file.lines:
+            self.add_override(line)
+        for late_line in late:
+            self.add_late(late_line)
+        maximums, entries = manual_items.read(out, self.book.deadline)
         for entry in entries:
-            self.add("manual", entry.where, entry.student, entry, "manual points")
-        return manual
+            self.add_manual(entry)
+        return maximums
+
+    def add_override(self, line: overrides.Line) -> None:
+        if line.reason.isdigit():
+            self.book.remarks.append(
+                f"{line.where}: the reason is only a number: write decimals as 1.5"
+            )
+        kind = "excuse" if line.sign == overrides.EXCUSED else "override"
+        what = f'"{line.test}"' if line.test else "the whole submission"
+        if line.student == "*":
+            self.decisions.append(Decision(kind, None, line.where, line))
+            return
+        try:
+            people = self.whom(line.where, line.student, what, PASS_A_LIST)
+            self.decisions.append(Decision(kind, people, line.where, line))
+        except Fatal as error:
+            if kind == "excuse" or not self.was_graded_in_format_1(line.student):
+                self.book.wrong.append(str(error))
+
+    def was_graded_in_format_1(self, student: str) -> bool:
+        """Format version 1 has only the last invocation's results. Overrides
+        for students who were graded earlier are valid, too."""
+        if self.book.deadline or student in self.by_label:
+            return False
+        return student in results_v1.names_in_runs(self.book.out)
+
+    def add_late(self, line: lateness.Line) -> None:
+        try:
+            people = self.whom(line.where, line.student, line.rule, PASS_A_LIST)
+            value = self.label(line, people) if line.rule == "attempt" else line.value
+        except Fatal as error:
+            self.book.wrong.append(str(error))
+            return
+        decision = Decision(line.rule, people, line.where, value)
+        self.decisions.append(decision)
+        if decision.kind == "due" and decision.value < self.book.rules.due:
+            self.book.remarks.append(
+                f"{line.where}: this extension ends before the class's deadline, "
+                "so it has no effect"
+            )
+
+    def add_manual(self, entry: manual_items.Entry) -> None:
+        try:
+            people = self.whom(entry.where, entry.student, "manual points", PASS_A_LIST)
+        except Fatal as error:
+            self.book.wrong.append(str(error))
+            return
+        self.decisions.append(Decision("manual", people, entry.where, entry))
+
+    # --- points without work ---
 
     def absent(self, unknown: dict[str, str]) -> list[Attempt]:
         """Creates an empty attempt for each student or team that handed in
-        nothing, but has manual points or an overridden total."""
-        working = {uid for one in self.known for uid in (*one.members, *one.owners)}
-        found: dict[str, Attempt] = {}
-        for kind, people, where, value in self.decisions:
-            gives = (
-                kind == "manual"
-                or kind == "override"
-                and not value.sign
-                and not value.test
+        nothing, but has manual points or an overridden total. Removes them from
+        `unknown`, which says why a person's work may be missing."""
+        working: set[str] = set()
+        for attempt in self.known:
+            working.update(attempt.members, attempt.owners)
+        by_team: dict[str, Attempt] = {}
+        for decision in self.decisions:
+            for uid in sorted(set(decision.people or ()) - working):
+                new = self.empty_for(decision, self.people.people[uid], unknown)
+                if new:
+                    by_team.setdefault(min(new.members), new)
+        return list(by_team.values())
+
+    def empty_for(
+        self, decision: Decision, person: Person, unknown: dict[str, str]
+    ) -> Attempt | None:
+        gives_points = decision.kind == "manual" or decision.sets_total
+        may_have_work = self.book.is_pending(unknown.get(person.uid, ""))
+        if gives_points and self.attempts and not may_have_work:
+            team = [member.uid for member in self.people.members([person])]
+            for uid in team:
+                unknown.pop(uid, None)
+            return empty(person, team, self.attempts[0].result)
+        if decision.kind == "override":
+            self.book.remarks.append(
+                f"{decision.where}: {person.name} has handed in nothing, so "
+                "this line has no effect yet"
             )
-            for uid in sorted(set(people or ()) - working):
-                person = self.people.people[uid]
-                if (
-                    gives
-                    and self.attempts
-                    and not self.book.is_pending(unknown.get(uid, ""))
-                ):
-                    team = [one.uid for one in self.people.members([person])]
-                    for member in team:
-                        unknown.pop(member, None)
-                    found.setdefault(
-                        min(team), empty(person, team, self.attempts[0].result)
-                    )
-                elif kind == "override":
-                    self.book.remarks.append(
-                        f"{where}: {person.name} has handed in nothing, so "
-                        "this line has no effect yet"
-                    )
-        return list(found.values())
+        return None
 
 
 def empty(person: Person, team: list[str], like: Result) -> Attempt:
+    """like: any result of the deadline, for its tests."""
     name = name_of(f"nothing-{person.name}-{person.id}".replace("/", "-"))
-    return Attempt(
-        Result(
-            name,
-            person.name,
-            person.id,
-            late=False,
-            lab=like.lab,
-            title=like.title,
-            release=like.release,
-            graded=like.graded,
-            parts=like.parts,
-            tests=like.tests,
-            keys=sorted(person.keys),
-            outcomes={
-                test.title: Outcome("not run", "nothing was handed in")
-                for test in like.tests
-            },
-        ),
+    not_run = Outcome("not run", "nothing was handed in")
+    result = Result(
         name,
-        [person.uid],
-        team,
-        is_empty=True,
+        person.name,
+        person.id,
+        late=False,
+        lab=like.lab,
+        title=like.title,
+        release=like.release,
+        graded=like.graded,
+        parts=like.parts,
+        tests=like.tests,
+        keys=sorted(person.keys),
+        outcomes={test.title: not_run for test in like.tests},
     )
+    return Attempt(result, name, [person.uid], team, is_empty=True)
