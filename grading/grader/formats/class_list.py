@@ -13,6 +13,7 @@ import json
 import os
 from collections.abc import Callable, Container
 from pathlib import Path
+from typing import Any
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats import people, spreadsheet
@@ -95,6 +96,17 @@ def match_rows(
             matched[index] = candidates[0]
 
 
+def stored_ids(fields: dict[str, Any]) -> dict[str, set[str]]:
+    """Returns a stored person's keys by kind. Earlier releases did not store
+    the kinds, so a key's shape stands in for its kind."""
+    if "ids" in fields:
+        return {kind: set(keys) for kind, keys in fields["ids"].items()}
+    ids: dict[str, set[str]] = {}
+    for key in fields["keys"]:
+        ids.setdefault(people.shape_of(key), set()).add(key)
+    return ids
+
+
 class Register:
     """Everyone in a term, or in a grading directory outside a term. Also
     tracks strangers (authors on no class list), but does not store them."""
@@ -117,7 +129,10 @@ class Register:
         stored = json.loads(data)
         for uid, fields in stored["people"].items():
             keys, names = set(fields["keys"]), set(fields["names"])
-            self._add(uid, Person(0, fields["name"], fields["id"], keys, names))
+            person = self._add(
+                uid, Person(0, fields["name"], fields["id"], keys, names)
+            )
+            person.ids = stored_ids(fields)
         for row, uid in stored["rows"].items():
             self.known[row] = self.people[uid].uid  # fails if the uid is unknown
         self.enrolled = set(stored["enrolled"])
@@ -129,6 +144,7 @@ class Register:
                 "id": person.id,
                 "keys": sorted(person.keys),
                 "names": sorted(person.names),
+                "ids": {kind: sorted(keys) for kind, keys in person.ids.items()},
             }
             for uid, person in self.people.items()
         }
@@ -196,9 +212,13 @@ class Register:
         return [person for person in near if person.names & row.names]
 
     def _by_name_alone(self, row: Person, shares_ids: bool) -> list[Person]:
-        """If the list shares ids with earlier lists, a namesake with other ids
-        is a different person."""
-        namesakes = self._by_name(row)
+        """A namesake with another id of the same kind is a different person. If
+        the list shares ids with earlier lists, so is one with any other id."""
+        namesakes = [
+            person
+            for person in self._by_name(row)
+            if person.ids.keys().isdisjoint(row.ids) or person.keys & row.keys
+        ]
         if shares_ids and row.keys:
             return [person for person in namesakes if not person.keys]
         return namesakes
@@ -213,6 +233,8 @@ class Register:
             if row.names or not person.names:
                 person.name = row.name
             self.index.add(person)
+        for kind, keys in row.ids.items():
+            person.ids.setdefault(kind, set()).update(keys)
         self.known[signature(row)] = person.uid
         return person
 

@@ -12,6 +12,7 @@ BETWEEN_MEMBERS = (r"[+&;,]| and ", "_", "-")
 
 class Index:
     def __init__(self, everyone: Sequence[Person]) -> None:
+        self.by_uid: dict[str, Person] = {}
         # By each name, spelling, key and participant number.
         self.by_word: dict[str, list[Person]] = collections.defaultdict(list)
         self.teams: dict[str, list[Person]] = collections.defaultdict(list)
@@ -19,6 +20,7 @@ class Index:
             self.add(person)
 
     def add(self, person: Person) -> None:
+        self.by_uid[person.uid] = person
         for word in {person.name, person.number, *person.keys, *person.names} - {""}:
             self.by_word[word].append(person)
         if people.letters(person.team):
