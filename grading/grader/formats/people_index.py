@@ -3,7 +3,7 @@ import collections
 import re
 from collections.abc import Iterable, Sequence
 
-from grading.grader.formats import people
+from grading.grader.formats import people, team_names
 from grading.grader.formats.people import Person
 
 # What may separate the members' names in a file's name, in the order tried.
@@ -15,6 +15,7 @@ class Index:
         self.by_uid: dict[str, Person] = {}
         # By each name, spelling, key and participant number.
         self.by_word: dict[str, list[Person]] = collections.defaultdict(list)
+        # The members, by team_names.key_of().
         self.teams: dict[str, list[Person]] = collections.defaultdict(list)
         for person in everyone:
             self.add(person)
@@ -23,8 +24,9 @@ class Index:
         self.by_uid[person.uid] = person
         for word in {person.name, person.number, *person.keys, *person.names} - {""}:
             self.by_word[word].append(person)
-        if people.letters(person.team):
-            self.teams["".join(people.letters(person.team))].append(person)
+        team = team_names.key_of(person.team)
+        if team:
+            self.teams[team].append(person)
 
     def having(self, words: Iterable[str]) -> list[Person]:
         """Returns everyone with one of these words, in the list's order."""
@@ -41,8 +43,28 @@ class Index:
         return people.find(self.having(words), called, keys, number)
 
     def of_team(self, name: str) -> list[Person]:
-        """Returns the members of the team with this name."""
-        return self.teams.get("".join(people.letters(name)), [])
+        """Returns the members of the only team that this name may mean."""
+        teams = self.teams_called(name)
+        return teams[0] if len(teams) == 1 else []
+
+    def teams_called(self, name: str) -> list[list[Person]]:
+        """Returns the team with this name, or else those with its letters."""
+        key = team_names.key_of(name)
+        if not key:
+            return []
+        if key in self.teams:
+            return [self.teams[key]]
+        return self.teams_with_letters(name)
+
+    def teams_with_letters(self, name: str) -> list[list[Person]]:
+        letters = team_names.letters_of(name)
+        if not letters:
+            return []
+        return [
+            members
+            for key, members in self.teams.items()
+            if team_names.letters_of(key) == letters
+        ]
 
     def named_together(self, called: str) -> list[Person]:
         """Returns the people in a name such as ann+bob, if all are certain."""
