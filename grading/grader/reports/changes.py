@@ -10,6 +10,7 @@ announce a change twice, but cannot lose it.
 import dataclasses
 import json
 import os
+import typing
 from pathlib import Path
 
 from grading.grader.base import disk_space, terminal
@@ -19,35 +20,40 @@ from grading.grader.formats import datetimes
 from grading.grader.judging.trees import write_changed
 from grading.grader.records import grading_dir, results
 from grading.grader.scoring.book import Book
-from grading.grader.scoring.grades import Grade
-from grading.grader.scoring.points import number, total_of
+from grading.grader.scoring.grades import Grade, Rated
+from grading.grader.scoring.points import Score, number, total_of
 from grading.support import record
 
 FILE, LOG = "shown.json", "changes.log"
 NONE = "no grade"
+DOUBT = "open"  # the fact that holds a grade's doubt
 UPGRADED = "rule corrections in this release, or edits since the last report"
 
 
 @dataclasses.dataclass
 class Shown:
-    """A grade as last shown. facts: its inputs, as text; empty for grades from
-    earlier releases."""
+    """A grade as last shown."""
 
     name: str
-    points: str
+    points: str  # a number, or words such as "excused"
     most: str = ""
+    # The grade's inputs, as text; empty for grades from earlier releases.
     facts: dict[str, str] = dataclasses.field(default_factory=dict)
 
     def __str__(self) -> str:
-        return self.points + f" of {self.most}" * (
-            bool(self.most) and self.points[-1].isdigit()
-        )
+        if self.most and self.points[-1].isdigit():
+            return f"{self.points} of {self.most}"
+        return self.points
 
 
 @dataclasses.dataclass
 class State:
-    grades: dict[str, Shown] = dataclasses.field(default_factory=dict)
+    grades: dict[str, Shown] = dataclasses.field(default_factory=dict)  # by uid
+    # The names in DIR/export/ that were written before a grade changed.
     stale: list[str] = dataclasses.field(default_factory=list)
+
+
+# --- shown.json --------------------------------------------------------------
 
 
 def load(out: str) -> State:
@@ -55,7 +61,7 @@ def load(out: str) -> State:
     try:
         stored = json.loads(path.read_bytes())
         return State(
-            {uid: Shown(**one) for uid, one in stored["grades"].items()},
+            {uid: Shown(**fields) for uid, fields in stored["grades"].items()},
             stored["stale"],
         )
     except FileNotFoundError:
@@ -68,74 +74,79 @@ def load(out: str) -> State:
 
 
 def save(out: str, state: State) -> None:
-    write_changed(
-        f"{out}/{FILE}",
-        json.dumps(
-            {
-                "grades": {uid: vars(one) for uid, one in state.grades.items()},
-                "stale": state.stale,
-            },
-            indent=1,
-        ).encode(),
-    )
+    text = json.dumps(dataclasses.asdict(state), indent=1)
+    write_changed(f"{out}/{FILE}", text.encode())
+
+
+# --- a grade as text ---------------------------------------------------------
+
+
+def test_points(parts: dict[str, float | None], manual: list[str]) -> float | None:
+    return total_of([points for part, points in parts.items() if part not in manual])
 
 
 def in_words(
     parts: dict[str, float | None], manual: list[str], total: float | None
 ) -> str:
     """Formats the total, or the test points if manual points are missing."""
-    tests = total_of([got for part, got in parts.items() if part not in manual])
+    tests = test_points(parts, manual)
     if total is None and tests is not None and None in parts.values():
         return f"{number(tests)} without manual points"
     return number(total, "unknown")
 
 
-def shown(book: Book, grade: Grade) -> Shown:
-    score, rated = grade.score, grade.counted
-    facts = {
+def teammates(book: Book, grade: Grade, rated: Rated) -> str:
+    names = [
+        book.grades[uid].person.name
+        for uid in rated.attempt.members
+        if uid != grade.person.uid and uid in book.grades
+    ]
+    return " and ".join(sorted(names))
+
+
+def lateness(rated: Rated) -> str:
+    if rated.percent:
+        return f"{rated.words} (-{rated.percent:g}%)"
+    return rated.words
+
+
+def tests_fact(score: Score) -> str:
+    return number(test_points(score.parts, score.manual), "unknown")
+
+
+def facts_of(book: Book, grade: Grade) -> dict[str, str]:
+    """Returns the inputs of a grade, in the order in which causes are named."""
+    rated = grade.counted
+    manual = [
+        f"{item} {number(points)}" for item, points in grade.applied.manual.items()
+    ]
+    overrides = [
+        f"{decision.value.test} {decision.value.points}".strip()
+        for decision in grade.decisions
+        if decision.kind in ("override", "excuse")
+    ]
+    return {
         "attempt": rated.attempt.label if rated else "",
-        "team": " and ".join(
-            sorted(
-                book.grades[uid].person.name
-                for uid in rated.attempt.members
-                if uid != grade.person.uid and uid in book.grades
-            )
-            if rated
-            else ()
-        ),
-        "tests": number(
-            total_of(
-                [got for part, got in score.parts.items() if part not in score.manual]
-            ),
-            "unknown",
-        )
-        if score
-        else "",
+        "team": teammates(book, grade, rated) if rated else "",
+        "tests": tests_fact(grade.score) if grade.score else "",
         "due": datetimes.said(grade.due) if grade.due else "",
-        "lateness": rated.words + f" (-{rated.percent:g}%)" * bool(rated.percent)
-        if rated
-        else "",
+        "lateness": lateness(rated) if rated else "",
         "free days before": str(rated.left) if rated and book.rules.free_days else "",
-        "manual points": ", ".join(
-            f"{item} {number(got)}" for item, got in grade.applied.manual.items()
-        ),
-        "overrides": ", ".join(
-            f"{each.value.test} {each.value.points}".strip()
-            for each in grade.decisions
-            if each.kind in ("override", "excuse")
-        ),
-        "open": grade.doubt,
+        "manual points": ", ".join(manual),
+        "overrides": ", ".join(overrides),
+        DOUBT: grade.doubt,
     }
-    return Shown(
-        book.people.shown(grade.person),
-        "excused"
-        if grade.excused
-        else in_words(score.parts, score.manual, grade.points)
-        if score
-        else number(grade.points, "unknown"),
-        number(score.most) if score and not grade.excused else "",
-        facts,
-    )
+
+
+def shown(book: Book, grade: Grade) -> Shown:
+    name, facts = book.people.shown(grade.person), facts_of(book, grade)
+    score = grade.score
+    if grade.excused:
+        return Shown(name, "excused", "", facts)
+    if score is None:
+        return Shown(name, number(grade.points, "unknown"), "", facts)
+    points = in_words(score.parts, score.manual, grade.points)
+    return Shown(name, points, number(score.most), facts)
 
 
 def of_book(book: Book) -> dict[str, Shown]:
@@ -145,92 +156,156 @@ def of_book(book: Book) -> dict[str, Shown]:
     }
 
 
+# --- grades of earlier releases ----------------------------------------------
+
+Summary = dict[str, typing.Any]  # of one submission, in results.json
+
+
+def submissions_by_key(summaries: dict[str, Summary]) -> dict[str, list[str]]:
+    by_key: dict[str, list[str]] = {}
+    for name, summary in summaries.items():
+        for key in summary.get("keys", ()):
+            by_key.setdefault(key, []).append(name)
+    return by_key
+
+
+def latest_summary(
+    grade: Grade, summaries: dict[str, Summary], by_key: dict[str, list[str]]
+) -> Summary | None:
+    """Earlier releases counted the most recent submission of a student's team."""
+    names = [rated.attempt.result.name for rated in grade.attempts]
+    for key in grade.person.keys:
+        names += by_key.get(key, [])
+    graded = [name for name in names if "points" in summaries.get(name, {})]
+    if not graded:
+        return None
+    latest = max(graded, key=lambda name: (summaries[name].get("date", ""), name))
+    return summaries[latest]
+
+
+def shown_by_earlier_release(book: Book) -> dict[str, Shown]:
+    """Earlier releases stored the grades only in results.json."""
+    try:
+        summaries = results.summary(book.out).get("submissions", {})
+    except ValueError:
+        return {}  # it is about to be written again
+    by_key = submissions_by_key(summaries)
+    grades = {}
+    for uid, grade in book.grades.items():
+        summary = latest_summary(grade, summaries, by_key)
+        if summary is None:
+            continue
+        parts = {
+            name: part["points"] for name, part in summary.get("parts", {}).items()
+        }
+        grades[book.people.local.get(uid, uid)] = Shown(
+            book.people.shown(grade.person),
+            in_words(parts, list(book.manual), summary["points"]),
+            number(summary.get("of")),
+        )
+    return grades
+
+
 def last_shown(book: Book) -> State:
-    """Loads the grades last shown. Earlier releases stored them only in
-    results.json, and used a team's most recent submission."""
     if os.path.exists(f"{book.out}/{FILE}"):
         return load(book.out)
-    try:
-        old = results.summary(book.out).get("submissions", {})
-    except ValueError:
-        old = {}  # it is about to be written again
-    by_key: dict[str, list[str]] = {}
-    for name, about in old.items():
-        for key in about.get("keys", ()):
-            by_key.setdefault(key, []).append(name)
-    state = State()
-    for uid, grade in book.grades.items():
-        names = [
-            name
-            for name in (
-                *(rated.attempt.result.name for rated in grade.attempts),
-                *(name for key in grade.person.keys for name in by_key.get(key, ())),
-            )
-            if "points" in old.get(name, {})
-        ]
-        if names:
-            about = old[max(names, key=lambda name: (old[name].get("date", ""), name))]
-            state.grades[book.people.local.get(uid, uid)] = Shown(
-                book.people.shown(grade.person),
-                in_words(
-                    {
-                        part: each["points"]
-                        for part, each in about.get("parts", {}).items()
-                    },
-                    [*book.manual],
-                    about["points"],
-                ),
-                number(about.get("of")),
-            )
-    return state
+    return State(shown_by_earlier_release(book))
+
+
+# --- comparing ---------------------------------------------------------------
+
+
+def cause(fact: str, old: str, new: str) -> str:
+    if fact == DOUBT:
+        return new or "no longer open"
+    return f"{fact}: {new or 'none'}, was {old or 'none'}"
+
+
+def causes(old: Shown, new: Shown) -> list[str]:
+    if not new.facts:
+        return ["not in the class list, and no work counts"]
+    if not old.facts:
+        facts = [f"{fact}: {value}" for fact, value in new.facts.items() if value]
+        return [UPGRADED, *facts]
+    changed = [
+        cause(fact, old.facts[fact], value)
+        for fact, value in new.facts.items()
+        if fact in old.facts and old.facts[fact] != value
+    ]
+    if not changed:
+        return ["changed points or weights"]
+    return changed
 
 
 def sentence(old: Shown, new: Shown) -> str:
     """Describes a grade's change and its causes; "" if it is unchanged."""
-    other_most = bool(old.most and new.most and old.most != new.most)
-    if old.points == new.points and not other_most:
+    if old.most and new.most and old.most != new.most:
+        change = f"{old} to {new}"
+    elif old.points != new.points:
+        change = f"{old.points} to {new.points}"
+    else:
         return ""
-    causes = [
-        f"{what}: {now or 'none'}, was {old.facts[what] or 'none'}"
-        if what != "open"
-        else now or "no longer open"
-        for what, now in new.facts.items()
-        if old.facts.get(what, now) != now
-    ]
-    if not new.facts:
-        causes = ["not in the class list, and no work counts"]
-    elif not old.facts:
-        causes = [
-            UPGRADED,
-            *(f"{what}: {now}" for what, now in new.facts.items() if now),
-        ]
-    before, after = (one if other_most else one.points for one in (old, new))
-    return (
-        f"{new.name} {before} to {after} "
-        f"({'; '.join(causes) or 'changed points or weights'})"
-    )
+    return f"{new.name} {change} ({'; '.join(causes(old, new))})"
 
 
-def compare(
-    old: dict[str, Shown], new: dict[str, Shown]
-) -> tuple[list[str], list[str]]:
-    """Describes changed and new grades. A submitter who has since been added
-    to the class list is matched by attempt label."""
-    gone = {uid: one for uid, one in old.items() if uid not in new}
+class Pair(typing.NamedTuple):
+    """One person's grade, as last shown and as it is now."""
+
+    old: Shown | None  # None: this is the person's first grade
+    new: Shown
+
+
+def strangers_by_attempt(grades: dict[str, Shown]) -> dict[str, list[str]]:
+    """Groups the uids of submitters who were on no class list."""
     strangers: dict[str, list[str]] = {}
-    for uid, one in gone.items():
-        if uid.startswith("?") and one.facts.get("attempt"):
-            strangers.setdefault(one.facts["attempt"], []).append(uid)
-    changed, first = [], []
-    for uid, one in new.items():
-        same = strangers.get(one.facts.get("attempt", ""))
-        was = gone.pop(same.pop()) if same else None
-        if was := old.get(uid, was):
-            changed.append(sentence(was, one))
-        else:
-            first.append(f"{one.name} {one}")
-    changed += [sentence(one, Shown(one.name, NONE)) for one in gone.values()]
-    return list(filter(None, changed)), first
+    for uid, grade in grades.items():
+        attempt = grade.facts.get("attempt")
+        if uid.startswith("?") and attempt:
+            strangers.setdefault(attempt, []).append(uid)
+    return strangers
+
+
+def pairs(old: dict[str, Shown], new: dict[str, Shown]) -> list[Pair]:
+    """Matches grades by uid. A submitter who has since been added to the class
+    list has another uid, and is matched by attempt label."""
+    gone = {uid: grade for uid, grade in old.items() if uid not in new}
+    strangers = strangers_by_attempt(gone)
+    matched = []
+    for uid, grade in new.items():
+        candidates = strangers.get(grade.facts.get("attempt", ""))
+        as_stranger = gone.pop(candidates.pop()) if candidates else None
+        matched.append(Pair(old.get(uid, as_stranger), grade))
+    return matched + [Pair(grade, Shown(grade.name, NONE)) for grade in gone.values()]
+
+
+@dataclasses.dataclass
+class Changes:
+    """Descriptions of what differs from the grades last shown."""
+
+    first_grades: list[str] = dataclasses.field(default_factory=list)
+    points: list[str] = dataclasses.field(default_factory=list)
+
+    def add(self, old: Shown | None, new: Shown) -> None:
+        if old is None:
+            self.first_grades.append(f"{new.name} {new}")
+        elif change := sentence(old, new):
+            self.points.append(change)
+
+    def log_lines(self) -> list[str]:
+        return [
+            *(f"first grade: {line}" for line in self.first_grades),
+            *(f"changed: {line}" for line in self.points),
+        ]
+
+
+def compare(old: dict[str, Shown], new: dict[str, Shown]) -> Changes:
+    changes = Changes()
+    for pair in pairs(old, new):
+        changes.add(pair.old, pair.new)
+    return changes
+
+
+# --- announcing --------------------------------------------------------------
 
 
 def log(out: str, lines: list[str]) -> None:
@@ -243,42 +318,36 @@ def log(out: str, lines: list[str]) -> None:
         os.fsync(file.fileno())
 
 
+def exports_in(out: str) -> list[str]:
+    """Returns the names in DIR/export/ that hold grades."""
+    return sorted(
+        path.name
+        for path in Path(out).glob("export/*")
+        if path.suffix != ".json" and path.name != "similar"
+    )
+
+
 def announce(
     out: str, grades: dict[str, Shown], prefix: str, exporting: str = ""
 ) -> None:
     """exporting: the kind of export being written from these grades."""
     with grading_dir.writing(out):
         state = load(out)
-        changed, first = compare(state.grades, grades)
-        if changed or first:
-            log(
-                out,
-                [
-                    *(f"first grade: {line}" for line in first),
-                    *(f"changed: {line}" for line in changed),
-                ],
-            )
-            state.stale = sorted(
-                path.name
-                for path in Path(out).glob("export/*")
-                if path.suffix != ".json" and path.name != "similar"
-            )
-        state.stale = [
-            name
-            for name in state.stale
-            if not (exporting and name.startswith(exporting))
-            and os.path.exists(f"{out}/export/{name}")
-        ]
-        terminal.say(*(f"{prefix}points changed: {line}" for line in changed))
-        if changed and state.stale:
-            terminal.say(
-                f"{prefix}export again; these files have old grades: "
-                + ", ".join(f"{out}/export/{name}" for name in state.stale)
-            )
-        save(out, State(grades, state.stale))
+        changes = compare(state.grades, grades)
+        stale = exports_in(out)
+        if changes.log_lines():
+            log(out, changes.log_lines())
+        else:
+            stale = [name for name in stale if name in state.stale]
+        if exporting:
+            stale = [name for name in stale if not name.startswith(exporting)]
+        terminal.say(*(f"{prefix}points changed: {line}" for line in changes.points))
+        if changes.points and stale:
+            paths = ", ".join(f"{out}/export/{name}" for name in stale)
+            terminal.say(f"{prefix}export again; these files have old grades: {paths}")
+        save(out, State(grades, stale))
 
 
 def of_deadline(book: Book, exporting: str = "") -> None:
-    announce(
-        book.out, of_book(book), f"lab {book.name}: " * bool(book.deadline), exporting
-    )
+    prefix = f"lab {book.name}: " if book.deadline else ""
+    announce(book.out, of_book(book), prefix, exporting)

@@ -1,24 +1,26 @@
 """Writes DIR/gradebook.csv and the table for the terminal."""
 import csv
 import io
-import os
-import re
 
 from grading.grader.base import terminal
 from grading.grader.base.text import clean
-from grading.grader.formats.file_tree import first
 from grading.grader.intake import copies
 from grading.grader.records.results import Result
+from grading.grader.reports import class_remarks
 from grading.grader.scoring import points
-from grading.grader.scoring.book import GROUPS, WAITING, Book, Scored
-from grading.grader.scoring.class_scores import FILES
-from grading.grader.scoring.grades import EXTENDED
+from grading.grader.scoring.book import WAITING, Book, Scored
+from grading.grader.scoring.grades import Grade
 from grading.grader.scoring.points import Score, number
 
 # Characters that start a formula or number in a spreadsheet. Excel for Asian
 # languages also accepts their full-width forms.
 RISKY = tuple("=+-@\t\uff1d\uff0b\uff0d\uff20")
 BOM = "\ufeff"
+LATE = {True: "yes", False: "no", None: ""}
+
+# The remarks that other modules print below the table.
+said = class_remarks.about_class
+listing = class_remarks.listing
 
 
 def cell(text: object) -> str:
@@ -29,104 +31,111 @@ def cell(text: object) -> str:
 
 def parts_of(scored: list[Scored]) -> dict[str, str]:
     """Maps the parts and manual items to their column titles."""
-    return {p: score.label(p) for _, score in scored for p in score.parts}
+    return {part: score.label(part) for _, score in scored for part in score.parts}
 
 
 def most_of(scored: list[Scored], part: str | None = None) -> float | None:
     """Returns the maximum for a part, or for the lab; None if it differs
     between submissions."""
-    found = {s.most if part is None else s.most_parts.get(part, 0) for _, s in scored}
-    return found.pop() if len(found) == 1 else None
+    if part is None:
+        maxima = {score.most for _, score in scored}
+    else:
+        maxima = {score.most_parts.get(part, 0) for _, score in scored}
+    return maxima.pop() if len(maxima) == 1 else None
 
 
 def column(title: str, most: float | None) -> str:
     return title if most is None else f"{title} ({number(most)})"
 
 
-def gradebook(whole: Book) -> bytes:
-    """Returns the CSV file. Column names are stable across releases, and the
-    note is last. Each team member has a row; students without work come last.
-    Excel needs a byte order mark to read accents. An ASCII file gets none,
-    since many programs would read it as part of the first title."""
-    scored, parts = whole.scored, parts_of(whole.scored)
+def header(scored: list[Scored], parts: dict[str, str]) -> list[str]:
+    return [
+        "submission",
+        *(cell(column(title, most_of(scored, part))) for part, title in parts.items()),
+        column("all", most_of(scored)),
+        "of",
+        "percent",
+        "student",
+        "id",
+        "late",
+        "date",
+        "note",
+    ]
+
+
+def rows_of_submission(
+    book: Book, result: Result, score: Score, parts: dict[str, str]
+) -> list[list[str]]:
+    """Returns a row for the submitters, and one for each other team member."""
+
+    def row(student: str, student_id: str, notes: list[str]) -> list[str]:
+        return [
+            cell(result.name),
+            *(number(score.parts.get(part)) for part in parts),
+            number(score.total),
+            number(score.most),
+            number(score.percent),
+            cell(student),
+            cell(student_id),
+            LATE[result.late],
+            cell(result.date),
+            cell("; ".join(notes)),
+        ]
+
     rows = []
-    rows.append(
-        ["submission"]
-        + [cell(column(title, most_of(scored, p))) for p, title in parts.items()]
-        + [
-            column("all", most_of(scored)),
-            "of",
-            "percent",
-            "student",
-            "id",
-            "late",
-            "date",
-            "note",
-        ]
-    )
-    for result, score in scored:
-        late = {True: "yes", False: "no", None: ""}[result.late]
-        owners, team = whole.rated(result).attempt.owners, [
-            grade for grade in whole.members[result.name] if not grade.excused
-        ]
-        reached = (
-            [cell(result.name)]
-            + [number(score.parts.get(p)) for p in parts]
-            + [number(score.total), number(score.most), number(score.percent)]
-        )
-        if not {*owners} <= {grade.person.uid for grade in team}:
-            owners = []  # some have another grade, so each gets a row
+    team = [grade for grade in book.members[result.name] if not grade.excused]
+    submitters = set(book.rated(result).attempt.owners)
+    # If a submitter has another grade, the submitters cannot share a row.
+    if submitters <= {grade.person.uid for grade in team}:
+        rows.append(row(result.student, result.id, points.notes(result, score)))
+        team = [grade for grade in team if grade.person.uid not in submitters]
+    for grade in team:
+        notes = [f"handed in by {result.student}"]
+        rows.append(row(grade.person.name, grade.person.id, notes))
+    return rows
+
+
+def needs_blank_row(book: Book, grade: Grade) -> bool:
+    """Whether a student gets a row without points. A class list that matches
+    no submission may be for another class, so its students get no rows."""
+    if grade.excused:
+        return True
+    if grade.counted or not book.people.sheet:
+        return False
+    return book.fits or grade.doubt == WAITING
+
+
+def blank_rows(book: Book, parts: dict[str, str]) -> list[list[str]]:
+    without_work = {person.uid for person in book.missing}
+    no_points = [""] * (len(parts) + 4)  # and submission, all, of, percent
+    rows = []
+    for uid, grade in book.grades.items():
+        if not needs_blank_row(book, grade):
+            continue
+        if grade.excused:
+            note = f"excused: {grade.excused.reason}"
+        elif uid in without_work:
+            note = "handed in nothing"
         else:
-            rows.append(
-                reached
-                + [
-                    cell(result.student),
-                    cell(result.id),
-                    late,
-                    cell(result.date),
-                    cell("; ".join(points.notes(result, score))),
-                ]
-            )
-        rows += [
-            reached
-            + [
-                cell(one.name),
-                cell(one.id),
-                late,
-                cell(result.date),
-                cell(f"handed in by {result.student}"),
-            ]
-            for one in (grade.person for grade in team)
-            if one.uid not in owners
-        ]
-    missing = {person.uid for person in whole.missing}
-    for uid, grade in whole.grades.items():
-        if (
-            grade.excused
-            or not grade.counted
-            and whole.people.sheet
-            and (whole.fits or grade.doubt == WAITING)
-        ):
-            rows.append(
-                [""] * (len(parts) + 4)
-                + [
-                    cell(grade.person.name),
-                    cell(grade.person.id),
-                    "",
-                    "",
-                    cell(
-                        f"excused: {grade.excused.reason}"
-                        if grade.excused
-                        else "handed in nothing"
-                        if uid in missing
-                        else grade.doubt
-                    ),
-                ]
-            )
-    return as_csv(rows)
+            note = grade.doubt
+        name, student_id = cell(grade.person.name), cell(grade.person.id)
+        rows.append([*no_points, name, student_id, "", "", cell(note)])
+    return rows
+
+
+def gradebook(book: Book) -> bytes:
+    """Returns the CSV file. Column names are stable across releases, and the
+    note is last. Each team member has a row; students without work come last."""
+    parts = parts_of(book.scored)
+    rows = [header(book.scored, parts)]
+    for result, score in book.scored:
+        rows += rows_of_submission(book, result, score, parts)
+    return as_csv(rows + blank_rows(book, parts))
 
 
 def as_csv(rows: list[list[str]]) -> bytes:
+    """Excel needs a byte order mark to read accents. An ASCII file gets none,
+    since many programs would read it as part of the first title."""
     out = io.StringIO()
     csv.writer(out, quoting=csv.QUOTE_ALL, lineterminator="\r\n").writerows(rows)
     text = out.getvalue()
@@ -143,155 +152,53 @@ def own_notes(result: Result, score: Score) -> list[str]:
     ]
 
 
-def table(scored: list[Scored], said: list[str]) -> str:
-    """said: remarks about the class, printed below the table."""
-    parts, most = parts_of(scored), most_of(scored)
-    percent = most != 100  # otherwise the column would repeat the total
-    rows = []
-    for result, score in scored:
-        values = (
-            [score.parts.get(p) for p in parts]
-            + [score.total]
-            + [score.percent] * percent
-        )
-        rows.append(
-            terminal.Row(
-                result.shown,
-                [number(v) for v in values],
-                "; ".join(
-                    [f"of {number(score.most)}"] * (most is None)
-                    + own_notes(result, score)
-                ),
-            )
-        )
+def table_row(
+    result: Result, score: Score, parts: list[str], most: float | None
+) -> terminal.Row:
+    """most: the lab's maximum, if all submissions share it."""
+    values = [score.parts.get(part) for part in parts] + [score.total]
+    if has_percent_column(most):
+        values.append(score.percent)
+    notes = own_notes(result, score)
+    if most is None:
+        notes.insert(0, f"of {number(score.most)}")
+    cells = [number(value) for value in values]
+    return terminal.Row(result.shown, cells, "; ".join(notes))
+
+
+def has_percent_column(most: float | None) -> bool:
+    """With a maximum of 100, the column would repeat the total."""
+    return most != 100
+
+
+def footnotes(results: list[Result]) -> list[str]:
+    """Lists identical submissions, and the tests that could not be judged."""
+    lines = []
+    for title, group in copies.groups(result for result in results if result.taken):
+        lines.append(f"{title}: " + "; ".join(result.shown for result in group))
+    for result in results:
+        for title, outcome in result.outcomes.items():
+            if outcome.word == "infrastructure":
+                lines.append(f"infrastructure: {result.shown}: {title}")
+    return lines
+
+
+def table(scored: list[Scored], remarks: list[str]) -> str:
+    """remarks: about the class, printed below the table."""
+    parts, most = list(parts_of(scored)), most_of(scored)
+    titles = [*parts, "all"]
+    maxima = [number(most_of(scored, part)) for part in parts] + [number(most)]
+    if has_percent_column(most):
+        titles.append("%")
+        maxima.append("")
+    rows = [table_row(result, score, parts, most) for result, score in scored]
     if most is not None:
-        rows.append(
-            terminal.Row(
-                "of",
-                [number(most_of(scored, p)) for p in [*parts, None]] + [""] * percent,
-            )
-        )
-    below = [
-        f"{title}: " + "; ".join(result.shown for result in group)
-        for title, group in copies.groups(r for r, _ in scored if r.taken)
-    ]
-    below += [
-        f"infrastructure: {result.shown}: {title}"
-        for result, _ in scored
-        for title, outcome in result.outcomes.items()
-        if outcome.word == "infrastructure"
-    ]
+        rows.append(terminal.Row("of", maxima))
+    below = footnotes([result for result, _ in scored]) + remarks
     return "\n".join(
         [
             "",
-            *terminal.table(terminal.Row("", [*parts, "all", *"%" * percent]), rows),
-            *terminal.wrap("\n".join(below + said)),
+            *terminal.table(terminal.Row("", titles), rows),
+            *terminal.wrap("\n".join(below)),
         ]
-    )
-
-
-def misnamed(out: str) -> list[str]:
-    """Warns of files like late.csv.txt (Windows hides the suffix) or
-    late.xlsx, unless late.csv itself exists."""
-    names = os.listdir(out) if os.path.isdir(out) else []
-    found = [
-        (name, file)
-        for name in sorted(names)
-        for file in FILES
-        if file not in names
-        and re.fullmatch(file[:-4] + r"(\.csv)?\.(csv|txt|xlsx?|ods)", name, re.I)
-    ]
-    return [
-        f"{os.path.join(out, name)} is not read: save it as {file}"
-        for name, file in found
-    ]
-
-
-def listing(*rows: tuple[str, list[str]]) -> list[str]:
-    return [clean(f"{what}: {'; '.join(names)}") for what, names in rows if names]
-
-
-def said(whole: Book) -> list[str]:
-    """Returns the remarks about the class, for the terminal."""
-    passed_over = {
-        rated.attempt.label: rated.barred
-        for grade in whole.grades.values()
-        if grade.counted
-        for rated in grade.attempts[grade.attempts.index(grade.counted) + 1 :]
-    }
-    lines = (
-        misnamed(whole.out)
-        + [whole.due] * bool(whole.due)
-        + listing(
-            (WAITING, [r.student for r in whole.waiting]),
-            (
-                "not counted, since another attempt of the student counts",
-                [
-                    one.label + f" (newer, but {why})" * bool(why)
-                    for one in whole.replaced
-                    for why in [passed_over.get(one.label)]
-                ],
-            ),
-            *(
-                (
-                    remark.what,
-                    [r.shown + f" ({r.uploaded})" * remark.times for r in remark.whose],
-                )
-                for remark in whole.unknown
-            ),
-        )
-    )
-    for why, whose in whole.unchecked.items():
-        lines.append(
-            f"{why}\n  grade again where `grading/grade doctor "
-            f"{whole.name}` finds no problem: " + clean(first([r.shown for r in whose]))
-        )
-    isolation = whole.isolation
-    for words, whose in isolation.items():
-        lines.append(
-            f"tests ran {words}"
-            + (
-                f": {clean(first([r.shown for r in whose]))}"
-                if len(isolation) > 1
-                else ""
-            )
-        )
-    return lines + list(map(clean, whole.remarks)) + said_of(whole)
-
-
-def said_of(whole: Book) -> list[str]:
-    """Returns the remarks that result from the class list."""
-    people, grades = whole.people, whole.grades.values()
-    lines = [clean(remark) for remark in people.remarks]
-    if not whole.fits:
-        lines.append(
-            "no submission matches the class list: the list may be "
-            "for another class, or names may be hidden; for other "
-            "file names, use a --names pattern"
-        )
-    if people.groups:
-        lines.append(
-            clean(
-                f"{first(people.groups)} may be a group, and Canvas names only "
-                "the member who handed in: pass its list of groups to "
-                f"`grading/grade report {whole.name} --roster`, or name all "
-                "members in who.csv"
-            )
-        )
-    return lines + listing(
-        *(
-            (what, [people.shown(g.person) for g in grades if g.doubt == why])
-            for what, why in (("may be in a group", GROUPS), (EXTENDED, EXTENDED))
-        ),
-        ("excused", [people.shown(g.person) for g in grades if g.excused]),
-        ("handed in nothing", list(map(people.shown, whole.missing))),
-        ("not in the class list", [r.shown for r in whole.strangers]),
-        (
-            "no longer in the class list",
-            [
-                people.shown(g.person)
-                for uid, g in whole.grades.items()
-                if uid in people.people and uid not in people.listed
-            ],
-        ),
     )
