@@ -11,7 +11,7 @@ from grading.grader.exports.course_systems import TOTAL
 from grading.grader.formats import datetimes
 from grading.grader.formats.late_rules import Rules
 from grading.grader.formats.people import Person
-from grading.grader.formats.term_settings import Term
+from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
 from grading.grader.records.results import Result
 from grading.grader.reports import changes, class_page, gradebook, markup
@@ -25,165 +25,164 @@ from grading.grader.scoring.roster import Kept, Roster
 
 @dataclasses.dataclass
 class Row:
-    """One student's row. grades, weights: by the name of the deadline."""
+    """One student's row."""
 
     person: Person
-    grades: dict[str, Grade]
-    weights: dict[str, float]
+    grades: dict[str, Grade]  # by the name of the deadline
+    weights: dict[str, float]  # of the deadlines that count for this student
     notes: list[str]
     free_days: int  # left
-    total: float | None = None  # percent
+    total: float | None  # percent; None: unknown
 
 
 def note_on(grade: Grade) -> str:
-    return (
-        "excused"
-        if grade.excused
-        else grade.doubt
-        or (
-            "handed in nothing"
-            if not grade.counted
-            else "days late are unknown" * (grade.counted.days is None)
-        )
-    )
+    if grade.excused:
+        return "excused"
+    if grade.doubt:
+        return grade.doubt
+    if grade.counted is None:
+        return "handed in nothing"
+    if grade.counted.days is None:
+        return "days late are unknown"
+    return ""
 
 
 class Table:
     def __init__(self, term: Term, ledger: Ledger, books: dict[str, Book]) -> None:
         """books: the graded deadlines, by name."""
         self.term, self.ledger, self.books = term, ledger, books
-        listed = ledger.lists.get(ledger.home)
+        class_list = ledger.lists.get(ledger.home)
         self.roster = Roster(
-            ledger.home, ledger.register, Kept(), listed, None, ledger.listed
+            ledger.home, ledger.register, Kept(), class_list, None, ledger.listed
         )
         self.most = {
             name: max(score.most for _, score in book.scored)
             for name, book in books.items()
         }
+        self.rows = {uid: self._row(person) for uid, person in self._people().items()}
+
+    # --- computing the rows ---
+
+    def _people(self) -> dict[str, Person]:
+        """Returns the listed students, and then all others who have a grade."""
         people = {
-            uid: one for uid, one in self.roster.people.items() if uid in ledger.listed
+            uid: person
+            for uid, person in self.roster.people.items()
+            if uid in self.ledger.listed
         }
-        for book in books.values():
+        for book in self.books.values():
             for uid, grade in book.grades.items():
                 people.setdefault(uid, grade.person)
-        self.rows = {uid: self._row(one) for uid, one in people.items()}
+        return people
 
     def _row(self, person: Person) -> Row:
         grades = {
-            name: book.grades.get(person.uid) or Grade(person)
+            name: book.grades.get(person.uid, Grade(person))
             for name, book in self.books.items()
         }
-        notes = [
-            f"lab {name}: {note}"
-            for name, grade in grades.items()
-            if (note := note_on(grade))
-        ]
-        if self.roster.sheet and person.uid not in self.ledger.listed:
-            notes.insert(
-                0,
-                "no longer in the class list"
-                if person.uid in self.roster.people
-                else "not in the class list",
-            )
-        row = Row(
+        weights = self._weights(grades)
+        spent = sum(grade.spent for grade in grades.values())
+        return Row(
             person,
             grades,
-            {
-                each.name: each.weight
-                for each in self.term.deadlines
-                if each.name in grades and each.weight and not grades[each.name].excused
-            },
-            notes,
-            max(
-                0,
-                self.term.late.free_days
-                - sum(grade.spent for grade in grades.values()),
-            ),
+            weights,
+            notes=self._notes(person, grades),
+            free_days=max(0, self.term.late.free_days - spent),
+            total=self._total(grades, weights),
         )
-        if row.weights and all(grades[name].points is not None for name in row.weights):
-            row.total = (
-                100
-                * sum(
-                    weight * (grades[name].points or 0) / self.most[name]
-                    for name, weight in row.weights.items()
-                )
-                / sum(row.weights.values())
-            )
-        return row
 
-    def terms(self, row: Row) -> dict[str, str]:
-        return {
-            f"lab {name}": f"{number(weight)} x "
-            f"{number(row.grades[name].points, '?')}/"
-            f"{number(self.most[name])}"
-            for name, weight in row.weights.items()
-        }
+    def _weights(self, grades: dict[str, Grade]) -> dict[str, float]:
+        """A deadline counts if it is graded and weighted, and not excused."""
+        weights = {}
+        for deadline in self.term.deadlines:
+            grade = grades.get(deadline.name)
+            if grade is not None and deadline.weight and not grade.excused:
+                weights[deadline.name] = deadline.weight
+        return weights
 
-    def arithmetic(self, row: Row) -> str:
-        return (
-            f"{row.person.name}, total{' so far' * bool(self.open)}: ("
-            + " + ".join(self.terms(row).values())
-            + f") / {number(sum(row.weights.values()))} = "
-            f"{number(row.total, '?')} %"
-        )
+    def _total(
+        self, grades: dict[str, Grade], weights: dict[str, float]
+    ) -> float | None:
+        if not weights:
+            return None
+        weighted_sum = 0.0
+        for name, weight in weights.items():
+            points = grades[name].points
+            if points is None:
+                return None
+            weighted_sum += weight * points / self.most[name]
+        return 100 * weighted_sum / sum(weights.values())
+
+    def _notes(self, person: Person, grades: dict[str, Grade]) -> list[str]:
+        notes = []
+        if self.roster.sheet and person.uid not in self.ledger.listed:
+            if person.uid in self.roster.people:
+                notes.append("no longer in the class list")
+            else:
+                notes.append("not in the class list")
+        for name, grade in grades.items():
+            note = note_on(grade)
+            if note:
+                notes.append(f"lab {name}: {note}")
+        return notes
 
     @property
     def open(self) -> list[str]:
         """The weighted deadlines that have not been graded yet."""
         return [
-            each.name
-            for each in self.term.deadlines
-            if each.weight and each.name not in self.books
+            deadline.name
+            for deadline in self.term.deadlines
+            if deadline.weight and deadline.name not in self.books
         ]
+
+    # --- showing the rows ---
+
+    def terms(self, row: Row) -> dict[str, str]:
+        """Returns the terms of the total's sum, such as "2 x 30/40"."""
+        terms = {}
+        for name, weight in row.weights.items():
+            points = number(row.grades[name].points, "?")
+            most = number(self.most[name])
+            terms[f"lab {name}"] = f"{number(weight)} x {points}/{most}"
+        return terms
+
+    def arithmetic(self, row: Row) -> str:
+        label = "total so far" if self.open else "total"
+        weighted_sum = " + ".join(self.terms(row).values())
+        weights = number(sum(row.weights.values()))
+        total = number(row.total, "?")
+        return f"{row.person.name}, {label}: ({weighted_sum}) / {weights} = {total} %"
 
     def titles(self) -> list[str]:
-        return [
-            *(
-                gradebook.column(f"lab {d.name}", self.most.get(d.name))
-                for d in self.term.deadlines
-            ),
-            "percent" + " so far" * bool(self.open),
-            "free days left",
+        labs = [
+            gradebook.column(f"lab {deadline.name}", self.most.get(deadline.name))
+            for deadline in self.term.deadlines
         ]
+        total = "percent so far" if self.open else "percent"
+        return [*labs, total, "free days left"]
 
     def values(self, row: Row) -> list[float | None]:
-        return [
-            *(
-                row.grades[each.name].points if each.name in row.grades else None
-                for each in self.term.deadlines
-            ),
-            row.total,
-            row.free_days,
-        ]
+        points = []
+        for deadline in self.term.deadlines:
+            grade = row.grades.get(deadline.name)
+            points.append(grade.points if grade else None)
+        return [*points, row.total, row.free_days]
 
     def text(self) -> str:
-        weights = [number(each.weight) for each in self.term.deadlines]
-        return "\n".join(
-            terminal.table(
-                terminal.Row("", self.titles()),
-                [
-                    terminal.Row("weight", [*weights, "", ""]),
-                    *(
-                        terminal.Row(
-                            row.person.name,
-                            [*map(number, self.values(row))],
-                            "; ".join(row.notes),
-                        )
-                        for row in self.rows.values()
-                    ),
-                ],
-            )
-        )
+        weights = [number(deadline.weight) for deadline in self.term.deadlines]
+        rows = [terminal.Row("weight", [*weights, "", ""])]
+        for row in self.rows.values():
+            cells = [number(value) for value in self.values(row)]
+            rows.append(terminal.Row(row.person.name, cells, "; ".join(row.notes)))
+        return "\n".join(terminal.table(terminal.Row("", self.titles()), rows))
 
     def _html_row(self, row: Row) -> str:
-        cells = list(map(class_page.number_cell, self.values(row)))
-        for at, name in enumerate(each.name for each in self.term.deadlines):
-            grade = row.grades.get(name)
+        cells = [class_page.number_cell(value) for value in self.values(row)]
+        for column, deadline in enumerate(self.term.deadlines):
+            grade = row.grades.get(deadline.name)
             if grade and grade.result and not grade.excused:
-                cells[at] = class_page.number_cell(
-                    grade.points,
-                    href=f"grades/lab{name}/pages/{grade.result.name}.html",
-                )
+                page = f"grades/lab{deadline.name}/pages/{grade.result.name}.html"
+                cells[column] = class_page.number_cell(grade.points, href=page)
         notes = "".join(
             f'<br><span class="dim">{escaped(note)}</span>' for note in row.notes
         )
@@ -194,19 +193,20 @@ class Table:
             f"{''.join(cells)}</tr>"
         )
 
-    def page(self) -> bytes:
-        deadlines = "".join(
-            "<tr><td>"
-            + (
-                f'<a href="grades/lab{d.name}/index.html">lab ' f"{d.name}</a>"
-                if d.name in self.books
-                else f"lab {d.name}: not graded yet"
-            )
-            + f"</td><td>{datetimes.said(d.due)}</td>"
-            f"{class_page.number_cell(d.weight)}</tr>"
-            for d in self.term.deadlines
+    def _html_deadline(self, deadline: Deadline) -> str:
+        name = deadline.name
+        if name in self.books:
+            title = f'<a href="grades/lab{name}/index.html">lab {name}</a>'
+        else:
+            title = f"lab {name}: not graded yet"
+        return (
+            f"<tr><td>{title}</td><td>{datetimes.said(deadline.due)}</td>"
+            f"{class_page.number_cell(deadline.weight)}</tr>"
         )
-        head = "".join(f'<th class="n">{t}</th>' for t in self.titles())
+
+    def page(self) -> bytes:
+        deadlines = "".join(map(self._html_deadline, self.term.deadlines))
+        head = "".join(f'<th class="n">{title}</th>' for title in self.titles())
         return markup.page(
             self.term.name,
             [
@@ -222,62 +222,65 @@ class Table:
             class_page.SCRIPT,
         )
 
+    def _csv(self) -> bytes:
+        lines = [["student", "id", *self.titles(), "note"]]
+        for row in self.rows.values():
+            lines.append(
+                [
+                    gradebook.cell(row.person.name),
+                    gradebook.cell(row.person.id),
+                    *map(number, self.values(row)),
+                    "; ".join(row.notes),
+                ]
+            )
+        return gradebook.as_csv(lines)
+
+    def _shown(self, row: Row) -> changes.Shown:
+        facts = {f"lab {deadline.name}": "" for deadline in self.term.deadlines}
+        facts |= self.terms(row)
+        name = self.roster.shown(row.person)
+        return changes.Shown(name, number(row.total, "unknown"), "100", facts)
+
     def publish(self, exporting: str = "") -> None:
         """Writes the table, and announces the totals that have changed."""
         write_whole(f"{self.term.top}/index.html", self.page())
-        write_whole(
-            f"{self.term.top}/term.csv",
-            gradebook.as_csv(
-                [["student", "id", *self.titles(), "note"]]
-                + [
-                    [
-                        gradebook.cell(row.person.name),
-                        gradebook.cell(row.person.id),
-                        *map(number, self.values(row)),
-                        "; ".join(row.notes),
-                    ]
-                    for row in self.rows.values()
-                ]
-            ),
-        )
-        nothing = {f"lab {each.name}": "" for each in self.term.deadlines}
-        changes.announce(
-            str(self.term.top),
-            {
-                uid: changes.Shown(
-                    self.roster.shown(row.person),
-                    number(row.total, "unknown"),
-                    "100",
-                    nothing | self.terms(row),
-                )
-                for uid, row in self.rows.items()
-            },
-            "total: ",
-            exporting,
-        )
+        write_whole(f"{self.term.top}/term.csv", self._csv())
+        totals = {uid: self._shown(row) for uid, row in self.rows.items()}
+        changes.announce(str(self.term.top), totals, "total: ", exporting)
+
+    # --- exporting the totals ---
 
     def _doubt(self, row: Row) -> str:
         """Says why a total must not be exported; "" if it may be."""
+        if not row.weights:
+            return "no deadline counts"
         for name in row.weights:
             if row.grades[name].doubt:
                 return f"lab {name}: {row.grades[name].doubt}"
-            if there := self.books[name].entered.get(row.person.uid):
+            cell = self.books[name].entered.get(row.person.uid)
+            if cell:
                 return (
-                    f'lab {name}: the class list has "{there}": enter '
+                    f'lab {name}: the class list has "{cell}": enter '
                     'that total or "excused" in overrides.csv, or empty '
                     "the cell"
                 )
-        return "" if row.weights else "no deadline counts"
+        return ""
 
     def totals(self) -> Book:
         """Presents the totals as a lab of 100 points, for an export."""
         book = Book(TOTAL, self.roster, Rules(), None, str(self.term.top))
         for uid, row in self.rows.items():
-            grade = book.grades[uid] = Grade(row.person, doubt=self._doubt(row))
-            if grade.doubt or any(one.counted for one in row.grades.values()):
-                result = Result(uid, row.person.name, title="Lab total")
-                grade.counted = Rated(Attempt(result, uid, [uid], [uid]), None, 0, 0)
-                grade.score = Score({}, {}, row.total, {}, 100, [])
-                book.scored.append((result, grade.score))
-                book.members[uid] = [grade]
+            total = Grade(row.person, doubt=self._doubt(row))
+            book.grades[uid] = total
+            has_work = any(grade.counted for grade in row.grades.values())
+            if not has_work and not total.doubt:
+                continue
+            result = Result(uid, row.person.name, title="Lab total")
+            attempt = Attempt(result, label=uid, owners=[uid], members=[uid])
+            total.counted = Rated(attempt, due=None, days=0, left=0)
+            total.score = Score(
+                tests={}, parts={}, total=row.total, most_parts={}, most=100, changes=[]
+            )
+            book.scored.append((result, total.score))
+            book.members[uid] = [total]
         return book
