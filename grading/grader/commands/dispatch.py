@@ -3,7 +3,7 @@ import argparse
 import os
 
 from grading.grader.base.errors import Fatal
-from grading.grader.commands import export, grade_class, merge, replay
+from grading.grader.commands import export, grade_class, merge, replay, withdraw
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import scheduler
 from grading.grader.records import grading_dir
@@ -11,6 +11,22 @@ from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.scoring.class_scores import Given
+
+
+def is_dry_run(args: argparse.Namespace) -> bool:
+    """Whether the command only shows something, and changes nothing."""
+    if args.action == "withdraw":
+        return args.dry_run or args.download is None
+    return args.action == "grade" and args.dry_run
+
+
+def run_withdraw(args: argparse.Namespace, out: str) -> None:
+    if args.download is None:
+        withdraw.show_list(out, args.lab)
+    elif args.dry_run:
+        withdraw.preview(out, args.lab, args.download)
+    else:
+        withdraw.withdraw(out, args.lab, args.download)
 
 
 def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
@@ -28,11 +44,19 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
                 scheduler.PROCESSORS,
                 given,
             )
-    dry = args.action == "grade" and args.dry_run
+    dry = is_dry_run(args)
     out = args.out or grading_dir.default(Lab(args.lab).number, move=not dry)
     solutions.private.append(out)
     if args.action != "grade" and not os.path.exists(out):
         raise Fatal(f"there is no {out}: nothing was graded there")
+    if args.action == "withdraw":
+        run_withdraw(args, out)
+        return 0
+    if args.action == "confirm":
+        from grading.grader.commands import confirm
+
+        confirm.confirm(out, args.lab, args.students)
+        return 0
     if dry:
         return grade_class.preview(args, out, releases)
     if args.action == "grade" and args.batch:

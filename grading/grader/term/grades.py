@@ -114,9 +114,9 @@ def deadline_of(term: Term, args: Namespace) -> Deadline:
 
 def writes_reports(args: Namespace) -> bool:
     """Whether the command writes the deadline's reports."""
-    if args.action == "grade":
-        return not args.dry_run and not args.batch
-    return args.action != "replay"
+    if args.action == "grade" and args.batch:
+        return False
+    return args.action != "replay" and not dispatch.is_dry_run(args)
 
 
 def in_term(term: Term, args: Namespace) -> int:
