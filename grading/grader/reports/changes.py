@@ -1,4 +1,5 @@
-"""Announces each grade that differs from the last one shown, with the cause.
+"""Announces each grade that differs from the last one shown, with the cause,
+and each doubt that arises or ends.
 
     DIR/shown.json    the last grades shown, their inputs, and the exports
                       that are out of date
@@ -27,6 +28,8 @@ from grading.support import record
 FILE, LOG = "shown.json", "changes.log"
 NONE = "no grade"
 DOUBT = "open"  # the fact that holds a grade's doubt
+# The doubt while manual points are being entered, which is not worth announcing.
+NOT_ENTERED = "manual.csv lacks"
 UPGRADED = "rule corrections in this release, or edits since the last report"
 
 
@@ -40,6 +43,10 @@ class Shown:
     # The grade's inputs, as text; empty for grades from earlier releases.
     facts: dict[str, str] = dataclasses.field(default_factory=dict)
 
+    @property
+    def doubt(self) -> str:
+        return self.facts.get(DOUBT, "")
+
     def __str__(self) -> str:
         if self.most and self.points[-1].isdigit():
             return f"{self.points} of {self.most}"
@@ -51,6 +58,9 @@ class State:
     grades: dict[str, Shown] = dataclasses.field(default_factory=dict)  # by uid
     # The names in DIR/export/ that were written before a grade changed.
     stale: list[str] = dataclasses.field(default_factory=list)
+    # For each name in DIR/export/, the uids whose grades were in doubt when it
+    # was written. Earlier releases did not store them.
+    withheld: dict[str, list[str]] = dataclasses.field(default_factory=dict)
 
 
 # --- shown.json --------------------------------------------------------------
@@ -63,6 +73,7 @@ def load(out: str) -> State:
         return State(
             {uid: Shown(**fields) for uid, fields in stored["grades"].items()},
             stored["stale"],
+            stored.get("withheld", {}),
         )
     except FileNotFoundError:
         return State()
@@ -248,6 +259,15 @@ def sentence(old: Shown, new: Shown) -> str:
     return f"{new.name} {change} ({'; '.join(causes(old, new))})"
 
 
+def change_of_doubt(old: Shown, new: Shown) -> str:
+    """Describes a doubt that has arisen or ended; "" if there is no such doubt."""
+    if new.doubt == old.doubt or NOT_ENTERED in new.doubt:
+        return ""
+    if new.doubt:
+        return f"now in doubt ({new.doubt})"
+    return "no longer in doubt"
+
+
 class Pair(typing.NamedTuple):
     """One person's grade, as last shown and as it is now."""
 
@@ -284,18 +304,31 @@ class Changes:
 
     first_grades: list[str] = dataclasses.field(default_factory=list)
     points: list[str] = dataclasses.field(default_factory=list)
+    # The names of the people whose points are unchanged, by what became of their
+    # doubt.
+    doubts: dict[str, list[str]] = dataclasses.field(default_factory=dict)
 
     def add(self, old: Shown | None, new: Shown) -> None:
         if old is None:
             self.first_grades.append(f"{new.name} {new}")
         elif change := sentence(old, new):
             self.points.append(change)
+        elif change := change_of_doubt(old, new):
+            self.doubts.setdefault(change, []).append(new.name)
 
     def log_lines(self) -> list[str]:
-        return [
-            *(f"first grade: {line}" for line in self.first_grades),
-            *(f"changed: {line}" for line in self.points),
-        ]
+        lines = [f"first grade: {line}" for line in self.first_grades]
+        lines += [f"changed: {line}" for line in self.points]
+        for change, names in self.doubts.items():
+            lines += [f"{change}: {name}" for name in names]
+        return lines
+
+    def announcements(self) -> list[str]:
+        """First grades are not announced, since the table has just shown them."""
+        lines = [f"points changed: {line}" for line in self.points]
+        for change, names in self.doubts.items():
+            lines.append(f"{change}: {'; '.join(names)}")
+        return lines
 
 
 def compare(old: dict[str, Shown], new: dict[str, Shown]) -> Changes:
@@ -327,25 +360,53 @@ def exports_in(out: str) -> list[str]:
     )
 
 
+def in_doubt(grades: dict[str, Shown]) -> list[str]:
+    return sorted(uid for uid, grade in grades.items() if grade.doubt)
+
+
+def next_state(
+    out: str, old: State, grades: dict[str, Shown], changes: Changes, exporting: str
+) -> State:
+    """Records which exports the changes have made stale."""
+    state = State(grades)
+    for name in exports_in(out):
+        if exporting and name.startswith(exporting):
+            state.withheld[name] = in_doubt(grades)
+            continue
+        state.withheld[name] = old.withheld.get(name, in_doubt(old.grades))
+        if changes.points or changes.first_grades or name in old.stale:
+            state.stale.append(name)
+    return state
+
+
+def outdated_exports(state: State) -> list[str]:
+    """Returns the exports that have old points, lack a grade that is final now,
+    or have one that is in doubt now."""
+    return [
+        name
+        for name, withheld in state.withheld.items()
+        if name in state.stale or withheld != in_doubt(state.grades)
+    ]
+
+
 def announce(
     out: str, grades: dict[str, Shown], prefix: str, exporting: str = ""
 ) -> None:
     """exporting: the kind of export being written from these grades."""
     with grading_dir.writing(out):
-        state = load(out)
-        changes = compare(state.grades, grades)
-        stale = exports_in(out)
+        old = load(out)
+        changes = compare(old.grades, grades)
+        state = next_state(out, old, grades, changes, exporting)
         if changes.log_lines():
             log(out, changes.log_lines())
-        else:
-            stale = [name for name in stale if name in state.stale]
-        if exporting:
-            stale = [name for name in stale if not name.startswith(exporting)]
-        terminal.say(*(f"{prefix}points changed: {line}" for line in changes.points))
-        if changes.points and stale:
-            paths = ", ".join(f"{out}/export/{name}" for name in stale)
-            terminal.say(f"{prefix}export again; these files have old grades: {paths}")
-        save(out, State(grades, stale))
+            lines = changes.announcements()
+            paths = [f"{out}/export/{name}" for name in outdated_exports(state)]
+            if paths:
+                lines.append(
+                    f"export again; these files have old grades: {', '.join(paths)}"
+                )
+            terminal.say(*(prefix + line for line in lines))
+        save(out, state)
 
 
 def of_deadline(book: Book, exporting: str = "") -> None:
