@@ -3,7 +3,7 @@ import html
 import re
 
 from grading.grader.base.errors import Fatal
-from grading.grader.exports.import_formats import POSSIBLE, System
+from grading.grader.exports.import_formats import POSSIBLE, UNGRADED, System
 from grading.grader.formats import people, term_settings
 from grading.grader.formats.spreadsheet import Table
 from grading.grader.scoring.book import Book
@@ -34,6 +34,18 @@ def normalized(cell: str) -> str:
     if points is None:
         return re.sub(r"\W", "", html.unescape(cell))
     return f"{points:.2f}"
+
+
+def is_ungraded_attempt(cell: str) -> bool:
+    return UNGRADED.fullmatch(cell) is not None
+
+
+def grade_in(cell: str) -> str:
+    """Returns a cell without the status of an ungraded attempt."""
+    status = UNGRADED.fullmatch(cell)
+    if status is None:
+        return cell
+    return status[1] or ""
 
 
 class Sheet:

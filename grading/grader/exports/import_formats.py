@@ -3,6 +3,9 @@ import re
 import typing
 
 POSSIBLE = "    Points Possible"  # begins Canvas's row of maximum points
+# Blackboard's cell for an attempt without a grade. The grade of an earlier attempt
+# follows in parentheses.
+UNGRADED = re.compile(r"(?:Needs Grading|Needs Marking|In Progress) *(?:\((.*)\))?")
 
 
 class System(typing.NamedTuple):

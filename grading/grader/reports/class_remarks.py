@@ -1,13 +1,14 @@
 """Lists what the instructor should know about a class, for the terminal."""
 import os
 import re
+from collections.abc import Container
 
 from grading.grader.base.text import clean
 from grading.grader.formats.file_tree import first
 from grading.grader.records.results import Result
-from grading.grader.scoring.book import GROUPS, WAITING, Book
+from grading.grader.scoring.book import Book
 from grading.grader.scoring.class_scores import FILES
-from grading.grader.scoring.grades import EXTENDED
+from grading.grader.scoring.doubts import EXTENDED, GROUPS, WAITING
 
 
 def listing(*rows: tuple[str, list[str]]) -> list[str]:
@@ -104,8 +105,9 @@ def students_with_doubt(book: Book, doubt: str) -> list[str]:
     ]
 
 
-def about_class_list(book: Book) -> list[str]:
-    """Returns the remarks that result from the class list."""
+def about_class_list(book: Book, with_attempt: Container[str] = ()) -> list[str]:
+    """Returns the remarks that result from the class list. with_attempt: the uids
+    of students for whom its grade column shows an ungraded attempt."""
     people = book.people
     lines = [clean(remark) for remark in people.remarks]
     if not book.fits:
@@ -123,6 +125,7 @@ def about_class_list(book: Book) -> list[str]:
                 "members in who.csv"
             )
         )
+    missing = [person for person in book.missing if person.uid not in with_attempt]
     excused = [grade.person for grade in book.grades.values() if grade.excused]
     dropped = [
         grade.person
@@ -133,7 +136,7 @@ def about_class_list(book: Book) -> list[str]:
         ("may be in a group", students_with_doubt(book, GROUPS)),
         (EXTENDED, students_with_doubt(book, EXTENDED)),
         ("excused", [people.shown(person) for person in excused]),
-        ("handed in nothing", [people.shown(person) for person in book.missing]),
+        ("handed in nothing", [people.shown(person) for person in missing]),
         ("not in the class list", [result.shown for result in book.strangers]),
         ("no longer in the class list", [people.shown(person) for person in dropped]),
     )
