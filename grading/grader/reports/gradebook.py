@@ -6,9 +6,10 @@ from grading.grader.base import terminal
 from grading.grader.base.text import clean
 from grading.grader.intake import copies
 from grading.grader.records.results import Result
-from grading.grader.reports import class_remarks
+from grading.grader.reports import class_remarks, doubts
 from grading.grader.scoring import points
-from grading.grader.scoring.book import WAITING, Book, Scored
+from grading.grader.scoring.book import Book, Scored
+from grading.grader.scoring.doubts import WAITING
 from grading.grader.scoring.grades import Grade
 from grading.grader.scoring.points import Score, number
 
@@ -32,6 +33,18 @@ def cell(text: object) -> str:
 def parts_of(scored: list[Scored]) -> dict[str, str]:
     """Maps the parts and manual items to their column titles."""
     return {part: score.label(part) for _, score in scored for part in score.parts}
+
+
+def submissions(scored: list[Scored]) -> list[Result]:
+    """Returns each submission once. A member with a score of their own has a
+    second Result for the team's files."""
+    shared = [result for result, score in scored if not score.is_personal]
+    uploads = {(result.path, result.hash) for result in shared}
+    for result, _ in scored:
+        if (result.path, result.hash) not in uploads:
+            uploads.add((result.path, result.hash))
+            shared.append(result)
+    return shared
 
 
 def most_of(scored: list[Scored], part: str | None = None) -> float | None:
@@ -63,6 +76,16 @@ def header(scored: list[Scored], parts: dict[str, str]) -> list[str]:
     ]
 
 
+def member_notes(grade: Grade, result: Result, score: Score) -> list[str]:
+    """Returns the notes for a member who did not hand in the submission."""
+    notes = [f"handed in by {result.student}"]
+    if score.is_personal:
+        notes += [points.sentence(line, total) for line, total in score.changes]
+    if grade.doubt:
+        notes.append(grade.doubt)
+    return notes
+
+
 def rows_of_submission(
     book: Book, result: Result, score: Score, parts: dict[str, str]
 ) -> list[list[str]]:
@@ -87,10 +110,11 @@ def rows_of_submission(
     submitters = set(book.rated(result).attempt.owners)
     # If a submitter has another grade, the submitters cannot share a row.
     if submitters <= {grade.person.uid for grade in team}:
-        rows.append(row(result.student, result.id, points.notes(result, score)))
+        notes = points.notes(result, doubts.for_instructor(book, result, score))
+        rows.append(row(result.student, result.id, notes))
         team = [grade for grade in team if grade.person.uid not in submitters]
     for grade in team:
-        notes = [f"handed in by {result.student}"]
+        notes = member_notes(grade, result, score)
         rows.append(row(grade.person.name, grade.person.id, notes))
     return rows
 
@@ -194,7 +218,7 @@ def table(scored: list[Scored], remarks: list[str]) -> str:
     rows = [table_row(result, score, parts, most) for result, score in scored]
     if most is not None:
         rows.append(terminal.Row("of", maxima))
-    below = footnotes([result for result, _ in scored]) + remarks
+    below = footnotes(submissions(scored)) + remarks
     return "\n".join(
         [
             "",

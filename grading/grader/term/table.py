@@ -7,7 +7,8 @@ in counts as 0. If work is there and has no points yet, the total is unknown.
 import dataclasses
 
 from grading.grader.base import terminal
-from grading.grader.exports.course_systems import TOTAL
+from grading.grader.exports.course_systems import TOTAL, UNGRADED_WORK
+from grading.grader.exports.grade_column import is_ungraded_attempt
 from grading.grader.formats import datetimes
 from grading.grader.formats.late_rules import Rules
 from grading.grader.formats.people import Person
@@ -44,6 +45,14 @@ def note_on(grade: Grade) -> str:
         return "handed in nothing"
     if grade.counted.days is None:
         return "days late are unknown"
+    return ""
+
+
+def doubt_of_grades(row: Row) -> str:
+    """Returns the first doubt about a grade that counts for the total, or ""."""
+    for name in row.weights:
+        if row.grades[name].doubt:
+            return f"lab {name}: {row.grades[name].doubt}"
     return ""
 
 
@@ -150,8 +159,10 @@ class Table:
         label = "total so far" if self.open else "total"
         weighted_sum = " + ".join(self.terms(row).values())
         weights = number(sum(row.weights.values()))
-        total = number(row.total, "?")
-        return f"{row.person.name}, {label}: ({weighted_sum}) / {weights} = {total} %"
+        total = f"{number(row.total, '?')} %"
+        if row.total is not None and doubt_of_grades(row):
+            total += ", not final yet"
+        return f"{row.person.name}, {label}: ({weighted_sum}) / {weights} = {total}"
 
     def titles(self) -> list[str]:
         labs = [
@@ -238,6 +249,7 @@ class Table:
     def _shown(self, row: Row) -> changes.Shown:
         facts = {f"lab {deadline.name}": "" for deadline in self.term.deadlines}
         facts |= self.terms(row)
+        facts[changes.DOUBT] = doubt_of_grades(row)
         name = self.roster.shown(row.person)
         return changes.Shown(name, number(row.total, "unknown"), "100", facts)
 
@@ -254,10 +266,12 @@ class Table:
         """Says why a total must not be exported; "" if it may be."""
         if not row.weights:
             return "no deadline counts"
+        if doubt := doubt_of_grades(row):
+            return doubt
         for name in row.weights:
-            if row.grades[name].doubt:
-                return f"lab {name}: {row.grades[name].doubt}"
-            cell = self.books[name].entered.get(row.person.uid)
+            cell = self.books[name].entered.get(row.person.uid, "")
+            if is_ungraded_attempt(cell):
+                return f"lab {name}: {UNGRADED_WORK}"
             if cell:
                 return (
                     f'lab {name}: the class list has "{cell}": enter '

@@ -1,0 +1,39 @@
+"""Carries the doubts about people's grades over to their submission's score.
+
+A Score belongs to a submission, and a Grade to a person. Some doubts are only
+in the Grade, such as a newer upload that is not graded yet. Whatever shows a
+submission's points takes its Score from here.
+"""
+import dataclasses
+
+from grading.grader.records.results import Result
+from grading.grader.scoring import points
+from grading.grader.scoring.book import Book
+from grading.grader.scoring.points import Score
+
+NOT_FINAL = "these points are not final yet"  # all that a student is told
+
+
+def of_submission(book: Book, result: Result, score: Score) -> str:
+    """Says why a submission's points are not final; "" if they are."""
+    for grade in book.members[result.name]:
+        if grade.doubt:
+            return grade.doubt
+    return score.doubt
+
+
+def for_student(book: Book, result: Result, score: Score) -> Score:
+    """Returns the score with NOT_FINAL as its doubt, if it has any: a doubt's
+    own text names the instructor's files and remedies."""
+    if of_submission(book, result, score):
+        return dataclasses.replace(score, doubt=NOT_FINAL)
+    return score
+
+
+def for_instructor(book: Book, result: Result, score: Score) -> Score:
+    """Returns the score with its doubt, unless the submission's other notes
+    already say why it has no total."""
+    doubt = of_submission(book, result, score)
+    if doubt == points.why_blank(result, score):
+        return score
+    return dataclasses.replace(score, doubt=doubt)
