@@ -3,7 +3,14 @@ import argparse
 import os
 
 from grading.grader.base.errors import Fatal
-from grading.grader.commands import export, grade_class, merge, replay, withdraw
+from grading.grader.commands import (
+    confirm,
+    export,
+    grade_class,
+    merge,
+    replay,
+    withdraw,
+)
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import scheduler
 from grading.grader.records import grading_dir
@@ -53,8 +60,6 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
         run_withdraw(args, out)
         return 0
     if args.action == "confirm":
-        from grading.grader.commands import confirm
-
         confirm.confirm(out, args.lab, args.students)
         return 0
     if dry:

@@ -21,6 +21,7 @@ from grading.grader.records import downloads, grading_dir, regrade, results, res
 from grading.grader.records.downloads import Download
 from grading.grader.records.results import Result, Seen
 from grading.grader.reports import changes, report
+from grading.grader.scoring import uploads
 from grading.grader.scoring.class_scores import Ledger
 
 WITHDRAWN = "withdrawn"  # the directory for the files of removed attempts
@@ -189,8 +190,6 @@ class Withdrawal:
             directory = f"{out}/{WITHDRAWN}/lab{lab}"
             os.makedirs(directory, exist_ok=True)
             os.replace(attempt.abridged, f"{directory}/{attempt.label}.json")
-        from grading.grader.scoring import uploads
-
         uploads.forget(out, self.labels)
         downloads.mark_withdrawn(out, self.download)
 

@@ -1,4 +1,6 @@
 """Says how a grade came about, for `grade explain` and the student's page."""
+import datetime
+
 from grading.grader.formats import datetimes
 from grading.grader.scoring import points
 from grading.grader.scoring.book import Book
@@ -6,93 +8,85 @@ from grading.grader.scoring.grades import Decision, Grade, Rated
 from grading.grader.scoring.points import number
 
 
-def attempt(book: Book, grade: Grade, rated: Rated) -> str:
-    one = rated.attempt
-    score = points.score(one.result)
-    time = (rated.like or one).time
-    facts = [
-        f"graded by hand, with the time of {rated.like.label}" if rated.like else "",
-        f"handed in {time.astimezone(book.rules.zone):%Y-%m-%d %H:%M:%S %Z}"
-        if time
-        else "",
-        rated.words if rated.due else "",
-        ""
-        if one.result.rejected
-        else f"tests {number(score.total, 'unknown')} of {number(score.most)}",
-    ]
-    verdict = (
-        f"counts, since {grade.why}"
-        if rated is grade.counted
-        else "does not count" + f", since {rated.barred}" * bool(rated.barred)
-    )
+def facts(book: Book, rated: Rated) -> list[str]:
+    phrases = []
+    if rated.like:
+        phrases.append(f"graded by hand, with the time of {rated.like.label}")
+    if time := rated.upload.time:
+        local = time.astimezone(book.rules.zone)
+        phrases.append(f"handed in {local:%Y-%m-%d %H:%M:%S %Z}")
+    if rated.due:
+        phrases.append(rated.words)
+    if not rated.attempt.result.rejected:
+        score = points.score(rated.attempt.result)
+        phrases.append(
+            f"tests {number(score.total, 'unknown')} of {number(score.most)}"
+        )
+    return phrases
+
+
+def verdict(grade: Grade, rated: Rated) -> str:
     if len(grade.attempts) == 1:
-        verdict = rated.barred
-    return f"attempt {one.label}: " + "; ".join(
-        filter(None, [", ".join(filter(None, facts)), verdict])
-    )
+        return rated.barred
+    if rated is grade.counted:
+        return f"counts, since {grade.why}"
+    if rated.barred:
+        return f"does not count, since {rated.barred}"
+    return "does not count"
+
+
+def attempt(book: Book, grade: Grade, rated: Rated) -> str:
+    parts = ", ".join(facts(book, rated)), verdict(grade, rated)
+    return f"attempt {rated.attempt.label}: " + "; ".join(filter(None, parts))
 
 
 def arithmetic(book: Book, grade: Grade) -> list[str]:
     score = grade.score
     if score is None:
         return [grade.doubt or "handed in nothing"]
-    lines = [
-        " + ".join(
-            f"{number(got, '?')} ({score.label(part)})"
-            for part, got in score.parts.items()
-        )
-        + " = "
-        + number(points.total_of(list(score.parts.values())), "?"),
-        *score.remarks,
-        *(
-            points.sentence(*change)
-            for change in score.changes
-            if change[0].amount or not change[0].sign
-        ),
+    terms = [
+        f"{number(got, '?')} ({score.label(part)})" for part, got in score.parts.items()
     ]
+    subtotal = points.total_of(list(score.parts.values()))
+    steps = [f"{' + '.join(terms)} = {number(subtotal, '?')}", *score.remarks]
+    for line, total in score.changes:
+        if line.amount or not line.sign:
+            steps.append(points.sentence(line, total))
     if book.rules.free_days and grade.counted:
-        lines.append(
-            f"free days: {grade.counted.left} before, " f"{grade.counted.free} spent"
-        )
-    return lines + [f"grade: {number(score.total, '?')} of " f"{number(score.most)}"]
+        counted = grade.counted
+        steps.append(f"free days: {counted.left} before, {counted.free} spent")
+    steps.append(f"grade: {number(score.total, '?')} of {number(score.most)}")
+    return steps
 
 
 def lines(book: Book, grade: Grade, team: list[Grade]) -> list[str]:
     """team: the readers, who see only the attempts that they all share."""
-    found = (
-        [
-            f"due {datetimes.said(grade.due)}"
-            + " (extended)" * (grade.due != book.rules.due)
-        ]
-        if grade.due
-        else []
-    )
-    found += [
-        attempt(book, grade, rated)
-        for rated in grade.attempts
-        if all(one.person.uid in rated.attempt.members for one in team)
-    ]
-    found += arithmetic(book, grade)
+    text = []
+    if grade.due:
+        extended = " (extended)" if grade.due != book.rules.due else ""
+        text.append(f"due {datetimes.said(grade.due)}{extended}")
+    for rated in grade.attempts:
+        if all(reader.person.uid in rated.attempt.members for reader in team):
+            text.append(attempt(book, grade, rated))
+    text += arithmetic(book, grade)
     if grade.excused and len(team) == 1:
-        found.append(
-            "excused, so this deadline is not in the total: " + grade.excused.reason
-        )
-    return found
+        reason = grade.excused.reason
+        text.append(f"excused, so this deadline is not in the total: {reason}")
+    return text
 
 
-def decision(one: Decision) -> str:
+def decision(line: Decision) -> str:
     """Formats a decision for the instructor; it may name a hidden test."""
-    if one.kind == "manual":
-        said = ", ".join(
-            [
-                *(f"{item} {number(got)}" for item, got in one.value.points.items()),
-                one.value.comment,
-            ]
-        )
-    elif one.kind in ("override", "excuse"):
-        said = f"{one.value.test} {one.value.points}: {one.value.reason}"
+    value = line.value
+    if line.kind == "manual":
+        items = [f"{item} {number(got)}" for item, got in value.points.items()]
+        content = ", ".join([*items, value.comment])
+    elif line.kind in ("override", "excuse"):
+        content = f"{value.test} {value.points}: {value.reason}"
+    elif isinstance(value, datetime.datetime):
+        content = f"{line.kind} {datetimes.said(value)}"
     else:
-        said = f"{one.kind} " + (
-            datetimes.said(one.value) if one.kind == "due" else str(one.value)
-        )
-    return f"{one.where}: {said.strip(', ')}"
+        content = f"{line.kind} {value}"
+    if line.dated:
+        content += f", for {' and '.join(line.dated)}"
+    return f"{line.where}: {content.strip(', ')}"

@@ -13,7 +13,7 @@ class Adjusted:
     score: Score
     applied: Applied
     free_days: int  # that the attempt spends
-    manual_differs: bool  # between the members of the team
+    decided_total: float | None  # None: unknown, or the attempt is unreadable
     errors: list[str]  # about lines that do not fit the attempt's tests
 
 
@@ -31,9 +31,8 @@ def score(rated: Rated, lines: list[Decision], deadline: Deadline) -> Adjusted:
         without_free_days = dataclasses.replace(rated, free=free_days)
         applied.total = penalty(without_free_days, deadline.source) + of_total
         total = points.score(result, applied, deadline.manual)
-    return Adjusted(
-        total, applied, free_days, collected.manual_differs, collected.errors
-    )
+    decided_total = total.total if points.is_decided(result, total) else None
+    return Adjusted(total, applied, free_days, decided_total, collected.errors)
 
 
 def penalty(rated: Rated, source: str) -> list[Line]:
@@ -53,7 +52,6 @@ class Collector:
         self.attempt = rated.attempt
         self.manual_max = sum(deadline.manual.values())
         self.applied = Applied()
-        self.manual_differs = False
         self.errors: list[str] = []
         # The people whom the first line with this content, or item, is about.
         self._first_about: dict[object, tuple[str, ...] | None] = {}
@@ -71,7 +69,7 @@ class Collector:
                 self._add_manual(item, amount, decision)
 
     def _is_about_a_partner(self, decision: Decision) -> bool:
-        return set(decision.people or ()).isdisjoint(self.attempt.owners)
+        return not decision.is_about(self.attempt.owners)
 
     def _is_first(self, content: object, decision: Decision) -> bool:
         """Whether no earlier line about other people had this content."""
@@ -79,7 +77,7 @@ class Collector:
         return self._first_about.setdefault(content, people) == people
 
     def _add_line(self, line: Line, decision: Decision) -> None:
-        content = line.test, line.points, line.reason
+        content = line.test, line.points, line.reason, decision.is_personal
         if decision.people and not self._is_first(content, decision):
             return
         try:
@@ -92,7 +90,7 @@ class Collector:
         is_about_same_people = self._is_first(item, decision)
         if self.applied.manual.setdefault(item, amount) == amount:
             return
-        self.manual_differs = True
+        self.applied.manual_differs = True
         if is_about_same_people:
             self.errors.append(
                 f"{decision.where}: an earlier line gives "

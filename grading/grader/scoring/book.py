@@ -12,17 +12,14 @@ from grading.grader.records import grading_dir, hidden_tests
 from grading.grader.records.results import Result, complete
 from grading.grader.sandbox.bubblewrap import LEVELS
 from grading.grader.scoring import points
-from grading.grader.scoring.grades import EXTENDED, Attempt, Grade, Rated
+from grading.grader.scoring.decided import Memory
+from grading.grader.scoring.doubts import GROUPS, STRANGERS, UNCLEAR, WAITING
+from grading.grader.scoring.grades import Attempt, Decision, Grade, Rated
 from grading.grader.scoring.points import Score
 from grading.grader.scoring.roster import Roster
+from grading.grader.scoring.uploads import Uploads
 
 Scored = tuple[Result, Score]
-
-# Why a student may have work that has no grade yet.
-WAITING = "not graded yet"
-UNCLEAR = "may own a submission: see who.csv"
-GROUPS = "may be in a group: pass the list of groups with --roster"
-STRANGERS = "a submission matches no student: see who.csv"
 
 
 class Remark(typing.NamedTuple):
@@ -40,7 +37,10 @@ class Book:
     rules: Rules
     deadline: term_settings.Deadline | None
     out: str  # the grading directory
-    # Work that is not graded yet.
+    uploads: Uploads = dataclasses.field(default_factory=Uploads)
+    memory: Memory = dataclasses.field(default_factory=Memory)
+    is_trial: bool = False  # it has attempts that are about to be graded
+    # Work that is not graded yet, and may count.
     waiting: list[Result] = dataclasses.field(default_factory=list)
     # An error for each line of the instructor's files that matches nothing.
     wrong: list[str] = dataclasses.field(default_factory=list)
@@ -73,31 +73,38 @@ class Book:
                 self.strangers.append(attempt.result)
         self.fits = not attempts or len(self.strangers) < len(attempts)
 
-    def unknown_work(
-        self, attempts: list[Attempt], waiting: list[Attempt]
-    ) -> dict[str, str]:
-        """Says, by uid, why a student may have work that has no grade yet."""
+    def unknown_work(self, attempts: list[Attempt]) -> dict[str, str]:
+        """Says, by uid, why a submission may be a student's although it does not
+        count for them."""
         working = {uid for attempt in attempts for uid in attempt.members}
         reasons = {}
-        for uid in self.people.listed - working:
-            if reason := self._why_work_may_exist(uid):
-                reasons[uid] = reason
-        for attempt in waiting:
-            reasons |= dict.fromkeys(attempt.members, WAITING)
+        if self.people.groups or self.strangers:
+            reason = GROUPS if self.people.groups else STRANGERS
+            reasons = dict.fromkeys(self.people.listed - working, reason)
+        reasons |= dict.fromkeys(self._in_one_group(attempts), GROUPS)
+        reasons |= dict.fromkeys(self.people.listed & self.people.maybe, UNCLEAR)
         return reasons
 
-    def _why_work_may_exist(self, uid: str) -> str:
-        if uid in self.people.maybe:
-            return UNCLEAR
-        if self.people.groups:
-            return GROUPS
-        return STRANGERS if self.strangers else ""
+    def _in_one_group(self, attempts: list[Attempt]) -> set[str]:
+        """Returns the people who have handed in under the same group's name."""
+        owners: dict[str, set[str]] = collections.defaultdict(set)
+        for attempt in attempts:
+            if attempt.result.called in self.people.groups:
+                owners[attempt.result.called].update(attempt.owners)
+        return {uid for uids in owners.values() if len(uids) > 1 for uid in uids}
 
     def is_pending(self, doubt: str) -> bool:
-        """Whether this doubt means that the student probably has work."""
-        if doubt == STRANGERS:
-            return not self.fits
-        return doubt in (WAITING, UNCLEAR, GROUPS, EXTENDED)
+        """Whether this doubt means that a student without an attempt probably has
+        work, or will have."""
+        return not self.fits if doubt == STRANGERS else bool(doubt)
+
+    def remember(self, grades: dict[str, Grade], decisions: list[Decision]) -> None:
+        """Notes the facts that the lines were made for, and today's."""
+        self.memory.lines = {line.key: line.basis for line in decisions if line.basis}
+        self.memory.shown = {
+            self.people.local.get(uid, uid): grade.facts
+            for uid, grade in grades.items()
+        }
 
     def fill(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
         """Stores the grades, omitting dropped students who have no work."""
@@ -109,9 +116,10 @@ class Book:
             if grade.counted:
                 teams[grade.counted.attempt].append(grade)
         self.attempts = attempts
-        self.replaced = [attempt for attempt in attempts if attempt not in teams]
+        students = {attempt.label: attempt.result.student for attempt in teams}
+        self.replaced = [one for one in attempts if one.label not in students]
 
-        names = collections.Counter(attempt.result.student for attempt in teams)
+        names = collections.Counter(students.values())
         for attempt, team in teams.items():
             attempt.result.shared = names[attempt.result.student] > 1
             self._add_scored(team)
@@ -194,14 +202,18 @@ class Book:
     @property
     def unknown(self) -> list[Remark]:
         """Lists the submissions whose lateness is unknown."""
-        marked = Remark('late by an unknown number of days: add "days" to late.csv', [])
+        marked = Remark(
+            'late by an unknown number of days: add "uploaded" to late.csv', []
+        )
         unparsed = Remark(
-            'the upload time is not understood: add "days" to late.csv', [], times=True
+            'the upload time is not understood: add "uploaded" to late.csv',
+            [],
+            times=True,
         )
         unmarked = Remark(
             "no upload time, so no late penalty: pass --roster a list with times, "
             "such as Moodle's grading worksheet, or add late.csv lines such as "
-            "days,2,NAME",
+            "uploaded,2026-10-14 09:05,NAME",
             [],
         )
         for result, _ in self.scored:

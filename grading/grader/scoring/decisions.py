@@ -1,10 +1,13 @@
 """Finds the people whom each line of the instructor's files is about.
 
-A line may name a person, a team, or any attempt of theirs. In each case it
-applies to whichever attempt counts for those people.
+A line may name a person, a team, or a submission of theirs, and applies to the
+whole team. A label such as ann@3fa2c1 also says which attempt the line is for.
 """
 import collections
+import dataclasses
+import datetime
 import functools
+import re
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats.people import Person, spellings
@@ -13,9 +16,11 @@ from grading.grader.records import results_v1
 from grading.grader.records.results import Outcome, Result
 from grading.grader.scoring import lateness, manual_items, overrides
 from grading.grader.scoring.book import Book
+from grading.grader.scoring.decided import Facts
 from grading.grader.scoring.grades import Attempt, Decision
 from grading.grader.scoring.overrides import close, names_of_student, plain
 
+ONLY = re.compile(r"only\s+(.+)", re.IGNORECASE | re.DOTALL)
 PASS_A_LIST = "; pass a class list that has this student with --roster"
 
 
@@ -30,6 +35,7 @@ class Reader:
         self.attempts = attempts
         self.known = attempts + waiting
         self.decisions: list[Decision] = []
+        self.occurrences: collections.Counter[str] = collections.Counter()
         self.by_label: dict[str, list[Attempt]] = collections.defaultdict(list)
         for attempt in self.known:
             for word in {attempt.label, attempt.result.name}:
@@ -56,30 +62,43 @@ class Reader:
         )
         return named if named else list(similar)
 
+    def labeled(self, text: str) -> Attempt | None:
+        """Returns the attempt that has this label."""
+        attempts = self.by_label.get(text, ())
+        return next((attempt for attempt in attempts if attempt.label == text), None)
+
     def whom(
         self, where: str, text: str, what: str, remedy: str = ""
     ) -> tuple[str, ...]:
         """Resolves the name of a person, team or attempt to uids."""
+        if attempt := self.labeled(text):
+            return tuple(sorted(attempt.owners))
         by_owners = {
             tuple(sorted(attempt.owners)): attempt
             for attempt in self.attempts_called(text)
         }
         person = self.people.named(text)
-        if len(by_owners) == 1:
-            (owners,) = by_owners
-            if person is None or person.uid not in owners:
-                return owners
-        if person:
+        if person and not self.is_submission_of_others(text, person):
             return (person.uid,)
         if team := self.people.index.of_team(text):
             return tuple(member.uid for member in team)
+        has_namesakes = len(self.people.index.find(text, [text])) > 1
+        is_submission = text.removesuffix(".html") in self.by_label
+        if len(by_owners) == 1 and (is_submission or not has_namesakes):
+            return next(iter(by_owners))
         problem = self.why_unknown(text, list(by_owners.values()), what, remedy)
         raise Fatal(f"{where}: {problem}")
+
+    def is_submission_of_others(self, text: str, person: Person) -> bool:
+        """A submission's exact name comes before a person's, since who.csv may
+        have given it to someone else."""
+        attempts = self.by_label.get(text.removesuffix(".html"), ())
+        return bool(attempts) and all(person.uid not in a.owners for a in attempts)
 
     def why_unknown(
         self, text: str, matches: list[Attempt], what: str, remedy: str
     ) -> str:
-        if matches:
+        if len(matches) > 1:
             pages = sorted(f"{attempt.result.name}.html" for attempt in matches)
             return f'"{text}" may be {" or ".join(pages)}: write one of these'
         if self.people.index.find(text, [text]):
@@ -127,16 +146,74 @@ class Reader:
                 f"{line.where}: the reason is only a number: write decimals as 1.5"
             )
         kind = "excuse" if line.sign == overrides.EXCUSED else "override"
-        what = f'"{line.test}"' if line.test else "the whole submission"
         if line.student == "*":
             self.decisions.append(Decision(kind, None, line.where, line))
             return
         try:
-            people = self.whom(line.where, line.student, what, PASS_A_LIST)
-            self.decisions.append(Decision(kind, people, line.where, line))
+            decision = Decision(kind, self.people_of(line), line.where, line)
         except Fatal as error:
             if kind == "excuse" or not self.was_graded_in_format_1(line.student):
                 self.book.wrong.append(str(error))
+            return
+        decision.is_personal = bool(self.single_member(line.student))
+        self.add(decision, line.student, f"{plain(line.test)} {line.points}")
+
+    def people_of(self, line: overrides.Line) -> tuple[str, ...]:
+        what = f'"{line.test}"' if line.test else "the whole submission"
+        member = self.single_member(line.student)
+        people = self.whom(line.where, member or line.student, what, PASS_A_LIST)
+        if member:
+            self.check_personal(line, member)
+        return people
+
+    def single_member(self, student: str) -> str:
+        """Returns the NAME in "only NAME", or ""."""
+        match = ONLY.fullmatch(student)
+        if match is None or self.people.named(student):
+            return ""
+        return match[1]
+
+    def check_personal(self, line: overrides.Line, member: str) -> None:
+        if line.test:
+            raise Fatal(
+                f'{line.where}: "{line.student}" can change only the total: leave '
+                "the test empty"
+            )
+        if not self.people.named(member):
+            raise Fatal(f'{line.where}: "{line.student}" must name one student')
+
+    def add(self, decision: Decision, student: str, content: str) -> None:
+        """Adds a line with the facts that it was made for. A line keeps its key
+        if it moves, or if its reason or the format of its value changes."""
+        self.decisions.append(decision)
+        key = f"{decision.kind} {content} for {plain(student)}"
+        self.occurrences[key] += 1
+        decision.key = f"{key} #{self.occurrences[key]}"
+        if not decision.depends_on_attempt:
+            return
+        named = self.labeled(student)
+        decision.names_an_attempt = named is not None
+        decision.basis = self.book.memory.lines.get(decision.key)
+        if decision.basis:
+            decision.dated = decision.basis.dated
+        else:
+            decision.basis = self.last_shown(decision, named)
+        if named and decision.dates_an_attempt:
+            decision.dated = (named.label,)
+
+    def last_shown(self, decision: Decision, named: Attempt | None) -> Facts | None:
+        """Returns the facts that a new line was made for; None for today's."""
+        assert decision.people is not None
+        uid = decision.people[0]
+        facts = self.book.memory.shown.get(self.people.local.get(uid, uid))
+        if facts is None:
+            return None
+        if decision.kind == "attempt" and decision.value not in facts.attempts:
+            return None
+        if named:
+            attempts = (*facts.attempts, named.label)
+            return facts._replace(attempts=attempts, files=named.files)
+        return facts
 
     def was_graded_in_format_1(self, student: str) -> bool:
         """Format version 1 has only the last invocation's results. Overrides
@@ -153,7 +230,8 @@ class Reader:
             self.book.wrong.append(str(error))
             return
         decision = Decision(line.rule, people, line.where, value)
-        self.decisions.append(decision)
+        is_time = isinstance(value, datetime.datetime)
+        self.add(decision, line.student, f"{value:%F %T}" if is_time else str(value))
         if decision.kind == "due" and decision.value < self.book.rules.due:
             self.book.remarks.append(
                 f"{line.where}: this extension ends before the class's deadline, "
@@ -166,7 +244,15 @@ class Reader:
         except Fatal as error:
             self.book.wrong.append(str(error))
             return
-        self.decisions.append(Decision("manual", people, entry.where, entry))
+        # Each item is a decision, since its cell is filled in at its own time.
+        comment = entry.comment
+        for item, amount in entry.points.items():
+            part = dataclasses.replace(entry, points={item: amount}, comment=comment)
+            decision = Decision("manual", people, entry.where, part)
+            self.add(decision, entry.student, f"{item} {amount:g}")
+            comment = ""
+        if not entry.points:
+            self.add(Decision("manual", people, entry.where, entry), entry.student, "")
 
     # --- points without work ---
 
@@ -188,7 +274,7 @@ class Reader:
     def empty_for(
         self, decision: Decision, person: Person, unknown: dict[str, str]
     ) -> Attempt | None:
-        gives_points = decision.kind == "manual" or decision.sets_total
+        gives_points = decision.gives_points_without_work
         may_have_work = self.book.is_pending(unknown.get(person.uid, ""))
         if gives_points and self.attempts and not may_have_work:
             team = [member.uid for member in self.people.members([person])]

@@ -14,7 +14,7 @@ from grading.grader.formats.people import Person, spellings
 from grading.grader.records.results import summary
 from grading.grader.scoring import lateness
 from grading.grader.scoring.book import Book
-from grading.grader.scoring.grades import DAYS_UNKNOWN
+from grading.grader.scoring.grades import Doubt
 
 Stored = dict[str, typing.Any]  # a submission, as results.json has it
 Handed = dict[str, list[Stored]]  # one deadline's submissions, by key and name
@@ -22,27 +22,34 @@ Handed = dict[str, list[Stored]]  # one deadline's submissions, by key and name
 
 class Used(typing.NamedTuple):
     spent: dict[str, int]  # by uid
-    unsure: set[str]  # people who may have spent more
+    unsure: dict[str, str]  # the earlier deadline's doubt, if that may be wrong
 
 
 def in_term(earlier_books: list[Book]) -> Used:
     """Rule 5: free days go to the earliest due date."""
-    used = Used(collections.Counter(), set())
+    used = Used(collections.Counter(), {})
     for book in earlier_books:
         for uid, grade in book.grades.items():
             used.spent[uid] += grade.spent
-            is_unknown = grade.score and grade.score.doubt == DAYS_UNKNOWN
-            if is_unknown and not grade.excused:
-                used.unsure.add(uid)
+            if grade.free_days_doubt:
+                cause = origin(book, grade.person, grade.free_days_doubt)
+                used.unsure.setdefault(uid, cause)
     return used
+
+
+def origin(book: Book, person: Person, doubt: Doubt) -> str:
+    """Names the deadline and the person whose doubt has to be resolved."""
+    if doubt.cause:
+        return doubt.cause
+    return f"lab {book.name} of {book.people.shown(person)}: {doubt.text}"
 
 
 def outside_term(book: Book, people: typing.Iterable[Person]) -> Used:
     """Rule 5, across the sibling grading directories."""
     if not book.rules.free_days or not book.rules.due:
-        return Used({}, set())
+        return Used({}, {})
     labs = earlier(book.rules.due, book.out, book.lab)
-    return Used({person.uid: spent(person, labs) for person in people}, set())
+    return Used({person.uid: spent(person, labs) for person in people}, {})
 
 
 def graded_in(place: str) -> Stored:

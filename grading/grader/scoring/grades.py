@@ -10,14 +10,9 @@ from grading.grader.formats.late_rules import Rules
 from grading.grader.formats.people import Person
 from grading.grader.records.results import Result
 from grading.grader.scoring import points
+from grading.grader.scoring.decided import Facts
 from grading.grader.scoring.overrides import Applied, Line
 from grading.grader.scoring.points import Score
-
-EXTENDED = "the extension has not ended"
-DAYS_UNKNOWN = "days late are unknown: add them to late.csv"
-FREE_UNKNOWN = "its free days depend on an earlier lab's unknown lateness"
-ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
-MANUAL_DIFFERS = "manual.csv gives the members of the team different points"
 
 TOO_LATE = "it is too late"
 UNREADABLE = "it could not be read"
@@ -34,6 +29,47 @@ class Attempt:
     time: datetime.datetime | None = None  # when it was uploaded
     by_hand: bool = False  # it did not come from a course system
     is_empty: bool = False  # no work; it only carries manual points
+    came_again: bool = False  # in a download without a list: uploads.py
+
+    @property
+    def files(self) -> str:
+        """Identifies the attempt's content; "" for no work."""
+        if self.result.rejected is not None:
+            return self.label
+        return self.result.hash
+
+    def set_time(self, time: datetime.datetime, zone: datetime.tzinfo | None) -> None:
+        self.time = time
+        self.result.date = f"{time.astimezone(zone):%Y-%m-%dT%H:%M:%S}"
+
+
+class Ungraded(typing.NamedTuple):
+    """An upload that is known to exist, but has no results."""
+
+    id: str
+    members: list[str]  # the uids of its team
+    doubt: str  # the text for a grade that it may change
+    time: datetime.datetime | None
+    number: int = 0  # the course system's; it grows with each upload
+    received: float | None = None  # when a download had it
+
+    def is_before(self, attempt: Attempt) -> bool:
+        """Whether it was certainly uploaded before the attempt."""
+        if self.time and attempt.time:
+            return self.time < attempt.time
+        if self.number and attempt.result.upload:
+            return self.number < attempt.result.upload
+        if self.time or self.number or attempt.time or self.received is None:
+            return False
+        return self.received < attempt.result.seen.last
+
+
+class ListedExtension(typing.NamedTuple):
+    """An extension in a worksheet that could not be adopted."""
+
+    id: str
+    uid: str
+    end: datetime.datetime | None  # None: its date is not understood
 
 
 @dataclasses.dataclass(eq=False)
@@ -43,6 +79,7 @@ class Decision:
     kind                 value
     "due"                the end of an extension
     "days"               the days late
+    "uploaded"           the time of an upload
     "attempt"            the label of the attempt that counts
     "override", "excuse" an overrides.Line
     "manual"             a manual_items.Entry
@@ -52,10 +89,43 @@ class Decision:
     people: tuple[str, ...] | None  # uids; None: the whole class
     where: str  # "DIR/late.csv:2"
     value: typing.Any
+    key: str = ""  # identifies the line, wherever it moves; "" if a list says it
+    basis: Facts | None = None  # what it was made for; None: for today's facts
+    dated: tuple[str, ...] = ()  # the labels that `days` or `uploaded` is about
+    names_an_attempt: bool = False  # its student is a label: NAME@3fa2c1
+    is_personal: bool = False  # its student is "only NAME"
+
+    def is_about(self, people: Iterable[str]) -> bool:
+        return not set(people).isdisjoint(self.people or ())
+
+    def applies_to(self, member: str) -> bool:
+        """Whether a line about a team applies to this member."""
+        return not self.is_personal or self.is_about([member])
+
+    @property
+    def dates_an_attempt(self) -> bool:
+        return self.kind in ("days", "uploaded")
+
+    @property
+    def changes_points(self) -> bool:
+        return self.kind in ("override", "manual")
 
     @property
     def sets_total(self) -> bool:
         return self.kind == "override" and not self.value.test and not self.value.sign
+
+    @property
+    def gives_points_without_work(self) -> bool:
+        return self.kind == "manual" or self.sets_total
+
+    @property
+    def depends_on_attempt(self) -> bool:
+        """Whether a new attempt or due date can make the line outdated."""
+        if self.kind == "override":
+            return self.people is not None and not self.value.sign
+        if self.kind == "manual":
+            return bool(self.value.points)
+        return self.kind not in ("due", "excuse")
 
 
 class Decisions:
@@ -90,12 +160,33 @@ class Deadline:
     source: str  # the file that has the late rules
     manual: dict[str, float]  # the maximum of each manual item
     spent: dict[str, int]  # the free days that earlier deadlines have used
-    unsure: set[str]  # people who may have used more
-    unknown: dict[str, str]  # why a person's work may be missing
+    unsure: dict[str, str]  # why that number may be wrong
+    unknown: dict[str, str]  # why work that matches no one may be the person's
+    ungraded: list[Ungraded]
+    other_extensions: list[ListedExtension]
+    has_listed_times: bool  # a class list has had upload times
+    dismissed: list[str]  # evidence that the instructor has declared void
+    is_of_earlier_release: bool  # which did not record what lines were made for
     now: datetime.datetime
+
+    def team_of(self, grade: "Grade") -> list[str]:
+        if grade.counted:
+            return grade.counted.attempt.members
+        return self.teams.get(grade.person.uid, [grade.person.uid])
 
 
 @dataclasses.dataclass
+class Doubt:
+    """Why a grade must not be exported yet, and what `grade confirm` changes."""
+
+    text: str = ""
+    # By the key of each outdated line: the facts that it is then made for.
+    lines: dict[str, Facts] = dataclasses.field(default_factory=dict)
+    evidence: tuple[str, ...] = ()  # the ids that are then dismissed
+    cause: str = ""  # the doubt of an earlier deadline that this one follows from
+
+
+@dataclasses.dataclass(eq=False)
 class Rated:
     """An attempt with its lateness."""
 
@@ -144,6 +235,15 @@ class Grade:
     doubt: str = ""  # why the grade must not be exported yet
     due: datetime.datetime | None = None
     spent: int = 0  # free days
+    free_days_doubt: Doubt | None = None  # why that number may be wrong
+    confirmable: Doubt = dataclasses.field(default_factory=Doubt)
+    facts: Facts = Facts()
+    # Uploads that could change the grade, once they are graded.
+    ungraded: list[Ungraded] = dataclasses.field(default_factory=list)
+
+    def set_doubt(self, doubt: Doubt | None) -> None:
+        self.confirmable = doubt or Doubt()
+        self.doubt = self.confirmable.text
 
     @property
     def result(self) -> Result | None:

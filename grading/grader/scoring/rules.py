@@ -8,7 +8,7 @@ import typing
 
 from grading.grader.formats.late_rules import Rules
 from grading.grader.scoring import points
-from grading.grader.scoring.grades import Attempt, Rated
+from grading.grader.scoring.grades import Attempt, Grade, Rated
 
 # --- the order of attempts ---------------------------------------------------
 
@@ -120,6 +120,16 @@ def best(attempts: list[Rated]) -> Rated:
     """Rule 1, with attempt = "best": the most test points after the penalty
     count; ties go to fewer free days, then to the latest."""
     return max(reversed(candidates(attempts)), key=worth)
+
+
+def rivals(grade: Grade, rules: Rules, is_picked: bool) -> list[Rated]:
+    """Rule 1: returns the attempts whose lateness can change the grade."""
+    assert grade.counted is not None
+    if is_picked:
+        return [grade.counted]
+    if rules.attempt == "best" or grade.counted.barred:
+        return grade.attempts
+    return grade.attempts[grade.attempts.index(grade.counted) :]
 
 
 def worth(rated: Rated) -> tuple[float, int]:

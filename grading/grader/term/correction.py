@@ -6,6 +6,7 @@ results that still have an old one.
 import argparse
 import dataclasses
 import os
+from collections.abc import Iterator
 
 from grading.grader.commands import grade_class
 from grading.grader.commands.replay import CHECKS
@@ -15,7 +16,7 @@ from grading.grader.intake.lab_releases import Lab
 from grading.grader.records import results
 from grading.grader.records.results import Result
 from grading.grader.reports import changes
-from grading.grader.scoring import class_scores, overrides, roster
+from grading.grader.scoring import class_scores, grades, overrides
 from grading.grader.term import editions, publish
 from grading.grader.term.editions import Edition
 from grading.support import workbench
@@ -47,10 +48,13 @@ class Stored(Submission):
             setattr(self, field, getattr(result, field))
         self.notes = result.notes[: result.intake_notes]
         self.files = results.complete(result).files
-        self.lab, self.others, self._earlier = lab, set(), None
+        self.lab = lab
+        self.others = set()
+        self._earlier = None
 
 
 def outdated(deadline: Deadline, edition: Edition) -> list[Result]:
+    """Returns the results that were graded with other tests, points or parts."""
     parts = set(publish.parts_of(deadline, edition))
     release = edition.release
     return [
@@ -60,75 +64,94 @@ def outdated(deadline: Deadline, edition: Edition) -> list[Result]:
     ]
 
 
+def covers(line: overrides.Line, test: results.Test) -> bool:
+    """Whether an override is for this test, its part, or the total."""
+    names = ["", f"part {test.part}", *overrides.names_of_test(test)]
+    return overrides.plain(line.test) in map(overrides.plain, names)
+
+
 def maximum(result: Result, line: overrides.Line) -> float:
     """Returns the maximum points of the tests that an override covers."""
-    return sum(
-        test.points
-        for test in result.tests
-        if overrides.plain(line.test)
-        in map(
-            overrides.plain, ("", f"part {test.part}", *overrides.names_of_test(test))
-        )
-    )
+    return sum(test.points for test in result.tests if covers(line, test))
+
+
+def grades_with(
+    edition: Edition, deadline: Deadline, old: list[Result]
+) -> list[grades.Grade]:
+    """Applies a deadline's decisions as if its results had the edition's tests.
+    Raises Fatal if a decision does not fit."""
+    parts = publish.parts_of(deadline, edition)
+    tests = [
+        results.Test(test["suite"], test["name"], test["part"], test["points"])
+        for test in edition.graded
+        if test["part"] in parts
+    ]
+    new = [
+        dataclasses.replace(result, tests=tests, parts=parts, outcomes={})
+        for result in old
+    ]
+    book = class_scores.Ledger(deadline.out).book_of(deadline.out, deadline.number, new)
+    if not old:
+        return []
+    return list(book.checked().grades.values())
+
+
+def sets_points(decision: grades.Decision) -> bool:
+    """Whether a decision replaces points with a number other than 0."""
+    if decision.kind != "override":
+        return False
+    line = decision.value
+    return not line.sign and line.amount != 0
+
+
+def changed_maximums(
+    grade: grades.Grade, old: list[Result]
+) -> Iterator[tuple[str, str]]:
+    """Yields the place of each override whose maximum differs from that in the
+    old results, and a warning."""
+    if grade.counted is None:
+        return
+    attempt = grade.counted.attempt
+    old_by_label = {result.label: result for result in old}
+    old_result = old_by_label.get(attempt.label, old[0])
+    for decision in filter(sets_points, grade.decisions):
+        line = decision.value
+        before, now = maximum(old_result, line), maximum(attempt.result, line)
+        if before != now:
+            warning = (
+                f"{decision.where}: check its {line.points} points: "
+                f"the tests now give {now:g}, not {before:g}"
+            )
+            yield decision.where, warning
 
 
 def check_overrides(term: Term, edition: Edition) -> list[str]:
     """Raises Fatal if an override does not fit the new edition. Returns a
     warning for each override whose maximum changes."""
-    said = {}
-    for each in term.deadlines_of(term.lab(edition.name)):
-        parts = publish.parts_of(each, edition)
-        tests = [
-            results.Test(t["suite"], t["name"], t["part"], t["points"])
-            for t in edition.graded
-            if t["part"] in parts
-        ]
-        old = results.load_brief(each.out, each.number).values()
-        by_label = {result.label: result for result in old}
-        book = class_scores.Ledger(each.out).book_of(
-            each.out,
-            each.number,
-            [
-                dataclasses.replace(result, tests=tests, parts=parts, outcomes={})
-                for result in old
-            ],
-        )
-        for grade in book.checked().grades.values() if old else ():
-            new = grade.counted and grade.counted.attempt
-            for kind, _, where, line in grade.decisions:
-                if kind != "override" or line.sign or not line.amount or not new:
-                    continue
-                was = maximum(by_label.get(new.label, next(iter(old))), line)
-                if was != (now := maximum(new.result, line)):
-                    said[where] = (
-                        f"{where}: check its {line.points} points"
-                        f": the tests now give {now:g}, not {was:g}"
-                    )
-    return list(said.values())
+    warnings: dict[str, str] = {}  # by place, since a line may cover many students
+    for deadline in term.deadlines_of(term.lab(edition.name)):
+        old = list(results.load_brief(deadline.out, deadline.number).values())
+        for grade in grades_with(edition, deadline, old):
+            warnings.update(changed_maximums(grade, old))
+    return list(warnings.values())
 
 
 def rehearsal(out: str) -> str:
     """Copies a grading directory for a dry run; the copy shares its runs."""
     copy = f"{out}/dry-run"
     workbench.remove(copy)
-    workbench.copy(
-        out,
-        copy,
-        [
-            name
-            for name in (
-                *class_scores.FILES,
-                "students",
-                "results.json",
-                "key",
-                "machine",
-                "options",
-                roster.FILE,
-                changes.FILE,
-            )
-            if os.path.exists(f"{out}/{name}")
-        ],
+    wanted = (
+        *class_scores.FILES,
+        "students",
+        "results.json",
+        "key",
+        "machine",
+        "options",
+        *class_scores.RECORDS,
+        changes.FILE,
     )
+    present = [name for name in wanted if os.path.exists(f"{out}/{name}")]
+    workbench.copy(out, copy, present)
     os.makedirs(f"{out}/runs", exist_ok=True)
     os.symlink("../runs", f"{copy}/runs")
     return copy
@@ -149,13 +172,24 @@ def chosen(
     lab = editions.lab_of(term, edition)
     stored: list[Submission] = [
         Stored(result, lab)
-        for each in term.deadlines_of(term.lab(edition.name))
-        for result in results.load_brief(each.out, each.number).values()
+        for deadline in term.deadlines_of(term.lab(edition.name))
+        for result in results.load_brief(deadline.out, deadline.number).values()
     ]
     return {
-        check: {s.name for s in grade_class.chosen(check, whom, stored)}
+        check: {
+            submission.name for submission in grade_class.chosen(check, whom, stored)
+        }
         for check, whom in given.items()
     }
+
+
+def option_for(check: str, old: list[Result], whom: dict[str, set[str]]) -> str:
+    """Returns the value of --memory or --search for grading `old` again."""
+    if check in whom:
+        names = [result.name for result in old if result.name in whom[check]]
+    else:
+        names = [result.name for result in old if check in result.checks]
+    return ",".join(names) if names else "none"
 
 
 def regrade(
@@ -171,22 +205,14 @@ def regrade(
         return 0
     print(f"\nlab {deadline.name}:")
     lab = editions.lab_of(deadline.term, edition)
-    checks = {
-        check: ",".join(
-            r.name
-            for r in old
-            if (r.name in whom[check] if check in whom else check in r.checks)
-        )
-        or "none"
-        for check in CHECKS
-    }
-    call = argparse.Namespace(
+    checks = {check: option_for(check, old, whom) for check in CHECKS}
+    options = argparse.Namespace(
         **{
             **vars(args),
             **checks,
             "lab": deadline.number,
             "names": "",
-            "parts": ",".join(deadline.parts) or "all",
+            "parts": ",".join(deadline.parts) if deadline.parts else "all",
             "release": None,
             "batch": None,
             "skip": None,
@@ -195,11 +221,9 @@ def regrade(
         }
     )
     try:
-        return grade_class.Grading(
-            call,
-            rehearsal(deadline.out) if args.dry_run else deadline.out,
-            editions.Pinned(lab),
-            [Stored(result, lab) for result in old],
-        ).grade()
+        out = rehearsal(deadline.out) if args.dry_run else deadline.out
+        submissions: list[Submission] = [Stored(result, lab) for result in old]
+        grading = grade_class.Grading(options, out, editions.Pinned(lab), submissions)
+        return grading.grade()
     finally:
         workbench.remove(f"{deadline.out}/dry-run")

@@ -94,10 +94,8 @@ def test_unknown_days_withhold_what_depends_on_them(term):
     )
     term.run("1-b", term.download([(*ANN, "2020-11-01 12:00:00 Z", "two")]))
     said = export(term)
-    assert (
-        "(days late are unknown: add them to late.csv): Ann" in said
-        and "free days depend" in said
-    )
+    assert "(days late are unknown: add uploaded,TIME,amesann_1@" in said
+    assert "free days depend on lab 1-a of Ann Ames" in said
     assert exported(term, "grades/lab1-a") == {"Bob Birch": "10"}
     assert exported(term, "grades/lab1-b") == {}
     term.write("grades/lab1-a/late.csv", LATE + "days,1,901\n")
@@ -202,17 +200,12 @@ def test_an_attempt_keeps_the_time_of_its_worksheet(term):
     )
     upload("two", "2020-10-30")
     assert term.points("a") == {"Ann Ames": "10"}
-    term.run(
-        "report", "1-a", "--roster", term.write("../right.csv", sheet("2020-10-27"))
-    )
+    term.write("grades/lab1-a/late.csv", LATE + "uploaded,2020-10-27 12:00,7\n")
+    term.run("report", "1-a")
     assert term.points("a") == {"Ann Ames": "24"}
-    term.run(
-        "report", "1-a", "--roster", term.write("../early.csv", sheet("2020-11-09"))
-    )
     upload("one two", "2020-11-09")
-    assert "since it is too late" in term.run("explain", "7") and term.points("a") == {
-        "Ann Ames": "10"
-    }
+    assert "since it is too late" in term.run("explain", "7")
+    assert term.points("a") == {"Ann Ames": "24"}
     upload("two one", "2020-11-09")
     assert "days late are unknown" in term.run("export", "1-a", "moodle")
 

@@ -1,0 +1,218 @@
+"""Reads one deadline's files into the records that evaluation.grade() needs.
+
+    students/       the attempts: results.py
+    uploads.json    what class lists have said about them: uploads.py
+    overrides.csv   points that a person has set, and excuses: overrides.py
+    late.csv        extensions, and what late work costs: lateness.py
+    manual.csv      points that no test gives: manual_items.py
+    decided.json    the facts that these lines were made for: decided.py
+"""
+import collections
+import dataclasses
+import datetime
+import unicodedata
+from collections.abc import Iterable
+
+from grading.grader.formats import class_list, term_settings, worksheet
+from grading.grader.formats.class_list import ClassList
+from grading.grader.formats.people import Person
+from grading.grader.records import regrade
+from grading.grader.records.results import Result
+from grading.grader.scoring import decisions, doubts, evaluation, lateness, uploads
+from grading.grader.scoring.book import Book, Scored
+from grading.grader.scoring.free_days import Used
+from grading.grader.scoring.grades import (
+    Attempt,
+    Deadline,
+    Decision,
+    Decisions,
+    ListedExtension,
+    Ungraded,
+)
+from grading.grader.scoring.uploads import Stamp
+
+
+class DeadlineReader:
+    """Fills a book: call apply_lists(), then grade()."""
+
+    def __init__(self, book: Book, results: list[Result]) -> None:
+        self.book = book
+        self.people = people = book.people
+        self.uploads = book.uploads
+        waiting = regrade.waiting(book.out, book.lab, results)
+        self.graded = [r for r in results if not people.is_test_student(r)]
+        self.waiting = [
+            result
+            for result in waiting
+            if result.label not in book.memory.dismissed
+            and not people.is_test_student(result)
+        ]
+        everything = self.graded + self.waiting
+        self.owners = dict(zip(map(id, everything), people.assign(everything)))
+        self.clock = uploads.Clock(book.rules.zone, [])
+
+    # --- attempts ---
+
+    def apply_lists(
+        self, stored: ClassList | None, new: ClassList | None, download: set[str]
+    ) -> None:
+        """Gives the lists' times to the results. download: the labels of those
+        that are about to be graded."""
+        texts = [result.uploaded for result in self.graded]
+        for listed in filter(None, (stored, new)):
+            texts += [row.time for row in listed.rows.values()]
+        for stamps in self.uploads.stamps.values():
+            texts += [stamp.time for stamp in stamps]
+        self.clock = uploads.Clock(self.book.rules.zone, texts)
+
+        results_of = collections.defaultdict(list)
+        for result in self.graded + self.waiting:
+            for owner in self.owners[id(result)]:
+                results_of[owner.uid].append(result)
+        stamper = uploads.Stamper(self.uploads, self.clock, results_of, download)
+        if stored:
+            stamper.apply_stored(stored, has_successor=new is not None)
+        if new:
+            stamper.apply_new(new)
+
+    def attempts_of(self, results: list[Result]) -> list[Attempt]:
+        """Returns an attempt for each upload of these results."""
+        attempts = []
+        for result in results:
+            first, *further = self.uploads.stamps.get(result.label, [Stamp()])
+            attempts.append(self.attempt(result, first))
+            for stamp in [] if result.uploaded else further:
+                attempt = self.attempt(result, stamp)
+                attempt.label = attempt.result.label  # this includes the time
+                attempts.append(attempt)
+        return attempts
+
+    def attempt(self, result: Result, stamp: Stamp) -> Attempt:
+        """Builds an attempt from a copy of the result, and from the class list."""
+        copy = dataclasses.replace(result)
+        if not result.uploaded:
+            copy.uploaded = stamp.time
+            copy.late = True if stamp.is_late else result.late
+        owners = self.owners[id(result)]
+        members = self.people.members(owners)
+        attempt = Attempt(copy, result.label, uids(owners), uids(members))
+        attempt.by_hand = result.by_hand and stamp == Stamp()
+        attempt.came_again = self.uploads.came_again(result)
+        if time := self.clock.moment(copy.uploaded):
+            attempt.set_time(time, self.book.rules.zone)
+        if owners[0].uid in self.people.people:
+            name_by_list(copy, owners, members)
+        return attempt
+
+    # --- evidence in lists ---
+
+    def listed_uploads(self, known: list[Attempt]) -> list[Ungraded]:
+        """Returns the uploads that lists have shown, and that no attempt has."""
+        times_of = collections.defaultdict(list)
+        for attempt in known:
+            for uid in attempt.members:
+                times_of[uid].append(attempt.result.uploaded)
+        ungraded = []
+        for uid, person in self.people.people.items():
+            team = uids(self.people.members([person]))
+            ungraded += [
+                Ungraded(f"{uid} {text}", team, doubts.LISTED, self.clock.moment(text))
+                for text in self.uploads.times.get(uid, ())
+                if not any(self.clock.are_same(text, held) for held in times_of[uid])
+            ]
+        return [one for one in ungraded if one.id not in self.book.memory.dismissed]
+
+    def extensions(self) -> tuple[list[Decision], list[ListedExtension]]:
+        """Returns the last worksheet's extensions as decisions; and those that
+        are not understood, or that only earlier worksheets had."""
+        adopted, others = [], []
+        where = f"{self.book.out}/{class_list.FILE}"
+        for uid, texts in self.uploads.extensions.items():
+            for text in texts:
+                end = worksheet.end_of(text, self.book.rules.zone)
+                is_current = text == self.uploads.extension.get(uid)
+                if end and is_current:
+                    adopted.append(Decision("due", (uid,), where, end))
+                elif end or is_current:
+                    others.append(ListedExtension(f"{uid} {text}", uid, end))
+        dismissed = self.book.memory.dismissed
+        return adopted, [one for one in others if one.id not in dismissed]
+
+    # --- grades ---
+
+    def everyone(self) -> dict[str, Person]:
+        return {**self.people.people, **self.people.strangers}
+
+    def grade(self, late_lines: list[lateness.Line], used: Used) -> None:
+        book = self.book
+        attempts = self.attempts_of(self.graded)
+        waiting = self.attempts_of(self.waiting)
+        reader = decisions.Reader(book, attempts, waiting)
+        book.manual = reader.all(late_lines)
+        book.note_unmatched(attempts)
+        unknown = book.unknown_work(attempts)
+        adopted, other_extensions = self.extensions()
+        teams = {
+            uid: uids(self.people.members([person]))
+            for uid, person in self.people.people.items()
+        }
+        deadline = Deadline(
+            people=self.everyone(),
+            teams=teams,
+            attempts=attempts + reader.absent(unknown),
+            decisions=Decisions(reader.decisions + adopted),
+            rules=book.rules,
+            source=term_settings.FILE if book.deadline else "late.csv",
+            manual=book.manual,
+            spent=used.spent,
+            unsure=used.unsure,
+            unknown=unknown,
+            ungraded=[
+                *map(ungraded, waiting),
+                *self.listed_uploads(attempts + waiting),
+            ],
+            other_extensions=other_extensions,
+            has_listed_times=bool(self.uploads.times),
+            dismissed=book.memory.dismissed,
+            is_of_earlier_release=book.memory.is_of_earlier_release,
+            now=datetime.datetime.now(datetime.timezone.utc),
+        )
+        grades, errors = evaluation.grade(deadline)
+        book.wrong += errors
+        book.remember(grades, reader.decisions)
+        book.fill(grades, attempts)
+        book.scored.sort(key=by_student)
+        may_count = {one.id for grade in grades.values() for one in grade.ungraded}
+        book.waiting = [result for result in self.waiting if result.label in may_count]
+
+
+def ungraded(attempt: Attempt) -> Ungraded:
+    result = attempt.result
+    return Ungraded(
+        attempt.label,
+        attempt.members,
+        doubts.WAITING,
+        attempt.time,
+        number=result.upload,
+        received=result.seen.last if result.hash else None,
+    )
+
+
+def uids(people: Iterable[Person]) -> list[str]:
+    return [person.uid for person in people]
+
+
+def by_student(scored: Scored) -> tuple[str, str]:
+    result, _ = scored
+    name = unicodedata.normalize("NFKD", result.called or result.student)
+    return name.casefold(), result.name
+
+
+def name_by_list(result: Result, owners: list[Person], members: list[Person]) -> None:
+    if not result.id and len(owners) == 1:
+        result.id = owners[0].id
+    if keys := {key for member in members for key in member.keys}:
+        result.keys = sorted(keys)
+    if all(owner.names for owner in owners):  # or the list has only logins
+        result.called = result.called or result.student
+        result.student = " and ".join(owner.name for owner in owners)

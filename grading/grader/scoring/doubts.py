@@ -1,0 +1,280 @@
+"""Finds the reason why a grade may be wrong, and must not be exported yet.
+
+docs/teach/grading.md has a table of these doubts and their remedies.
+"""
+import collections
+import datetime
+import os
+
+from grading.grader.scoring import outdated, points, rules
+from grading.grader.scoring.dating import Dating
+from grading.grader.scoring.grades import (
+    Attempt,
+    Deadline,
+    Doubt,
+    Grade,
+    ListedExtension,
+    Rated,
+    Ungraded,
+)
+
+# Work that may have no grade yet.
+WAITING = "not graded yet"
+LISTED = (
+    "a list shows an upload that is not graded: grade a new download, or use "
+    "`confirm` if the upload is gone"
+)
+CAME_AGAIN = (
+    "the files of an earlier attempt came again: grade a new download with a "
+    "fresh --roster"
+)
+UNCLEAR = "may own a submission: see who.csv"
+GROUPS = "may be in a group: pass the list of groups with --roster"
+STRANGERS = "a submission matches no student: see who.csv"
+EXTENDED = "the extension has not ended"
+
+# Lateness.
+EXTENSION_SHORTENED = (
+    "an earlier list showed a longer extension: add it to late.csv, or use "
+    "`confirm` if it was revoked"
+)
+EXTENSION_UNKNOWN = "the list's extension is not understood: add it to late.csv"
+ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
+DAYS_UNKNOWN = "days late are unknown: add uploaded,TIME,{attempt} to late.csv"
+FREE_UNKNOWN = "its free days depend on {earlier}"
+
+# Decisions.
+OUTDATED = (
+    "{lines} may be outdated, since the attempt or its due date has changed: "
+    "correct it, or use `confirm`"
+)
+MANUAL_DIFFERS = "manual.csv gives the members of the team different points"
+
+
+class Doubts:
+    """Checks the grades of one deadline."""
+
+    def __init__(self, deadline: Deadline, dating: Dating) -> None:
+        self.deadline = deadline
+        self.rules = deadline.rules
+        self.dating = dating
+        self.ungraded_of: dict[str, list[Ungraded]] = collections.defaultdict(list)
+        for upload in deadline.ungraded:
+            for uid in upload.members:
+                self.ungraded_of[uid].append(upload)
+
+    def check(self, grade: Grade) -> None:
+        """Sets the grade's doubt: of several, the one to resolve first."""
+        grade.ungraded = [
+            upload
+            for upload in self.ungraded_of[grade.person.uid]
+            if self.may_count(upload, grade)
+        ]
+        if grade.counted is None:
+            doubt = self.about_work(grade) or self.about_waiting_for(grade)
+            grade.set_doubt(doubt)
+        else:
+            doubt = self.check_counted(grade)
+        if doubt and doubt.text != EXTENDED:  # work within it spends no free day
+            grade.free_days_doubt = doubt
+
+    def check_counted(self, grade: Grade) -> Doubt | None:
+        """Sets the doubt of a grade that has an attempt. Returns the doubt about
+        the free days that it spends, which may be another one."""
+        lines = outdated.Checker(grade, self.deadline, self.dating)
+        work = self.about_work(grade) or of_lines(lines.pick_lines())
+        blank = about_blank(grade)
+        lateness = self.about_lateness(grade, lines)
+        decisions = of_lines(lines.point_lines()) or about_manual(grade)
+        if total_is_final(grade, lines):
+            grade.set_doubt(first_of(work, blank, decisions))
+        else:
+            grade.set_doubt(first_of(work, lateness, blank, decisions))
+
+        if not lines.counted.days:
+            return first_of(work, lateness)
+        # Late work spends free days only if it earns something (rule 5).
+        assert grade.score is not None
+        if any(grade.score.parts.values()):
+            return first_of(work, lateness, decisions)
+        return first_of(work, lateness, blank, decisions)
+
+    # --- work that has no grade ---
+
+    def about_work(self, grade: Grade) -> Doubt | None:
+        for text in WAITING, LISTED:
+            uploads = [upload for upload in grade.ungraded if upload.doubt == text]
+            if uploads:
+                return Doubt(text, evidence=tuple(upload.id for upload in uploads))
+        if reason := self.deadline.unknown.get(grade.person.uid):
+            return Doubt(reason)
+        return about_repeated_files(grade, self.deadline.dismissed)
+
+    def may_count(self, upload: Ungraded, grade: Grade) -> bool:
+        """Whether an upload that is not graded could change the grade."""
+        attempts = [rated.attempt for rated in grade.attempts]
+        if upload.time and any(is_at(one.time, upload.time) for one in attempts):
+            return upload.doubt == WAITING  # or an `uploaded` line has claimed it
+        if grade.counted is None or grade.counted.attempt.is_empty:
+            return True
+        if self.is_too_late(upload, grade.due):
+            return False
+        if self.dating.picked(attempts):
+            return not upload.is_before(grade.attempts[-1].upload)
+        if self.rules.attempt == "best" or grade.counted.barred:
+            return True
+        return not upload.is_before(grade.counted.upload)
+
+    def is_too_late(self, upload: Ungraded, due: datetime.datetime | None) -> bool:
+        """Whether it is so even with all free days, and any listed extension."""
+        if due is None or upload.time is None or self.listed_for(upload.members):
+            return False
+        days = self.rules.days_late(due, upload.time)
+        return rules.penalty_percent(self.rules, days, self.rules.free_days) == 100
+
+    def about_waiting_for(self, grade: Grade) -> Doubt | None:
+        """A student without work may still hand in during an extension."""
+        due, now = grade.due, self.deadline.now
+        if due is None:
+            return None
+        if due != self.rules.due and self.rules.days_late(due, now) == 0:
+            return Doubt(EXTENDED)
+        return self.about_extension(grade, now)
+
+    # --- lateness ---
+
+    def about_lateness(self, grade: Grade, lines: outdated.Checker) -> Doubt | None:
+        assert grade.counted is not None
+        if grade.counted.attempt.is_empty and (doubt := self.about_waiting_for(grade)):
+            return doubt
+        is_late = any(rated.days != 0 for rated in lines.rivals)
+        if is_late and (doubt := self.about_extension(grade, None)):
+            return doubt
+        if not lines.pick and self.is_tied(grade):
+            return Doubt(ORDER_UNKNOWN)
+        if self.lacks_time(grade.counted, grade):
+            return Doubt(DAYS_UNKNOWN.format(attempt=grade.counted.upload.label))
+        if doubt := of_lines(lines.dating_lines()):
+            return doubt
+        return self.about_free_days(grade.counted) if is_late else None
+
+    def listed_for(self, team: list[str]) -> list[ListedExtension]:
+        return [one for one in self.deadline.other_extensions if one.uid in team]
+
+    def about_extension(
+        self, grade: Grade, now: datetime.datetime | None
+    ) -> Doubt | None:
+        """now: if given, an extension that ended before it does not matter."""
+        team = self.deadline.team_of(grade)
+        listed = self.listed_for(team)
+        if grade.due is None or not listed:
+            return None
+        lines = self.deadline.decisions.about(team, "due")
+        has_own_line = any(line.key for line in lines)
+        if any(one.end is None for one in listed) and not has_own_line:
+            return Doubt(EXTENSION_UNKNOWN)
+        limit = max(grade.due, now) if now else grade.due
+        longer = [one.id for one in listed if one.end and one.end > limit]
+        return Doubt(EXTENSION_SHORTENED, evidence=tuple(longer)) if longer else None
+
+    def is_tied(self, grade: Grade) -> bool:
+        """Whether the latest attempt shares its position with other files."""
+        assert grade.counted is not None
+        if self.rules.attempt != "latest":
+            return False
+        counted = grade.counted.attempt
+        position = rules.positions([rated.attempt for rated in grade.attempts])
+        return any(
+            position[rated.attempt] == position[counted]
+            and not rules.has_same_files(rated.attempt, counted)
+            for rated in rules.candidates(grade.attempts)
+        )
+
+    def lacks_time(self, counted: Rated, grade: Grade) -> bool:
+        """Whether the attempt's time is unknown, although it matters. Work is
+        taken to be on time only if nothing says anything about lateness."""
+        upload = counted.upload
+        attempts = [rated.attempt for rated in grade.attempts]
+        if self.dating.line_for(upload) or self.dating.line_for(counted.attempt):
+            return False
+        if is_unplaced(upload, attempts):
+            return True
+        if counted.days is not None or not self.rules.charge:
+            return False
+        if upload.result.late or upload.result.uploaded:
+            return True
+        if any(self.dating.line_for(attempt) for attempt in attempts):
+            return True
+        return self.deadline.has_listed_times and not upload.by_hand
+
+    def about_free_days(self, counted: Rated) -> Doubt | None:
+        if not self.rules.percent_a_day:
+            return None
+        for uid in counted.attempt.members:
+            if earlier := self.deadline.unsure.get(uid):
+                return Doubt(FREE_UNKNOWN.format(earlier=earlier), cause=earlier)
+        return None
+
+
+def is_unplaced(upload: Attempt, attempts: list[Attempt]) -> bool:
+    """Whether an upload has no position among attempts that have times."""
+    if upload.time or upload.result.upload or upload.by_hand:
+        return False
+    return any(attempt.time for attempt in attempts)
+
+
+def first_of(*doubts: Doubt | None) -> Doubt | None:
+    return next((doubt for doubt in doubts if doubt), None)
+
+
+def is_at(time: datetime.datetime | None, other: datetime.datetime) -> bool:
+    """Lists may leave out the seconds."""
+    return time is not None and time.timestamp() // 60 == other.timestamp() // 60
+
+
+def about_repeated_files(grade: Grade, dismissed: list[str]) -> Doubt | None:
+    """A download without its list has the files of an attempt that is not the
+    latest. It may be an old download, or the student uploaded them again."""
+    uploads = [rated.attempt for rated in grade.attempts if not rated.like]
+    for attempt in uploads:
+        evidence = f"{attempt.label} again at {attempt.result.seen.last}"
+        if not attempt.came_again or evidence in dismissed:
+            continue
+        is_in_last_download = all(
+            other.result.seen.last <= attempt.result.seen.last
+            for other in uploads
+            if other.owners == attempt.owners
+        )
+        if is_in_last_download and not rules.has_same_files(attempt, uploads[-1]):
+            return Doubt(CAME_AGAIN, evidence=(evidence,))
+    return None
+
+
+def of_lines(lines: outdated.Lines) -> Doubt | None:
+    if not lines:
+        return None
+    places = dict.fromkeys(os.path.basename(line.where) for line in lines)
+    confirmed = {line.key: facts for line, facts in lines.items()}
+    return Doubt(OUTDATED.format(lines=", ".join(places)), lines=confirmed)
+
+
+def about_blank(grade: Grade) -> Doubt | None:
+    assert grade.result is not None and grade.score is not None
+    text = points.why_blank(grade.result, grade.score)
+    return Doubt(text) if text else None
+
+
+def about_manual(grade: Grade) -> Doubt | None:
+    has_total = any(line.sets_total for line in grade.decisions)
+    if grade.applied.manual_differs and not has_total:
+        return Doubt(MANUAL_DIFFERS)
+    return None
+
+
+def total_is_final(grade: Grade, lines: outdated.Checker) -> bool:
+    """Whether the instructor has set the total of the only attempt that can
+    count. Then its lateness does not matter."""
+    if len(lines.rivals) > 1:
+        return False
+    totals = [line for line in grade.decisions if line.sets_total]
+    return bool(totals) and not lines.is_for_other_facts(totals[-1])

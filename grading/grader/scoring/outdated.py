@@ -1,0 +1,154 @@
+"""Finds the decisions that may no longer be meant, since the facts have changed.
+
+    line                          is outdated if
+    days                          the due date has changed, or a newer upload has
+                                  another lateness and no line of its own
+    days, uploaded                Canvas no longer marks the upload as late
+    attempt                       there is a new attempt
+    a test's, a part's or manual  other files count
+    points
+    a plain total                 other files count, or the lateness has changed
+
+Extensions, excuses, adjustments such as -10%, and lines for the whole class do
+not depend on any attempt.
+"""
+from grading.grader.scoring import adjustments, rules
+from grading.grader.scoring.dating import Dating
+from grading.grader.scoring.decided import Facts
+from grading.grader.scoring.grades import Deadline, Decision, Grade, Rated
+
+# Outdated lines, each with the facts that it is for if the instructor confirms it.
+Lines = dict[Decision, Facts]
+
+
+def facts_of(grade: Grade, dating: Dating) -> Facts:
+    due = grade.due.timestamp() if grade.due else None
+    if grade.counted is None:
+        return Facts(due=due)
+    attempts = [rated.attempt for rated in grade.attempts]
+    return Facts(
+        attempts=tuple(attempt.label for attempt in attempts),
+        marked_late=tuple(one.label for one in attempts if one.result.late),
+        dated=(dating.last(attempts).label,),
+        counted=grade.counted.attempt.label,
+        files=grade.counted.attempt.files,
+        due=due,
+        days=grade.counted.days,
+    )
+
+
+def settle(line: Decision, grade: Grade, deadline: Deadline) -> Facts:
+    """Returns the facts that a line is for, now that its person has a grade."""
+    basis, today = line.basis, grade.facts
+    if basis is None:
+        is_unclear = deadline.is_of_earlier_release and may_be_old(
+            line, grade, deadline
+        )
+        basis = today._replace(is_unclear=is_unclear)
+    elif not basis.attempts and not line.gives_points_without_work:
+        basis = today._replace(due=basis.due)  # it has waited for an attempt
+    return basis._replace(dated=line.dated)
+
+
+def may_be_old(line: Decision, grade: Grade, deadline: Deadline) -> bool:
+    """Whether an earlier release may have applied the line to other facts."""
+    if len({rated.attempt.files for rated in grade.attempts}) > 1:
+        return True
+    is_extended = grade.due != deadline.rules.due
+    if line.kind == "days":
+        return len(grade.attempts) > 1 or (is_extended and line.value > 0)
+    return line.sets_total and is_extended and bool(grade.attempts)
+
+
+class Checker:
+    """Checks the lines about one grade that has an attempt."""
+
+    def __init__(self, grade: Grade, deadline: Deadline, dating: Dating) -> None:
+        assert grade.counted is not None
+        self.grade = grade
+        self.counted = grade.counted
+        self.today = grade.facts
+        self.deadline = deadline
+        self.dating = dating
+        self.pick = dating.picked([rated.attempt for rated in grade.attempts])
+        self.rivals = rules.rivals(grade, deadline.rules, is_picked=bool(self.pick))
+
+    # --- late.csv ---
+
+    def pick_lines(self) -> Lines:
+        if self.pick is None or self.pick.basis is None:
+            return {}
+        basis = self.pick.basis
+        if basis.is_unclear or not set(self.today.attempts) <= set(basis.attempts):
+            return {self.pick: self.today}
+        return {}
+
+    def dating_lines(self) -> Lines:
+        lines = {}
+        for rated in self.rivals:
+            line = self.dating.line_for(rated.attempt)
+            line = line or self.dating.line_for(rated.upload)
+            if line and self._is_dating_outdated(line, rated):
+                lines[line] = self.today._replace(dated=line.dated)
+            elif line is None and (line := self._days_of_older_attempt(rated)):
+                dated = (*line.dated, rated.upload.label)
+                lines[line] = self.today._replace(dated=dated)
+        return lines
+
+    def _is_dating_outdated(self, line: Decision, rated: Rated) -> bool:
+        basis = line.basis
+        assert basis is not None
+        if basis.is_unclear:
+            return True
+        upload = rated.upload
+        lost_mark = upload.label in basis.marked_late and upload.result.late is False
+        if lost_mark and rated.days:
+            return True
+        if line.kind == "uploaded" or basis.due is None or self.today.due is None:
+            return False
+        if line.value == 0:  # work that was on time is so with an extension, too
+            return self.today.due < basis.due
+        return self.today.due != basis.due
+
+    def _days_of_older_attempt(self, rated: Rated) -> Decision | None:
+        """Returns a `days` line that may be meant for this newer attempt too,
+        such as one that forgives lateness."""
+        lines = self.deadline.decisions.about(rated.attempt.members, "days")
+        general = [line for line in lines if not line.names_an_attempt]
+        if not general or rated.days in (None, general[-1].value):
+            return None
+        basis = general[-1].basis
+        if basis is None or rated.upload.label in basis.attempts:
+            return None
+        return general[-1]
+
+    # --- overrides.csv and manual.csv ---
+
+    def is_for_other_facts(self, line: Decision) -> bool:
+        basis = line.basis
+        if basis is None:
+            return False
+        if basis.is_unclear or basis.files != self.today.files:
+            return True
+        return line.sets_total and self._has_other_lateness(basis)
+
+    def _has_other_lateness(self, basis: Facts) -> bool:
+        if basis.days is not None and self.today.days is not None:
+            return basis.days != self.today.days
+        if basis.counted != self.today.counted or basis.due != self.today.due:
+            return bool(basis.attempts)
+        return basis.marked_late != self.today.marked_late
+
+    def point_lines(self) -> Lines:
+        """Returns no line if the total is the same with and without them."""
+        lines = [line for line in self.grade.decisions if line.changes_points]
+        suspects = [line for line in lines if self.is_for_other_facts(line)]
+        if not suspects:
+            return {}
+        totals = {self._total(lines, without=[]), self._total(lines, without=suspects)}
+        totals |= {self._total(lines, without=[line]) for line in suspects}
+        return dict.fromkeys(suspects, self.today) if len(totals) > 1 else {}
+
+    def _total(self, lines: list[Decision], without: list[Decision]) -> float | None:
+        remaining = [line for line in lines if line not in without]
+        return adjustments.score(self.counted, remaining, self.deadline).decided_total

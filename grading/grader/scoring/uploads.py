@@ -1,0 +1,259 @@
+"""Keeps what class lists have said about a deadline's uploads: DIR/uploads.json.
+
+Moodle's download has no times; its worksheet has the time of each student's
+current upload. An attempt is an upload, so the same files with another time are
+another attempt. A time that belongs to no attempt is evidence of work that has
+not been graded.
+"""
+import dataclasses
+import datetime
+import hashlib
+import json
+import os
+import time
+import typing
+from pathlib import Path
+
+from grading.grader.base.errors import Fatal
+from grading.grader.formats import datetimes, worksheet
+from grading.grader.formats.class_list import ClassList
+from grading.grader.formats.file_tree import JOIN
+from grading.grader.formats.people import Person
+from grading.grader.judging.runs import read_json
+from grading.grader.judging.trees import write_changed
+from grading.grader.records.results import Result
+from grading.grader.scoring import roster
+
+FILE = "uploads.json"
+
+
+class Stamp(typing.NamedTuple):
+    """What a list says about one upload."""
+
+    time: str = ""  # as the list writes it
+    is_late: bool = False
+
+
+@dataclasses.dataclass
+class Uploads:
+    """The contents of uploads.json."""
+
+    # By a result's label: each upload that had its files.
+    stamps: dict[str, list[Stamp]] = dataclasses.field(default_factory=dict)
+    # By label: when the first archive that had the result was saved.
+    downloaded: dict[str, float] = dataclasses.field(default_factory=dict)
+    # By label: the result's seen.last when a list last described it.
+    described: dict[str, float] = dataclasses.field(default_factory=dict)
+    # By uid: all upload times that lists have shown.
+    times: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # By uid: the extension in the last list, and all that lists have shown.
+    extension: dict[str, str] = dataclasses.field(default_factory=dict)
+    extensions: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # The last list's checksum, and the newest seen.last when it was given.
+    checksum: str = ""
+    received: float = 0
+
+    def came_again(self, result: Result) -> bool:
+        """Whether a download has had the result since a list last described it."""
+        if result.uploaded or result.label not in self.stamps:
+            return False
+        return result.seen.last > self.described.get(result.label, 0)
+
+
+# --- on disk -----------------------------------------------------------------
+
+
+def load(out: str) -> Uploads:
+    path = f"{out}/{FILE}"
+    try:
+        stored = read_json(path)
+        uploads = of_earlier_release(out) if stored is None else Uploads(**stored)
+        for label, stamps in uploads.stamps.items():
+            uploads.stamps[label] = [Stamp(*stamp) for stamp in stamps]
+        return uploads
+    except (ValueError, TypeError, AttributeError):
+        raise Fatal(
+            f"{path} is damaged: restore it from a backup, or delete it and grade "
+            "each download again with its list"
+        ) from None
+
+
+def of_earlier_release(out: str) -> Uploads:
+    """Earlier releases kept one time for each result, in teams.json."""
+    times = (read_json(f"{out}/{roster.FILE}") or {}).get("times", {})
+    return Uploads(stamps={label: [stamp] for label, stamp in times.items()})
+
+
+def save(out: str, uploads: Uploads) -> None:
+    write_changed(f"{out}/{FILE}", json.dumps(vars(uploads), indent=1).encode())
+
+
+def forget(out: str, labels: set[str]) -> None:
+    """Removes the uploads of withdrawn results."""
+    uploads = load(out)
+    withdrawn = set()
+    for label in labels:
+        withdrawn |= {stamp.time for stamp in uploads.stamps.pop(label, ())}
+        uploads.downloaded.pop(label, None)
+        uploads.described.pop(label, None)
+    for stamps in uploads.stamps.values():
+        withdrawn -= {stamp.time for stamp in stamps}
+    for uid, times in uploads.times.items():
+        uploads.times[uid] = [text for text in times if text not in withdrawn]
+    save(out, uploads)
+
+
+def archive_time(result: Result) -> float | None:
+    """Returns when the archive that holds a new result was saved, or None if
+    the result is not in an archive. It has no upload after that time."""
+    for parent in Path(result.path.split(JOIN)[0]).parents:
+        if os.path.isfile(parent):
+            return os.path.getmtime(parent)
+    return None
+
+
+# --- giving a list's times to results ----------------------------------------
+
+
+class Clock:
+    """Reads the times that lists and downloads have written."""
+
+    def __init__(self, zone: datetime.tzinfo | None, texts: list[str]) -> None:
+        self.zone = zone
+        self.day_first = datetimes.day_is_first(texts)
+        self._moments: dict[str, datetime.datetime | None] = {"": None}
+
+    def moment(self, text: str) -> datetime.datetime | None:
+        if text not in self._moments:
+            self._moments[text] = datetimes.moment(text, self.zone, self.day_first)
+        return self._moments[text]
+
+    def are_same(self, text: str, other: str) -> bool:
+        """Lists may leave out the seconds."""
+        first, second = self.moment(text), self.moment(other)
+        if first is None or second is None:
+            return text == other
+        return first.timestamp() // 60 == second.timestamp() // 60
+
+    def is_after(self, text: str, seconds: float | None) -> bool:
+        """A time in the future shows a wrong clock, and is after nothing."""
+        moment = self.moment(text)
+        if moment is None or not seconds:
+            return False
+        return seconds < moment.timestamp() <= time.time()
+
+
+class Stamper:
+    """Applies a deadline's lists. results_of: each person's results, by uid;
+    download: the labels of the results that are about to be graded."""
+
+    def __init__(
+        self,
+        uploads: Uploads,
+        clock: Clock,
+        results_of: dict[str, list[Result]],
+        download: set[str],
+    ) -> None:
+        self.uploads = uploads
+        self.clock = clock
+        self.results_of = results_of
+        self.download = download
+        self.results = [result for some in results_of.values() for result in some]
+        for result in self.results:
+            if result.label in download and (saved := archive_time(result)):
+                uploads.downloaded.setdefault(result.label, saved)
+
+    def apply_stored(self, listed: ClassList, has_successor: bool) -> None:
+        """The stored list describes only results that the grader had when the
+        list was given; who.csv may name their authors later."""
+        if checksum(listed) != self.uploads.checksum:  # copied here, not given
+            self._adopt(listed, self.download if has_successor else set())
+        for uid, row in listed.rows.items():
+            self._stamp_later(row, self._received_before_list(uid))
+
+    def apply_new(self, listed: ClassList) -> None:
+        self._adopt(listed, set())
+        for uid, row in listed.rows.items():
+            results = self.results_of.get(uid, [])
+            newest = most_recent(results)
+            if newest and newest.label in self.download:
+                self._stamp_download(row, newest, results)
+            else:
+                self._stamp_later(row, results)
+
+    def _adopt(self, listed: ClassList, too_new: set[str]) -> None:
+        """Notes a list's evidence. too_new: results that it cannot describe."""
+        uploads = self.uploads
+        uploads.checksum = checksum(listed)
+        seen = [r.seen.last for r in self.results if r.label not in too_new]
+        uploads.received = max(seen, default=0)
+        for uid, row in listed.rows.items():
+            add_once(uploads.times, uid, row.time)
+        if listed.is_worksheet:
+            granted = worksheet.extensions(listed)
+            for uid in listed.rows:
+                uploads.extension.pop(uid, None)
+                add_once(uploads.extensions, uid, granted.get(uid, ""))
+            uploads.extension |= granted
+
+    def _received_before_list(self, uid: str) -> list[Result]:
+        results = self.results_of.get(uid, [])
+        return [r for r in results if r.seen.first <= self.uploads.received]
+
+    def _holder(self, row: Person, results: list[Result]) -> Result | None:
+        """Returns the result that already has the row's time."""
+        for result in results if row.time else ():
+            stamps = self.uploads.stamps.get(result.label, ())
+            times = [result.uploaded, *(stamp.time for stamp in stamps)]
+            if any(self.clock.are_same(row.time, text) for text in times):
+                return result
+        return None
+
+    def _stamp_download(self, row: Person, result: Result, all_: list[Result]) -> None:
+        """A list that comes with a download describes that download."""
+        holder = self._holder(row, all_)
+        if holder is result:
+            self._add(result, row)
+        elif holder or result.uploaded:
+            return  # the list is older than the download, or newer
+        elif not self.clock.is_after(row.time, archive_time(result)):
+            self._add(result, row)
+
+    def _stamp_later(self, row: Person, results: list[Result]) -> None:
+        """A list without a download gives a time only to a result that has
+        none, and only if the upload can have been in its download."""
+        result = most_recent(results)
+        if result is None or result.uploaded or self._holder(row, results):
+            return
+        if any(stamp.time for stamp in self.uploads.stamps.get(result.label, ())):
+            return
+        downloaded = self.uploads.downloaded.get(result.label, result.seen.first)
+        if not self.clock.is_after(row.time, downloaded):
+            self._add(result, row)
+
+    def _add(self, result: Result, row: Person) -> None:
+        stamps = self.uploads.stamps.get(result.label, [])
+        timed = [stamp for stamp in stamps if stamp.time]
+        if not row.time and (timed or not row.late):
+            return
+        if not any(self.clock.are_same(row.time, stamp.time) for stamp in timed):
+            self.uploads.stamps[result.label] = [*timed, Stamp(row.time, row.late)]
+        self.uploads.described[result.label] = result.seen.last
+
+
+def checksum(listed: ClassList) -> str:
+    return hashlib.sha256(listed.data).hexdigest()[:12]
+
+
+def most_recent(results: list[Result]) -> Result | None:
+    """Returns the result of the last download, or else of the last archive
+    that was graded by hand."""
+    downloaded = [result for result in results if not result.by_hand]
+    if not results:
+        return None
+    return max(downloaded or results, key=lambda result: result.seen.last)
+
+
+def add_once(lists: dict[str, list[str]], uid: str, text: str) -> None:
+    if text and text not in lists.setdefault(uid, []):
+        lists[uid].append(text)

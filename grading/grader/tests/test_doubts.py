@@ -1,0 +1,331 @@
+"""Tests that decisions and evidence withhold a grade that may be wrong, and that
+each remedy releases it. tests/truth/ plays whole terms."""
+import os
+import re
+import shutil
+
+import pytest
+
+from grading.grader.formats import class_list, worksheet
+from grading.grader.tests.stored_term import CANVAS, StoredTerm
+from grading.support import workbench
+
+CLASS = CANVAS + "Ann Ames,1,901,s,,,,\nBob Birch,2,902,s,,,,\n"
+TEAM = "name,id,team\nAnn Ames,1,red\nBob Birch,2,red\n"
+WORKSHEET = (
+    "Identifier,Full name,Status,Grade,Last modified (submission),"
+    "Last modified (grade)\n"
+)
+EXTENSION = "Submitted - Extension granted until: Thursday, 29 October 2020, 11:59 PM"
+HEADERS = {
+    "late": "rule,value,student",
+    "overrides": "student,test,points,reason,by,date",
+    "manual": "student,style",
+}
+
+
+class Course:
+    """Deadline 1-a, due on 24 October 2020. The tests `one` and `two` have 10 and
+    30 points."""
+
+    def __init__(self, term):
+        self.term = term
+        self.output = ""
+
+    def run(self, *words, refused=False):
+        self.output = " ".join(self.term.run(*words, refused=refused).split())
+        return self.output
+
+    def roster(self, text):
+        return ["--roster", self.term.write("../list.csv", text)] if text else []
+
+    def download(self, files):
+        workbench.remove(f"{self.term.place}/in")
+        for path, text in files.items():
+            self.term.write(f"../in/{path}", text)
+        return f"{self.term.place}/in"
+
+    def canvas(self, number, passes, mark="", listed=CLASS):
+        files = {f"amesann{mark}_1_{number}_app_wc.c": passes}
+        self.run("1-a", self.download(files), *self.roster(listed))
+
+    def moodle(self, passes, sheet, packed=False):
+        path = self.download({"Ann Ames_7_assignsubmission_file/app_wc.c": passes})
+        if packed:
+            path = shutil.make_archive(path, "zip", path)
+            os.utime(path, (1603500000, 1603500000))  # saved on 23 October
+        self.run("1-a", path, *self.roster(sheet))
+
+    def decide(self, file, *lines):
+        self.term.write(f"grades/lab1-a/{file}.csv", "\n".join([HEADERS[file], *lines]))
+
+    def exported(self, listed=CLASS, deadline="a"):
+        """Returns the points that an export gives, by first name."""
+        system = "moodle" if listed.startswith(WORKSHEET) else "canvas"
+        self.run("export", f"1-{deadline}", system, *self.roster(listed))
+        rows = self.term.rows(f"grades/lab1-{deadline}/export/{system}.csv")
+        if system == "moodle":
+            return {row["Full name"].split()[0]: row["Grade"] for row in rows}
+        return {row["Student"].split()[0]: [*row.values()][-1] for row in rows[1:]}
+
+    def label(self):
+        """Returns the attempt that the last output asks a time for."""
+        return re.search(r"uploaded,TIME,(\S+) to late.csv", self.output)[1]
+
+
+def sheet(time, status="Submitted"):
+    return WORKSHEET + f'Participant 7,Ann Ames,"{status}",,{time},-\n'
+
+
+@pytest.fixture
+def course(scratch):
+    with StoredTerm(scratch, "percent_a_day = 10\nlast_day = 3") as term:
+        yield Course(term)
+
+
+# --- decisions ---------------------------------------------------------------
+
+
+@pytest.mark.parametrize("change", ["extension", "course.toml"])
+def test_days_are_in_doubt_after_the_due_date_changes(course, change):
+    course.canvas(50, "one two", "_LATE")
+    course.decide("late", "days,2,901")
+    assert course.exported() == {"Ann": "32"}
+    if change == "extension":
+        course.decide("late", "days,2,901", "due,2020-10-25,901")
+    else:
+        course.term.settle("percent_a_day = 10", ("10-25", "10-31", "11-07"))
+    assert course.exported() == {}
+    assert "late.csv:2 may be outdated" in course.output
+    assert "confirmed for Ann Ames" in course.run("confirm", "1-a", "901")
+    assert course.exported() == {"Ann": "32"}
+
+
+def test_an_upload_time_survives_an_extension(course):
+    course.canvas(50, "one two", "_LATE")
+    course.decide("late", "uploaded,2020-10-26 09:00,901")
+    assert course.exported() == {"Ann": "32"}
+    course.decide("late", "uploaded,10/26/2020 9:00 AM,901", "due,2020-10-25,901")
+    assert course.exported() == {"Ann": "36"}
+
+
+def test_each_late_upload_has_its_own_days(course):
+    course.canvas(50, "one", "_LATE")
+    course.decide("late", "days,1,901")
+    course.run("report", "1-a")
+    course.canvas(51, "one two", "_LATE")
+    assert course.exported() == {}
+    course.decide("late", "days,1,901", "days,6,901")
+    assert course.exported() == {"Ann": "9"}
+
+
+def test_a_line_that_comes_with_a_new_upload_is_for_either(course):
+    course.canvas(50, "one", "_LATE")
+    course.decide("late", "uploaded,2020-10-25 09:00,901")
+    course.canvas(51, "one two", "_LATE")
+    assert course.exported() == {}
+    course.run("confirm", "1-a", "Ann Ames")
+    assert course.exported() == {"Ann": "36"}
+
+
+def test_a_time_is_in_doubt_once_canvas_no_longer_says_late(course):
+    course.canvas(50, "one two", "_LATE")
+    course.exported()
+    course.decide("late", f"uploaded,2020-10-26 09:00,{course.label()}")
+    assert course.exported() == {"Ann": "32"}
+    course.canvas(50, "one two")
+    assert course.exported() == {}
+
+
+@pytest.mark.parametrize(
+    "line, before, confirmed",
+    [("901,,0,damaged,,", "0", "0"), ("901,one,6,nearly,,", "6", "36")],
+)
+def test_points_for_one_upload_do_not_cap_the_next(course, line, before, confirmed):
+    course.canvas(50, "none")
+    course.decide("overrides", line)
+    assert course.exported() == {"Ann": before}
+    course.canvas(51, "one two")
+    assert course.exported() == {}
+    course.decide("overrides", "902,,,a new first line,,", line)
+    assert course.exported() == {}, "saving the file again confirms nothing"
+    course.run("confirm", "1-a", "*")
+    assert course.exported() == {"Ann": confirmed}
+
+
+def test_a_line_written_before_the_next_download_is_for_the_old_one(course):
+    course.canvas(50, "none")
+    course.decide("overrides", "901,,0,damaged,,")
+    course.canvas(51, "one two")
+    assert course.exported() == {}
+    course.decide("overrides")
+    assert course.exported() == {"Ann": "40"}
+
+
+def test_a_penalty_and_a_line_without_effect_need_no_confirmation(course):
+    course.canvas(50, "none")
+    course.decide("overrides", "901,,-50%,copied,,", "901,one,10,right,,")
+    assert course.exported() == {"Ann": "5"}
+    course.canvas(51, "one two")
+    assert course.exported() == {"Ann": "20"}
+    assert "not in doubt" in course.run("confirm", "1-a", "901", refused=True)
+
+
+def test_a_pick_is_in_doubt_after_a_newer_upload(course):
+    course.canvas(50, "one")
+    label = re.search(r"amesann_1@\w+", course.run("explain", "901"))[0]
+    course.decide("late", f"attempt,{label},901")
+    assert course.exported() == {"Ann": "10"}
+    course.canvas(51, "one two")
+    assert course.exported() == {}
+    course.run("confirm", "1-a", "901")
+    assert course.exported() == {"Ann": "10"}
+
+
+def test_manual_points_are_for_the_files_that_were_read(scratch):
+    with StoredTerm(scratch, more="manual = {style = 5}\n") as term:
+        course = Course(term)
+        course.canvas(50, "one")
+        course.decide("manual", "901,2")
+        assert course.exported() == {"Ann": "12"}
+        course.canvas(51, "one")
+        assert course.exported() == {"Ann": "12"}
+        course.canvas(52, "two")
+        assert course.exported() == {}
+        course.decide("manual", "901,4")
+        assert course.exported() == {"Ann": "34"}
+
+
+def test_an_earlier_release_did_not_record_what_a_line_was_for(course):
+    course.canvas(50, "none")
+    course.canvas(51, "one two")
+    course.decide("overrides", "901,,0,damaged,,")
+    os.remove(course.term.top / "grades/lab1-a/decided.json")
+    assert course.exported() == {}
+
+
+def test_confirm_resolves_no_other_doubt(course):
+    course.canvas(50, "one", "_LATE")
+    assert "days late are unknown" in course.run("confirm", "1-a", "901", refused=True)
+    assert "no line" in course.run("confirm", "1-a", "*", refused=True)
+
+
+def test_one_member_of_a_team_is_penalized_alone(course):
+    course.canvas(50, "one two", listed=TEAM)
+    course.decide("overrides", "only Bob Birch,,-50%,did not help,,", "red,,-4,slow,,")
+    assert course.exported() == {"Ann": "36", "Bob": "16"}
+    pages = sorted((course.term.top / "grades/lab1-a/pages").iterdir())
+    assert sorted("did not help" in page.read_text() for page in pages) == [False, True]
+    course.decide("overrides", "only Bob Birch,one,0,did not help,,")
+    assert "only the total" in course.run("report", "1-a", refused=True)
+
+
+def test_a_line_about_a_team_does_not_go_to_one_with_a_similar_name(course):
+    listed = "name,id,team\nAnn Ames,1,C\nBob Birch,2,C++\n"
+    course.run(
+        "1-a", course.download({"c_1_50_app_wc.c": "one"}), *course.roster(listed)
+    )
+    course.decide("overrides", "C++,,-1,slow,,")
+    assert "Bob Birch has handed in nothing" in course.run("report", "1-a")
+    assert course.term.points("a")["Ann Ames"] == "10"
+
+
+def test_a_line_about_namesakes_does_not_go_to_the_one_with_work(course):
+    course.canvas(50, "one", listed=CLASS + "Ann Ames,3,903,s,,,,\n")
+    course.decide("overrides", "Ann Ames,,excused,ill,,")
+    assert "write an id" in course.run("report", "1-a", refused=True)
+
+
+# --- evidence ----------------------------------------------------------------
+
+
+def test_the_same_files_at_another_time_are_another_attempt(course):
+    for passes, day in ("one two", "20"), ("none", "21"), ("one two", "25"):
+        course.moodle(passes, sheet(f"2020-10-{day} 12:00"))
+    assert course.exported(sheet("2020-10-25 12:00")) == {"Ann": "36"}
+
+
+def test_earlier_files_without_a_worksheet_may_be_a_new_upload(course):
+    course.moodle("one two", sheet("2020-10-20 12:00"))
+    course.moodle("none", sheet("2020-10-21 12:00"))
+    course.moodle("one two", None)
+    assert course.exported(sheet("2020-10-21 12:00")) == {}
+    assert "came again" in course.output
+    course.moodle("none", sheet("2020-10-21 12:00"))
+    assert course.exported(sheet("2020-10-21 12:00")) == {"Ann": "0"}
+
+
+def test_a_listed_upload_withholds_the_grade_until_it_is_graded(course):
+    course.moodle("one", sheet("2020-10-20 12:00"))
+    fresh = sheet("2020-10-22 12:00")
+    assert course.exported(fresh) == {}
+    assert "shows an upload that is not graded" in course.output
+    course.moodle("two", fresh)
+    assert course.exported(fresh) == {"Ann": "30"}
+    assert course.exported(sheet("2020-11-20 12:00")) == {"Ann": "30"}, "too late"
+
+
+def test_a_listed_upload_that_is_gone_can_be_dismissed(course):
+    course.moodle("one", sheet("2020-10-20 12:00"))
+    course.exported(sheet("2020-10-22 12:00"))
+    too_late = sheet("2020-11-20 12:00")
+    course.moodle("two", too_late)
+    assert course.exported(too_late) == {}
+    assert "no line" in course.run("confirm", "1-a", "*", refused=True)
+    course.run("confirm", "1-a", "Ann Ames")
+    assert course.exported(too_late) == {"Ann": "10"}
+
+
+@pytest.mark.parametrize("with_download", [True, False])
+def test_an_archive_has_no_upload_from_after_it_was_saved(course, with_download):
+    fresh = sheet("2020-10-24 12:00")
+    course.moodle("one", fresh if with_download else None, packed=True)
+    assert course.exported(fresh) == {}
+
+
+def test_an_extension_in_the_worksheet_is_adopted(course):
+    extended, revoked = sheet("2020-10-27 12:00", EXTENSION), sheet("2020-10-27 12:00")
+    course.moodle("one two", extended)
+    assert course.exported(extended) == {"Ann": "40"}
+    assert course.exported(revoked) == {}
+    assert "longer extension" in course.output
+    course.run("confirm", "1-a", "Ann Ames")
+    assert course.exported(revoked) == {"Ann": "28"}
+
+
+def test_an_extension_that_is_not_understood_needs_a_line(course):
+    extended = sheet("2020-10-27 12:00", "Palautettu - Lisäaika: 29. lokakuuta 2020")
+    course.moodle("one two", extended)
+    assert course.exported(extended) == {}
+    course.decide("late", "due,2020-10-29,Ann Ames")
+    assert course.exported(extended) == {"Ann": "40"}
+
+
+@pytest.mark.parametrize(
+    "titles, cells",
+    [
+        ("Status", '"Abgegeben - Verlängert bis: Donnerstag, 29. Oktober 2020, 23:59"'),
+        ("Status", '"已提交 - 延期到\uff1a2020年10月29日 星期四 23:59"'),
+        ("Status,Allow submissions from,Due date,Cut-off date", "x,,{due},"),
+        ("Status,Abgabebeginn,Fälligkeitsdatum,Letzte Abgabe", "x,,{due},"),
+    ],
+)
+def test_extensions_in_other_languages_and_columns(course, titles, cells):
+    ann = cells.format(due="2020-10-29 23:59")
+    bob = cells.format(due="2020-10-24 23:59") if "{" in cells else "x"
+    text = f"Identifier,Full name,{titles},Grade\nP 7,Ann,{ann},\nP 8,Bob,{bob},\n"
+    listed = class_list.read(course.term.write("../list.csv", text))
+    class_list.Register().merge(listed)
+    ends = [worksheet.end_of(t, None) for t in worksheet.extensions(listed).values()]
+    assert [f"{end:%F %R}" for end in ends] == ["2020-10-29 23:59"]
+
+
+def test_free_days_wait_for_an_earlier_deadline(scratch):
+    with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 1") as term:
+        course = Course(term)
+        late = [(1, "Ann Ames", 901, "2020-11-01 12:00:00 Z", "two")]
+        course.run("1-b", term.download(late), *course.roster(CLASS))
+        assert course.exported(deadline="b") == {}
+        assert "depend on lab 1-a: grade it first" in course.output
+        course.canvas(50, "one")
+        assert course.exported(deadline="b") == {"Ann": "30"}
