@@ -228,12 +228,13 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
             export.check(term_table.totals(), system, args.column)
         publish(term_table)
         for book in term_table.books.values():
-            export.write(book, system)
+            export.write(book, system, roster=args.roster)
             changes.of_deadline(book, system)
         if no_total:
             print(no_total)
             term_table.publish()
         else:
-            print(*course_systems.fill(system, top, term_table.totals(), args.column))
+            totals = term_table.totals()
+            print(*course_systems.fill(system, top, totals, args.column, args.roster))
             term_table.publish(system)
     return 0
