@@ -7,11 +7,11 @@ DAY = datetime.timedelta(days=1)
 
 
 class Setting(NamedTuple):
-    """A rule's allowed values: `words`, or numbers from 0 to `most`."""
+    """A rule's allowed values."""
 
-    most: int = 10_000
-    whole: bool = True
-    words: tuple[str, ...] = ()
+    most: int = 10_000  # numbers go from 0 to this
+    whole: bool = True  # whether a number must be an integer
+    words: tuple[str, ...] = ()  # if there are any, they replace the numbers
 
 
 # The keys are those of [late] and Rules. late.csv writes spaces for "_".
@@ -29,50 +29,49 @@ class Rules:
     zone: datetime.tzinfo | None = None  # None: the machine's
     due: datetime.datetime | None = None
     percent_a_day: float = 0
-    free_days: int = 0
-    last_day: int | None = None
+    free_days: int = 0  # for each student, in the whole term
+    last_day: int | None = None  # work with more days late gets no points
     grace_minutes: int = 0
-    attempt: str = "latest"
+    attempt: str = "latest"  # which attempt counts: "latest" or "best"
 
     @property
     def charge(self) -> bool:
         """Whether late work can lose points."""
-        return bool(self.percent_a_day) or self.last_day is not None
+        return self.percent_a_day != 0 or self.last_day is not None
 
     def days_late(self, due: datetime.datetime, when: datetime.datetime) -> int:
-        """Counts days late, rounding up. A day ends when local clocks show the
-        due time again, and the due minute includes its seconds."""
-        end = due.replace(second=0) + datetime.timedelta(minutes=1)
-        start, now = end.timestamp(), when.timestamp() - 60 * self.grace_minutes
-        if now < start:
+        """Rule 4: counts days late, rounding up. A day ends when local clocks
+        show the due time again, and the due minute includes its seconds."""
+        end_of_due_minute = due.replace(second=0) + datetime.timedelta(minutes=1)
+        late_from = end_of_due_minute.timestamp()
+        handed_in = when.timestamp() - 60 * self.grace_minutes
+        if handed_in < late_from:
             return 0
-        first, last = (
-            datetime.datetime.fromtimestamp(seconds, self.zone).replace(tzinfo=None)
-            for seconds in (start, now)
-        )
-        return max(0, (last - first) // DAY) + 1
+        elapsed = self._local_time(handed_in) - self._local_time(late_from)
+        full_days = max(0, elapsed // DAY)  # clocks may have been set back
+        return full_days + 1
+
+    def _local_time(self, timestamp: float) -> datetime.datetime:
+        """Returns what clocks in the term's zone show at that moment."""
+        local = datetime.datetime.fromtimestamp(timestamp, self.zone)
+        return local.replace(tzinfo=None)
 
     def sentences(self) -> list[str]:
         """Describes the rules for the assignment's text."""
-        return [
-            text
-            for applies, text in (
-                (
-                    self.percent_a_day,
-                    f"Late work loses {self.percent_a_day:g} % "
-                    "of its points per day or partial day.",
-                ),
-                (
-                    self.free_days,
-                    f"Free late days for the whole term: {self.free_days}.",
-                ),
-                (
-                    self.last_day is not None,
-                    "Work that is more than "
-                    f"{self.last_day} days late gets no points.",
-                ),
-                (self.grace_minutes, f"Grace period: {self.grace_minutes} minutes."),
-                (self.attempt == "best", "Your best attempt counts."),
+        sentences = []
+        if self.percent_a_day:
+            sentences.append(
+                f"Late work loses {self.percent_a_day:g} % "
+                "of its points per day or partial day."
             )
-            if applies
-        ]
+        if self.free_days:
+            sentences.append(f"Free late days for the whole term: {self.free_days}.")
+        if self.last_day is not None:
+            sentences.append(
+                f"Work that is more than {self.last_day} days late gets no points."
+            )
+        if self.grace_minutes:
+            sentences.append(f"Grace period: {self.grace_minutes} minutes.")
+        if self.attempt == "best":
+            sentences.append("Your best attempt counts.")
+        return sentences

@@ -6,27 +6,37 @@ may use an old name for a new result, or a new name for an old one.
 import functools
 import re
 from pathlib import Path
+from typing import NamedTuple
 
 FILE = Path(__file__).parents[2] / "harness/check/renamed.def"
 
 
+class Rename(NamedTuple):
+    suite: str
+    old: str
+    current: str
+
+
 @functools.cache
-def renames() -> list[tuple[str, str, str]]:
-    """Suite, old name and current name of each renamed test."""
-    return re.findall(
-        r'(?m)^\{"(.*)", "(.*)", "(.*)"\},$', FILE.read_text(encoding="utf-8")
-    )
+def renames() -> list[Rename]:
+    """Reads the list of renamed tests."""
+    text = FILE.read_text(encoding="utf-8")
+    rows = re.findall(r'(?m)^\{"(.*)", "(.*)", "(.*)"\},$', text)
+    return [Rename(*row) for row in rows]
 
 
 @functools.cache
 def names(title: str) -> list[str]:
     """All names of the test "suite: name", with and without its suite."""
     suite, _, name = title.partition(": ")
-    current = {
-        old: new for each, old, new in renames() if each == suite.removesuffix(" sim")
+    current_of = {
+        rename.old: rename.current
+        for rename in renames()
+        if rename.suite == suite.removesuffix(" sim")
     }
-    now = current.get(name, name)
-    found = [name, now, *(old for old in current if current[old] == now)]
-    return [
-        text for each in dict.fromkeys(found) for text in (each, f"{suite}: {each}")
-    ]
+    current = current_of.get(name, name)
+    old_names = [old for old in current_of if current_of[old] == current]
+    spellings = []
+    for alias in dict.fromkeys([name, current, *old_names]):
+        spellings += [alias, f"{suite}: {alias}"]
+    return spellings
