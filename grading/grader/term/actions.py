@@ -5,6 +5,7 @@ import os
 from argparse import Namespace
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
@@ -24,7 +25,8 @@ from handout import assignments
 
 def term_of(args: Namespace) -> Term | None:
     """Finds the term from --term, --out or the working directory."""
-    term = term_settings.around(args.term or getattr(args, "out", "") or ".")
+    out = getattr(args, "out", "")  # not every command has this option
+    term = term_settings.around(args.term or out or ".")
     if term is None and (args.term or args.action == "term"):
         raise Fatal(
             f"there is no {FILE} in {args.term or 'this directory'}: "
@@ -39,47 +41,52 @@ def term_of(args: Namespace) -> Term | None:
 
 def check_readable(path: str, depth: int) -> None:
     """Raises for an unreadable directory, which glob() treats as empty."""
-    with contextlib.suppress(FileNotFoundError), os.scandir(f"{path}/.") as it:
-        for entry in it:
-            if depth and entry.is_dir():
+    with contextlib.suppress(FileNotFoundError), os.scandir(f"{path}/.") as entries:
+        for entry in entries:
+            if depth > 0 and entry.is_dir():
                 check_readable(f"{path}/{entry.name}", depth - 1)
+
+
+def check_has_deadline(term: Term, directory: Path) -> None:
+    """Refuses a directory of results that belongs to no deadline."""
+    if any(deadline.out == str(directory) for deadline in term.deadlines):
+        return
+    ungraded = [
+        f"lab{deadline.name}"
+        for deadline in term.deadlines
+        if deadline.number in results.labs(str(directory))
+        and not results.any_in(deadline.out)
+    ]
+    raise Fatal(
+        f"{directory} has results, but no deadline in {term.path}: "
+        "rename it, or move it out of the term" + nearest(directory.name, ungraded)
+    )
 
 
 def check_files(term: Term) -> None:
     """Refuses files that contradict the settings, or that nothing reads."""
-    outs = [each.out for each in term.deadlines]
-    for directory in (*editions.KINDS, "grades", *(f"{out}/students" for out in outs)):
+    of_students = [f"{deadline.out}/students" for deadline in term.deadlines]
+    for directory in (*editions.KINDS, "grades", *of_students):
         check_readable(str(term.top / directory), 1)
     for path in term.top.glob("grades/*/students"):
-        if str(path.parent) not in outs:
-            free = [
-                f"lab{each.name}"
-                for each in term.deadlines
-                if each.number in results.labs(str(path.parent))
-                and not results.any_in(each.out)
-            ]
-            raise Fatal(
-                f"{path.parent} has results, but no deadline in "
-                f"{term.path}: rename it, or move it out of the term"
-                + nearest(path.parent.name, free)
-            )
+        check_has_deadline(term, path.parent)
     for name in class_scores.FILES:
         if name != "roster.csv" and (term.top / name).exists():
             raise Fatal(
                 f"{term.top / name} belongs in the directory of a "
                 "deadline, below grades/"
             )
-    for each in term.deadlines:
-        lateness.read(f"{each.out}/late.csv", each)
-        manual_items.read(each.out, each)
+    for deadline in term.deadlines:
+        lateness.read(f"{deadline.out}/late.csv", deadline)
+        manual_items.read(deadline.out, deadline)
 
 
 @contextlib.contextmanager
 def locked(term: Term, name: str) -> Iterator[None]:
     """Locks the lab's grade directories, so tests cannot change mid-run."""
     with contextlib.ExitStack() as locks:
-        for each in term.deadlines_of(term.lab(name)):
-            locks.enter_context(grading_dir.lock(each.out))
+        for deadline in term.deadlines_of(term.lab(name)):
+            locks.enter_context(grading_dir.lock(deadline.out))
         yield
 
 
@@ -93,19 +100,10 @@ def copy_settings(old: str, top: Path) -> None:
         raise Fatal(f"--from {old}: there is no {FILE} in it")
     for kind in editions.KINDS:
         check_readable(str(source / kind), 1)
-    files = {
-        path.relative_to(source): path.read_bytes()
-        for path in (
-            *(
-                path
-                for kind in editions.KINDS
-                for path in (source / kind).rglob("[!.]*.[ch]")
-            ),
-            source / FILE,
-        )
-    }
+    paths = [*editions.own_paths(source), source / FILE]  # last: it marks a term
+    files = {path.relative_to(source): path.read_bytes() for path in paths}
     make_private(top)
-    for path, data in files.items():  # course.toml last: it marks a term
+    for path, data in files.items():
         write_whole(str(top / path), data)
     print(
         f"change the name and the dates in {top / FILE}, then run in that "
@@ -129,11 +127,12 @@ def new(directory: str, old: str | None) -> int:
         return 0
     make_private(top)
     text = Path(__file__).with_name("template.toml").read_text("utf-8")
-    for name, value in {
+    placeholders = {
         "COMMAND": COMMAND,
-        "ASSIGNMENTS": ", ".join(n for n in assignments.NAMES if n != "0"),
+        "ASSIGNMENTS": ", ".join(name for name in assignments.NAMES if name != "0"),
         "DUE": str(datetime.date.today() + datetime.timedelta(weeks=4)),
-    }.items():
+    }
+    for name, value in placeholders.items():
         text = text.replace(f"@{name}@", value)
     write_whole(str(top / FILE), text.encode())
     print(f"edit {top / FILE}, then run there: {COMMAND} term check")
@@ -141,40 +140,39 @@ def new(directory: str, old: str | None) -> int:
 
 
 def drafted(term: Term, name: str, upgrade: bool = False) -> Edition:
+    """Returns the lab's current draft. Tries a new one on the reference solution."""
     edition = editions.draft(term, term.lab(name), upgrade)
     edition.told = publish.announcement(term, edition)
-    if edition.release not in [each.release for each in editions.history(term, name)]:
+    handed_out = [earlier.release for earlier in editions.history(term, name)]
+    if edition.release not in handed_out:
         editions.try_on_reference(term, edition)
     return edition
 
 
 def describe(term: Term, edition: Edition) -> None:
-    for each in term.deadlines_of(term.labs[edition.name]):
+    for deadline in term.deadlines_of(term.labs[edition.name]):
+        parts = ", ".join(publish.parts_of(deadline, edition))
         terminal.say(
-            f"lab {each.name}: due {datetimes.said(each.due)}; parts "
-            f"{', '.join(publish.parts_of(each, edition))}; weight "
-            f"{each.weight:g}; points {publish.worth(each, edition)}"
+            f"lab {deadline.name}: due {datetimes.said(deadline.due)}; parts {parts}; "
+            f"weight {deadline.weight:g}; points {publish.worth(deadline, edition)}"
         )
 
 
 def conclude(term: Term) -> None:
     """Announces changed grades, and published files that are out of date."""
     grades.refresh(term)
-    terminal.say(
-        *(
-            f"{path} is out of date: run {COMMAND} term {words}"
-            for path, words in publish.stale(term)
-        )
-    )
+    for path, words in publish.stale(term):
+        terminal.say(f"{path} is out of date: run {COMMAND} term {words}")
 
 
 def check(term: Term, args: Namespace) -> int:
-    for edition in [drafted(term, name) for name in term.labs]:
+    drafts = [drafted(term, name) for name in term.labs]
+    for edition in drafts:
         describe(term, edition)
-        last = editions.history(term, edition.name)[-1:]
-        if not last:
+        last = editions.latest(term, edition.name)
+        if last is None:
             print(f"  not handed out: {COMMAND} term handout {edition.name}")
-        elif last != [edition]:
+        elif last != edition:
             print(
                 "  changed since it was handed out: "
                 f"{COMMAND} term correct {edition.name}"
@@ -184,54 +182,67 @@ def check(term: Term, args: Namespace) -> int:
                 "  handed out with another release of the course, which is "
                 "still used for grading"
             )
-    terminal.say(" ".join(term.late.sentences()) or "Late work loses no points.")
+    late_rules = term.late.sentences()
+    terminal.say(" ".join(late_rules) if late_rules else "Late work loses no points.")
     conclude(term)
     return 0
+
+
+def copy_test_file(term: Term, edition: Edition, file: str) -> None:
+    """Copies one of the course's test files to the term, for editing."""
+    lab = editions.unchanged(term, edition)
+    given = editions.test_files(lab)
+    if file not in given:
+        raise Fatal(f"lab {edition.name} has no {file}" + nearest(file, given))
+    copy = f"{term.top}/tests/{edition.name}/{file}"
+    if os.path.exists(copy):
+        raise Fatal(f"{copy} already exists")
+    write_whole(copy, lab.read(given[file]))
+    print(f"{copy} now replaces the course's file")
+
+
+def row_of(test: scheme.Row, points: int) -> terminal.Row:
+    file = os.path.basename(test["program"]) + ".c"
+    shown = "drop" if points == scheme.DROPPED else str(points)
+    title = test["title"]
+    if test["hidden"]:
+        title += " (hidden)"
+    return terminal.Row(file, [test["part"], shown], title)
+
+
+def print_tests(edition: Edition) -> None:
+    """Lists the tests that have points in the course or in this term."""
+    by_part = sorted(edition.tests, key=lambda test: edition.parts.index(test["part"]))
+    rows = []
+    for test in by_part:
+        points = edition.points[test["title"]]
+        if points or test["points"]:
+            rows.append(row_of(test, points))
+    head = terminal.Row("file", ["part", "points"], "test")
+    print("\n".join(terminal.table(head, rows)))
 
 
 def tests(term: Term, args: Namespace, name: str, file: str = "") -> int:
     edition = editions.draft(term, term.lab(name))
     if file:
-        lab = editions.unchanged(term, edition)
-        given, copy = editions.test_files(lab), f"{term.top}/tests/{name}/"
-        if file not in given:
-            raise Fatal(f"lab {name} has no {file}" + nearest(file, given))
-        if os.path.exists(copy + file):
-            raise Fatal(f"{copy}{file} already exists")
-        write_whole(copy + file, lab.read(given[file]))
-        print(f"{copy}{file} now replaces the course's file")
-        return 0
-    rows = []
-    for test in sorted(
-        edition.tests, key=lambda test: edition.parts.index(test["part"])
-    ):
-        points = edition.points[test["title"]]
-        if points or test["points"]:
-            shown = "drop" if points == scheme.DROPPED else points
-            rows.append(
-                terminal.Row(
-                    os.path.basename(test["program"]) + ".c",
-                    [test["part"], str(shown)],
-                    test["title"] + " (hidden)" * test["hidden"],
-                )
-            )
-    print(
-        *terminal.table(terminal.Row("file", ["part", "points"], "test"), rows),
-        sep="\n",
-    )
+        copy_test_file(term, edition, file)
+    else:
+        print_tests(edition)
     return 0
 
 
 def hand_out(term: Term, edition: Edition) -> None:
     """Records this version of the lab first, so each handout has a record."""
     known = editions.history(term, edition.name)
-    packed = publish.handout(term, edition, len(known) + ([edition] != known[-1:]))
+    is_recorded = bool(known) and known[-1] == edition
+    number = len(known) if is_recorded else len(known) + 1
+    packed = publish.handout(term, edition, number)
     editions.save(term, edition)
     path = f"{term.top}/handouts/lab{edition.name}.tar.gz"
     write_whole(path, packed)
     describe(term, edition)
     print(path)
-    if editions.history(term, edition.name)[1:]:
+    if number > 1:
         print(
             "students with an earlier handout run: make update "
             f"FROM=../lab{edition.name}.tar.gz"
@@ -240,13 +251,12 @@ def hand_out(term: Term, edition: Edition) -> None:
 
 def handout(term: Term, args: Namespace, name: str) -> int:
     edition = drafted(term, name, args.upgrade)
-    if any(
-        correction.outdated(each, edition) for each in term.deadlines_of(term.lab(name))
-    ):
-        raise Fatal(
-            f"lab {name} was graded with other tests or points: run "
-            f"grading/grade term correct {name}" + " --upgrade" * args.upgrade
-        )
+    deadlines = term.deadlines_of(term.lab(name))
+    if any(correction.outdated(deadline, edition) for deadline in deadlines):
+        command = f"grading/grade term correct {name}"
+        if args.upgrade:
+            command += " --upgrade"
+        raise Fatal(f"lab {name} was graded with other tests or points: run {command}")
     hand_out(term, edition)
     conclude(term)
     return 0
@@ -255,14 +265,14 @@ def handout(term: Term, args: Namespace, name: str) -> int:
 def correct(term: Term, args: Namespace, name: str) -> int:
     edition = drafted(term, name, args.upgrade)
     chosen = correction.chosen(term, edition, args)
-    stale = correction.check_overrides(term, edition)
+    warnings = correction.check_overrides(term, edition)
     if not args.dry_run:
         hand_out(term, edition)
     status = max(
-        correction.regrade(each, edition, args, chosen)
-        for each in term.deadlines_of(term.lab(name))
+        correction.regrade(deadline, edition, args, chosen)
+        for deadline in term.deadlines_of(term.lab(name))
     )
-    terminal.say(*stale)
+    terminal.say(*warnings)
     if args.dry_run:
         describe(term, edition)
         print("this was a dry run: no grade and no handout has changed")
@@ -300,36 +310,48 @@ def site(term: Term, args: Namespace) -> int:
     return 0
 
 
-# Each action's function, its arguments, and the OPTIONS that it accepts.
-ACTIONS: dict[str, tuple[Callable[..., int], str, str]] = {
-    "new": (new, "DIR", "from"),
-    "check": (check, "", ""),
-    "tests": (tests, "LAB [FILE]", ""),
-    "handout": (handout, "LAB", "upgrade"),
-    "correct": (correct, "LAB", "upgrade dry-run memory search"),
-    "table": (grades.table, "", "roster"),
-    "export": (grades.export_all, "WHAT", "roster column"),
-    "gradescope": (gradescope, "LAB", ""),
-    "site": (site, "", ""),
+class Action(NamedTuple):
+    function: Callable[..., int]
+    arguments: str = ""  # as in the usage message; optional ones are in brackets
+    options: tuple[str, ...] = ()  # the OPTIONS that it accepts
+
+
+ACTIONS = {
+    "new": Action(new, "DIR", ("from",)),
+    "check": Action(check),
+    "tests": Action(tests, "LAB [FILE]"),
+    "handout": Action(handout, "LAB", ("upgrade",)),
+    "correct": Action(correct, "LAB", ("upgrade", "dry-run", "memory", "search")),
+    "table": Action(grades.table, options=("roster",)),
+    "export": Action(grades.export_all, "WHAT", ("roster", "column")),
+    "gradescope": Action(gradescope, "LAB"),
+    "site": Action(site),
 }
 OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search", "from")
+
+
+def check_usage(action: Action, args: Namespace) -> None:
+    most = len(action.arguments.split())
+    least = most - action.arguments.count("[")
+    if not least <= len(args.words) <= most:
+        raise Fatal(
+            f"usage: grading/grade term {args.what} {action.arguments}".rstrip()
+        )
+    for option in OPTIONS:
+        if getattr(args, option.replace("-", "_")) and option not in action.options:
+            raise Fatal(f"term {args.what} does not take --{option}")
 
 
 def run(args: Namespace) -> int:
     if args.what not in ACTIONS:
         raise Fatal(f"term {args.what}: choose from {', '.join(ACTIONS)}")
-    action, words, options = ACTIONS[args.what]
-    if not 0 <= len(words.split()) - len(args.words) <= words.count("["):
-        raise Fatal(f"usage: grading/grade term {args.what} {words}".rstrip())
-    for option in OPTIONS:
-        if getattr(args, option.replace("-", "_")) and option not in options:
-            raise Fatal(f"term {args.what} does not take --{option}")
-    if action is new:
+    action = ACTIONS[args.what]
+    check_usage(action, args)
+    if action.function is new:
         return new(args.words[0], getattr(args, "from"))
     term = term_of(args)
     assert term is not None
-    with locked(term, args.words[0]) if action in (
-        handout,
-        correct,
-    ) else contextlib.nullcontext():
-        return action(term, args, *args.words)
+    if action.function in (handout, correct):
+        with locked(term, args.words[0]):
+            return action.function(term, args, *args.words)
+    return action.function(term, args, *args.words)

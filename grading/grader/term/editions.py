@@ -43,8 +43,9 @@ class Edition:
     name: str  # of the assignment
     course: str  # the checksum of the course's sources
     files: dict[str, str]  # the instructor's, by their paths in the term
-    safety_cap: float | None = None
+    safety_cap: float | None = None  # percent of a part's maximum
     parts: list[str] = dataclasses.field(default_factory=list)
+    # These have the course's points; `points` has the term's, by title.
     tests: list[scheme.Row] = dataclasses.field(default_factory=list)
     points: dict[str, int] = dataclasses.field(default_factory=dict)
     told: str = ""  # the dates and rules announced in the assignment
@@ -78,14 +79,12 @@ class TermLab(Lab):
                 rb'#\s*include\s*"(?:.*/)?(\w+_test\.c)"', self.read(path)
             )
         }
-        shared = record.checksum(
-            [
-                p
-                for p in sources
-                if not p.endswith("_test.c") or os.path.basename(p) in included
-            ],
-            self.root,
-        )
+        shared_sources = [
+            path
+            for path in sources
+            if not path.endswith("_test.c") or os.path.basename(path) in included
+        ]
+        shared = record.checksum(shared_sources, self.root)
         return {
             suites.program_of(path): shared + record.checksum([path], self.root)
             for path in self.tests
@@ -104,12 +103,10 @@ class Pinned(Releases):
     def choose(
         self, manifest: str | None, files: Mapping[str, File]
     ) -> tuple[Lab, str]:
-        if (
-            manifest
-            and word_in(manifest, "lab") == self.here.number
-            and (word_in(manifest, "log") or "") != self.here.form
-        ):
-            raise Rejected("it solves an assignment other than " + self.here.name)
+        if manifest and word_in(manifest, "lab") == self.here.number:
+            form = word_in(manifest, "log") or ""
+            if form != self.here.form:
+                raise Rejected(f"it solves an assignment other than {self.here.name}")
         return self.here, ""
 
 
@@ -119,11 +116,17 @@ class Pinned(Releases):
 def history(term: Term, name: str) -> list[Edition]:
     path = term.top / f"record/lab{name}.json"
     try:
-        return [Edition(**each) for each in json.loads(path.read_bytes())]
+        return [Edition(**fields) for fields in json.loads(path.read_bytes())]
     except FileNotFoundError:
         return []
     except (ValueError, TypeError):
         raise Fatal(f"{path} is damaged: restore it from a backup") from None
+
+
+def latest(term: Term, name: str) -> Edition | None:
+    """Returns the edition that was handed out last, if any."""
+    known = history(term, name)
+    return known[-1] if known else None
 
 
 def archive_of(term: Term, course: str) -> Path:
@@ -139,61 +142,73 @@ def save(term: Term, edition: Edition) -> None:
                 tar.add(f"{root}/{path}", path)
         trees.write_whole(str(archive), packed.getvalue(), 0o660)
     known = history(term, edition.name)
-    if [edition] != known[-1:]:
-        trees.write_whole(
-            f"{term.top}/record/lab{edition.name}.json",
-            json.dumps([vars(each) for each in (*known, edition)], indent=1).encode(),
-            0o660,
+    if known and known[-1] == edition:
+        return
+    text = json.dumps([vars(entry) for entry in (*known, edition)], indent=1)
+    trees.write_whole(f"{term.top}/record/lab{edition.name}.json", text.encode(), 0o660)
+
+
+def own_paths(top: Path) -> list[Path]:
+    """Lists the instructor's C files in a term's directory."""
+    return [path for kind in KINDS for path in (top / kind).rglob("[!.]*.[ch]")]
+
+
+def check_file_name(path: Path, text: str) -> None:
+    is_program = re.search(r"\bint\s+main\b", text)
+    pattern = r"\w+_test\.c" if is_program else r"\w+\.[ch]"
+    if not re.fullmatch(pattern, path.name, re.ASCII):
+        raise Fatal(
+            f"{path}: a file name may contain only letters, "
+            "digits and _; a test program's must end in _test.c"
         )
 
 
 def own_files(term: Term, name: str) -> dict[str, str]:
     """Reads the instructor's tests for a lab; refuses a misplaced file."""
-    found = {}
-    for path in sorted(
-        p for kind in KINDS for p in (term.top / kind).rglob("[!.]*.[ch]")
-    ):
-        kind, *between, file = path.relative_to(term.top).parts
-        if "/".join(between) not in term.labs:
+    files = {}
+    for path in sorted(own_paths(term.top)):
+        kind, *directories, file = path.relative_to(term.top).parts
+        lab_name = "/".join(directories)
+        if lab_name not in term.labs:
             raise Fatal(
-                f"{path} belongs in {kind}/LAB/, for a lab of "
-                f"{term.path}" + nearest("/".join(between), term.labs)
+                f"{path} belongs in {kind}/LAB/, for a lab of {term.path}"
+                + nearest(lab_name, term.labs)
             )
         text, _ = spreadsheet.decode(str(path), path.read_bytes())
-        if not re.fullmatch(
-            r"\w+_test\.c" if re.search(r"\bint\s+main\b", text) else r"\w+\.[ch]",
-            file,
-            re.ASCII,
-        ):
-            raise Fatal(
-                f"{path}: a file name may contain only letters, "
-                "digits and _; a test program's must end in _test.c"
-            )
-        if between == [name]:
-            found[f"{kind}/{name}/{file}"] = text
-    return found
+        check_file_name(path, text)
+        if lab_name == name:
+            files[f"{kind}/{name}/{file}"] = text
+    return files
 
 
 def current(term: Term, lab: Assignment) -> Edition:
     """Returns the latest edition; raises Fatal if tests or points changed."""
-    known = history(term, lab.name)
-    if not known:
+    last = latest(term, lab.name)
+    if last is None:
         raise Fatal(
             f"lab {lab.name} was not handed out in this term: run "
             f"grading/grade term handout {lab.name}"
         )
-    last, files = known[-1], own_files(term, lab.name)
-    changed = sorted({path for path, _ in files.items() ^ last.files.items()})
-    if changed or (last.points, last.safety_cap) != (
-        scheme.points(term, lab, last.tests, last.parts),
-        lab.safety_cap,
-    ):
+    changed = changed_files(term, lab, last)
+    if changed:
         raise Fatal(
-            f"{', '.join(changed) or term.path}: the tests or points "
+            f"{', '.join(changed)}: the tests or points "
             f"of lab {lab.name} have changed since it was handed out: "
             f"undo that, or run grading/grade term correct {lab.name}"
         )
     return last
+
+
+def changed_files(term: Term, lab: Assignment, edition: Edition) -> list[str]:
+    """Lists the instructor's tests that differ from the edition's. If there are
+    none, lists course.toml if its points differ."""
+    differences = own_files(term, lab.name).items() ^ edition.files.items()
+    if differences:
+        return sorted({path for path, _ in differences})
+    points = scheme.points(term, lab, edition.tests, edition.parts)
+    if points != edition.points or lab.safety_cap != edition.safety_cap:
+        return [str(term.path)]
+    return []
 
 
 # --- trees -------------------------------------------------------------------
@@ -222,12 +237,13 @@ def sources(term: Term, course: str) -> str:
             workbench.copy(TOP, target, record.sources(TOP))
         if record.checksum(record.sources(target), target) != course:
             disk_space.expect(target)
-            raise Fatal(f"{archive} is missing or damaged: restore it from a " "backup")
+            raise Fatal(f"{archive} is missing or damaged: restore it from a backup")
 
     return workbench.kept(cache(term), f"sources-{course}", make)
 
 
 def unchanged(term: Term, edition: Edition) -> Lab:
+    """Returns the edition's lab without the instructor's files."""
     number, _, form = edition.name.partition("-")
     return Lab(number, sources(term, edition.course), form=form)
 
@@ -236,48 +252,50 @@ def test_files(lab: Lab) -> dict[str, str]:
     """Maps the names of the course's test files and helpers to paths."""
     directories = {os.path.dirname(path) for path in lab.tests}
     helpers = [
-        p
-        for p in lab.sources
-        if os.path.dirname(p) in directories
-        and p.endswith((".c", ".h"))
-        and not p.endswith("_test.c")
+        path
+        for path in lab.sources
+        if os.path.dirname(path) in directories
+        and path.endswith((".c", ".h"))
+        and not path.endswith("_test.c")
     ]
-    return {os.path.basename(p): p for p in helpers + lab.worlds + lab.tests}
+    return {os.path.basename(path): path for path in helpers + lab.worlds + lab.tests}
 
 
 def placed(lab: Lab, edition: Edition, *kinds: str) -> dict[str, bytes]:
     """Returns the instructor's files, by their paths in the course."""
-    found, given = {}, test_files(lab)
+    given = test_files(lab)
+    below = "" if lab.form == OPEN else lab.form
+    directory = os.path.normpath(f"{lab.folder}/{below}/tests")
+    files = {}
     for path, text in edition.files.items():
         kind, _, name = path.split("/")
-        if kind == "hidden" and (
-            name in given or f"tests/{lab.name}/{name}" in edition.files
-        ):
+        students_get_it = name in given or f"tests/{lab.name}/{name}" in edition.files
+        if kind == "hidden" and students_get_it:
             raise Fatal(f"{path}: students get a file of this name: rename it")
-        below = "" if lab.form == OPEN else lab.form
-        to = given.get(name) or os.path.normpath(f"{lab.folder}/{below}/tests/{name}")
-        if owned.matches(to, lab.reserved):
+        target = given.get(name, f"{directory}/{name}")
+        if owned.matches(target, lab.reserved):
             raise Fatal(
-                f"{path}: another assignment of the lab reserves this "
-                "name: rename it"
+                f"{path}: another assignment of the lab reserves this name: rename it"
             )
         if kind in kinds:
-            found[to] = text.encode()
-    return found
+            files[target] = text.encode()
+    return files
 
 
 def lab_of(term: Term, edition: Edition) -> TermLab:
+    """Returns the lab with the instructor's files and the term's points."""
+    plain = unchanged(term, edition)
+
     def make(target: str) -> None:
         workbench.copy(plain.root, target)
         workbench.lay(placed(plain, edition, *KINDS), target)
 
-    plain = unchanged(term, edition)
     root = workbench.kept(
         cache(term), f"edition-{digest(edition.course, edition.files)}", make
     )
     lab = TermLab(plain.number, root, edition.release, plain.form)
     lab.points, lab.safety_cap = edition.points, edition.safety_cap
-    lab.hidden = frozenset(t["title"] for t in edition.tests if t["hidden"])
+    lab.hidden = frozenset(test["title"] for test in edition.tests if test["hidden"])
     lab.hidden_files = tuple(placed(plain, edition, "hidden"))
     return lab
 
@@ -298,36 +316,36 @@ def programs(term: Term, edition: Edition, *kinds: str) -> set[str]:
 
 
 def list_tests(term: Term, edition: Edition) -> None:
+    """Builds the edition, and fills in its parts and tests."""
     course = built(term, edition)
     edition.parts = course.lab.parts
-    hidden, titles = programs(term, edition, "hidden"), set()
+    known_parts = {*edition.parts, *course.lab.others}
+    hidden = programs(term, edition, "hidden")
+    titles = set()
     for test in runs.list_all(course.reference, course.tests):
         where = f'{os.path.basename(test.program)}.c: "{test.title}"'
-        if test.part in edition.parts:
-            if test.title in titles:
-                raise Fatal(f"{where}: another test has this suite and name")
-            titles.add(test.title)
-            test.hidden |= test.program in hidden
-            edition.tests.append(vars(test))
-        elif test.points and test.part not in course.lab.others:
+        if test.points and test.part not in known_parts:
             raise Fatal(
                 f'{where}: there is no part "{test.part}"'
                 + nearest(test.part, edition.parts)
             )
+        if test.part not in edition.parts:
+            continue
+        if test.title in titles:
+            raise Fatal(f"{where}: another test has this suite and name")
+        titles.add(test.title)
+        test.hidden |= test.program in hidden
+        edition.tests.append(vars(test))
 
 
 def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
     """Returns the edition that the term's files describe now. It keeps the
     previous edition's course sources, unless `upgrade`."""
-    last = history(term, lab.name)[-1:]
-    new = Edition(
-        lab.name,
-        last[0].course if last and not upgrade else installed(),
-        own_files(term, lab.name),
-        lab.safety_cap,
-    )
-    if last and (last[0].course, last[0].files) == (new.course, new.files):
-        new.parts, new.tests = last[0].parts, last[0].tests
+    last = latest(term, lab.name)
+    course = installed() if last is None or upgrade else last.course
+    new = Edition(lab.name, course, own_files(term, lab.name), lab.safety_cap)
+    if last is not None and last.course == new.course and last.files == new.files:
+        new.parts, new.tests = last.parts, last.tests
     else:
         list_tests(term, new)
     new.points = scheme.points(term, lab, new.tests, new.parts)
@@ -343,66 +361,74 @@ def check_visible(course: trees.Course, visible: set[str]) -> None:
         workbench.copy(course.reference, f"{scratch}/tree")
         for program in visible:  # or make would not link it again
             os.remove(f"{scratch}/tree/{program}")
-        if not suites.make(
-            [course.program, *visible, "WERROR=", f"ABSENT={' '.join(hidden)}"],
-            f"{scratch}/log",
-            course.jobs,
-            f"{scratch}/tree",
-        ):
+        words = [course.program, *visible, "WERROR=", f"ABSENT={' '.join(hidden)}"]
+        if not suites.make(words, f"{scratch}/log", course.jobs, f"{scratch}/tree"):
             disk_space.expect(scratch)
             raise Fatal(
                 "a test that students get needs a file in hidden/: "
-                "move it to "
-                "tests/\n" + suites.tail(f"{scratch}/log", 10)
+                "move it to tests/\n" + suites.tail(f"{scratch}/log", 10)
             )
 
 
-def try_on_reference(term: Term, edition: Edition) -> None:
-    """Runs the reference on each test that the instructor's files can affect:
-    a faulty test would cost every student points."""
+def affected_tests(term: Term, edition: Edition) -> dict[str, str]:
+    """Maps each graded test that the instructor's files can affect to its program."""
     plain, lab = unchanged(term, edition), lab_of(term, edition)
     given = TermLab(plain.number, plain.root, form=plain.form)
-    same = {
+    unaffected = {
         program
         for program in map(suites.program_of, given.tests)
         if given.version_for(program) == lab.version_for(program)
     }
-    tests = {
-        t["title"]: t["program"] for t in edition.graded if t["program"] not in same
+    return {
+        test["title"]: test["program"]
+        for test in edition.graded
+        if test["program"] not in unaffected
     }
-    if not tests:
-        return
-    course = built(term, edition)
-    reference = course.reference
-    check_visible(course, {*tests.values()} - programs(term, edition, "hidden"))
-    print("running your tests on the reference solution", flush=True)
+
+
+def run_programs(tree: str, test_programs: set[str]) -> list[runs.Record]:
+    """Runs test programs in a built tree; returns a row for each test."""
     with tempfile.TemporaryDirectory() as scratch:
+        command = [suites.RUN_TESTS, "-j", "5", "-o", f"{scratch}/rows", *test_programs]
         subprocess.run(
-            suites.dying_with_us(
-                [
-                    suites.RUN_TESTS,
-                    "-j",
-                    "5",
-                    "-o",
-                    f"{scratch}/rows",
-                    *set(tests.values()),
-                ]
-            ),
-            cwd=reference,
+            suites.dying_with_us(command),
+            cwd=tree,
             env=suites.environment(),
             check=False,
             stdin=subprocess.DEVNULL,
             capture_output=True,
         )
         disk_space.expect(scratch)
-        rows = list(record.rows(f"{scratch}/rows"))
-    for title, program in tests.items():
-        for row in [r for r in rows if f"{r['suite']}: {r['name']}" == title] or [
-            {"verdict": "it did not run", "message": ""}
-        ]:
-            if row["verdict"] != "pass":
-                raise Fatal(
-                    f"{os.path.basename(program)}.c: the reference "
-                    f'solution fails "{title}": '
-                    f"{row['message'] or row['verdict']}"
-                )
+        return list(record.rows(f"{scratch}/rows"))
+
+
+def failure_of(title: str, rows: list[runs.Record]) -> str | None:
+    """Returns why a test did not pass, or None if it passed."""
+    own_rows = [row for row in rows if f"{row['suite']}: {row['name']}" == title]
+    if not own_rows:
+        return "it did not run"
+    for row in own_rows:
+        if row["verdict"] != "pass":
+            return row["message"] or row["verdict"]
+    return None
+
+
+def try_on_reference(term: Term, edition: Edition) -> None:
+    """Runs the reference on each test that the instructor's files can affect:
+    a faulty test would cost every student points."""
+    program_of = affected_tests(term, edition)
+    if not program_of:
+        return
+    course = built(term, edition)
+    reference = course.reference
+    affected = set(program_of.values())
+    check_visible(course, affected - programs(term, edition, "hidden"))
+    print("running your tests on the reference solution", flush=True)
+    rows = run_programs(reference, affected)
+    for title, program in program_of.items():
+        failure = failure_of(title, rows)
+        if failure is not None:
+            raise Fatal(
+                f"{os.path.basename(program)}.c: the reference "
+                f'solution fails "{title}": {failure}'
+            )

@@ -11,6 +11,7 @@ import sys
 import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 from grading.grader.base import disk_space
 from grading.grader.base.errors import Fatal
@@ -27,33 +28,32 @@ CHANGES = "grading/harness/check/term.def"
 
 
 def parts_of(deadline: Deadline, edition: Edition) -> list[str]:
+    """Lists the deadline's parts that have a test with points."""
+    parts = deadline.parts if deadline.parts else edition.parts
     graded = {test["part"] for test in edition.graded}
-    return [part for part in deadline.parts or edition.parts if part in graded]
+    return [part for part in parts if part in graded]
 
 
 def worth(deadline: Deadline, edition: Edition) -> str:
     """Formats the maximum, as "43 (tests 30, hidden tests 3, style 10)"."""
-    tests = [t for t in edition.graded if t["part"] in parts_of(deadline, edition)]
+    parts = parts_of(deadline, edition)
+    tests = [test for test in edition.graded if test["part"] in parts]
     hidden = texts.hidden_points(tests)
-    items = [
-        (name, most)
-        for name, most in (
-            ("tests", sum(t["points"] for t in tests) - hidden),
-            ("hidden tests", hidden),
-            *deadline.manual.items(),
-        )
-        if most
-    ]
-    each = ", ".join(f"{name} {most:g}" for name, most in items)
-    return f"{sum(most for _, most in items):g}" + f" ({each})" * (len(items) > 1)
+    visible = sum(test["points"] for test in tests) - hidden
+    items = [("tests", visible), ("hidden tests", hidden), *deadline.manual.items()]
+    total = sum(most for _, most in items)
+    details = [f"{name} {most:g}" for name, most in items if most]
+    if len(details) > 1:
+        return f"{total:g} ({', '.join(details)})"
+    return f"{total:g}"
 
 
 def announcement(term: Term, edition: Edition) -> str:
     """Returns the term's dates and rules, in Markdown."""
     rows = [
-        f"| lab {each.name} | {', '.join(parts_of(each, edition))} | "
-        f"{datetimes.said(each.due)} | {cell(worth(each, edition))} |"
-        for each in term.deadlines_of(term.labs[edition.name])
+        f"| lab {deadline.name} | {', '.join(parts_of(deadline, edition))} | "
+        f"{datetimes.said(deadline.due)} | {cell(worth(deadline, edition))} |"
+        for deadline in term.deadlines_of(term.labs[edition.name])
     ]
     rules = term.late.sentences()
     if edition.safety_cap is not None:
@@ -79,25 +79,45 @@ def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
     lab = editions.unchanged(term, edition)
     path = os.path.normpath(f"{lab.folder}/{lab.form}/{tree.ASSIGNMENT}")
     rows = [{**test, "name": cell(test["name"])} for test in edition.graded]
-    table = texts.points(
-        rows,
-        [part for part in edition.parts if any(row["part"] == part for row in rows)],
-    )
-    title, _, rest = texts.replace(
-        lab.read(path).decode(), {"points": table}
-    ).partition("\n")
+    graded = {row["part"] for row in rows}
+    table = texts.points(rows, [part for part in edition.parts if part in graded])
+    text = texts.replace(lab.read(path).decode(), {"points": table})
+    title, _, rest = text.partition("\n")
     return {path: f"{title}\n\n{edition.told}\n{rest}".encode()}
 
 
 def c_string(text: str) -> str:
-    return (
-        '"'
-        + "".join(
-            chr(byte) if 32 <= byte < 127 and byte not in b'"\\?' else f"\\{byte:03o}"
-            for byte in text.encode()
-        )
-        + '"'
-    )
+    """Returns a C string literal, with octal escapes for special bytes."""
+    escaped = ""
+    for byte in text.encode():
+        is_plain = 32 <= byte < 127 and byte not in b'"\\?'
+        escaped += chr(byte) if is_plain else f"\\{byte:03o}"
+    return f'"{escaped}"'
+
+
+def entry(suite: str, name: str, points: int | str) -> str:
+    """Formats a line of term.def."""
+    return f"{{{c_string(suite)}, {c_string(name)}, {points}}},"
+
+
+def entries_of_test(test: scheme.Row, points: int, parts: Sequence[str]) -> list[str]:
+    """Returns the lines of term.def that give a test the term's points."""
+    suite, name = test["suite"], test["name"]
+    if points == scheme.DROPPED or test["part"] not in parts:
+        return [entry(suite, name, "DROPPED"), entry(f"{suite} sim", name, "DROPPED")]
+    if points != test["points"]:
+        return [entry(suite, name, points)]
+    return []
+
+
+def further_points(term: Term, edition: Edition) -> str:
+    """Describes the points that `make test` cannot give, as "10 for style"."""
+    items: list[tuple[str, float]] = [
+        ("hidden tests", texts.hidden_points(edition.graded))
+    ]
+    for deadline in term.deadlines_of(term.labs[edition.name]):
+        items += deadline.manual.items()
+    return ", ".join(f"{most:g} for {name}" for name, most in items if most)
 
 
 def changes(term: Term, edition: Edition, parts: Sequence[str]) -> bytes:
@@ -108,34 +128,13 @@ def changes(term: Term, edition: Edition, parts: Sequence[str]) -> bytes:
         if test["part"] in parts and edition.points[test["title"]] != scheme.DROPPED
     }
     # Drops whole parts by name: their small worlds are not in `edition.tests`.
-    lines = [
-        f'{{"", {c_string(part)}, DROPPED}},'
-        for part in edition.parts
-        if part not in kept
-    ]
-    for test in (t for t in edition.tests if not t["hidden"]):
-        name, points = c_string(test["name"]), edition.points[test["title"]]
-        if points == scheme.DROPPED or test["part"] not in parts:
-            lines += [
-                f"{{{c_string(test['suite'] + twin)}, {name}, DROPPED}},"
-                for twin in ("", " sim")
-            ]
-        elif points != test["points"]:
-            lines.append(f"{{{c_string(test['suite'])}, {name}, {points}}},")
-    more = ", ".join(
-        f"{most:g} for {name}"
-        for name, most in (
-            ("hidden tests", texts.hidden_points(edition.graded)),
-            *(
-                item
-                for each in term.deadlines_of(term.labs[edition.name])
-                for item in each.manual.items()
-            ),
-        )
-        if most
-    )
-    if more:
-        lines.append(f"#define TERM_NOTE {c_string('more points: ' + more)}")
+    lines = [entry("", part, "DROPPED") for part in edition.parts if part not in kept]
+    for test in edition.tests:
+        if not test["hidden"]:
+            lines += entries_of_test(test, edition.points[test["title"]], parts)
+    further = further_points(term, edition)
+    if further:
+        lines.append(f"#define TERM_NOTE {c_string('more points: ' + further)}")
     return "".join(f"{line}\n" for line in lines).encode()
 
 
@@ -172,6 +171,8 @@ def cut(
     product: str,
     **settings: str,
 ) -> bytes:
+    """Runs `command` on the course as students get it, with only `parts` graded.
+    Returns the contents of `product`, a path below build/."""
     lab = editions.unchanged(term, edition)
     files = {
         **editions.placed(lab, edition, "tests"),
@@ -238,40 +239,42 @@ def site(term: Term, handed_out: list[Edition]) -> Path:
 # --- what is out of date -----------------------------------------------------
 
 
-def products(term: Term) -> dict[str, tuple[Path, str]]:
-    """Maps each publishing command (the words after `term`) to its output path
-    and a checksum of its current inputs."""
-    shown = {
-        name: [last.release, announcement(term, last)]
-        for name in term.labs
-        for last in editions.history(term, name)[-1:]
-    }
-    return {
-        "site": (term.top / "site", editions.digest(shown)),
-        **{
-            f"gradescope {each.name}": (
-                term.top / f"handouts/gradescope-lab{each.name}.zip",
-                editions.digest(shown.get(each.lab.name)),
-            )
-            for each in term.deadlines
-        },
-    }
+class Product(NamedTuple):
+    path: Path
+    checksum: str  # of its current inputs
+
+
+def products(term: Term) -> dict[str, Product]:
+    """Maps each publishing command (the words after `term`) to its product."""
+    inputs = {}  # by lab
+    for name in term.labs:
+        edition = editions.latest(term, name)
+        if edition is not None:
+            inputs[name] = [edition.release, announcement(term, edition)]
+    by_command = {"site": Product(term.top / "site", editions.digest(inputs))}
+    for deadline in term.deadlines:
+        by_command[f"gradescope {deadline.name}"] = Product(
+            term.top / f"handouts/gradescope-lab{deadline.name}.zip",
+            editions.digest(inputs.get(deadline.lab.name)),
+        )
+    return by_command
 
 
 def note(term: Term, words: str) -> None:
-    write_whole(
-        f"{term.top}/record/published/{words}", products(term)[words][1].encode()
-    )
+    """Records the inputs from which a command has just made its product."""
+    checksum = products(term)[words].checksum
+    write_whole(f"{term.top}/record/published/{words}", checksum.encode())
 
 
 def stale(term: Term) -> list[tuple[Path, str]]:
-    """Lists outdated products, including all from earlier releases."""
-    notes = {
+    """Lists outdated products with their commands, including all products of
+    earlier releases."""
+    published = {
         path.name: path.read_text("ascii", "replace")
         for path in term.top.glob("record/published/*")
     }
     return [
-        (path, words)
-        for words, (path, now) in products(term).items()
-        if path.exists() and notes.get(words) != now
+        (product.path, words)
+        for words, product in products(term).items()
+        if product.path.exists() and published.get(words) != product.checksum
     ]

@@ -1,7 +1,14 @@
 """Computes the points of each test from a term's settings."""
+from collections.abc import Set
 from typing import Any
 
-from grading.grader.formats.term_settings import Assignment, Section, Term, nearest
+from grading.grader.formats.term_settings import (
+    Assignment,
+    Deadline,
+    Section,
+    Term,
+    nearest,
+)
 from grading.grader.scoring import overrides, renamed_tests
 
 Row = dict[str, Any]  # the fields of a runs.Test
@@ -11,52 +18,61 @@ DROPPED = -1  # a points value, as in grading/harness/check/term.c
 def shares(total: int, weights: list[int]) -> list[int]:
     """Splits `total` into positive integers in proportion to the weights
     (Sainte-Lague's method)."""
-    found = [1] * len(weights)
+    amounts = [1] * len(weights)
     for _ in range(total - len(weights)):
-        found[
-            max(range(len(weights)), key=lambda i: weights[i] / (2 * found[i] + 1))
-        ] += 1
-    return found
+        quotients = [
+            weight / (2 * amount + 1) for weight, amount in zip(weights, amounts)
+        ]
+        amounts[quotients.index(max(quotients))] += 1
+    return amounts
 
 
 def title_of(
     table: Section, key: str, name: str, tests: list[Row], others: list[str]
 ) -> str:
     """Resolves a test's name to its title. others: more names to suggest."""
-    found = overrides.find(name, tests, lambda t: renamed_tests.names(t["title"]))
-    if len(found) > 1:
-        table.refuse(
-            key,
-            f'"{name}" may be '
-            + " or ".join(f"\"{test['title']}\"" for test in found)
-            + ": write one of these",
-        )
-    if not found:
-        table.refuse(
-            key,
-            f'there is no test "{name}"'
-            + nearest(name, others + [t[k] for t in tests for k in ("name", "title")]),
-        )
-    return str(found[0]["title"])
+    matches = overrides.find(
+        name, tests, lambda test: renamed_tests.names(test["title"])
+    )
+    titles = [str(test["title"]) for test in matches]
+    if len(titles) > 1:
+        choices = " or ".join(f'"{title}"' for title in titles)
+        table.refuse(key, f'"{name}" may be {choices}: write one of these')
+    if not titles:
+        known = list(others)
+        for test in tests:
+            known += [test["name"], test["title"]]
+        table.refuse(key, f'there is no test "{name}"' + nearest(name, known))
+    return titles[0]
+
+
+def claim_parts(
+    deadline: Deadline, parts: list[str], graded: set[str], due_in: dict[str, str]
+) -> None:
+    """Checks a deadline's parts, and adds them to `due_in`, which maps each part
+    to its deadline's name."""
+    table = Section(deadline.term.path, deadline.key, {})
+    claimed = deadline.parts if deadline.parts else parts
+    for part in claimed:
+        if part not in parts:
+            table.refuse("parts", f'there is no part "{part}"' + nearest(part, parts))
+        if part in due_in and due_in[part] != deadline.name:
+            table.refuse("parts", f"part {part} is in {due_in[part]} too")
+        due_in[part] = deadline.name
+    if graded.isdisjoint(claimed):
+        table.refuse("parts", "these parts have no test with points")
 
 
 def check_deadlines(
     term: Term, lab: Assignment, parts: list[str], graded: set[str]
 ) -> None:
     """Checks that each part with points is due exactly once."""
-    due: dict[str, str] = {}
-    for each in term.deadlines_of(lab):
-        table = Section(term.path, each.key, {})
-        for part in each.parts or parts:
-            if part not in parts:
-                table.refuse(
-                    "parts", f'there is no part "{part}"' + nearest(part, parts)
-                )
-            if due.setdefault(part, each.name) != each.name:
-                table.refuse("parts", f"part {part} is in {due[part]} too")
-        if not graded & {*(each.parts or parts)}:
-            table.refuse("parts", "these parts have no test with points")
-    for part in sorted(graded - due.keys()):
+    due_in: dict[str, str] = {}
+    for deadline in term.deadlines_of(lab):
+        claim_parts(deadline, parts, graded, due_in)
+    never_due = graded - due_in.keys()
+    if never_due:
+        part = min(never_due)
         Section(term.path, f"lab.{lab.name}", {}).refuse(
             "deadline",
             f"no deadline has part {part}: add it to one, or "
@@ -64,47 +80,74 @@ def check_deadlines(
         )
 
 
+def titles_by_part(tests: list[Row], parts: list[str]) -> dict[str, list[str]]:
+    """Maps each part's normalized label, such as "part ii", to its tests' titles."""
+    titles = {}
+    for part in parts:
+        label = overrides.plain(f"part {part}")
+        titles[label] = [test["title"] for test in tests if test["part"] == part]
+    return titles
+
+
+def fixed_points(
+    table: Section, lab: Assignment, tests: list[Row], parts: list[str]
+) -> dict[str, int]:
+    """Returns the points of the tests that the settings name or drop, by title."""
+    labels = [f"part {part}" for part in parts]
+    titles_of_part = titles_by_part(tests, parts)
+    fixed = {}
+    for name, amount in lab.points.items():
+        if overrides.plain(name) not in titles_of_part:
+            title = title_of(table.table("points"), name, name, tests, labels)
+            fixed[title] = amount
+    for name in lab.drop:
+        titles = titles_of_part.get(overrides.plain(name))
+        if not titles:
+            titles = [title_of(table, "drop", name, tests, labels)]
+        fixed.update(dict.fromkeys(titles, DROPPED))
+    return fixed
+
+
+def scale_part(
+    table: Section, name: str, total: int, current: dict[str, int], fixed: Set[str]
+) -> dict[str, int]:
+    """Returns the new points of those tests that scale, so that the part `name`
+    has `total` points. current: the points of the part's tests, by title."""
+    weights = {
+        title: amount
+        for title, amount in current.items()
+        if amount and title not in fixed
+    }
+    taken = sum(max(amount, 0) for title, amount in current.items() if title in fixed)
+    if weights:
+        least = taken + len(weights)
+        fits, needed = total >= least, f"at least {least}"
+    else:
+        fits, needed = total == taken, str(taken)
+    if not fits:
+        table.refuse(
+            name,
+            f"its tests need {needed} points, as points are whole numbers: "
+            "drop tests, or raise other parts",
+        )
+    return dict(zip(weights, shares(total - taken, list(weights.values()))))
+
+
 def points(
     term: Term, lab: Assignment, tests: list[Row], parts: list[str]
 ) -> dict[str, int]:
     """Returns points by title; raises Fatal if settings and tests conflict."""
     table = Section(term.path, f"lab.{lab.name}", {})
-    given = table.table("points")
-    labels = [f"part {part}" for part in parts]
-    groups = {
-        overrides.plain(f"part {part}"): [
-            t["title"] for t in tests if t["part"] == part
-        ]
-        for part in parts
-    }
-    fixed = {
-        title_of(given, name, name, tests, labels): value
-        for name, value in lab.points.items()
-        if overrides.plain(name) not in groups
-    }
-    for name in lab.drop:
-        fixed |= dict.fromkeys(
-            groups.get(overrides.plain(name))
-            or [title_of(table, "drop", name, tests, labels)],
-            DROPPED,
-        )
-    found = {test["title"]: int(test["points"]) for test in tests} | fixed
+    fixed = fixed_points(table, lab, tests, parts)
+    by_title = {test["title"]: int(test["points"]) for test in tests} | fixed
+    titles_of_part = titles_by_part(tests, parts)
     for name, total in lab.points.items():
-        if titles := groups.get(overrides.plain(name)):
-            free = [t for t in titles if t not in fixed and found[t]]
-            taken = sum(max(fixed.get(title, 0), 0) for title in titles)
-            if total < taken + len(free) or not free and total != taken:
-                given.refuse(
-                    name,
-                    "its tests need "
-                    f"{'at least ' * bool(free)}{taken + len(free)} "
-                    "points, as points are whole numbers: drop "
-                    "tests, or raise other parts",
-                )
-            found.update(
-                zip(free, shares(total - taken, [found[title] for title in free]))
+        titles = titles_of_part.get(overrides.plain(name))
+        if titles:
+            current = {title: by_title[title] for title in titles}
+            by_title |= scale_part(
+                table.table("points"), name, total, current, fixed.keys()
             )
-    check_deadlines(
-        term, lab, parts, {t["part"] for t in tests if found[t["title"]] > 0}
-    )
-    return found
+    graded = {test["part"] for test in tests if by_title[test["title"]] > 0}
+    check_deadlines(term, lab, parts, graded)
+    return by_title
