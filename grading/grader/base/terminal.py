@@ -20,16 +20,17 @@ def columns() -> int:
     return shutil.get_terminal_size().columns
 
 
-def width(text: str) -> int:
+def character_width(character: str) -> int:
     """Chinese characters take two columns, combining accents none."""
-    return sum(
-        0
-        if unicodedata.category(c) in ("Mn", "Me", "Cf")
-        else 2
-        if unicodedata.east_asian_width(c) in "WF"
-        else 1
-        for c in text
-    )
+    if unicodedata.category(character) in ("Mn", "Me", "Cf"):
+        return 0
+    if unicodedata.east_asian_width(character) in "WF":
+        return 2
+    return 1
+
+
+def width(text: str) -> int:
+    return sum(map(character_width, text))
 
 
 def wrap(text: str, indent: str = "") -> list[str]:
@@ -53,6 +54,30 @@ def say(*sentences: str) -> None:
         print(line, flush=True)
 
 
+def blocks_of(name_width: int, sizes: list[int]) -> list[list[int]]:
+    """Groups the columns' indexes so that each group fits beside the names."""
+    blocks: list[list[int]] = [[]]
+    for at, size in enumerate(sizes):
+        used = name_width + sum(sizes[i] for i in blocks[-1])
+        if blocks[-1] and used + size > columns():
+            blocks.append([])
+        blocks[-1].append(at)
+    return blocks
+
+
+def row_lines(name: str, name_width: int, cells: str, note: str) -> list[str]:
+    """Lays out one row, whose cells are already aligned."""
+    above = []
+    if width(name) > name_width:
+        above = wrap(name)
+        name = ""
+    line = name + " " * (name_width - width(name)) + cells
+    below = wrap(note, INDENT)
+    if len(below) == 1 and width(f"{line}  {below[0].strip()}") <= columns():
+        line += "  " + below.pop().strip()
+    return [*above, line.rstrip(), *below]
+
+
 def table(head: Row, rows: Sequence[Row]) -> list[str]:
     """Columns that do not fit continue in another table below. A long name
     gets a line of its own, and so does a long note."""
@@ -61,32 +86,21 @@ def table(head: Row, rows: Sequence[Row]) -> list[str]:
         Row(" ".join(clean(row.name).split()), list(map(clean, row.cells)), row.note)
         for row in (head, *rows)
     ]
-    first = max(
+    name_width = max(
         (size for row in rows if (size := width(row.name)) <= 0.4 * columns()),
         default=0,
     )
     sizes = [
         2 + max(map(width, column)) for column in zip(*(row.cells for row in rows))
     ]
-    blocks: list[list[int]] = [[]]
-    for at, size in enumerate(sizes):
-        if blocks[-1] and first + sum(sizes[i] for i in blocks[-1]) + size > columns():
-            blocks.append([])
-        blocks[-1].append(at)
+    blocks = blocks_of(name_width, sizes)
     lines = []
     for block in blocks:
         lines.append("")
         for name, cells, note in rows:
-            if width(name) > first:
-                lines += wrap(name)
-                name = ""
-            line = (
-                name
-                + " " * (first - width(name))
-                + "".join(" " * (sizes[i] - width(cells[i])) + cells[i] for i in block)
+            aligned = "".join(
+                " " * (sizes[i] - width(cells[i])) + cells[i] for i in block
             )
-            below = wrap(note, INDENT) if block is blocks[-1] else []
-            if len(below) == 1 and width(f"{line}  {below[0].strip()}") <= columns():
-                line += "  " + below.pop().strip()
-            lines += [line.rstrip(), *below]
+            shown_note = note if block is blocks[-1] else ""
+            lines += row_lines(name, name_width, aligned, shown_note)
     return lines[1:]

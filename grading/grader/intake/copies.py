@@ -29,33 +29,35 @@ class Work(Protocol):
 W = TypeVar("W", bound=Work)
 
 
+def is_reference(submission: Submission) -> bool:
+    solutions = (submission.lab.solution, submission.lab.solved)
+    return any(is_copy(submission.files, files) for files in solutions)
+
+
 def compare(submissions: Sequence[Submission]) -> None:
     """Marks identical submissions, and copies of handout or reference."""
+    with_files = [submission for submission in submissions if submission.files]
     by_hash: dict[str, list[str]] = collections.defaultdict(list)
-    for each in submissions:
-        if each.files:
-            by_hash[each.hash].append(each.name)
-    for each in (s for s in submissions if s.files):
-        if is_copy(each.files, each.lab.owned):
-            each.identical = [HANDOUT]
+    for submission in with_files:
+        by_hash[submission.hash].append(submission.name)
+    for submission in with_files:
+        others = [name for name in by_hash[submission.hash] if name != submission.name]
+        if is_copy(submission.files, submission.lab.owned):
+            submission.identical = [HANDOUT]
+        elif is_reference(submission):
+            submission.identical = [REFERENCE, *others]
         else:
-            each.identical = [
-                *[REFERENCE]
-                * any(
-                    is_copy(each.files, files)
-                    for files in (each.lab.solution, each.lab.solved)
-                ),
-                *(name for name in by_hash[each.hash] if name != each.name),
-            ]
-        each.notes += notes(each)
+            submission.identical = others
+        submission.notes += notes(submission)
 
 
 def notes(work: Work) -> list[str]:
     """Returns notes for a gradebook row; other tables use groups()."""
     others = [name for name in work.identical if name not in NOTES]
-    return [note for what, note in NOTES.items() if what in work.identical] + [
-        f"identical to {first(others)}"
-    ] * bool(others)
+    remarks = [note for what, note in NOTES.items() if what in work.identical]
+    if others:
+        remarks.append(f"identical to {first(others)}")
+    return remarks
 
 
 def groups(works: Iterable[W]) -> list[tuple[str, list[W]]]:
