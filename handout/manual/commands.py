@@ -22,19 +22,24 @@ PROGRAMS = {
 }
 
 
+def words_of(command: str) -> list[str]:
+    """Splits a command, leaving out its prefixes and settings."""
+    try:
+        words = shlex.split(command, comments=True)
+    except ValueError:  # an unmatched quote: this is output or C
+        return []
+    if len(words) == 1 and words[0].startswith("T="):
+        words = ["make", "test", *words]
+    while words and (words[0] in PREFIXES or SETTING.match(words[0])):
+        del words[0]
+    return words
+
+
 def printed(text: str) -> Iterator[list[str]]:
     """Splits each possible command in a page's code into words."""
     for line in markdown.code(text):
         for command in re.split(r"&&|[|;&] ", line):
-            try:
-                words = shlex.split(command, comments=True)
-            except ValueError:  # an unmatched quote: this is output or C
-                continue
-            if len(words) == 1 and words[0].startswith("T="):
-                words = ["make", "test", *words]
-            while words and (words[0] in PREFIXES or SETTING.match(words[0])):
-                del words[0]
-            if words:
+            if words := words_of(command):
                 yield words
 
 

@@ -18,7 +18,7 @@ def prose(comment: str) -> str:
     text = " ".join(re.sub(r"(?m)^//", "", comment).split())
     return re.sub(
         markdown.SPAN.pattern + r"|[\\*_<>&#\[\]]",
-        lambda match: "\\" * (not match[1]) + match[0],
+        lambda match: match[0] if match[1] else "\\" + match[0],
         text,
     )
 

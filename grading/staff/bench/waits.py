@@ -151,7 +151,9 @@ def measure(row: Row, trees: list[str], base: str) -> None:
         ratio = statistics.median(ratios)
         line += f"{ratio:.2f} ({min(ratios):.2f}-{max(ratios):.2f})"
         if row.goal and base.startswith(row.goal[0]):
-            line += f" {row.goal[1]}" + " missed" * (ratio > row.goal[1])
+            line += f" {row.goal[1]}"
+            if ratio > row.goal[1]:
+                line += " missed"
     print(line.rstrip(), flush=True)
 
 
@@ -169,6 +171,18 @@ def chosen_rows() -> list[Row]:
             f"ONLY={only}: the rows are " + "; ".join(row.name for row in ROWS)
         )
     return rows
+
+
+def measure_all(rows: list[Row], trees: list[str], base: str) -> None:
+    heading = f"{'HEAD':>28}"
+    if base:
+        heading += f"{'BASE':>8}{'':13}ratio (range)    goal"
+    print(heading)
+    for row in rows:
+        if all(os.path.exists(f"{tree}/{row.needs}") for tree in trees):
+            measure(row, trees, base)
+        else:
+            print(f"{row.name:<20}needs {row.needs}", flush=True)
 
 
 def main() -> int:
@@ -193,15 +207,8 @@ def main() -> int:
         commits[f"{place}/BASE"] = base
     try:
         for tree, commit in commits.items():
-            call(
-                ".", f"git clone -q . {tree} && " f"git -C {tree} checkout -q {commit}"
-            )
-        print(f"{'HEAD':>28}" + f"{'BASE':>8}{'':13}ratio (range)    goal" * bool(base))
-        for row in rows:
-            if all(os.path.exists(f"{tree}/{row.needs}") for tree in commits):
-                measure(row, list(commits), base)
-            else:
-                print(f"{row.name:<20}needs {row.needs}", flush=True)
+            call(".", f"git clone -q . {tree} && git -C {tree} checkout -q {commit}")
+        measure_all(rows, list(commits), base)
     finally:
         workbench.remove(place)
     return 0

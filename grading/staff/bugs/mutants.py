@@ -10,7 +10,7 @@ import hashlib
 import os
 import queue
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from concurrent import futures
 from typing import NamedTuple
 
@@ -43,6 +43,21 @@ class Mutant(NamedTuple):
     text: str
 
 
+def of_sample(
+    lab: solutions.Lab, design: Design, files: Mapping[str, bytes]
+) -> Iterator[tuple[str, Mutant]]:
+    """Yields a sample's mutants, each after the name of its mutation."""
+    for path, text in files.items():
+        if not path.endswith(".c") or (lab.log and "/open/" not in path):
+            continue
+        parts = tuple(lab.handout.owned.get(path, lab.parts))
+        given = lab.given.get(path, b"")
+        for mutation in mutations.mutations(text.decode(), given.decode()):
+            name = f"{os.path.basename(path)} {mutation.name}"
+            full_name = f"{design.lab} {design.name} {name}"
+            yield name, Mutant(full_name, design, parts, path, mutation.text)
+
+
 def of_assignment(number: str) -> Iterator[Mutant]:
     """Yields a lab's mutants; a shared mutation only for its first sample."""
     lab = solutions.Lab(number, compiled=False)
@@ -52,28 +67,14 @@ def of_assignment(number: str) -> Iterator[Mutant]:
         if set(sample.points) != {"all"}:
             continue
         files = lab.solve(sample.made)
-        design = Design(
-            number,
-            sample.name,
-            tuple(
-                (path, text)
-                for path, text in files.items()
-                if text != reference.get(path)
-            ),
+        different = tuple(
+            (path, text) for path, text in files.items() if text != reference.get(path)
         )
-        for path, text in files.items():
-            if not path.endswith(".c") or (lab.log and "/open/" not in path):
-                continue
-            parts = tuple(lab.handout.owned.get(path, lab.parts))
-            for each in mutations.mutations(
-                text.decode(), lab.given.get(path, b"").decode()
-            ):
-                name = f"{os.path.basename(path)} {each.name}"
-                if name not in seen:
-                    seen.add(name)
-                    yield Mutant(
-                        f"{number} {sample.name} {name}", design, parts, path, each.text
-                    )
+        design = Design(number, sample.name, different)
+        for name, mutant in of_sample(lab, design, files):
+            if name not in seen:
+                seen.add(name)
+                yield mutant
 
 
 def in_random_order(seed: str) -> list[Mutant]:

@@ -143,26 +143,32 @@ def explain(row: Row) -> Iterator[str]:
     yield f"see pages/{row.name}.html"
 
 
+def check_sample(row: Optional[Row], want: Expected) -> bool:
+    """Returns whether a sample got its expected result; prints why if not."""
+    if row is None:
+        print(f"FAILED {want.path}: was not graded")
+        return False
+    word, _, sections = want.points[0].partition(":")
+    if sections:
+        whole, row = share(row), of_sections(row, sections)
+        print(f"{row.name}: {share(row)} in sections {sections}; by part: {whole}")
+        want = want._replace(points=[word])
+    wrong = list(differences(row, want))
+    if wrong:
+        print(f"FAILED {want.path}: " + "; ".join(wrong))
+        for line in explain(row):
+            print(f"    {line}")
+    return not wrong
+
+
 def compare(rows: list[Row], wanted: list[Expected]) -> int:
     """Prints the differences. Returns the number of samples with a wrong
     result, plus the number of submissions that are not samples."""
     failed = 0
-    for want in wanted:
-        row = row_of(rows, want)
-        word, _, sections = want.points[0].partition(":")
-        if row and sections:
-            whole, row = share(row), of_sections(row, sections)
-            print(
-                f"{row.name}: {share(row)} in sections {sections}; by part: " f"{whole}"
-            )
-            want = want._replace(points=[word])
-        found = list(differences(row, want)) if row else ["was not graded"]
-        if found:
-            failed += 1
-            print(f"FAILED {want.path}: " + "; ".join(found))
-            for line in explain(row) if row else ():
-                print(f"    {line}")
     known = [row_of(rows, want) for want in wanted]
+    for row, want in zip(known, wanted):
+        if not check_sample(row, want):
+            failed += 1
     for row in rows:
         if row not in known:
             failed += 1

@@ -84,53 +84,71 @@ def subsets(items):
     ]
 
 
-def legal(h):
+class Views:
     """The definition in causality.h: tries all sets of Puts as views."""
-    done = {i for i, o in enumerate(h) if o.outcome == DONE}
-    acked = {i for i in done if h[i].put}
-    view = {p: {p} for p in acked}
 
-    def of_key(ops, i):
-        return {p for p in ops if h[p].key == h[i].key}
+    def __init__(self, h):
+        self.h = h
+        done = {i for i, o in enumerate(h) if o.outcome == DONE}
+        self.acked = {i for i in done if h[i].put}
+        self.gets = done - self.acked
+        self.view = {p: {p} for p in self.acked}
 
-    def past(i):
-        before = h[i].previous
-        return set() if before < 0 else view[before] | past(before)
+    def of_key(self, ops, i):
+        return {p for p in ops if self.h[p].key == self.h[i].key}
 
-    def replaces(p):
-        return of_key(view.get(h[p].context, ()), p)
+    def past(self, i):
+        before = self.h[i].previous
+        return set() if before < 0 else self.view[before] | self.past(before)
 
-    def keeps(g):
+    def replaces(self, p):
+        return self.of_key(self.view.get(self.h[p].context, ()), p)
+
+    def keeps(self, g):
+        h = self.h
         return all(
-            of_key(view[e], g) <= view[g]
-            for e in of_key(view, g)
+            self.of_key(self.view[e], g) <= self.view[g]
+            for e in self.of_key(self.view, g)
             if h[g].settled or h[e].server == h[g].server and h[e].ended < h[g].begun
         )
 
-    def search(g=None, *later):
+    def stamps_follow_sessions(self):
+        h = self.h
+        return all(
+            (h[q].ms, h[q].tie) < (h[p].ms, h[p].tie)
+            for p in self.acked
+            for q in self.past(p) & self.acked
+        )
+
+    def explains(self, v, g):
+        """Whether the set of Puts `v` is a possible view of the Get `g`."""
+        shown = self.of_key(v, g).difference(*map(self.replaces, v))
+        return (
+            sorted(shown) == sorted(self.h[g].values)
+            and self.past(g) <= v
+            and all(self.past(p) | self.replaces(p) <= v for p in v)
+        )
+
+    def search(self, g=None, *later):
+        """Whether the Gets `g` and `later` have views that make the history legal."""
         if g is None:
-            return all(map(keeps, done - acked)) and all(
-                h[q][-2:] < h[p][-2:] for p in acked for q in past(p) & acked
-            )
-        for v in subsets(
-            [
-                p
-                for p, o in enumerate(h)
-                if o.put and o.outcome != BEHIND and o.begun < h[g].ended
-            ]
-        ):
-            shown = of_key(v, g).difference(*map(replaces, v))
-            if (
-                sorted(shown) == sorted(h[g].values)
-                and past(g) <= v
-                and all(past(p) | replaces(p) <= v for p in v)
-            ):
-                view[g] = v
-                if search(*later):
+            return all(map(self.keeps, self.gets)) and self.stamps_follow_sessions()
+        visible = [
+            p
+            for p, o in enumerate(self.h)
+            if o.put and o.outcome != BEHIND and o.begun < self.h[g].ended
+        ]
+        for v in subsets(visible):
+            if self.explains(v, g):
+                self.view[g] = v
+                if self.search(*later):
                     return True
         return False
 
-    return search(*sorted(done - acked, key=lambda g: h[g].ended))
+
+def legal(h):
+    views = Views(h)
+    return views.search(*sorted(views.gets, key=lambda g: h[g].ended))
 
 
 def last(h, client, key=None):
@@ -184,6 +202,20 @@ def every(sessions, h=()):
             yield from [(*h, o)] if final else every(sessions, (*h, o))
 
 
+def answered(r, judge, h, get, length):
+    """Draws the values of a Get that follows `h`. Tries for legal ones, unless
+    the Get completes the history's `length`."""
+    tries = 1 if len(h) == length - 1 else 9
+    for _ in range(tries):
+        get = get._replace(values=[p for p in puts_of(h, get.key) if r.random() < 0.6])
+        if r.random() < 0.01:
+            get.values.append(r.randrange(-1, length))
+            break
+        if judge(h + [get]) == "legal":
+            break
+    return get
+
+
 def drawn(r, judge):
     """A random history, mostly legal, so that anomalies come late in it."""
     h, free, sessions, n = [], [0] * 3, r.random() < 0.7, r.randint(5, 12)
@@ -206,14 +238,8 @@ def drawn(r, judge):
             (),
             *divmod(r.randrange(i + 1) if r.random() < 0.05 else i, 3),
         )
-        tries = 0 if put or op.outcome != DONE else 1 if i == n - 1 else 9
-        for _ in range(tries):
-            op = op._replace(values=[p for p in puts_of(h, k) if r.random() < 0.6])
-            if r.random() < 0.01:
-                op.values.append(r.randrange(-1, n))
-                break
-            if judge(h + [op]) == "legal":
-                break
+        if not put and op.outcome == DONE:
+            op = answered(r, judge, h, op, n)
         h.append(op)
     return h
 

@@ -117,10 +117,9 @@ def test_page(page, scratch):
     home = f"{scratch}/Ann's labs"
     subprocess.run([*record.GIT, "clone", "-q", TOP, f"{home}/course"], check=True)
     workbench.copy(TOP, f"{home}/course", record.sources(TOP))
-    script = [
-        f". {shlex.quote(str(HERE))}/commands.sh || exit",
-        *["in_handout || exit"] * page.startswith(("docs/learn/", "help/students")),
-    ]
+    script = [f". {shlex.quote(str(HERE))}/commands.sh || exit"]
+    if page.startswith(("docs/learn/", "help/students")):
+        script.append("in_handout || exit")
     for command, form in planned(page):
         script.append(
             f'echo "$SECONDS s: $" {shlex.quote(command)}\n' f"{{ {form}\n}} || exit"
