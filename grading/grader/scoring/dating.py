@@ -36,7 +36,9 @@ class Dating:
         for line in lines:
             labels = line.dated if line.kind == "uploaded" else ()
             for label in self.by_label.keys() & labels:
-                self.by_label[label].set_time(line.value, self.deadline.rules.zone)
+                attempt = self.by_label[label]
+                attempt.set_time(line.value, self.deadline.rules.zone)
+                attempt.by_hand = False  # it inherits no other attempt's time
 
     def _find_attempt(self, line: Decision) -> None:
         assert line.people is not None
