@@ -3,12 +3,14 @@ each remedy releases it. tests/truth/ plays whole terms."""
 import os
 import re
 import shutil
+from pathlib import Path
 
 import pytest
 
 from grading.grader.formats import class_list, worksheet
-from grading.grader.tests.stored_term import CANVAS, StoredTerm
+from grading.grader.tests.stored_term import CANVAS, StoredTerm, edition
 from grading.support import workbench
+from handout.labs import TOP
 
 CLASS = CANVAS + "Ann Ames,1,901,s,,,,\nBob Birch,2,902,s,,,,\n"
 TEAM = "name,id,team\nAnn Ames,1,red\nBob Birch,2,red\n"
@@ -126,6 +128,17 @@ def test_a_line_that_comes_with_a_new_upload_is_for_either(course):
     assert course.exported() == {}
     course.run("confirm", "1-a", "Ann Ames")
     assert course.exported() == {"Ann": "36"}
+
+
+def test_an_archive_graded_by_hand_can_get_its_own_time(course):
+    course.canvas(50, "one two", "_LATE")
+    course.decide("late", "days,6,901")
+    course.run("report", "1-a")
+    course.run("1-a", os.path.dirname(course.term.write("../901/app_wc.c", "one")))
+    label = re.search(r"901@\w+", course.run("explain", "901"))[0]
+    course.decide("late", "days,6,901", f"uploaded,2020-10-25 09:00,{label}")
+    assert course.exported() == {"Ann": "9"}
+    assert "handed in 2020-10-25 09:00" in course.run("explain", "901")
 
 
 def test_a_time_is_in_doubt_once_canvas_no_longer_says_late(course):
@@ -329,3 +342,23 @@ def test_free_days_wait_for_an_earlier_deadline(scratch):
         assert "depend on lab 1-a: grade it first" in course.output
         course.canvas(50, "one")
         assert course.exported(deadline="b") == {"Ann": "30"}
+
+
+# --- the manual --------------------------------------------------------------
+
+
+def test_the_manuals_plain_case_gives_the_points_that_it_shows(course):
+    page = Path(TOP, "docs/teach/grading.md").read_text()
+    example = page.split("## The plain case")[1].split("\n## ")[0]
+    late = re.findall(r"^    ((?:uploaded|due),.*)", example, re.MULTILINE)
+    shown = dict(re.findall(r"^\| (\w+) \w+ \| (\d+) \|", example, re.MULTILINE))
+    settings = (course.term.top / "course.toml").read_text()
+    course.term.write("course.toml", settings.replace("2020-10-24", "2026-10-05"))
+    course.term.edition = course.term.draft = edition(5, 15)
+    listed = CLASS + "Cy Cole,3,903,s,,,,\nDee Dunn,4,904,s,,,,\n"
+    names = "amesann_1_50", "birchbob_LATE_2_51", "colecy_LATE_3_52"
+    download = course.download({f"{name}_app_wc.c": "one two" for name in names})
+    course.run("1-a", download, *course.roster(listed))
+    assert course.exported(listed) == {"Ann": "20"}
+    course.decide("late", *late)
+    assert course.exported(listed) == shown == {"Ann": "20", "Bob": "16", "Cy": "20"}

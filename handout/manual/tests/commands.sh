@@ -25,6 +25,7 @@ settle() {
 }
 
 in_term() {
+    [ -d ~/fall ] && return
     course-grade term new ~/fall && cd ~/fall && settle &&
         course-grade term handout 1
 }
