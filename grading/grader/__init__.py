@@ -1,6 +1,6 @@
 """Grades a class: the code behind grading/grade.
 
 In the order of the work: base, formats, intake, sandbox, judging, records,
-scoring, reports, exports, commands, term, gradescope. Each imports only
+scoring, ledger, reports, exports, commands, term, gradescope. Each imports only
 earlier ones.
 """

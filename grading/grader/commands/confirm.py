@@ -5,11 +5,12 @@ upload or an extension that no longer exists is ignored.
 """
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
+from grading.grader.ledger import decisions
+from grading.grader.ledger.book import Book
+from grading.grader.ledger.class_scores import Ledger
 from grading.grader.records import grading_dir, results
 from grading.grader.reports import derivation, report
-from grading.grader.scoring import decided, decisions
-from grading.grader.scoring.book import Book
-from grading.grader.scoring.class_scores import Ledger
+from grading.grader.scoring import decided
 from grading.grader.scoring.grades import Grade
 
 EVERYONE = "*"

@@ -13,11 +13,11 @@ from grading.grader.commands import (
 )
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import scheduler
+from grading.grader.ledger.class_scores import Given
 from grading.grader.records import grading_dir
 from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.grader.scoring.class_scores import Given
 
 
 def is_dry_run(args: argparse.Namespace) -> bool:

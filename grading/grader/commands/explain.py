@@ -3,11 +3,11 @@ import glob
 
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
+from grading.grader.ledger import decisions
+from grading.grader.ledger.book import Book
+from grading.grader.ledger.class_scores import Ledger
 from grading.grader.records import grading_dir, results
 from grading.grader.reports import changes, derivation
-from grading.grader.scoring import decisions
-from grading.grader.scoring.book import Book
-from grading.grader.scoring.class_scores import Ledger
 
 
 def whom(books: list[Book], student: str) -> list[str]:

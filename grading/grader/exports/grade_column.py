@@ -6,7 +6,7 @@ from grading.grader.base.errors import Fatal
 from grading.grader.exports.import_formats import POSSIBLE, UNGRADED, System
 from grading.grader.formats import people, term_settings
 from grading.grader.formats.spreadsheet import Table
-from grading.grader.scoring.book import Book
+from grading.grader.ledger.book import Book
 from grading.grader.scoring.points import Score, number
 
 MAXIMUM_IN_TITLE = re.compile(r"(?:MaxPoints:|Total Pts: )([\d.,]+)")

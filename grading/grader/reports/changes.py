@@ -19,8 +19,8 @@ from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
 from grading.grader.formats import datetimes
 from grading.grader.judging.trees import write_changed
+from grading.grader.ledger.book import Book
 from grading.grader.records import grading_dir, results
-from grading.grader.scoring.book import Book
 from grading.grader.scoring.grades import Grade, Rated
 from grading.grader.scoring.points import Score, number, total_of
 from grading.support import record

@@ -5,9 +5,9 @@ from collections.abc import Container
 
 from grading.grader.base.text import clean
 from grading.grader.formats.file_tree import first
+from grading.grader.ledger.book import Book
+from grading.grader.ledger.class_scores import FILES
 from grading.grader.records.results import Result
-from grading.grader.scoring.book import Book
-from grading.grader.scoring.class_scores import FILES
 from grading.grader.scoring.doubts import EXTENDED, GROUPS, WAITING
 
 

@@ -2,8 +2,8 @@
 import datetime
 
 from grading.grader.formats import datetimes
+from grading.grader.ledger.book import Book
 from grading.grader.scoring import points
-from grading.grader.scoring.book import Book
 from grading.grader.scoring.grades import Decision, Grade, Rated
 from grading.grader.scoring.points import number
 

@@ -6,9 +6,9 @@ submission's points takes its Score from here.
 """
 import dataclasses
 
+from grading.grader.ledger.book import Book
 from grading.grader.records.results import Result
 from grading.grader.scoring import points
-from grading.grader.scoring.book import Book
 from grading.grader.scoring.points import Score
 
 NOT_FINAL = "these points are not final yet"  # all that a student is told

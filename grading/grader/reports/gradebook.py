@@ -5,10 +5,10 @@ import io
 from grading.grader.base import terminal
 from grading.grader.base.text import clean
 from grading.grader.intake import copies
+from grading.grader.ledger.book import Book, Scored
 from grading.grader.records.results import Result
 from grading.grader.reports import class_remarks, doubts
 from grading.grader.scoring import points
-from grading.grader.scoring.book import Book, Scored
 from grading.grader.scoring.doubts import WAITING
 from grading.grader.scoring.grades import Grade
 from grading.grader.scoring.points import Score, number

@@ -1,5 +1,5 @@
-"""Turns stored attempts and the instructor's decisions into grades.
+"""Turns attempts and the instructor's decisions into grades, or into doubts.
 
 Start with rules.py, which has the manual's rules. evaluation.py applies them to
-the records of grades.py, and class_scores.py reads those from files.
+the records of grades.py, which ledger/ reads from files.
 """

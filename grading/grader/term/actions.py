@@ -13,9 +13,10 @@ from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
 from grading.grader.judging.trees import write_whole
+from grading.grader.ledger import class_scores, lateness
 from grading.grader.records import grading_dir, results
 from grading.grader.sandbox import solutions
-from grading.grader.scoring import class_scores, lateness, manual_items
+from grading.grader.scoring import manual_items
 from grading.grader.term import correction, editions, grades, publish, scheme
 from grading.grader.term.editions import Edition
 from grading.grader.term.grades import COMMAND

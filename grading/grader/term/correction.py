@@ -13,10 +13,11 @@ from grading.grader.commands.replay import CHECKS
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
+from grading.grader.ledger import class_scores
 from grading.grader.records import results
 from grading.grader.records.results import Result
 from grading.grader.reports import changes
-from grading.grader.scoring import class_scores, grades, overrides
+from grading.grader.scoring import grades, overrides
 from grading.grader.term import editions, publish
 from grading.grader.term.editions import Edition
 from grading.support import workbench

@@ -11,12 +11,12 @@ from grading.grader.exports import course_systems
 from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
+from grading.grader.ledger.book import Book
+from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.records import grading_dir, results
 from grading.grader.records.results import Result
 from grading.grader.reports import changes, gradebook, report
 from grading.grader.scoring import manual_items
-from grading.grader.scoring.book import Book
-from grading.grader.scoring.class_scores import Given, Ledger
 from grading.grader.term import correction, editions
 from grading.grader.term.table import Table
 

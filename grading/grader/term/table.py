@@ -14,14 +14,14 @@ from grading.grader.formats.late_rules import Rules
 from grading.grader.formats.people import Person
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
+from grading.grader.ledger.book import Book
+from grading.grader.ledger.class_scores import Ledger
+from grading.grader.ledger.roster import Kept, Roster
 from grading.grader.records.results import Result
 from grading.grader.reports import changes, class_page, gradebook, markup
 from grading.grader.reports.markup import escaped
-from grading.grader.scoring.book import Book
-from grading.grader.scoring.class_scores import Ledger
 from grading.grader.scoring.grades import Attempt, Grade, Rated
 from grading.grader.scoring.points import Score, number
-from grading.grader.scoring.roster import Kept, Roster
 
 
 @dataclasses.dataclass

@@ -12,10 +12,10 @@ from grading.grader.base.errors import Fatal
 from grading.grader.formats.file_tree import File
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
+from grading.grader.ledger.book import Book
+from grading.grader.ledger.class_scores import Ledger
 from grading.grader.records.results import Outcome, Result, Test
 from grading.grader.reports import report
-from grading.grader.scoring.book import Book
-from grading.grader.scoring.class_scores import Ledger
 from grading.grader.tests.archive_builders import Tree
 from handout import labs
 

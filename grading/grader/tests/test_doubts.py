@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from grading.grader.formats import class_list, worksheet
+from grading.grader.formats import class_list
+from grading.grader.ledger import worksheet
 from grading.grader.tests.stored_term import CANVAS, StoredTerm, edition
 from grading.support import workbench
 from handout.labs import TOP

@@ -12,12 +12,12 @@ from hypothesis import strategies as st
 
 from grading.grader.commands import export
 from grading.grader.formats import people, submission_names, term_settings
+from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.records import results
 from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.scoring import manual_items, points
-from grading.grader.scoring.class_scores import Given, Ledger
 from grading.grader.term import actions, grades, scheme
 from grading.grader.term.table import Table
 from grading.grader.tests.builders import (

@@ -23,6 +23,7 @@ LAYERS = (
             "judging",
             "records",
             "scoring",
+            "ledger",
             "reports",
             "exports",
             "commands",

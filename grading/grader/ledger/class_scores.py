@@ -16,19 +16,13 @@ from grading.grader.formats import class_list, term_settings
 from grading.grader.formats.class_list import ClassList, Register
 from grading.grader.formats.people import Person
 from grading.grader.judging.trees import write_changed, write_whole
+from grading.grader.ledger import free_days, lateness, roster, uploads
+from grading.grader.ledger.book import Book
+from grading.grader.ledger.deadline_reader import DeadlineReader
+from grading.grader.ledger.roster import Kept, Roster
 from grading.grader.records import regrade, results
 from grading.grader.records.results import Result
-from grading.grader.scoring import (
-    decided,
-    free_days,
-    lateness,
-    manual_items,
-    roster,
-    uploads,
-)
-from grading.grader.scoring.book import Book
-from grading.grader.scoring.deadline_reader import DeadlineReader
-from grading.grader.scoring.roster import Kept, Roster
+from grading.grader.scoring import decided, manual_items
 
 FILES = (
     "overrides.csv",

@@ -13,14 +13,16 @@ import datetime
 import unicodedata
 from collections.abc import Iterable
 
-from grading.grader.formats import class_list, term_settings, worksheet
+from grading.grader.formats import class_list, term_settings
 from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.people import Person
+from grading.grader.ledger import decisions, lateness, uploads, worksheet
+from grading.grader.ledger.book import Book, Scored
+from grading.grader.ledger.free_days import Used
+from grading.grader.ledger.uploads import Stamp
 from grading.grader.records import regrade
 from grading.grader.records.results import Result
-from grading.grader.scoring import decisions, doubts, evaluation, lateness, uploads
-from grading.grader.scoring.book import Book, Scored
-from grading.grader.scoring.free_days import Used
+from grading.grader.scoring import doubts, evaluation
 from grading.grader.scoring.grades import (
     Attempt,
     Deadline,
@@ -29,7 +31,6 @@ from grading.grader.scoring.grades import (
     ListedExtension,
     Ungraded,
 )
-from grading.grader.scoring.uploads import Stamp
 
 
 class DeadlineReader:

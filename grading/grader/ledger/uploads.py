@@ -15,14 +15,14 @@ import typing
 from pathlib import Path
 
 from grading.grader.base.errors import Fatal
-from grading.grader.formats import datetimes, worksheet
+from grading.grader.formats import datetimes
 from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.file_tree import JOIN
 from grading.grader.formats.people import Person
 from grading.grader.judging.runs import read_json
 from grading.grader.judging.trees import write_changed
+from grading.grader.ledger import roster, worksheet
 from grading.grader.records.results import Result
-from grading.grader.scoring import roster
 
 FILE = "uploads.json"
 

@@ -22,14 +22,14 @@ from grading.grader.formats import people, spreadsheet, team_names
 from grading.grader.formats.class_list import WHO, ClassList, Register
 from grading.grader.formats.people import Person
 from grading.grader.formats.people_index import Index
-from grading.grader.records.results import Result
-from grading.grader.scoring.authors import (
+from grading.grader.ledger.authors import (
     Author,
     Match,
     Matcher,
     authors_of,
     may_be_group,
 )
+from grading.grader.records.results import Result
 from grading.grader.scoring.overrides import close
 
 FILE = "teams.json"

@@ -11,9 +11,9 @@ import typing
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats.people import Person, spellings
+from grading.grader.ledger import lateness
+from grading.grader.ledger.book import Book
 from grading.grader.records.results import summary
-from grading.grader.scoring import lateness
-from grading.grader.scoring.book import Book
 from grading.grader.scoring.grades import Doubt
 
 Stored = dict[str, typing.Any]  # a submission, as results.json has it

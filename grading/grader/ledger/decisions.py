@@ -12,10 +12,11 @@ import re
 from grading.grader.base.errors import Fatal
 from grading.grader.formats.people import Person, spellings
 from grading.grader.intake.intake import name_of
+from grading.grader.ledger import lateness
+from grading.grader.ledger.book import Book
 from grading.grader.records import results_v1
 from grading.grader.records.results import Outcome, Result
-from grading.grader.scoring import lateness, manual_items, overrides
-from grading.grader.scoring.book import Book
+from grading.grader.scoring import manual_items, overrides
 from grading.grader.scoring.decided import Facts
 from grading.grader.scoring.grades import Attempt, Decision
 from grading.grader.scoring.overrides import close, names_of_student, plain
