@@ -2,21 +2,28 @@
 first line says which of them it passes."""
 import contextlib
 import csv
+import dataclasses
+import datetime
 import functools
 import io
 import os
 import runpy
+import shutil
+import signal
+import sys
+import time
 import types
 from pathlib import Path
 from unittest import mock
 
 from grading.grader.base.errors import Fatal
 from grading.grader.commands import grade_class
+from grading.grader.formats import term_settings
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
 from grading.grader.records import grading_dir
 from grading.grader.term import actions, editions
-from grading.support import workbench
+from grading.support import suites, workbench
 from handout.labs import TOP
 
 SCRIPT = runpy.run_path(f"{TOP}/grading/grade")
@@ -60,6 +67,57 @@ def lab_of(release: str) -> Lab:
     return Lab("1", release=release)
 
 
+@dataclasses.dataclass
+class Interruption:
+    """Ends a grading while its tests run."""
+
+    finished: int  # submissions that are graded before it, if more are left
+    is_kill: bool  # False: Ctrl-C
+
+    def __str__(self) -> str:
+        return f"({'killed' if self.is_kill else 'Ctrl-C'} after {self.finished})"
+
+
+class Clock:
+    """Replaces the time of day, which advances a little at each reading."""
+
+    def __init__(self, stack: contextlib.ExitStack) -> None:
+        self.seconds = 0.0
+        real, getmtime, read = datetime.datetime, os.path.getmtime, self.read
+
+        class AnyDatetime(type):
+            def __instancecheck__(cls, instance):
+                return isinstance(instance, real)
+
+        class Datetime(real, metaclass=AnyDatetime):
+            @classmethod
+            def now(cls, tz=None):
+                return real.fromtimestamp(read(), tz)
+
+        patches = [
+            (time, "time", read),
+            (os.path, "getmtime", lambda path: min(getmtime(path), self.seconds)),
+        ]
+        for name, module in list(sys.modules.items()):
+            if name == "datetime" or name.startswith("grading."):
+                if getattr(module, "datetime", None) is real:
+                    patches.append((module, "datetime", Datetime))
+        for patch in patches:
+            stack.enter_context(mock.patch.object(*patch))
+
+    def read(self) -> float:
+        self.seconds += 0.001
+        return self.seconds
+
+    def stamp(self, directory) -> None:
+        """Gives this clock's time to files from its future, the real present."""
+        for entry in os.scandir(directory):
+            if entry.is_dir():
+                self.stamp(entry.path)
+            elif entry.stat().st_mtime > self.seconds:
+                os.utime(entry.path, (self.seconds, self.seconds))
+
+
 class Bench:
     def __init__(self, out, runs_, box, courses, tests, *others):
         self.tests = tests
@@ -86,6 +144,7 @@ class StoredTerm(contextlib.ExitStack):
         super().__init__()
         self.place, self.top = Path(place), Path(place, "term")
         self.edition = self.draft = edition()
+        self.clock: Clock | None = None
         self.settle(late, more=more)
         (self.top / "record").mkdir()
         nothing = mock.Mock(return_value=None)
@@ -152,6 +211,48 @@ class StoredTerm(contextlib.ExitStack):
             {path: text.encode() for path, text in files.items()}, f"{self.place}/in"
         )
         return f"{self.place}/in"
+
+    def skip_pages(self) -> None:
+        """Saves time: leaves the HTML pages empty, returns no reports, and
+        parses each version of course.toml once."""
+        read = term_settings.read
+        cached = functools.cache(lambda top, _: read(top))
+        for name, new in (
+            ("reports.student_page.of_class", lambda *_: b""),
+            ("reports.class_page.index", lambda *_: b""),
+            ("exports.feedback.reports", lambda *_: []),
+            (
+                "formats.term_settings.read",
+                lambda top: cached(top, (top / "course.toml").read_bytes()),
+            ),
+        ):
+            self.enter_context(mock.patch(f"grading.grader.{name}", new))
+
+    def set_clock(self, seconds: float) -> None:
+        """Sets the time that commands see. It must be in the past."""
+        if self.clock is None:
+            self.clock = Clock(self)
+        self.clock.stamp(self.top)
+        self.clock.seconds = seconds
+
+    def run_interrupted(self, interruption: Interruption, *words) -> None:
+        """Starts to grade. A kill is simulated by restoring the files that the
+        term had at that moment, which undoes what `finally` blocks write."""
+        frozen = self.place / "killed"
+
+        class InterruptedBench(Bench):
+            def grade(bench, submissions):
+                yield from super().grade(submissions[:-1][: interruption.finished])
+                if interruption.is_kill:
+                    shutil.copytree(self.top, frozen)
+                raise suites.Ended(signal.SIGINT)
+
+        with mock.patch.object(judge, "Bench", InterruptedBench):
+            with contextlib.suppress(suites.Ended):
+                self.run(*words)
+        if frozen.exists():
+            shutil.rmtree(self.top)
+            frozen.rename(self.top)
 
     def run(self, *words, refused=False):
         """Runs a command, and returns its output or its error message."""

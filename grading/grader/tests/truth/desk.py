@@ -1,0 +1,207 @@
+"""The instructor's contact with the grader: commands, their output, and files.
+
+Nothing here imports the grader. It reads only files that
+docs/reference/grading-directories.md describes.
+"""
+
+import csv
+import dataclasses
+import io
+import json
+import re
+
+from grading.grader.tests.stored_term import Interruption, StoredTerm
+from grading.grader.tests.truth.systems import Column, System
+from grading.grader.tests.truth.traces import Document, Traces
+from grading.grader.tests.truth.world import STYLE_MAX, Deadline, Person, Upload, World
+
+KEPT = "these students keep the different points"
+NO_ROW = "the class list has no row"
+ALL_EXCUSED = "no deadline counts"  # no total exists, so none is withheld
+DOUBT_PATTERNS = [  # the groups are a doubt and its students
+    r"^left out \((.*)\): (.*)$",
+    rf"^({KEPT}).* cells: (.*)$",
+    rf"^({NO_ROW}).* --roster: (.*)$",
+]
+HEADERS = {
+    "late.csv": ["rule", "value", "student"],
+    "overrides.csv": ["student", "test", "points", "reason", "by", "date"],
+    "manual.csv": ["student", "style", "comment"],
+}
+
+
+class Failure(Exception):
+    """The grader broke an invariant, or refused a correct command."""
+
+
+@dataclasses.dataclass
+class Export:
+    """One import file, and what the command printed about it."""
+
+    column: Column
+    points: dict[Person, str]
+    doubts: dict[Person, str]
+    has_fresh_list: bool
+
+
+class Desk:
+    def __init__(self, world: World, system: System, term: StoredTerm) -> None:
+        self.world, self.system, self.term = world, system, term
+        self.traces = Traces(world.team_of)
+        self.listed: set[Person] = set()  # those in any list that was given
+        self.uploads_by_path: dict[str, Upload] = {}
+        self.output = ""  # of the last command
+
+    def run(
+        self,
+        *words: str,
+        download: Document | None = None,
+        roster: Document | None = None,
+        interruption: Interruption | None = None,
+    ) -> None:
+        if download:
+            words += (download.path,)
+            self.traces.add(download)
+            self.uploads_by_path |= download.held
+        if roster:
+            words += ("--roster", roster.path)
+            self.traces.add(roster)
+            self.listed.update(roster.people)
+        self.world.wait(1)
+        command = " ".join(words).replace(f"{self.system.place}/", "")
+        self.world.record(f"$ {command} {interruption or ''}".rstrip())
+        self.term.set_clock(self.world.now.timestamp())
+        try:
+            if interruption:
+                self.term.run_interrupted(interruption, *words)
+            else:
+                self.output = self.term.run(*words)
+        except AssertionError as error:
+            raise Failure(f"the command failed: {error}") from error
+        self.world.wait(1)
+
+    def write_settings(self) -> None:
+        lines = ["format = 1", 'name = "T"', 'zone = "America/New_York"', "[late]"]
+        for key, value in dataclasses.asdict(self.world.late).items():
+            lines.append(f"{key} = {json.dumps(value)}")
+        for part, deadline in enumerate(self.world.deadlines, 1):
+            lines.append(f"[lab.1.deadline.{deadline.letter}]")
+            lines.append(f'parts = ["{"I" * part}"]')
+            lines.append(f'due = "{deadline.due}"')
+            lines.append(f"weight = {deadline.weight}")
+            if deadline.has_style:
+                lines.append(f"manual = {{ style = {STYLE_MAX} }}")
+        self.system.write(f"{self.term.top}/course.toml", "\n".join(lines))
+
+    def directory(self, column: Column) -> str:
+        if column is None:
+            return str(self.term.top)
+        return f"{self.term.top}/grades/lab{column.name}"
+
+    def write_table(self, deadline: Deadline, file: str, rows: list[list[str]]) -> None:
+        text = io.StringIO()
+        csv.writer(text).writerows([HEADERS[file], *rows] if file in HEADERS else rows)
+        self.system.write(f"{self.directory(deadline)}/{file}", text.getvalue())
+
+    def is_graded(self, deadline: Deadline) -> bool:
+        return (self.term.top / self.directory(deadline) / "gradebook.csv").exists()
+
+    def gradebook(self, deadline: Deadline) -> list[dict[str, str]]:
+        return self.term.rows(f"{self.directory(deadline)}/gradebook.csv")
+
+    def read_json(self, deadline: Deadline, file: str) -> dict:
+        return json.loads(
+            (self.term.top / self.directory(deadline) / file).read_bytes()
+        )
+
+    def upload_at(self, path: str) -> Upload:
+        for start, upload in self.uploads_by_path.items():
+            if path.startswith(start):
+                return upload
+        raise Failure(f"no student has uploaded {path}")
+
+    def upload_labeled(self, deadline: Deadline, label: str) -> Upload:
+        """Looks up an attempt such as ann@3fa2c1."""
+        try:
+            attempt = self.read_json(deadline, f"students/lab1/{label}.json")
+        except FileNotFoundError:
+            first = label.rpartition("@")[0]
+            attempt = self.read_json(deadline, f"students/lab1/{first}.json")
+        return self.upload_at(attempt["path"])
+
+    def shown_uploads(self, deadline: Deadline) -> dict[str, Upload]:
+        """Returns the uploads that the reports show, by submission."""
+        submissions = self.read_json(deadline, "results.json")["submissions"]
+        return {
+            name: self.upload_at(result["path"])
+            for name, result in submissions.items()
+            if result["path"] and "studenttest" not in result["path"]
+        }
+
+    def shown_upload(self, deadline: Deadline, person: Person) -> Upload | None:
+        """Prefers the student's own, if the grader does not know the team."""
+        shown = list(self.shown_uploads(deadline).values())
+        for authors in (person,), self.world.team_of(person):
+            for upload in shown:
+                if upload.author in authors:
+                    return upload
+        return None
+
+    def people_called(self, name: str, any_id: str) -> list[Person]:
+        people = self.world.enrolled
+        for person in people:
+            if any_id in self.system.ids_of(person):
+                return [person]
+        return [
+            person
+            for person in people
+            if name in (person.name, f"{person.last}, {person.first}")
+        ]
+
+    def person_in(self, row: dict[str, str]) -> Person | None:
+        """Returns the student in a row of gradebook.csv or term.csv."""
+        people = self.people_called(row["student"], row["id"])
+        return people[0] if len(people) == 1 else None
+
+    def people_in(self, listing: str) -> list[Person]:
+        """Parses `Ann Ames (1001); Bob Birch`, and drops strangers."""
+        people = []
+        for entry in listing.split("; "):
+            name, any_id = re.match(r"(.*?)(?: \((.*?)\).*)?$", entry).groups("")
+            fitting = self.people_called(name, any_id)
+            if len(fitting) > 1:
+                fitting = [each for each in fitting if self.is_shown_as(each, name)]
+            people += fitting
+        return people
+
+    def is_shown_as(self, person: Person, name: str) -> bool:
+        """Tells namesakes apart whose names come in different forms."""
+        if person not in self.listed:
+            return False
+        return self.term.run("explain", person.student_id).startswith(f"{name}, lab")
+
+    def doubts_in(self, output: str) -> dict[Person, str]:
+        doubts = {}
+        for pattern in DOUBT_PATTERNS:
+            for doubt, listing in re.findall(pattern, output, re.MULTILINE):
+                if doubt != ALL_EXCUSED:
+                    doubts |= dict.fromkeys(self.people_in(listing), doubt)
+        return doubts
+
+    def exports(self, list_for: Column) -> list[Export]:
+        """Reads the import files that the last command names. What it prints
+        about a file comes before the file's path."""
+        exports, rest = [], "\n" + self.output
+        for column in self.system.columns:
+            path = f"{self.directory(column)}/export/{self.system.export_format}.csv"
+            if f"\n{path}" not in rest:
+                continue
+            about, _, rest = rest.partition(f"\n{path}")
+            cells = self.system.read_import(self.term.top / path, column)
+            keys = {self.system.key_of(each, column): each for each in self.listed}
+            if strangers := cells.keys() - keys.keys():
+                raise Failure(f"{path} has rows for strangers: {sorted(strangers)}")
+            points = {keys[key]: text for key, text in cells.items()}
+            is_fresh = column is list_for or not self.system.has_list_per_deadline
+            exports.append(Export(column, points, self.doubts_in(about), is_fresh))
+        return exports

@@ -1,0 +1,319 @@
+"""What the manual tells an instructor to do about each doubt."""
+
+import re
+from collections.abc import Callable
+
+from grading.grader.tests.truth.desk import KEPT, NO_ROW, Export, Failure
+from grading.grader.tests.truth.instructor import Instructor, Line
+from grading.grader.tests.truth.systems import Column
+from grading.grader.tests.truth.true_grade import TOTALS
+from grading.grader.tests.truth.world import Decision, Kind, Person, Team, Upload
+
+# How each doubt's text starts, and the method of Round that deals with it.
+REMEDIES = {
+    "not graded yet": "finish_grading",
+    "a list shows an upload that is not graded": "fetch_upload",
+    "the files of an earlier attempt came again": "download_again",
+    "days late are unknown": "look_up_time",
+    "may be outdated": "review_lines",
+    "an earlier list showed a longer extension": "copy_extensions",
+    "the list's extension is not understood": "copy_extensions",
+    "its free days depend on": "grade_earlier_deadlines",
+    "it is unknown which attempt came last": "download_again",
+    "the extension has not ended": "wait",
+    "the submission could not be read": "salvage",
+    "manual.csv": "grade_style",
+    "may own a submission": "name_authors",
+    "a submission matches no student": "name_authors",
+    "may be in a group": "give_list",
+    NO_ROW: "give_list",
+    KEPT: "settle_cell",
+    "the class list has": "settle_cell",
+}
+LINE = r"(\w+\.csv):(\d+)"
+
+
+def kind_of(doubt: str) -> str:
+    """Returns the doubt's key in REMEDIES."""
+    text = re.sub(f"^({LINE},? )+", "", doubt.strip())
+    for start in REMEDIES:
+        if text.startswith(start):
+            return start
+    raise Failure(f"the manual has no remedy for the doubt: {doubt}")
+
+
+class Round:
+    """Deals once with each doubt about one column.
+
+    `confirm` vouches for the facts that the export has shown. So it runs before
+    any other command, and never for a team whose lines have just changed.
+    """
+
+    def __init__(self, instructor: Instructor, column: Column) -> None:
+        self.instructor, self.deadline = instructor, column
+        self.desk, self.world = instructor.desk, instructor.world
+        self.system, self.rng = instructor.system, instructor.rng
+        self.to_confirm: list[Person] = []
+        self.to_write_off: list[Upload] = []
+        self.edits: dict[Team, Callable[[], None]] = {}
+        self.commands: dict[str, Callable[[], None]] = {}
+
+    def plan(self, person: Person, doubt: str) -> None:
+        getattr(self, REMEDIES[kind_of(doubt)])(person, doubt)
+
+    def count(self, remedy: str) -> None:
+        self.instructor.counts[f"remedy: {remedy}"] += 1
+
+    def edit(self, person: Person, remedy: str, action: Callable[[], None]) -> None:
+        """Plans an edit, unless a teammate's doubt has led to one."""
+        team = self.world.team_of(person)
+        if team not in self.edits:
+            self.count(remedy)
+            self.edits[team] = action
+
+    def command(self, remedy: str, action: Callable[[], None]) -> None:
+        if remedy not in self.commands:
+            self.count(remedy)
+            self.commands[remedy] = action
+
+    def confirm(self) -> None:
+        people = [
+            person
+            for person in self.to_confirm
+            if self.world.team_of(person) not in self.edits
+        ]
+        if not people:
+            return
+        self.count("confirm")
+        students = [person.student_id for person in people]
+        self.desk.run("confirm", self.deadline.name, *students)
+        for upload in self.to_write_off:
+            if self.world.team_of(upload.author) not in self.edits:
+                self.desk.traces.written_off.add(upload)
+
+    # --- downloads and lists ---
+
+    def download_again(self, person: Person, doubt: str) -> None:
+        self.command(
+            "new download",
+            lambda: self.instructor.grade_new_download(self.deadline, is_careful=True),
+        )
+
+    def finish_grading(self, person: Person, doubt: str) -> None:
+        gradings = self.instructor.gradings[self.deadline]
+        unfinished = [grading for grading in gradings if not grading.is_finished]
+        if not unfinished:
+            self.download_again(person, doubt)
+            return
+
+        def resume() -> None:
+            for grading in unfinished:
+                self.instructor.grade(self.deadline, grading)
+
+        self.command("same download", resume)
+
+    def fetch_upload(self, person: Person, doubt: str) -> None:
+        gradings = self.instructor.gradings[self.deadline]
+        missing = set(self.deadline.uploads_of(self.world.team_of(person)))
+        missing &= self.desk.traces.uploads
+        for grading in gradings:
+            if grading.is_finished and (grading.roster or grading.download.is_numbered):
+                missing -= set(grading.download.held.values())
+        if missing & set(self.system.available_uploads(self.deadline)):
+            self.download_again(person, doubt)
+        elif not all(grading.is_finished for grading in gradings):
+            self.finish_grading(person, doubt)
+        else:
+            for grading in gradings:
+                missing -= set(grading.download.held.values())
+            self.count("write off an upload")
+            self.to_confirm.append(person)
+            self.to_write_off += missing
+
+    def grade_earlier_deadlines(self, person: Person, doubt: str) -> None:
+        """The doubts of a graded deadline have remedies of their own."""
+
+        def grade() -> None:
+            for deadline in self.world.deadlines:
+                if deadline.due < self.deadline.due:
+                    if not self.desk.is_graded(deadline):
+                        self.instructor.grade_new_download(deadline, is_careful=True)
+
+        self.command("earlier deadline", grade)
+
+    def give_list(self, person: Person, doubt: str) -> None:
+        self.command(
+            "fresh list", lambda: self.instructor.report_with_list(self.deadline)
+        )
+
+    def name_authors(self, person: Person, doubt: str) -> None:
+        self.give_list(person, doubt)
+        if self.system.name == "brightspace":  # no list has its numbers
+            self.command("who.csv", self.write_authors)
+
+    def write_authors(self) -> None:
+        authors = self.instructor.authors[self.deadline]
+        for submission, upload in self.desk.shown_uploads(self.deadline).items():
+            if self.world.has_namesake(upload.author):
+                authors[submission] = upload.author.student_id
+        rows = [list(row) for row in authors.items()]
+        self.world.record(f"{self.deadline.name}/who.csv: {rows}")
+        self.desk.write_table(self.deadline, "who.csv", rows)
+
+    def wait(self, person: Person, doubt: str) -> None:
+        self.count("wait")
+
+    # --- late.csv ---
+
+    def copy_extensions(self, person: Person, doubt: str = "") -> bool:
+        """Plans a `due` line if late.csv lacks the course system's extension.
+        The instructor notices this whenever she looks up a student's dates."""
+        extension = self.deadline.extension_in_system(self.world.team_of(person))
+        lines = self.instructor.lines[self.deadline, "late.csv"]
+        if extension is None or any(line.about is extension for line in lines):
+            return False
+        self.edit(
+            person,
+            "due",
+            lambda: self.instructor.enter_extension(self.deadline, extension),
+        )
+        return True
+
+    def look_up_time(self, person: Person, doubt: str) -> None:
+        label = re.search(r"uploaded,TIME,(\S+)", doubt)
+        if label is None:
+            raise Failure(f"the doubt names no attempt: {doubt}")
+        upload = self.desk.upload_labeled(self.deadline, label[1])
+        is_current = upload in self.system.available_uploads(self.deadline)
+        if self.system.has_list_per_deadline and is_current and self.rng.random() < 0.7:
+            self.download_again(person, doubt)
+        elif not self.copy_extensions(person):
+            remedy = self.rng.choice(["uploaded", "uploaded", "days"])
+            enter = self.instructor.enter_time
+            if remedy == "days":
+                enter = self.instructor.enter_days
+            self.edit(person, remedy, lambda: enter(self.deadline, upload, label[1]))
+
+    # --- lines that may be outdated ---
+
+    def review_lines(self, person: Person, doubt: str) -> None:
+        for file, number in re.findall(LINE, doubt):
+            line = self.instructor.lines[self.deadline, file][int(number) - 2]
+            if isinstance(line.about, Upload):
+                self.review_lateness(person, line)
+            elif isinstance(line.about, Decision):
+                self.review_decision(person, file, line)
+        self.to_confirm.append(person)
+
+    def review_lateness(self, person: Person, line: Line) -> None:
+        rule, value, label = line.cells
+        if self.copy_extensions(person) or rule == "uploaded":
+            return
+        days = str(self.instructor.truth().days_late(self.deadline, line.about))
+        if days != value:
+            self.correct(person, "late.csv", line, [rule, days, label])
+
+    def review_decision(self, person: Person, file: str, line: Line) -> None:
+        decision = line.about
+        if decision.kind not in (*TOTALS, Kind.TEST, Kind.STYLE):
+            raise Failure(f"a line that outlasts uploads is in doubt: {line.cells}")
+        shown = self.desk.shown_upload(self.deadline, person)
+        true = self.instructor.truth().grades[self.deadline, person].files
+        if decision.files != true or decision.files != (shown and shown.files):
+            self.edit(
+                person,
+                "remove a line",
+                lambda: self.instructor.remove_line(self.deadline, file, line),
+            )
+        elif decision.kind is Kind.TOTAL_LESS_PENALTY:
+            student, test, points, *rest = line.cells
+            meant = self.instructor.points_cell(self.deadline, decision)
+            if meant != points:
+                self.correct(person, file, line, [student, test, meant, *rest])
+
+    def correct(self, person: Person, file: str, line: Line, cells: list[str]) -> None:
+        def rewrite() -> None:
+            line.cells = cells
+            self.instructor.save(self.deadline, file, f"corrects {','.join(cells)}")
+
+        self.edit(person, "correct a line", rewrite)
+
+    # --- points ---
+
+    def replace(self, remedy: str, decision: Decision, is_last: bool = False) -> None:
+        """Plans a line that takes the place of others of its kind."""
+
+        def write() -> None:
+            kinds = TOTALS if decision.kind in TOTALS else (decision.kind,)
+            if not is_last:
+                self.instructor.withdraw(self.deadline, decision.person, kinds)
+            self.instructor.enter(self.deadline, decision, is_last)
+
+        self.edit(decision.person, remedy, write)
+
+    def shown_files(self, person: Person, doubt: str):
+        upload = self.desk.shown_upload(self.deadline, person)
+        if upload is None:
+            raise Failure(f"the gradebook has no work of {person}, but: {doubt}")
+        return upload.files
+
+    def salvage(self, person: Person, doubt: str) -> None:
+        files = self.shown_files(person, doubt)
+        self.replace("total", Decision(Kind.TOTAL, person, files.salvage, files))
+
+    def grade_style(self, person: Person, doubt: str) -> None:
+        files = self.shown_files(person, doubt)
+        if files.passes is None:
+            self.salvage(person, doubt)
+        else:
+            self.replace("style", Decision(Kind.STYLE, person, files.style, files))
+
+    def settle_cell(self, person: Person, doubt: str) -> None:
+        """Adopts a grade that was typed into the course system, or deletes it."""
+        cell = self.system.cells[self.deadline, person]
+        if self.deadline is None or not cell.is_typed or self.rng.random() < 0.5:
+            self.count("empty the cell")
+            self.world.record(f"empties the cell of {person} in the course system")
+            cell.text, cell.is_typed = "", False
+        elif cell.text == "EX":
+            excuse = Decision(Kind.EXCUSE, person, is_for_team=False)
+            self.replace("adopt a typed grade", excuse, is_last=True)
+        else:
+            upload = self.desk.shown_upload(self.deadline, person)
+            total = Decision(
+                Kind.TOTAL, person, float(cell.text), upload and upload.files
+            )
+            total.is_for_team = len(self.world.team_of(person)) == 1
+            self.replace("adopt a typed grade", total, is_last=True)
+
+
+def doubts_by_column(instructor: Instructor, exports: list[Export]):
+    """Attributes a doubt about the total, such as `lab 1-a: not graded yet`, to
+    its deadline."""
+    deadlines = {deadline.name: deadline for deadline in instructor.world.deadlines}
+    doubts: dict[Column, dict[Person, str]] = {}
+    for export in exports:
+        for person, doubt in export.doubts.items():
+            column = export.column
+            if inherited := re.fullmatch(r"lab (1-\w): (.*)", doubt):
+                column, doubt = deadlines[inherited[1]], inherited[2]
+            doubts.setdefault(column, {}).setdefault(person, doubt)
+    return doubts
+
+
+def follow(instructor: Instructor, exports: list[Export]) -> None:
+    """Takes one step toward resolving each doubt that the exports name."""
+    doubts = doubts_by_column(instructor, exports)
+    rounds = []
+    for column in instructor.system.columns:
+        rounds.append(Round(instructor, column))
+        for person, doubt in doubts.get(column, {}).items():
+            rounds[-1].plan(person, doubt)
+    for each in reversed(rounds):  # a deadline can change the later ones
+        each.confirm()
+    for each in rounds:
+        for action in each.edits.values():
+            action()
+    for each in rounds:
+        for action in each.commands.values():
+            action()

@@ -1,0 +1,84 @@
+"""Every exported grade is true or withheld, in random terms on five systems.
+
+TERMS=5000 SEED=7 in the environment plays the seeds 7 to 5006. With `-s`, pytest
+shows how often each doubt and each remedy occurred.
+"""
+
+import collections
+import os
+import tempfile
+
+import pytest
+
+from grading.grader.tests.stored_term import StoredTerm
+from grading.grader.tests.truth.desk import Failure
+from grading.grader.tests.truth.timeline import Term
+
+DEFAULT_SEEDS = range(1, 11)
+MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+# The default terms must contain these, or the test would pass without effort.
+EXPECTED = [
+    "exported grade",
+    "typed grade",
+    "older download",
+    "Ctrl-C",
+    "kill",
+    "doubt: not graded yet",
+    "doubt: a list shows an upload that is not graded",
+    "doubt: days late are unknown",
+    "doubt: may be outdated",
+    "doubt: its free days depend on",
+    "doubt: the submission could not be read",
+    "doubt: these students keep the different points",
+    "remedy: new download",
+    "remedy: uploaded",
+    "remedy: days",
+    "remedy: due",
+    "remedy: confirm",
+    "remedy: remove a line",
+    "remedy: adopt a typed grade",
+]
+
+
+def seeds() -> range:
+    first = int(os.environ.get("SEED") or DEFAULT_SEEDS.start)
+    return range(first, first + int(os.environ.get("TERMS") or len(DEFAULT_SEEDS)))
+
+
+def failure_report(seed: int, term: Term, error: Exception) -> str:
+    path = os.path.relpath(__file__)
+    return "\n".join(
+        [
+            *term.world.story,
+            "",
+            f"seed {seed}, {term.system.name}: {error}",
+            f"to repeat it: SEED={seed} TERMS=1 python3 -m pytest {path}",
+        ]
+    )
+
+
+def play(seed: int) -> collections.Counter[str]:
+    """Returns how often each doubt, remedy and mishap occurred."""
+    with tempfile.TemporaryDirectory(prefix="grade-", dir=MEMORY) as place:
+        with StoredTerm(place) as stored:
+            stored.skip_pages()
+            term = Term(seed, stored)
+            try:
+                term.play()
+            except Failure as failure:
+                report = failure_report(seed, term, failure)
+            except Exception as error:
+                raise AssertionError(failure_report(seed, term, error)) from error
+            else:
+                return term.instructor.counts
+    pytest.fail(report, pytrace=False)
+
+
+def test_every_exported_grade_is_true_or_withheld():
+    counts: collections.Counter[str] = collections.Counter()
+    for seed in seeds():
+        counts += play(seed)
+    for name, count in sorted(counts.items()):
+        print(f"{count:7} {name}")
+    if seeds() == DEFAULT_SEEDS:
+        assert [name for name in EXPECTED if not counts[name]] == []

@@ -1,0 +1,67 @@
+"""Decides which uploads and extensions count toward the true grade.
+
+The grader cannot know of an event that left no trace in its input. All others
+count, however faint the trace. A file is input once a command has named it,
+even if that command was interrupted. Traces never expire.
+
+An upload has a trace if
+
+  T1  a download holds its files. The exception is a download that has neither
+      times nor upload numbers (Moodle's, without the worksheet), if the
+      previous download had the same files for this team: nothing differs.
+  T2  any file shows its time: a worksheet, a list of scores, or the history in
+      Gradescope's metadata.
+
+An upload with a trace counts with its true time and files, whether or not the
+input shows them. If its files were never graded and the course system has lost
+them, the instructor can write it off with `confirm`.
+
+An extension has a trace if
+
+  T3  late.csv or a worksheet states it, or
+  T4  a file rates the lateness of an upload that came after the course system's
+      due date, and the rating differs because of the extension: Canvas omits
+      LATE, or Gradescope's scores show less lateness.
+"""
+
+import dataclasses
+
+from grading.grader.tests.truth.world import Extension, Files, Person, Team, Upload
+
+
+@dataclasses.dataclass
+class Document:
+    """A download or class list, and the facts that went into it."""
+
+    path: str
+    held: dict[str, Upload] = dataclasses.field(default_factory=dict)  # by path
+    is_numbered: bool = True  # False: `held` shows only the uploads' files
+    timed: list[Upload] = dataclasses.field(default_factory=list)
+    extensions: list[Extension] = dataclasses.field(default_factory=list)  # T3, T4
+    people: list[Person] = dataclasses.field(default_factory=list)
+
+
+class Traces:
+    def __init__(self, team_of) -> None:
+        self.team_of = team_of
+        self.uploads: set[Upload] = set()
+        self.extensions: set[Extension] = set()
+        self.written_off: set[Upload] = set()
+        self.downloads: set[str] = set()
+        self.last_files: dict[Team, Files] = {}
+
+    def add(self, document: Document) -> None:
+        self.uploads.update(document.timed)  # T2
+        self.extensions.update(document.extensions)  # T3, T4
+        self.written_off.difference_update(document.held.values())
+        if document.path in self.downloads:
+            return
+        self.downloads.add(document.path)
+        for upload in document.held.values():
+            team = self.team_of(upload.author)
+            if document.is_numbered or self.last_files.get(team) != upload.files:
+                self.uploads.add(upload)  # T1
+            self.last_files[team] = upload.files
+
+    def counts(self, upload: Upload) -> bool:
+        return upload in self.uploads and upload not in self.written_off

@@ -1,0 +1,188 @@
+"""Computes true grades by the numbered rules of docs/teach/grading.md."""
+
+import dataclasses
+import datetime
+
+from grading.grader.tests.truth.traces import Traces
+from grading.grader.tests.truth.world import (
+    TEST_POINTS,
+    Deadline,
+    Decision,
+    Files,
+    Kind,
+    Person,
+    Team,
+    Upload,
+    World,
+    day_of,
+)
+
+TOTALS = (Kind.TOTAL, Kind.TOTAL_LESS_PENALTY)
+PENALTIES = (Kind.PENALTY, Kind.PERCENT_PENALTY)
+
+
+@dataclasses.dataclass
+class Attempt:
+    upload: Upload
+    days_late: int
+    free_days: int  # those that it would spend
+    share: float  # of its points that it keeps; 0: too late
+
+    @property
+    def points(self) -> float:
+        passes = self.upload.files.passes or ()
+        return self.share * sum(TEST_POINTS[test] for test in passes)
+
+
+@dataclasses.dataclass
+class Grade:
+    attempt: Attempt | None
+    points: float | None  # None: neither work nor points
+    is_excused: bool
+    may_still_upload: bool  # has no points, and an extension that has not ended
+
+    @property
+    def files(self) -> Files | None:
+        return self.attempt.upload.files if self.attempt else None
+
+    @property
+    def free_days_spent(self) -> int:
+        """Rules 5 and 8."""
+        if self.is_excused or not self.points or self.attempt is None:
+            return 0
+        return self.attempt.free_days
+
+    def __str__(self) -> str:
+        if self.is_excused:
+            return "excused"
+        if self.may_still_upload:
+            return "open, because an extension has not ended"
+        if self.points is None:
+            return "no work"
+        if self.attempt is None:
+            return f"{self.points:g} without work"
+        return (
+            f"{self.points:g} for upload {self.attempt.upload.number}, "
+            f"days late: {self.attempt.days_late}, free: {self.attempt.free_days}"
+        )
+
+
+class Truth:
+    """All true grades at one moment."""
+
+    def __init__(self, world: World, traces: Traces) -> None:
+        self.world, self.traces = world, traces
+        self.grades: dict[tuple[Deadline, Person], Grade] = {}
+        left = dict.fromkeys(world.people, world.late.free_days)
+        for deadline in world.deadlines:  # rule 5: the earliest due date first
+            before = dict(left)
+            for person in world.people:
+                free_days = min(before[member] for member in world.team_of(person))
+                grade = self.grade(deadline, person, free_days)
+                self.grades[deadline, person] = grade
+                left[person] -= grade.free_days_spent
+
+    def due(self, deadline: Deadline, team: Team) -> datetime.date:
+        """Rule 3."""
+        days = [
+            extension.day
+            for extension in deadline.extensions
+            if extension.person in team and extension in self.traces.extensions
+        ]
+        return max([deadline.due, *days])
+
+    def days_late(self, deadline: Deadline, upload: Upload) -> int:
+        """Rule 4."""
+        due = self.due(deadline, self.world.team_of(upload.author))
+        grace = datetime.timedelta(minutes=self.world.late.grace_minutes)
+        return max(0, (day_of(upload.time - grace) - due).days)
+
+    def share(self, days_late: int, free_days: int) -> float:
+        """Rule 6."""
+        if days_late > self.world.late.last_day:
+            return 0
+        charged = max(0, days_late - free_days)
+        return max(0, 100 - self.world.late.percent_a_day * charged) / 100
+
+    def attempt(self, deadline: Deadline, upload: Upload, free_days: int) -> Attempt:
+        days = self.days_late(deadline, upload)
+        share = self.share(days, free_days)
+        return Attempt(upload, days, min(days, free_days) if share else 0, share)
+
+    def counting(self, attempts: list[Attempt]) -> Attempt | None:
+        """Rule 1. If no attempt can earn points, an unreadable one that is not
+        too late comes first, since the instructor may give it points."""
+        timely = [attempt for attempt in attempts if attempt.share]
+        readable = [each for each in timely if each.upload.files.passes is not None]
+        if not readable:
+            return (timely or attempts or [None])[-1]
+        if self.world.late.attempt == "latest":
+            return readable[-1]
+        return max(reversed(readable), key=lambda each: (each.points, -each.free_days))
+
+    def grade(self, deadline: Deadline, person: Person, free_days: int) -> Grade:
+        team = self.world.team_of(person)
+        attempt = self.counting(
+            [
+                self.attempt(deadline, upload, free_days)
+                for upload in deadline.uploads_of(team)
+                if self.traces.counts(upload)
+            ]
+        )
+        decisions = [each for each in deadline.decisions if each.is_about(person, team)]
+        points = self.decided(earned(deadline, attempt, decisions), attempt, decisions)
+        due = self.due(deadline, team)
+        is_extended = due > deadline.due and due >= day_of(self.world.now)
+        is_excused = any(decision.kind is Kind.EXCUSE for decision in decisions)
+        return Grade(attempt, points, is_excused, points is None and is_extended)
+
+    def total_meant(self, decision: Decision, attempt: Attempt | None) -> float:
+        if decision.kind is Kind.TOTAL or attempt is None:
+            return decision.value
+        return decision.value * self.share(attempt.days_late, 0)
+
+    def decided(
+        self, points: float | None, attempt: Attempt | None, decisions: list[Decision]
+    ) -> float | None:
+        """Rule 7. A total applies only to the files that it is meant for."""
+        files = attempt.upload.files if attempt else None
+        for decision in decisions:
+            if decision.kind in TOTALS and decision.files == files:
+                points = self.total_meant(decision, attempt)
+            elif decision.kind in PENALTIES and points is not None:
+                points = penalized(points, decision)
+        return points
+
+    def term_total(self, person: Person, graded: list[Deadline]) -> float | None:
+        """Rule 8. Returns None if the student is excused from everything."""
+        weighted = weights = 0.0
+        for deadline in graded:
+            grade = self.grades[deadline, person]
+            if not grade.is_excused:
+                weighted += deadline.weight * (grade.points or 0) / deadline.maximum
+                weights += deadline.weight
+        return 100 * weighted / weights if weights else None
+
+
+def earned(
+    deadline: Deadline, attempt: Attempt | None, decisions: list[Decision]
+) -> float | None:
+    """Returns test and manual points after the late penalty."""
+    if attempt is None:
+        return None
+    files = attempt.upload.files
+    if files.passes is None:
+        return files.salvage if attempt.share else 0
+    points: dict[str, float] = {test: TEST_POINTS[test] for test in files.passes}
+    for decision in decisions:
+        if decision.kind is Kind.TEST and decision.files == files:
+            points["one"] = decision.value
+    if deadline.has_style:
+        points["style"] = files.style
+    return attempt.share * sum(points.values())
+
+
+def penalized(points: float, decision: Decision) -> float:
+    if decision.kind is Kind.PERCENT_PENALTY:
+        return points * (100 - decision.value) / 100
+    return max(0, points - decision.value)
