@@ -21,7 +21,7 @@ CPPFLAGS = (
     "-D_GNU_SOURCE -U_FORTIFY_SOURCE -Ishim -I. -Ibuild/gen "
     r"-idirafter /usr/include -Duthash_fatal\(msg\)=abort\(\)"
 )
-CFLAGS = "-std=c17 -O2 -g0 -pthread -fno-omit-frame-pointer -fsigned-char " "-fPIC"
+CFLAGS = "-std=c17 -O2 -g0 -pthread -fno-omit-frame-pointer -fsigned-char -fPIC"
 
 # So that no text of an assertion is in an archive.
 ASSERT_H = """#include <stdlib.h>

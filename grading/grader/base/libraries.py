@@ -17,7 +17,7 @@ def load(name: str, purpose: str) -> ModuleType:
         spec = machinery.PathFinder.find_spec(name, [DEBIAN])
         if spec is None or spec.loader is None:
             raise Fatal(
-                f"{purpose} needs a library: install the package " f"python3-{name}"
+                f"{purpose} needs a library: install the package python3-{name}"
             )
         sys.modules[name] = util.module_from_spec(spec)
         spec.loader.exec_module(sys.modules[name])

@@ -163,7 +163,7 @@ class Section:
         value = self.values.get(name, default)
         if type(value) not in (int, float) or not 0 <= value <= most:
             self.refuse(
-                name, f"expected a number from 0 to {most}, without " "quotation marks"
+                name, f"expected a number from 0 to {most}, without quotation marks"
             )
         return float(value)
 
@@ -180,12 +180,10 @@ class Section:
             for each in (zone, datetime.timezone.utc)
         )
         if not found or not in_utc or not 1970 < found.year < 3000:
-            self.refuse(
-                name, f'"{text}" is not a date; write it as ' '"2026-10-12 23:59"'
-            )
+            self.refuse(name, f'"{text}" is not a date; write it as "2026-10-12 23:59"')
         there = found.astimezone(datetime.timezone.utc).astimezone(zone)
         if found != in_utc and there.time() != in_utc.time():
-            self.refuse(name, f"daylight saving time in {zone} skips " f'"{text}"')
+            self.refuse(name, f'daylight saving time in {zone} skips "{text}"')
         return there
 
 

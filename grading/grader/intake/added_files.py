@@ -31,7 +31,7 @@ def left_out(lab: Lab, files: Mapping[str, bytes]) -> dict[str, str]:
             workbench.lay({**given, **files, "MANIFEST": manifest.encode()}, tree)
         except (NotADirectoryError, IsADirectoryError, FileExistsError):
             raise Rejected(
-                "one of its directories has the name of a file of " "the lab: rename it"
+                "one of its directories has the name of a file of the lab: rename it"
             ) from None
         said = subprocess.run(
             ["sh", lab.path(RULE), "list", lab.folder],

@@ -23,7 +23,7 @@ RELEASED = "grading/grader/tests/data/term-442a6d0c"
 @pytest.fixture
 def term(scratch):
     with StoredTerm(
-        scratch, "percent_a_day = 10\nfree_days = 1\n" "last_day = 3"
+        scratch, "percent_a_day = 10\nfree_days = 1\nlast_day = 3"
     ) as found:
         yield found
 
@@ -67,7 +67,7 @@ def grade_all(term):
 
 def test_a_team_has_its_longest_extension(term):
     term.write(
-        "grades/lab1-a/late.csv", LATE + "due,2020-10-28,901\n" "due,2020-10-20,902\n"
+        "grades/lab1-a/late.csv", LATE + "due,2020-10-28,901\ndue,2020-10-20,902\n"
     )
     assert "late.csv:3: this extension ends before" in term.run(
         "1-a",
@@ -160,7 +160,7 @@ def test_an_earlier_attempt_in_the_same_download_may_count(term):
     said = term.run("explain", "ann")
     page = (term.top / "grades/lab1-a/pages/ann.html").read_text()
     for text in (
-        "6 days late, tests 40 of 40; does not count, since it is " "too late",
+        "6 days late, tests 40 of 40; does not count, since it is too late",
         "10 (part I) = 10",
     ):
         assert text in said and text in page
@@ -275,9 +275,7 @@ def test_an_id_corrects_a_match_by_name(term):
         "term",
         "table",
         "--roster",
-        term.write(
-            "../l.csv", CANVAS + "Ann Ames,1,901,s,,,,\n" "Ann Ames,3,903,s,,,,\n"
-        ),
+        term.write("../l.csv", CANVAS + "Ann Ames,1,901,s,,,,\nAnn Ames,3,903,s,,,,\n"),
     )
     assert "no longer in the class list" in term.run("explain", "902")
     assert term.run("explain", "xyz", refused=True).endswith("deadline)")

@@ -53,7 +53,7 @@ def test_gradescope_names_are_read_whole(name, unescaped):
 )
 def test_a_malformed_entry_is_named_and_spares_the_others(capsys, junk):
     assert submitters(
-        "a:\n  :submitters:\n  - :name: Ann\n" f"b:\n  :submitters: {junk}\n"
+        f"a:\n  :submitters:\n  - :name: Ann\nb:\n  :submitters: {junk}\n"
     ) == [(["Ann"],), ()]
     assert "submission_metadata.yml:4: " in capsys.readouterr().err
 

@@ -181,7 +181,7 @@ def test_check(place, check):
     m = Machine(place, check)
     broken = {"verdict": "fail", "message": FINDINGS[check]}
     for m.fault in broken, {}, Fatal("cannot find -lasan"):
-        same("no student loses points for " f"{m.fault}", m.grade("out"), [], True)
+        same(f"no student loses points for {m.fault}", m.grade("out"), [], True)
         same("the doctor says it, too", m.doctor(), 1, True)
     m.fault = None
     same("the doctor finds no fault after a repair", m.doctor(), 0, False)

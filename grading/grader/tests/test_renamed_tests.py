@@ -21,7 +21,7 @@ def a_book_with(place, written, test):
     write(
         place,
         "overrides.csv",
-        "student,test,points,reason,by,date\n" f"ann,{written},2,right,,\n",
+        f"student,test,points,reason,by,date\nann,{written},2,right,,\n",
     )
     return a_book(
         place,

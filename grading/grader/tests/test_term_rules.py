@@ -78,7 +78,7 @@ def store(out, *found):
         (
             "free_days",
             "freedays",
-            "late.freedays: unknown key; the nearest is " '"free_days"',
+            'late.freedays: unknown key; the nearest is "free_days"',
         ),
         (SETTINGS, "f\0o", "truncated"),
         ("format = 1", "\xa0", "is missing"),
@@ -93,7 +93,7 @@ def store(out, *found):
         (
             "due",
             "points.putz = 1\ndue",
-            'points.putz: there is no test "putz"; ' 'the nearest is "puts"',
+            'points.putz: there is no test "putz"; the nearest is "puts"',
         ),
         ("due", 'points."part 2a" = 2\ndue', "at least 3"),
         ("2]", '2.deadline.a]\nparts = ["2a"]', "no deadline has part 2b"),
@@ -126,7 +126,7 @@ def test_saved_on_windows(scratch, encoding):
 
 def test_points(scratch):
     assert points_of(
-        scratch, SETTINGS + 'drop = ["pings"]\n' 'points = {"Part 2a" = 25, views = 7}'
+        scratch, SETTINGS + 'drop = ["pings"]\npoints = {"Part 2a" = 25, views = 7}'
     ) == [6, 12, 7, scheme.DROPPED]
 
 

@@ -56,7 +56,7 @@ ROWS = [
             ELAPSED,
             5,
             prepare=f"make handout LAB={lab}",
-            reset=f"cd build && rm -rf lab{lab} &&" f" tar xf handout/lab{lab}.tar.gz",
+            reset=f"cd build && rm -rf lab{lab} && tar xf handout/lab{lab}.tar.gz",
             goal=("92518070", 0.5),
         )
         for lab, suite in ((1, "apps"), (3, "acceptor"))

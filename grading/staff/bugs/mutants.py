@@ -178,9 +178,7 @@ def try_design(
     try:
         lost = lost_by(place, design.lab, of_parts(tests, mutants[0].parts))
         if lost:
-            raise ValueError(
-                f"{design.lab} {design.name}, without a " f"mutation: {lost}"
-            )
+            raise ValueError(f"{design.lab} {design.name}, without a mutation: {lost}")
         yield from pool.map(try_one, mutants)
     finally:
         pool.shutdown(cancel_futures=True)

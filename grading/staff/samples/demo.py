@@ -26,9 +26,7 @@ def sandbox_options() -> list[str]:
     try:
         Sandbox()
     except Bad:
-        terminal.say(
-            "The sandbox does not work here; `grading/grade doctor` " "says why."
-        )
+        terminal.say("The sandbox does not work here; `grading/grade doctor` says why.")
         return ["--no-sandbox"]
     return []
 

@@ -45,9 +45,7 @@ class Row(NamedTuple):
 
 
 def read_tests(out: str, name: str) -> dict[str, tuple[str, float]]:
-    for path in glob.glob(
-        f"{glob.escape(out)}/students/*/" f"{glob.escape(name)}.json"
-    ):
+    for path in glob.glob(f"{glob.escape(out)}/students/*/{glob.escape(name)}.json"):
         with open(path, encoding="utf-8") as file:
             return {
                 f"{t['suite']}: {t['name']}": (t.get("section", ""), t["points"])

@@ -122,7 +122,7 @@ def test_page(page, scratch):
         script.append("in_handout || exit")
     for command, form in planned(page):
         script.append(
-            f'echo "$SECONDS s: $" {shlex.quote(command)}\n' f"{{ {form}\n}} || exit"
+            f'echo "$SECONDS s: $" {shlex.quote(command)}\n{{ {form}\n}} || exit'
         )
     assert (
         subprocess.call(
