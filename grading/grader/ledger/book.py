@@ -82,7 +82,9 @@ class Book:
             reason = GROUPS if self.people.groups else STRANGERS
             reasons = dict.fromkeys(self.people.listed - working, reason)
         reasons |= dict.fromkeys(self._in_one_group(attempts), GROUPS)
-        reasons |= dict.fromkeys(self.people.listed & self.people.maybe, UNCLEAR)
+        candidates = [self.people.people[uid] for uid in self.people.maybe]
+        teams = {member.uid for member in self.people.members(candidates)}
+        reasons |= dict.fromkeys(teams & self.people.listed, UNCLEAR)
         return reasons
 
     def _in_one_group(self, attempts: list[Attempt]) -> set[str]:

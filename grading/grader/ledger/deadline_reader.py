@@ -121,7 +121,16 @@ class DeadlineReader:
                 for text in self.uploads.times.get(uid, ())
                 if not any(self.clock.are_same(text, held) for held in times_of[uid])
             ]
-        return [one for one in ungraded if one.id not in self.book.memory.dismissed]
+        return ungraded
+
+    def uploads_in_histories(self, attempts: list[Attempt]) -> list[Ungraded]:
+        """Returns the uploads that Gradescope's download names, but does not have."""
+        by_id = {}
+        for attempt in attempts:
+            for time in filter(None, map(self.clock.moment, attempt.result.history)):
+                id_ = f"{min(attempt.owners)} at {time}"
+                by_id[id_] = Ungraded(id_, attempt.members, doubts.HISTORY, time)
+        return list(by_id.values())
 
     def extensions(self) -> tuple[list[Decision], list[ListedExtension]]:
         """Returns the last worksheet's extensions as decisions; and those that
@@ -135,9 +144,21 @@ class DeadlineReader:
                 if end and is_current:
                     adopted.append(Decision("due", (uid,), where, end))
                 elif end or is_current:
-                    others.append(ListedExtension(f"{uid} {text}", uid, end))
-        dismissed = self.book.memory.dismissed
-        return adopted, [one for one in others if one.id not in dismissed]
+                    doubt = doubts.EXTENSION_SHORTENED
+                    others.append(ListedExtension(f"{uid} {text}", uid, doubt, end))
+        return adopted, others
+
+    def implied_extensions(self) -> list[ListedExtension]:
+        """An upload after the due date that a list shows without lateness had an
+        extension until at least its time."""
+        rules, implied = self.book.rules, []
+        for uid, texts in self.uploads.on_time.items():
+            for time in filter(None, map(self.clock.moment, texts)):
+                if rules.due and rules.days_late(rules.due, time):
+                    id_, doubt = f"{uid} on time at {time}", doubts.EXTENSION_IMPLIED
+                    end = time.replace(second=0)
+                    implied.append(ListedExtension(id_, uid, doubt, end))
+        return implied
 
     # --- grades ---
 
@@ -152,7 +173,12 @@ class DeadlineReader:
         book.manual = reader.all(late_lines)
         book.note_unmatched(attempts)
         unknown = book.unknown_work(attempts)
-        adopted, other_extensions = self.extensions()
+        adopted, in_doubt = self.extensions()
+        in_doubt += self.implied_extensions()
+        not_graded = [ungraded(attempt) for attempt in waiting]
+        not_graded += self.listed_uploads(attempts + waiting)
+        not_graded += self.uploads_in_histories(attempts)
+        dismissed = book.memory.dismissed
         teams = {
             uid: uids(self.people.members([person]))
             for uid, person in self.people.people.items()
@@ -168,13 +194,10 @@ class DeadlineReader:
             spent=used.spent,
             unsure=used.unsure,
             unknown=unknown,
-            ungraded=[
-                *map(ungraded, waiting),
-                *self.listed_uploads(attempts + waiting),
-            ],
-            other_extensions=other_extensions,
+            ungraded=[one for one in not_graded if one.id not in dismissed],
+            other_extensions=[one for one in in_doubt if one.id not in dismissed],
             has_listed_times=bool(self.uploads.times),
-            dismissed=book.memory.dismissed,
+            dismissed=dismissed,
             is_of_earlier_release=book.memory.is_of_earlier_release,
             now=datetime.datetime.now(datetime.timezone.utc),
         )

@@ -18,7 +18,7 @@ from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes
 from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.file_tree import JOIN
-from grading.grader.formats.people import Person
+from grading.grader.formats.people import LATENESS, Person
 from grading.grader.judging.runs import read_json
 from grading.grader.judging.trees import write_changed
 from grading.grader.ledger import roster, worksheet
@@ -46,6 +46,8 @@ class Uploads:
     described: dict[str, float] = dataclasses.field(default_factory=dict)
     # By uid: all upload times that lists have shown.
     times: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # By uid: those of them that Gradescope's scores have shown without lateness.
+    on_time: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # By uid: the extension in the last list, and all that lists have shown.
     extension: dict[str, str] = dataclasses.field(default_factory=dict)
     extensions: dict[str, list[str]] = dataclasses.field(default_factory=dict)
@@ -189,6 +191,8 @@ class Stamper:
         uploads.received = max(seen, default=0)
         for uid, row in listed.rows.items():
             add_once(uploads.times, uid, row.time)
+            if LATENESS in listed.table.titles and not row.late:
+                add_once(uploads.on_time, uid, row.time)
         if listed.is_worksheet:
             granted = worksheet.extensions(listed)
             for uid in listed.rows:

@@ -115,6 +115,8 @@ class Result:
     seen: Seen = Seen(0, 0)
     # For the instructor: why hidden tests do not build with it.
     hidden_log: str = ""
+    # The times of the student's other uploads, if the download lacked their files.
+    history: list[str] = dataclasses.field(default_factory=list)
 
     @property
     def upload(self) -> int:
@@ -235,6 +237,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         path=handed_in.path,
         date=handed_in.date,
         uploaded=handed_in.uploaded,
+        history=handed_in.history,
         late=handed_in.late,
         hash=handed_in.hash,
         rejected=handed_in.rejected,

@@ -24,6 +24,10 @@ LISTED = (
     "a list shows an upload that is not graded: grade a new download, or use "
     "`confirm` if the upload is gone"
 )
+HISTORY = (
+    "Gradescope's history shows an upload that may count: activate it and grade a "
+    "new download, or use `confirm`"
+)
 CAME_AGAIN = (
     "the files of an earlier attempt came again: grade a new download with a "
     "fresh --roster"
@@ -37,6 +41,10 @@ EXTENDED = "the extension has not ended"
 EXTENSION_SHORTENED = (
     "an earlier list showed a longer extension: add it to late.csv, or use "
     "`confirm` if it was revoked"
+)
+EXTENSION_IMPLIED = (
+    "the list shows this late work as on time: add its extension to late.csv, or "
+    "use `confirm` if it has none"
 )
 EXTENSION_UNKNOWN = "the list's extension is not understood: add it to late.csv"
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
@@ -102,7 +110,7 @@ class Doubts:
     # --- work that has no grade ---
 
     def about_work(self, grade: Grade) -> Doubt | None:
-        for text in WAITING, LISTED:
+        for text in WAITING, LISTED, HISTORY:
             uploads = [upload for upload in grade.ungraded if upload.doubt == text]
             if uploads:
                 return Doubt(text, evidence=tuple(upload.id for upload in uploads))
@@ -115,6 +123,8 @@ class Doubts:
         attempts = [rated.attempt for rated in grade.attempts]
         if upload.time and any(is_at(one.time, upload.time) for one in attempts):
             return upload.doubt == WAITING  # or an `uploaded` line has claimed it
+        if upload.doubt == HISTORY and not is_behind_barred(upload, grade):
+            return False
         if grade.counted is None or grade.counted.attempt.is_empty:
             return True
         if self.is_too_late(upload, grade.due):
@@ -174,8 +184,10 @@ class Doubts:
         if any(one.end is None for one in listed) and not has_own_line:
             return Doubt(EXTENSION_UNKNOWN)
         limit = max(grade.due, now) if now else grade.due
-        longer = [one.id for one in listed if one.end and one.end > limit]
-        return Doubt(EXTENSION_SHORTENED, evidence=tuple(longer)) if longer else None
+        longer = [one for one in listed if one.end and one.end > limit]
+        if not longer:
+            return None
+        return Doubt(longer[0].doubt, evidence=tuple(one.id for one in longer))
 
     def is_tied(self, grade: Grade) -> bool:
         """Whether the latest attempt shares its position with other files."""
@@ -214,6 +226,12 @@ class Doubts:
             if earlier := self.deadline.unsure.get(uid):
                 return Doubt(FREE_UNKNOWN.format(earlier=earlier), cause=earlier)
         return None
+
+
+def is_behind_barred(upload: Ungraded, grade: Grade) -> bool:
+    """On Gradescope a student chooses the active upload. The others matter only
+    if a later one can earn no points."""
+    return any(one.barred and upload.is_before(one.attempt) for one in grade.attempts)
 
 
 def is_unplaced(upload: Attempt, attempts: list[Attempt]) -> bool:

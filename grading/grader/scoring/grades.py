@@ -65,10 +65,11 @@ class Ungraded(typing.NamedTuple):
 
 
 class ListedExtension(typing.NamedTuple):
-    """An extension in a worksheet that could not be adopted."""
+    """An extension that a list shows or implies, and that cannot be adopted."""
 
     id: str
     uid: str
+    doubt: str  # the text for a grade that it may change
     end: datetime.datetime | None  # None: its date is not understood
 
 
@@ -248,6 +249,11 @@ class Grade:
     @property
     def result(self) -> Result | None:
         return self.counted.attempt.result if self.counted else None
+
+    @property
+    def final_points(self) -> float | None:
+        """The points, unless they are in doubt."""
+        return None if self.doubt else self.points
 
     @property
     def points(self) -> float | None:

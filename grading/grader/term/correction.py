@@ -34,6 +34,7 @@ class Stored(Submission):
             "id",
             "date",
             "uploaded",
+            "history",
             "late",
             "missing",
             "renamed",

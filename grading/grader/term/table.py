@@ -112,11 +112,12 @@ class Table:
     def _total(
         self, grades: dict[str, Grade], weights: dict[str, float]
     ) -> float | None:
+        """Rule 8: the weighted mean of the percentages. Missing work counts as 0."""
         if not weights:
             return None
         weighted_sum = 0.0
         for name, weight in weights.items():
-            points = grades[name].points
+            points = grades[name].final_points
             if points is None:
                 return None
             weighted_sum += weight * points / self.most[name]
@@ -150,7 +151,7 @@ class Table:
         """Returns the terms of the total's sum, such as "2 x 30/40"."""
         terms = {}
         for name, weight in row.weights.items():
-            points = number(row.grades[name].points, "?")
+            points = number(row.grades[name].final_points, "?")
             most = number(self.most[name])
             terms[f"lab {name}"] = f"{number(weight)} x {points}/{most}"
         return terms
@@ -160,8 +161,6 @@ class Table:
         weighted_sum = " + ".join(self.terms(row).values())
         weights = number(sum(row.weights.values()))
         total = f"{number(row.total, '?')} %"
-        if row.total is not None and doubt_of_grades(row):
-            total += ", not final yet"
         return f"{row.person.name}, {label}: ({weighted_sum}) / {weights} = {total}"
 
     def titles(self) -> list[str]:
@@ -176,7 +175,7 @@ class Table:
         points = []
         for deadline in self.term.deadlines:
             grade = row.grades.get(deadline.name)
-            points.append(grade.points if grade else None)
+            points.append(grade.final_points if grade else None)
         return [*points, row.total, row.free_days]
 
     def text(self) -> str:
@@ -193,7 +192,7 @@ class Table:
             grade = row.grades.get(deadline.name)
             if grade and grade.result and not grade.excused:
                 page = f"grades/lab{deadline.name}/pages/{grade.result.name}.html"
-                cells[column] = class_page.number_cell(grade.points, href=page)
+                cells[column] = class_page.number_cell(grade.final_points, href=page)
         notes = "".join(
             f'<br><span class="dim">{escaped(note)}</span>' for note in row.notes
         )

@@ -174,6 +174,7 @@ def a_graded(
             "hash": name,
             "date": "",
             "uploaded": "",
+            "history": [],
             "late": None,
             "rejected": None,
             "missing": [],

@@ -334,6 +334,26 @@ def test_extensions_in_other_languages_and_columns(course, titles, cells):
     assert [f"{end:%F %R}" for end in ends] == ["2020-10-29 23:59"]
 
 
+@pytest.mark.parametrize("day, exported", [("10-22", {"Ann": "10"}), ("11-20", {})])
+def test_gradescopes_history_matters_if_the_active_upload_is_too_late(
+    course, day, exported
+):
+    time = f"2020-{day} 12:00:00 Z\n  :history:\n  - :created_at: 2020-10-20 12:00:00 Z"
+    download = course.term.download([(1, "Ann Ames", 901, time, "one")])
+    course.run("1-a", download, *course.roster(CLASS))
+    assert course.exported() == exported
+
+
+def test_scores_without_lateness_imply_an_extension(course):
+    time = "2020-10-26 12:00:00 +0000"
+    scores = f"Name,SID,Submission Time,Lateness (H:M:S)\nAnn Ames,901,{time},00:00:00"
+    download = course.term.download([(1, "Ann Ames", 901, time, "one two")])
+    course.run("1-a", download, *course.roster(scores))
+    assert course.exported() == {}
+    course.decide("late", "due,2020-10-26,901")
+    assert course.exported() == {"Ann": "40"}
+
+
 def test_free_days_wait_for_an_earlier_deadline(scratch):
     with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 1") as term:
         course = Course(term)

@@ -98,7 +98,8 @@ def test_the_total_is_marked_and_withheld(scratch):
         table.publish()
         assert DOUBT in term.rows("term.csv")[0]["note"]
         assert DOUBT in table.totals().grades[uid].doubt
-        assert table.arithmetic(table.rows[uid]).endswith("not final yet")
+        assert table.arithmetic(table.rows[uid]).endswith("= ? %")
+        assert term.rows("term.csv")[0]["lab 1-a (40)"] == ""
 
 
 # --- a member with a score of their own ----------------------------------------
