@@ -15,12 +15,12 @@ from grading.grader.tests.truth.systems import Column, System
 from grading.grader.tests.truth.traces import Document, Traces
 from grading.grader.tests.truth.world import STYLE_MAX, Deadline, Person, Upload, World
 
-KEPT = "these students keep the different points"
+KEPT = "until you empty their cells"
 NO_ROW = "the class list has no row"
 ALL_EXCUSED = "no deadline counts"  # no total exists, so none is withheld
 DOUBT_PATTERNS = [  # the groups are a doubt and its students
     r"^left out \((.*)\): (.*)$",
-    rf"^({KEPT}).* cells: (.*)$",
+    rf"^.*({KEPT}): (.*)$",
     rf"^({NO_ROW}).* --roster: (.*)$",
 ]
 HEADERS = {

@@ -87,9 +87,13 @@ class Instructor:
             self.grade(deadline, grading)
 
     def grade_older_download(self, deadline: Deadline) -> None:
-        if self.gradings[deadline]:
-            self.counts["older download"] += 1
-            self.grade(deadline, self.rng.choice(self.gradings[deadline]))
+        if not self.gradings[deadline]:
+            return
+        self.counts["older download"] += 1
+        grading = self.rng.choice(self.gradings[deadline])
+        if self.rng.random() < 0.25:
+            grading = Grading(grading.download, self.system.list_for_grading(deadline))
+        self.grade(deadline, grading)
 
     def grade(
         self,

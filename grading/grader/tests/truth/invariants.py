@@ -14,6 +14,7 @@ from grading.grader.tests.truth.true_grade import Grade, Truth
 from grading.grader.tests.truth.world import Deadline, Person
 
 NOTHING = "handed in nothing"
+STRANGER = "not in the class list"  # the author of an unmatched submission
 ROUNDING = 0.006  # exports have two decimals
 
 
@@ -100,7 +101,7 @@ class Check:
     def table(self) -> None:
         for row in self.desk.term.rows("term.csv"):
             person = self.desk.person_in(row)
-            if person is None:
+            if person is None or row["note"].startswith(STRANGER):
                 continue
             for deadline in self.graded:
                 self.table_cell(row, deadline, person)

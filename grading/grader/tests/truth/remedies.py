@@ -13,6 +13,8 @@ from grading.grader.tests.truth.world import Decision, Kind, Person, Team, Uploa
 REMEDIES = {
     "not graded yet": "finish_grading",
     "a list shows an upload that is not graded": "fetch_upload",
+    "Gradescope's history shows an upload": "fetch_from_history",
+    "the list shows this late work as on time": "copy_extensions",
     "the files of an earlier attempt came again": "download_again",
     "days late are unknown": "look_up_time",
     "may be outdated": "review_lines",
@@ -112,10 +114,25 @@ class Round:
 
         self.command("same download", resume)
 
+    def traced_uploads(self, person: Person) -> list[Upload]:
+        uploads = self.deadline.uploads_of(self.world.team_of(person))
+        return list(filter(self.desk.traces.counts, uploads))
+
+    def fetch_from_history(self, person: Person, doubt: str) -> None:
+        downloaded = self.desk.uploads_by_path.values()
+        missing = [
+            each for each in self.traced_uploads(person) if each not in downloaded
+        ]
+        if missing and self.rng.random() < 0.5:
+            self.count("activate an upload")
+            self.system.activate(self.deadline, missing[-1])
+            self.download_again(person, doubt)
+        else:
+            self.fetch_upload(person, doubt)
+
     def fetch_upload(self, person: Person, doubt: str) -> None:
         gradings = self.instructor.gradings[self.deadline]
-        missing = set(self.deadline.uploads_of(self.world.team_of(person)))
-        missing &= self.desk.traces.uploads
+        missing = set(self.traced_uploads(person))
         for grading in gradings:
             if grading.is_finished and (grading.roster or grading.download.is_numbered):
                 missing -= set(grading.download.held.values())
@@ -148,6 +165,9 @@ class Round:
 
     def name_authors(self, person: Person, doubt: str) -> None:
         self.give_list(person, doubt)
+        gradings = self.instructor.gradings[self.deadline]
+        if not all(grading.is_finished for grading in gradings):
+            self.finish_grading(person, doubt)  # the gradebook may lack it
         if self.system.name == "brightspace":  # no list has its numbers
             self.command("who.csv", self.write_authors)
 

@@ -18,6 +18,7 @@ import itertools
 import os
 import random
 import re
+import zipfile
 from pathlib import Path
 
 from grading.grader.tests.truth.traces import Document
@@ -146,6 +147,9 @@ class System:
     def write(self, path: str, text: str, encoding: str = "utf-8") -> None:
         os.makedirs(os.path.dirname(path), exist_ok=True)
         Path(path).write_bytes(text.encode(encoding))
+        self.stamp(path)
+
+    def stamp(self, path: str) -> None:
         os.utime(path, (self.world.now.timestamp(),) * 2)
 
     def new_download(self) -> Document:
@@ -248,26 +252,36 @@ class Gradescope(Canvas):
     needs_team_list = True
     list_for_grading = System.list_for_grading
 
+    def __init__(self, world: World, place: Path, rng: random.Random) -> None:
+        super().__init__(world, place, rng)
+        self.activated: dict[Deadline, dict[Team, Upload]] = {}
+
+    def activate(self, deadline: Deadline, upload: Upload) -> None:
+        """Makes an earlier upload the active one, for the next download."""
+        team = self.world.team_of(upload.author)
+        self.activated.setdefault(deadline, {})[team] = upload
+
     def download(self, deadline: Deadline) -> Document:
         document, metadata = self.new_download(), []
-        for team, upload in self.current_uploads(deadline).items():
+        active = self.current_uploads(deadline) | self.activated.pop(deadline, {})
+        for team, upload in active.items():
             directory = f"submission_{90000 + upload.number}"
             name, text = content(upload)
             self.write(f"{document.path}/{directory}/{name}", text)
             document.held[f"{document.path}/{directory}"] = upload
-            document.timed += deadline.uploads_of(team)
-            metadata += [f"{directory}:", *self.metadata(deadline, team)]
+            history = [each for each in deadline.uploads_of(team) if each is not upload]
+            document.history += history
+            metadata += [f"{directory}:", *self.metadata(team, upload, history)]
         self.write(f"{document.path}/submission_metadata.yml", "\n".join(metadata))
         return document
 
-    def metadata(self, deadline: Deadline, team: Team) -> list[str]:
-        *history, current = deadline.uploads_of(team)
+    def metadata(self, team: Team, active: Upload, history: list[Upload]) -> list[str]:
         lines = ["  :submitters:"]
         for person in team:
             lines.append(f"  - :name: {person.name}")
             lines.append(f"    :sid: '{person.student_id}'")
             lines.append(f"    :email: {person.email}")
-        lines.append(f"  :created_at: {current.time:%F %T}.000000000 Z")
+        lines.append(f"  :created_at: {active.time:%F %T}.000000000 Z")
         lines.append("  :history:" if history else "  :history: []")
         for upload in reversed(history):
             lines.append(f"  - :created_at: {upload.time:%F %T}.000000000 Z")
@@ -344,18 +358,22 @@ class Moodle(System):
         return person.team or f"Solo {person.number}"
 
     def download(self, deadline: Deadline) -> Document:
-        document = self.new_download()
-        document.is_numbered = False
-        for team, upload in self.current_uploads(deadline).items():
-            if self.world.has_teams:  # a group's number may equal a participant's
-                who = f"{self.group(team[0])}_{2006 - team[0].number}"
-            else:
-                who = f"{team[0].name}_{self.participant(team[0], deadline)}"
-            path = f"{document.path}/{who}_assignsubmission_file".replace("'", "")
-            name, text = content(upload)
-            self.write(f"{path}/{name}", text)
-            document.held[path] = upload
+        document = Document(f"{self.new_download().path}.zip", is_numbered=False)
+        now = self.world.now.astimezone(ZONE).timetuple()[:6]
+        with zipfile.ZipFile(document.path, "w") as archive:
+            for team, upload in self.current_uploads(deadline).items():
+                directory = f"{self.owner(deadline, team[0])}_assignsubmission_file"
+                name, text = content(upload)
+                archive.writestr(zipfile.ZipInfo(f"{directory}/{name}", now), text)
+                document.held[f"{document.path}/{directory}"] = upload
+        self.stamp(document.path)
         return document
+
+    def owner(self, deadline: Deadline, person: Person) -> str:
+        if self.world.has_teams:  # a group's number may equal a participant's
+            return f"{self.group(person)}_{2006 - person.number}"
+        name = person.name.replace("'", "")
+        return f"{name}_{self.participant(person, deadline)}"
 
     def first_list(self) -> Document:
         """Returns the participants, whose groups are tutorials."""

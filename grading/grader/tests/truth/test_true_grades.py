@@ -29,7 +29,7 @@ EXPECTED = [
     "doubt: may be outdated",
     "doubt: its free days depend on",
     "doubt: the submission could not be read",
-    "doubt: these students keep the different points",
+    "doubt: until you empty their cells",
     "remedy: new download",
     "remedy: uploaded",
     "remedy: days",

@@ -10,7 +10,9 @@ An upload has a trace if
       times nor upload numbers (Moodle's, without the worksheet), if the
       previous download had the same files for this team: nothing differs.
   T2  any file shows its time: a worksheet, a list of scores, or the history in
-      Gradescope's metadata.
+      Gradescope's metadata. The manual sets one limit: with `attempt = "best"`,
+      the history matters only if no downloaded upload can earn points, because
+      Gradescope's students choose their active upload.
 
 An upload with a trace counts with its true time and files, whether or not the
 input shows them. If its files were never graded and the course system has lost
@@ -37,6 +39,7 @@ class Document:
     held: dict[str, Upload] = dataclasses.field(default_factory=dict)  # by path
     is_numbered: bool = True  # False: `held` shows only the uploads' files
     timed: list[Upload] = dataclasses.field(default_factory=list)
+    history: list[Upload] = dataclasses.field(default_factory=list)
     extensions: list[Extension] = dataclasses.field(default_factory=list)  # T3, T4
     people: list[Person] = dataclasses.field(default_factory=list)
 
@@ -45,6 +48,7 @@ class Traces:
     def __init__(self, team_of) -> None:
         self.team_of = team_of
         self.uploads: set[Upload] = set()
+        self.history: set[Upload] = set()
         self.extensions: set[Extension] = set()
         self.written_off: set[Upload] = set()
         self.downloads: set[str] = set()
@@ -52,6 +56,7 @@ class Traces:
 
     def add(self, document: Document) -> None:
         self.uploads.update(document.timed)  # T2
+        self.history.update(document.history)  # T2
         self.extensions.update(document.extensions)  # T3, T4
         self.written_off.difference_update(document.held.values())
         if document.path in self.downloads:
@@ -64,4 +69,8 @@ class Traces:
             self.last_files[team] = upload.files
 
     def counts(self, upload: Upload) -> bool:
-        return upload in self.uploads and upload not in self.written_off
+        is_traced = upload in self.uploads or upload in self.history
+        return is_traced and upload not in self.written_off
+
+    def is_only_in_history(self, upload: Upload) -> bool:
+        return upload not in self.uploads

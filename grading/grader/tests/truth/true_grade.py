@@ -33,6 +33,9 @@ class Attempt:
         passes = self.upload.files.passes or ()
         return self.share * sum(TEST_POINTS[test] for test in passes)
 
+    def merit(self) -> tuple[float, int]:
+        return self.points, -self.free_days
+
 
 @dataclasses.dataclass
 class Grade:
@@ -114,11 +117,24 @@ class Truth:
         too late comes first, since the instructor may give it points."""
         timely = [attempt for attempt in attempts if attempt.share]
         readable = [each for each in timely if each.upload.files.passes is not None]
-        if not readable:
-            return (timely or attempts or [None])[-1]
-        if self.world.late.attempt == "latest":
-            return readable[-1]
-        return max(reversed(readable), key=lambda each: (each.points, -each.free_days))
+        if self.world.late.attempt == "best":
+            readable = self.without_history(readable)
+            timely = self.without_history(timely)
+        for candidates in readable, timely, attempts:
+            if candidates and self.world.late.attempt == "latest":
+                return candidates[-1]
+            if candidates:
+                return max(reversed(candidates), key=Attempt.merit)
+        return None
+
+    def without_history(self, attempts: list[Attempt]) -> list[Attempt]:
+        """Applies the limit of T2."""
+        others = [
+            attempt
+            for attempt in attempts
+            if not self.traces.is_only_in_history(attempt.upload)
+        ]
+        return others if others else attempts
 
     def grade(self, deadline: Deadline, person: Person, free_days: int) -> Grade:
         team = self.world.team_of(person)
