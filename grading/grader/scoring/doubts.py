@@ -207,10 +207,10 @@ class Doubts:
         taken to be on time only if nothing says anything about lateness."""
         upload = counted.upload
         attempts = [rated.attempt for rated in grade.attempts]
+        if is_unplaced(upload, attempts) and not self.dating.picked(attempts):
+            return True  # a `days` line does not say whether it is the latest
         if self.dating.line_for(upload) or self.dating.line_for(counted.attempt):
             return False
-        if is_unplaced(upload, attempts):
-            return True
         if counted.days is not None or not self.rules.charge:
             return False
         if upload.result.late or upload.result.uploaded:

@@ -269,6 +269,18 @@ def test_earlier_files_without_a_worksheet_may_be_a_new_upload(course):
     assert course.exported(sheet("2020-10-21 12:00")) == {"Ann": "0"}
 
 
+def test_days_do_not_say_which_upload_came_last(course):
+    fresh = sheet("2020-10-22 12:00")
+    course.moodle("one", fresh)
+    course.moodle("two", None)
+    assert course.exported(fresh) == {}
+    label = course.label()
+    course.decide("late", f"days,0,{label}")
+    assert course.exported(fresh) == {}
+    course.decide("late", f"uploaded,2020-10-20 12:00,{label}")
+    assert course.exported(fresh) == {"Ann": "10"}
+
+
 def test_a_listed_upload_withholds_the_grade_until_it_is_graded(course):
     course.moodle("one", sheet("2020-10-20 12:00"))
     fresh = sheet("2020-10-22 12:00")
