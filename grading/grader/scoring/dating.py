@@ -65,8 +65,10 @@ class Dating:
     def line_for(self, attempt: Attempt) -> Decision | None:
         """Returns the line that decides the attempt's lateness: the last one
         about an owner, or else the last one."""
-        lines = self._lines.get(attempt.label, [])
-        if not attempt.is_empty:
+        if attempt.is_empty:  # its label changes with the team and the class list
+            lines = self.deadline.decisions.about(attempt.members, "days", "uploaded")
+        else:
+            lines = self._lines.get(attempt.label, [])
             of_owners = [line for line in lines if line.is_about(attempt.owners)]
             lines = of_owners if of_owners else lines
         return lines[-1] if lines else None

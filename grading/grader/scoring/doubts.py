@@ -85,6 +85,8 @@ class Doubts:
             doubt = self.check_counted(grade)
         if doubt and doubt.text != EXTENDED:  # work within it spends no free day
             grade.free_days_doubt = doubt
+            if doubt.lines and not grade.confirmable.lines:
+                grade.confirmable = doubt  # it may withhold later deadlines
 
     def check_counted(self, grade: Grade) -> Doubt | None:
         """Sets the doubt of a grade that has an attempt. Returns the doubt about

@@ -97,10 +97,20 @@ class Evaluation:
 
     # --- the attempt that counts ---
 
+    def is_only_for_teammates(self, attempt: Attempt, grade: Grade) -> bool:
+        """Whether an empty attempt only carries "only NAME" totals of others."""
+        if not attempt.is_empty:
+            return False
+        lines = self.decisions.about(attempt.members, "override", "manual")
+        return not any(
+            line.gives_points_without_work and line.applies_to(grade.person.uid)
+            for line in lines
+        )
+
     def choose(self, grade: Grade) -> None:
         """Rates a person's attempts, and finds the one that counts."""
         attempts = rules.in_order(self.dating.attempts_of[grade.person.uid])
-        if not attempts:
+        if not attempts or self.is_only_for_teammates(attempts[0], grade):
             team = self.deadline.team_of(grade)
             grade.due = self.due(team)
             grade.decisions = self.decisions.about(team, "due")
@@ -127,6 +137,8 @@ class Evaluation:
         assert rated is not None
         people = [grade.person.uid for grade in team]
         lines = self.decisions.about(people, "override", "manual")
+        if rated.attempt.is_empty:
+            lines = self.decisions.about(rated.attempt.members, "override", "manual")
         shared = [line for line in lines if not line.is_personal]
         others = []
         for grade in team:
@@ -136,7 +148,8 @@ class Evaluation:
             else:
                 self.give([grade], personal_copy(rated, grade), own, is_personal=True)
         if others:
-            self.give(others, rated, lines if len(team) == 1 else shared)
+            uid = others[0].person.uid
+            self.give(others, rated, [line for line in lines if line.applies_to(uid)])
 
     def give(
         self,

@@ -234,6 +234,27 @@ def test_one_member_of_a_team_is_penalized_alone(course):
     assert "only the total" in course.run("report", "1-a", refused=True)
 
 
+def test_a_personal_total_gives_a_teammate_without_work_nothing(course):
+    course.canvas(50, "one", listed=TEAM.replace("1,red", "1,") + "Cy Cole,3,red\n")
+    course.decide("overrides", "only Bob Birch,,12,oral exam,,")
+    listed = CLASS + "Cy Cole,3,903,s,,,,\n"
+    assert course.exported(listed) == {"Ann": "10", "Bob": "12"}
+
+
+def test_days_that_withhold_only_a_later_deadline_can_be_confirmed(scratch):
+    with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 2") as term:
+        course = Course(term)
+        course.canvas(50, "one", "_LATE")
+        course.decide("late", "days,1,901")
+        course.decide("overrides", "901,,12,agreed,,")
+        late = [(1, "Ann Ames", 901, "2020-11-01 12:00:00 Z", "two")]
+        course.run("1-b", term.download(late))
+        course.decide("late", "days,1,901", "due,2020-10-25,901")
+        assert course.exported(deadline="b") == {}
+        course.run("confirm", "1-a", "901")
+        assert course.exported(deadline="b") == {"Ann": "30"}
+
+
 def test_a_line_about_a_team_does_not_go_to_one_with_a_similar_name(course):
     listed = "name,id,team\nAnn Ames,1,C\nBob Birch,2,C++\n"
     course.run(
