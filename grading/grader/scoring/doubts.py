@@ -85,29 +85,30 @@ class Doubts:
             doubt = self.check_counted(grade)
         if doubt and doubt.text != EXTENDED:  # work within it spends no free day
             grade.free_days_doubt = doubt
-            if doubt.lines and not grade.confirmable.lines:
-                grade.confirmable = doubt  # it may withhold later deadlines
 
     def check_counted(self, grade: Grade) -> Doubt | None:
         """Sets the doubt of a grade that has an attempt. Returns the doubt about
         the free days that it spends, which may be another one."""
-        lines = outdated.Checker(grade, self.deadline, self.dating)
-        work = self.about_work(grade) or of_lines(lines.pick_lines())
+        checker = outdated.Checker(grade, self.deadline, self.dating)
+        work = self.about_work(grade)
+        extension = self.about_due_date(grade, checker.rivals)
+        time = self.about_time(grade, is_picked=checker.pick is not None)
+        lines = of_lines(checker.lines())
+        free_days = self.about_free_days(checker.counted, checker.rivals)
         blank = about_blank(grade)
-        lateness = self.about_lateness(grade, lines)
-        decisions = of_lines(lines.point_lines()) or about_manual(grade)
-        if total_is_final(grade, lines):
-            grade.set_doubt(first_of(work, blank, decisions))
+        if total_is_final(grade, checker):
+            grade.set_doubt(first_of(work, extension, lines))
         else:
-            grade.set_doubt(first_of(work, lateness, blank, decisions))
+            first = first_of(work, extension, time, lines, free_days)
+            grade.set_doubt(first_of(first, blank, about_manual(grade)))
 
-        if not lines.counted.days:
-            return first_of(work, lateness)
+        if not may_be_late(grade.attempts):
+            return first_of(work, time, lines if checker.dating_lines() else None)
         # Late work spends free days only if it earns something (rule 5).
         assert grade.score is not None
         if any(grade.score.parts.values()):
-            return first_of(work, lateness, decisions)
-        return first_of(work, lateness, blank, decisions)
+            blank = None
+        return first_of(work, extension, time, lines, free_days, blank)
 
     # --- work that has no grade ---
 
@@ -155,20 +156,19 @@ class Doubts:
 
     # --- lateness ---
 
-    def about_lateness(self, grade: Grade, lines: outdated.Checker) -> Doubt | None:
+    def about_due_date(self, grade: Grade, rivals: list[Rated]) -> Doubt | None:
         assert grade.counted is not None
         if grade.counted.attempt.is_empty and (doubt := self.about_waiting_for(grade)):
             return doubt
-        is_late = any(rated.days != 0 for rated in lines.rivals)
-        if is_late and (doubt := self.about_extension(grade, None)):
-            return doubt
-        if not lines.pick and self.is_tied(grade):
+        return self.about_extension(grade, None) if may_be_late(rivals) else None
+
+    def about_time(self, grade: Grade, is_picked: bool) -> Doubt | None:
+        assert grade.counted is not None
+        if not is_picked and self.is_tied(grade):
             return Doubt(ORDER_UNKNOWN)
         if self.lacks_time(grade.counted, grade):
             return Doubt(DAYS_UNKNOWN.format(attempt=grade.counted.upload.label))
-        if doubt := of_lines(lines.dating_lines()):
-            return doubt
-        return self.about_free_days(grade.counted) if is_late else None
+        return None
 
     def listed_for(self, team: list[str]) -> list[ListedExtension]:
         return [one for one in self.deadline.other_extensions if one.uid in team]
@@ -221,8 +221,8 @@ class Doubts:
             return True
         return self.deadline.has_listed_times and not upload.by_hand
 
-    def about_free_days(self, counted: Rated) -> Doubt | None:
-        if not self.rules.percent_a_day:
+    def about_free_days(self, counted: Rated, rivals: list[Rated]) -> Doubt | None:
+        if not self.rules.percent_a_day or not may_be_late(rivals):
             return None
         for uid in counted.attempt.members:
             if earlier := self.deadline.unsure.get(uid):
@@ -241,6 +241,10 @@ def is_unplaced(upload: Attempt, attempts: list[Attempt]) -> bool:
     if upload.time or upload.result.upload or upload.by_hand:
         return False
     return any(attempt.time for attempt in attempts)
+
+
+def may_be_late(attempts: list[Rated]) -> bool:
+    return any(rated.days != 0 for rated in attempts)
 
 
 def first_of(*doubts: Doubt | None) -> Doubt | None:
@@ -293,7 +297,7 @@ def about_manual(grade: Grade) -> Doubt | None:
 
 def total_is_final(grade: Grade, lines: outdated.Checker) -> bool:
     """Whether the instructor has set the total of the only attempt that can
-    count. Then its lateness does not matter."""
+    count. Then its upload time and free days do not matter."""
     if len(lines.rivals) > 1:
         return False
     totals = [line for line in grade.decisions if line.sets_total]

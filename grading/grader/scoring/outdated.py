@@ -73,6 +73,9 @@ class Checker:
         self.pick = dating.picked([rated.attempt for rated in grade.attempts])
         self.rivals = rules.rivals(grade, deadline.rules, is_picked=bool(self.pick))
 
+    def lines(self) -> Lines:
+        return self.pick_lines() | self.dating_lines() | self.point_lines()
+
     # --- late.csv ---
 
     def pick_lines(self) -> Lines:

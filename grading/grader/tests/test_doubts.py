@@ -382,7 +382,9 @@ def test_scores_without_lateness_imply_an_extension(course):
     scores = f"Name,SID,Submission Time,Lateness (H:M:S)\nAnn Ames,901,{time},00:00:00"
     download = course.term.download([(1, "Ann Ames", 901, time, "one two")])
     course.run("1-a", download, *course.roster(scores))
+    course.decide("overrides", "901,,35,late,,")
     assert course.exported() == {}
+    course.decide("overrides")
     course.decide("late", "due,2020-10-26,901")
     assert course.exported() == {"Ann": "40"}
 
