@@ -3,7 +3,7 @@
 I1  An exported number is the true grade.
 I2  A student who has points but no row is named, with a doubt that has a remedy.
 I3  No student with work is reported as having handed in nothing.
-I4  An import never overwrites a typed grade.
+I4  An import never overwrites a typed grade, and no total ignores one.
 I5  Once all remedies are followed, nothing is withheld (see timeline.py).
 """
 
@@ -73,8 +73,23 @@ class Check:
         if person in export.points:
             if not is_close(export.points[person], total):
                 raise Failure(f"I1: {expected}; got {export.points[person]}")
+            self.no_other_grade_is_typed(person)
         elif total and person not in export.doubts:
             raise Failure(f"I2: {expected}; got neither points nor a doubt")
+
+    def no_other_grade_is_typed(self, person: Person) -> None:
+        if self.desk.system.has_list_per_deadline:
+            return  # the total's list does not show the deadlines' grades
+        for deadline in self.graded:
+            cell = self.desk.system.cells[deadline, person]
+            grade = self.truth.grades[deadline, person]
+            if not cell.is_typed or grade.is_excused:
+                continue
+            if cell.text == "EX" or not is_close(cell.text, exportable(grade)):
+                raise Failure(
+                    f"I4: {deadline.name}, {person}: the total is exported with "
+                    f"{grade}, but {cell.text} was typed"
+                )
 
     def typed_grade(self, export: Export, person: Person) -> None:
         cell = self.desk.system.cells[export.column, person]

@@ -7,7 +7,7 @@ from grading.grader.tests.truth.desk import KEPT, NO_ROW, Export, Failure
 from grading.grader.tests.truth.instructor import Instructor, Line
 from grading.grader.tests.truth.systems import Column
 from grading.grader.tests.truth.true_grade import TOTALS
-from grading.grader.tests.truth.world import Decision, Kind, Person, Team, Upload
+from grading.grader.tests.truth.world import Decision, Files, Kind, Person, Team, Upload
 
 # How each doubt's text starts, and the method of Round that deals with it.
 REMEDIES = {
@@ -123,7 +123,9 @@ class Round:
         missing = [
             each for each in self.traced_uploads(person) if each not in downloaded
         ]
-        if missing and self.rng.random() < 0.5:
+        if self.deadline.uploads_of(self.world.team_of(person))[-1] not in downloaded:
+            self.download_again(person, doubt)  # activating would hide the newest
+        elif missing and self.rng.random() < 0.5:
             self.count("activate an upload")
             self.system.activate(self.deadline, missing[-1])
             self.download_again(person, doubt)
@@ -271,7 +273,7 @@ class Round:
 
         self.edit(decision.person, remedy, write)
 
-    def shown_files(self, person: Person, doubt: str):
+    def shown_files(self, person: Person, doubt: str) -> Files:
         upload = self.desk.shown_upload(self.deadline, person)
         if upload is None:
             raise Failure(f"the gradebook has no work of {person}, but: {doubt}")
@@ -307,7 +309,9 @@ class Round:
             self.replace("adopt a typed grade", total, is_last=True)
 
 
-def doubts_by_column(instructor: Instructor, exports: list[Export]):
+def doubts_by_column(
+    instructor: Instructor, exports: list[Export]
+) -> dict[Column, dict[Person, str]]:
     """Attributes a doubt about the total, such as `lab 1-a: not graded yet`, to
     its deadline."""
     deadlines = {deadline.name: deadline for deadline in instructor.world.deadlines}

@@ -14,7 +14,7 @@ from grading.grader.tests.stored_term import StoredTerm
 from grading.grader.tests.truth.desk import Failure
 from grading.grader.tests.truth.timeline import Term
 
-DEFAULT_SEEDS = range(1, 11)
+DEFAULT_SEEDS = range(536, 546)  # ten terms with many kinds of doubts
 MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 # The default terms must contain these, or the test would pass without effort.
 EXPECTED = [
