@@ -98,6 +98,9 @@ class DeadlineReader:
         members = self.people.members(owners)
         attempt = Attempt(copy, result.label, uids(owners), uids(members))
         attempt.by_hand = result.by_hand and stamp == Stamp()
+        if not stamp.time and len(self.uploads.stamps.get(result.label, ())) > 1:
+            seconds = self.uploads.first_download(result)
+            attempt.not_after = datetime.datetime.fromtimestamp(seconds).astimezone()
         attempt.came_again = self.uploads.came_again(result)
         if time := self.clock.moment(copy.uploaded):
             attempt.set_time(time, self.book.rules.zone)
@@ -149,8 +152,8 @@ class DeadlineReader:
         return adopted, others
 
     def implied_extensions(self) -> list[ListedExtension]:
-        """An upload after the due date that a list shows without lateness had an
-        extension until at least its time."""
+        """If a list shows an upload with less lateness than the due date gives, the
+        student had an extension."""
         rules, implied = self.book.rules, []
         for uid, texts in self.uploads.on_time.items():
             for time in filter(None, map(self.clock.moment, texts)):

@@ -206,9 +206,10 @@ class Reader:
         """Returns the facts that a new line was made for; None for today's."""
         assert decision.people is not None
         uid = decision.people[0]
-        facts = self.book.memory.shown.get(self.people.local.get(uid, uid))
-        if facts is None:
+        shown = self.book.memory.shown
+        if not shown:
             return None
+        facts = shown.get(self.people.local.get(uid, uid), Facts())
         if decision.kind == "attempt" and decision.value not in facts.attempts:
             return None
         if named:

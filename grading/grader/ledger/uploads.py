@@ -10,6 +10,7 @@ import datetime
 import hashlib
 import json
 import os
+import re
 import time
 import typing
 from pathlib import Path
@@ -18,13 +19,14 @@ from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes
 from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.file_tree import JOIN
-from grading.grader.formats.people import LATENESS, Person
+from grading.grader.formats.people import LATENESS, Person, cells_of, first_of
 from grading.grader.judging.runs import read_json
 from grading.grader.judging.trees import write_changed
 from grading.grader.ledger import roster, worksheet
 from grading.grader.records.results import Result
 
 FILE = "uploads.json"
+DURATION = re.compile(r"(\d{1,5}):(\d\d):(\d\d)")
 
 
 class Stamp(typing.NamedTuple):
@@ -46,7 +48,7 @@ class Uploads:
     described: dict[str, float] = dataclasses.field(default_factory=dict)
     # By uid: all upload times that lists have shown.
     times: dict[str, list[str]] = dataclasses.field(default_factory=dict)
-    # By uid: those of them that Gradescope's scores have shown without lateness.
+    # By uid: times that Gradescope's scores have shown to be within the deadline.
     on_time: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # By uid: the extension in the last list, and all that lists have shown.
     extension: dict[str, str] = dataclasses.field(default_factory=dict)
@@ -54,6 +56,10 @@ class Uploads:
     # The last list's checksum, and the newest seen.last when it was given.
     checksum: str = ""
     received: float = 0
+
+    def first_download(self, result: Result) -> float:
+        """Returns a time by which the result's files had been uploaded."""
+        return self.downloaded.get(result.label, result.seen.first)
 
     def came_again(self, result: Result) -> bool:
         """Whether a download has had the result since a list last described it."""
@@ -191,14 +197,24 @@ class Stamper:
         uploads.received = max(seen, default=0)
         for uid, row in listed.rows.items():
             add_once(uploads.times, uid, row.time)
-            if LATENESS in listed.table.titles and not row.late:
-                add_once(uploads.on_time, uid, row.time)
+            add_once(uploads.on_time, uid, self._last_timely_moment(listed, row))
         if listed.is_worksheet:
             granted = worksheet.extensions(listed)
             for uid in listed.rows:
                 uploads.extension.pop(uid, None)
                 add_once(uploads.extensions, uid, granted.get(uid, ""))
             uploads.extension |= granted
+
+    def _last_timely_moment(self, listed: ClassList, row: Person) -> str:
+        """Returns the upload's time less its lateness, or "" if either is unknown."""
+        _, cells = listed.table.rows[row.row]
+        lateness = DURATION.fullmatch(first_of(cells_of(listed.table, cells, LATENESS)))
+        uploaded = self.clock.moment(row.time)
+        if lateness is None or uploaded is None:
+            return ""
+        hours, minutes, seconds = map(int, lateness.groups())
+        late_by = datetime.timedelta(hours=hours, minutes=minutes, seconds=seconds)
+        return f"{uploaded - late_by:%Y-%m-%d %H:%M:%S %z}"
 
     def _received_before_list(self, uid: str) -> list[Result]:
         results = self.results_of.get(uid, [])
@@ -231,17 +247,22 @@ class Stamper:
             return
         if any(stamp.time for stamp in self.uploads.stamps.get(result.label, ())):
             return
-        downloaded = self.uploads.downloaded.get(result.label, result.seen.first)
-        if not self.clock.is_after(row.time, downloaded):
+        if not self.clock.is_after(row.time, self.uploads.first_download(result)):
             self._add(result, row)
 
     def _add(self, result: Result, row: Person) -> None:
         stamps = self.uploads.stamps.get(result.label, [])
-        timed = [stamp for stamp in stamps if stamp.time]
-        if not row.time and (timed or not row.late):
+        times = [stamp.time for stamp in stamps if stamp.time]
+        if not row.time and (times or not row.late):
             return
-        if not any(self.clock.are_same(row.time, stamp.time) for stamp in timed):
-            self.uploads.stamps[result.label] = [*timed, Stamp(row.time, row.late)]
+        if not times:
+            # If a download had the files before this upload, they came twice.
+            came_twice = self.clock.is_after(
+                row.time, self.uploads.first_download(result)
+            )
+            stamps = [Stamp()] if came_twice else []
+        if not any(self.clock.are_same(row.time, text) for text in times):
+            self.uploads.stamps[result.label] = [*stamps, Stamp(row.time, row.late)]
         self.uploads.described[result.label] = result.seen.last
 
 

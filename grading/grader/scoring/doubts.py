@@ -43,8 +43,8 @@ EXTENSION_SHORTENED = (
     "`confirm` if it was revoked"
 )
 EXTENSION_IMPLIED = (
-    "the list shows this late work as on time: add its extension to late.csv, or "
-    "use `confirm` if it has none"
+    "the list shows less lateness than the due date gives: add the extension to "
+    "late.csv, or use `confirm` if there is none"
 )
 EXTENSION_UNKNOWN = "the list's extension is not understood: add it to late.csv"
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
@@ -238,7 +238,7 @@ def is_behind_barred(upload: Ungraded, grade: Grade) -> bool:
 
 def is_unplaced(upload: Attempt, attempts: list[Attempt]) -> bool:
     """Whether an upload has no position among attempts that have times."""
-    if upload.time or upload.result.upload or upload.by_hand:
+    if upload.time or upload.not_after or upload.result.upload or upload.by_hand:
         return False
     return any(attempt.time for attempt in attempts)
 

@@ -29,6 +29,7 @@ class Attempt:
     time: datetime.datetime | None = None  # when it was uploaded
     by_hand: bool = False  # it did not come from a course system
     is_empty: bool = False  # no work; it only carries manual points
+    not_after: datetime.datetime | None = None  # a bound for an unknown time
     came_again: bool = False  # in a download without a list: uploads.py
 
     @property

@@ -46,7 +46,10 @@ def settle(line: Decision, grade: Grade, deadline: Deadline) -> Facts:
         )
         basis = today._replace(is_unclear=is_unclear)
     elif not basis.attempts and not line.gives_points_without_work:
-        basis = today._replace(due=basis.due)  # it has waited for an attempt
+        # It has waited for an attempt. If several have come, it may be for any.
+        is_unclear = len({rated.attempt.files for rated in grade.attempts}) > 1
+        is_unclear &= line.kind != "attempt" and not line.names_an_attempt
+        basis = today._replace(due=basis.due, is_unclear=is_unclear)
     return basis._replace(dated=line.dated)
 
 

@@ -63,6 +63,8 @@ def predecessors(attempt: Attempt, placed: list[Attempt]) -> list[Attempt]:
         twins = [other for other in placed if has_same_files(other, attempt)]
         if twins:
             return twins
+    if limit := attempt.not_after:
+        return [one for one in placed if one.time and one.time <= limit]
     return [other for other in placed if was_graded_before(other, attempt)]
 
 
@@ -161,6 +163,8 @@ def days_late(
         return 0
     if attempt.time is not None:
         return rules.days_late(due, attempt.time)
+    if attempt.not_after is not None and rules.days_late(due, attempt.not_after) == 0:
+        return 0
     is_marked_on_time = attempt.result.late is False
     return 0 if is_marked_on_time else None
 

@@ -330,6 +330,24 @@ def test_an_archive_has_no_upload_from_after_it_was_saved(course, with_download)
     assert course.exported(fresh) == {}
 
 
+def test_files_that_were_downloaded_in_time_stay_on_time(course):
+    course.moodle("one", None, packed=True)
+    too_late = sheet("2020-11-20 12:00")
+    course.moodle("one", too_late)
+    assert course.exported(too_late) == {"Ann": "10"}
+
+
+def test_a_line_that_waited_for_an_attempt_is_not_for_any_of_several(course):
+    listed = CLASS + "Ann Ames,3,903,s,,,,\n"
+    for day, passes in ("20", "none"), ("21", "one two"):
+        files = {f"7-1 - Ann Ames - Oct {day}, 2020 900 AM/app_wc.c": passes}
+        course.run("1-a", course.download(files), *course.roster(listed))
+        course.decide("overrides", "901,one,6,nearly,,")
+    course.term.write("grades/lab1-a/who.csv", "Ann_Ames_7,901")
+    assert course.exported(listed) == {}
+    assert "may be outdated" in course.output
+
+
 def test_an_extension_in_the_worksheet_is_adopted(course):
     extended, revoked = sheet("2020-10-27 12:00", EXTENSION), sheet("2020-10-27 12:00")
     course.moodle("one two", extended)
@@ -377,9 +395,12 @@ def test_gradescopes_history_matters_if_the_active_upload_is_too_late(
     assert course.exported() == exported
 
 
-def test_scores_without_lateness_imply_an_extension(course):
+@pytest.mark.parametrize("lateness", ["00:00:00", "08:01:00"])
+def test_scores_with_too_little_lateness_imply_an_extension(course, lateness):
     time = "2020-10-26 12:00:00 +0000"
-    scores = f"Name,SID,Submission Time,Lateness (H:M:S)\nAnn Ames,901,{time},00:00:00"
+    scores = (
+        f"Name,SID,Submission Time,Lateness (H:M:S)\nAnn Ames,901,{time},{lateness}"
+    )
     download = course.term.download([(1, "Ann Ames", 901, time, "one two")])
     course.run("1-a", download, *course.roster(scores))
     course.decide("overrides", "901,,35,late,,")

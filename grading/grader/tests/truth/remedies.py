@@ -14,7 +14,7 @@ REMEDIES = {
     "not graded yet": "finish_grading",
     "a list shows an upload that is not graded": "fetch_upload",
     "Gradescope's history shows an upload": "fetch_from_history",
-    "the list shows this late work as on time": "copy_extensions",
+    "the list shows less lateness": "copy_extensions",
     "the files of an earlier attempt came again": "download_again",
     "days late are unknown": "look_up_time",
     "may be outdated": "review_lines",
