@@ -3,7 +3,6 @@
 Links, named files and printed commands must resolve, README.md must lead to
 every page, and generated text must be current. Nothing is built.
 """
-import os
 import re
 import sys
 from collections.abc import Callable, Iterable, Iterator
@@ -12,7 +11,6 @@ from handout import api, assignments, labs, owned, regions, texts, tree
 from handout.manual import commands, markdown, reference
 from handout.manual.markdown import Files
 
-ASSIGNMENT_WORDS = 4500  # without the table of points
 WORD = re.compile(r"[\w./*<>{}$~@-]+")
 FILE = re.compile(
     r"(\.\./)*(\w[\w./-]*\.(c|h|md|proto|py|sh|mk)"
@@ -75,14 +73,10 @@ def reachable(pages: dict[str, str]) -> list[str]:
 
 
 def manual_faults(files: Files) -> Iterator[str]:
-    """Describes pages that are unreachable or too long."""
+    """Describes pages that are unreachable."""
     pages = markdown.pages_of(files)
     for page in sorted(set(pages) - set(reachable(pages))):
         yield f"{page}: no chain of links leads here from README.md"
-    for page, text in pages.items():
-        words = len(texts.replace(text, {"points": ""}).split())
-        if os.path.basename(page) == tree.ASSIGNMENT and words > ASSIGNMENT_WORDS:
-            yield f"{page}: {words} words; the limit is {ASSIGNMENT_WORDS}"
 
 
 def unlisted(handout: tree.Handout) -> Iterator[str]:

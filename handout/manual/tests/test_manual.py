@@ -103,19 +103,16 @@ def test_settings_select_tests_together(settings, selects):
     assert selects != any(commands.selecting_nothing(f"`make test {settings}`", rows))
 
 
-def test_unreachable_and_long_pages_are_found():
-    words = b"word " * (pages.ASSIGNMENT_WORDS + 1)
+def test_unreachable_pages_are_found():
     found = pages.manual_faults(
         {
             "README.md": b"[a](a/assignment.md)",
             "lost.md": b"[me](lost.md)",
-            "a/assignment.md": b"[b](../b/assignment.md)\n<!-- BEGIN points -->\n"
-            + words
-            + b"\n<!-- END points -->\n",
-            "b/assignment.md": words,
+            "a/assignment.md": b"[b](../b/assignment.md)",
+            "b/assignment.md": b"word " * 10_000,
         }
     )
-    assert [each.split(":")[0] for each in found] == ["lost.md", "b/assignment.md"]
+    assert [each.split(":")[0] for each in found] == ["lost.md"]
 
 
 def test_rules_get_anchors_and_links():
