@@ -53,13 +53,17 @@ def faults(files: Files, compiled: Iterable[str] = ()) -> Iterator[str]:
     also name the `compiled` sources."""
     names = names_of([*files, *compiled, *labs.THIRD_PARTY])
     for page, text in markdown.pages_of(files).items():
-        if page != labs.WELCOME:  # a template: checked in each handout
-            for why in (
-                *dead_links(page, text, files),
-                *missing_files(text, names),
-                *commands.unresolved(text, files),
-            ):
-                yield f"{page}: {why}"
+        if page == labs.WELCOME:  # a template: checked in each handout
+            continue
+        if page.endswith("/api.md"):
+            # It quotes headers, whose comments may name another form's files.
+            text = markdown.BLOCK.sub("", text)
+        for why in (
+            *dead_links(page, text, files),
+            *missing_files(text, names),
+            *commands.unresolved(text, files),
+        ):
+            yield f"{page}: {why}"
 
 
 def reachable(pages: dict[str, str]) -> list[str]:

@@ -68,6 +68,17 @@ def test_a_handout_lists_the_headers_that_its_solution_needs(monkeypatch):
         tree.Handout(whole, 1, compiled=False)
 
 
+def test_the_page_of_headers_has_comments_and_what_the_steps_name():
+    [page] = [
+        handout.files[handout.api].decode()
+        for _, handout in pages.handouts(tree.Reference(), ["4-transactions"])
+    ]
+    for name in "transactions/over.h", "transactions/log.proto", "config.h":
+        assert f"\n## lab4-shardkv/{name}\n" in page
+    assert "// Records that attempt `count`" in page
+    assert "#include" not in page and "SOLUTION" not in page
+
+
 def test_functions_are_told_from_other_declarations():
     assert list(
         api.functions(
