@@ -13,14 +13,21 @@ stands in given code, too, is no secret.
 Objects that ship (archives) are searched by nm and strings: for names of all
 labs, and for strings of this lab and later ones. Strings of earlier labs are
 in their objects, and have to be.
+
+Shipped texts are also searched for the staff's answers to exercises: for any
+ANSWER_WORDS consecutive words of one. These count even if a given page has
+them, too, since that page is where an answer would be pasted.
 """
 import functools
 import os
 import re
 import subprocess
+from collections.abc import Iterable, Iterator
 
 LINE_LONGER_THAN = 20
 STRING_LETTERS = 8
+ANSWERS = "grading/staff/answers/"
+ANSWER_WORDS = 10
 
 TOKEN = re.compile(
     r"""//(?:\\\n|[^\n])*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""",
@@ -32,6 +39,9 @@ INCLUDE = re.compile(r"(?m)^\s*(?:#\s*include|import)\b.*$")
 GENERATED = re.compile(r"[A-Z]\w*__[A-Z]\w*|\w+__(?:init|pack|unpack|"
                        r"get_packed_size|free_unpacked|descriptor)")
 OBJECTS = (".a", ".o", ".so")
+# What an answer quotes from shipped files: exercises, names and links.
+QUOTED = re.compile(r"(?m)^> .*|`[^`]*`|\]\([^)]*\)")
+WORD = re.compile(r"[^\W_]+")
 
 
 @functools.cache
@@ -88,11 +98,40 @@ def lines_in(text: str, lines: frozenset[str]) -> set[str]:
             if inner_words(line) <= words and line in flat}
 
 
+def phrases_in(text: str) -> Iterator[tuple[str, ...]]:
+    """Each run of ANSWER_WORDS words, without case, punctuation or markup."""
+    words = WORD.findall(text.lower())
+    return zip(*(words[skip:] for skip in range(ANSWER_WORDS)))
+
+
+def answers_among(paths: Iterable[str]) -> dict[tuple[str, ...], str]:
+    """Maps each phrase of the answers among a tree's files to its page."""
+    pages = {}
+    for path in paths:
+        if path.startswith(ANSWERS) and path.endswith(".md"):
+            with open(path, encoding="utf-8") as file:
+                for own in QUOTED.split(file.read()):
+                    pages.update(dict.fromkeys(phrases_in(own), path))
+    return pages
+
+
+def answers_in(path: str, text: str,
+               answers: dict[tuple[str, ...], str]) -> Iterator[str]:
+    """One sentence for each page of answers that a shipped text repeats."""
+    first: dict[str, tuple[str, ...]] = {}
+    for phrase in filter(answers.__contains__, phrases_in(text)):
+        first.setdefault(answers[phrase], phrase)
+    for page, phrase in first.items():
+        yield f"{path}: words of an answer in {page}: {' '.join(phrase)}"
+
+
 class Secrets:
     """What the regions of a reference say and its given code does not.
-    regions: texts of solutions; given: texts of all other code."""
+    regions: texts of solutions; given: texts of all other code; files: the
+    paths of the tree, whose answers to exercises are secret as well."""
 
-    def __init__(self, solutions, given):
+    def __init__(self, solutions, given, files=()):
+        self.answers = answers_among(files)
         lines, names, strings = set(), set(), set()
         for text in solutions:
             for line in without_comments(text).splitlines():
@@ -132,6 +171,7 @@ def in_text(path, text, secrets):
         if string in text:
             yield (f"{path}:{line_of(text, string)}: a string of a solution: "
                    f"\"{string}\"")
+    yield from answers_in(path, text, secrets.answers)
 
 
 def design_of(absent: dict[str, str], shipped: list[str]) -> set[str]:

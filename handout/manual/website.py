@@ -30,7 +30,7 @@ HEADER = re.compile(
 # A page is in the first tab whose pattern it matches.
 TABS = {
     "Course": r"README\.md",
-    "Assignments": r".*/(assignment|api)\.md",
+    "Assignments": r".*/(assignment|api|design-questions)\.md",
     "Learn": "docs/learn/.*",
     "Background": tree.BACKGROUND + ".*",
     "Gallery": gallery.PLACE + ".*",
@@ -178,7 +178,8 @@ def render(files: Files, title: str, work: Path) -> Path:
 
 
 def secrets_of(whole: tree.Reference) -> leaks.Secrets:
-    """The solution text that appears in no assignment's given code."""
+    """The solution text that appears in no assignment's given code, and the
+    answers to exercises."""
     pieces = [
         piece
         for path, some in whole.pieces.items()
@@ -192,6 +193,7 @@ def secrets_of(whole: tree.Reference) -> leaks.Secrets:
             for p in pieces
             if p.kind in ("text", "lab") or p.kind == "staff" and p.part
         ],
+        whole.files,
     )
 
 
