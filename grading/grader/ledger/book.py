@@ -102,11 +102,15 @@ class Book:
 
     def remember(self, grades: dict[str, Grade], decisions: list[Decision]) -> None:
         """Notes the facts that the lines were made for, and today's."""
-        self.memory.lines = {line.key: line.basis for line in decisions if line.basis}
+        local = self.people.local
         self.memory.shown = {
-            self.people.local.get(uid, uid): grade.facts
-            for uid, grade in grades.items()
+            local.get(uid, uid): grade.facts for uid, grade in grades.items()
         }
+        self.memory.lines = {}
+        for line in decisions:
+            if line.basis and line.people:
+                people = tuple(local.get(uid, uid) for uid in line.people)
+                self.memory.lines[line.key] = line.basis._replace(people=people)
 
     def fill(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
         """Stores the grades, omitting dropped students who have no work."""

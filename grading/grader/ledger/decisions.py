@@ -14,14 +14,15 @@ from grading.grader.formats.people import Person, spellings
 from grading.grader.intake.intake import name_of
 from grading.grader.ledger import lateness
 from grading.grader.ledger.book import Book
+from grading.grader.ledger.line_memory import LineMemory
 from grading.grader.records import results_v1
 from grading.grader.records.results import Outcome, Result
 from grading.grader.scoring import manual_items, overrides
-from grading.grader.scoring.decided import Facts
 from grading.grader.scoring.grades import Attempt, Decision
 from grading.grader.scoring.overrides import close, names_of_student, plain
 
 ONLY = re.compile(r"only\s+(.+)", re.IGNORECASE | re.DOTALL)
+LABEL = re.compile(r".+@[0-9a-f]{6}")
 PASS_A_LIST = "; pass a class list that has this student with --roster"
 
 
@@ -36,7 +37,7 @@ class Reader:
         self.attempts = attempts
         self.known = attempts + waiting
         self.decisions: list[Decision] = []
-        self.occurrences: collections.Counter[str] = collections.Counter()
+        self.memory = LineMemory(book.memory, self.people.local)
         self.by_label: dict[str, list[Attempt]] = collections.defaultdict(list)
         for attempt in self.known:
             for word in {attempt.label, attempt.result.name}:
@@ -99,6 +100,8 @@ class Reader:
     def why_unknown(
         self, text: str, matches: list[Attempt], what: str, remedy: str
     ) -> str:
+        if LABEL.fullmatch(text):
+            return f'there is no attempt "{text}", or it is withdrawn: remove the line'
         if len(matches) > 1:
             pages = sorted(f"{attempt.result.name}.html" for attempt in matches)
             return f'"{text}" may be {" or ".join(pages)}: write one of these'
@@ -139,6 +142,7 @@ class Reader:
         maximums, entries = manual_items.read(out, self.book.deadline)
         for entry in entries:
             self.add_manual(entry)
+        self.memory.recall()
         return maximums
 
     def add_override(self, line: overrides.Line) -> None:
@@ -183,39 +187,9 @@ class Reader:
         if not self.people.named(member):
             raise Fatal(f'{line.where}: "{line.student}" must name one student')
 
-    def add(self, decision: Decision, student: str, content: str) -> None:
-        """Adds a line with the facts that it was made for. A line keeps its key
-        if it moves, or if its reason or the format of its value changes."""
+    def add(self, decision: Decision, student: str, value: str) -> None:
         self.decisions.append(decision)
-        key = f"{decision.kind} {content} for {plain(student)}"
-        self.occurrences[key] += 1
-        decision.key = f"{key} #{self.occurrences[key]}"
-        if not decision.depends_on_attempt:
-            return
-        named = self.labeled(student)
-        decision.names_an_attempt = named is not None
-        decision.basis = self.book.memory.lines.get(decision.key)
-        if decision.basis:
-            decision.dated = decision.basis.dated
-        else:
-            decision.basis = self.last_shown(decision, named)
-        if named and decision.dates_an_attempt:
-            decision.dated = (named.label,)
-
-    def last_shown(self, decision: Decision, named: Attempt | None) -> Facts | None:
-        """Returns the facts that a new line was made for; None for today's."""
-        assert decision.people is not None
-        uid = decision.people[0]
-        shown = self.book.memory.shown
-        if not shown:
-            return None
-        facts = shown.get(self.people.local.get(uid, uid), Facts())
-        if decision.kind == "attempt" and decision.value not in facts.attempts:
-            return None
-        if named:
-            attempts = (*facts.attempts, named.label)
-            return facts._replace(attempts=attempts, files=named.files)
-        return facts
+        self.memory.add(decision, student, value, self.labeled(student))
 
     def was_graded_in_format_1(self, student: str) -> bool:
         """Format version 1 has only the last invocation's results. Overrides
@@ -233,7 +207,7 @@ class Reader:
             return
         decision = Decision(line.rule, people, line.where, value)
         is_time = isinstance(value, datetime.datetime)
-        self.add(decision, line.student, f"{value:%F %T}" if is_time else str(value))
+        self.add(decision, line.student, f"{value:%F %R}" if is_time else str(value))
         if decision.kind == "due" and decision.value < self.book.rules.due:
             self.book.remarks.append(
                 f"{line.where}: this extension ends before the class's deadline, "

@@ -104,23 +104,29 @@ class LateFile:
         return setting_of(where, cells["rule"], text, SETTINGS.get(rule, Setting()))
 
     def upload_time(self, where: str, text: str) -> datetime.datetime:
-        time = datetimes.moment(text, self.rules.zone, self.day_first)
-        if time is None or not 1970 < time.year < 3000:
-            raise Fatal(
-                f'{where}: uploaded "{text}": write the date and time of the upload '
-                "as 2026-10-14 09:05"
-            )
-        return time
+        zone = self.rules.zone
+        time = datetimes.moment(text, zone, self.day_first)
+        is_bare_date = datetimes.moment(f"{text} 23:59", zone, True) is not None
+        if time is not None and not is_bare_date and 1970 < time.year < 3000:
+            return time
+        example = "" if is_bare_date else self.readings(text)
+        raise Fatal(
+            f'{where}: uploaded "{text}": write the date and time of the upload as '
+            + (example or "2026-10-14 09:05")
+        )
+
+    def readings(self, text: str) -> str:
+        """Returns both meanings of an ambiguous date such as 10/12/2026, or ""."""
+        if end_of(text, self.rules.zone, self.day_first):
+            return ""
+        times = [end_of(text, self.rules.zone, first) for first in (True, False)]
+        return " or ".join(f"{time:%Y-%m-%d %H:%M}" for time in times if time)
 
     def due_of(self, where: str, text: str) -> datetime.datetime:
         due = end_of(text, self.rules.zone, self.day_first)
         if due is not None and 1970 < due.year < 3000:
             return due
-        examples = []
-        if due is None:
-            readings = [end_of(text, self.rules.zone, first) for first in (True, False)]
-            examples = [f"{time:%Y-%m-%d %H:%M}" for time in readings if time]
-        example = " or ".join(examples) if examples else "2026-10-12 23:59"
+        example = self.readings(text) or "2026-10-12 23:59"
         raise Fatal(f'{where}: due "{text}": write it as {example}')
 
 

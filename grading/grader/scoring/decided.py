@@ -29,6 +29,7 @@ class Facts(typing.NamedTuple):
     due: float | None = None  # Unix time
     days: int | None = None  # late, of the attempt that counts
     is_unclear: bool = False  # the line may have been made for other facts
+    people: tuple[str, ...] = ()  # whom a stored line is about
 
 
 @dataclasses.dataclass
@@ -67,6 +68,7 @@ def facts_of(row: dict[str, typing.Any]) -> Facts:
         attempts=tuple(facts.attempts),
         marked_late=tuple(facts.marked_late),
         dated=tuple(facts.dated),
+        people=tuple(facts.people),
     )
 
 

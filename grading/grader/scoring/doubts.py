@@ -49,6 +49,10 @@ EXTENSION_IMPLIED = (
 EXTENSION_UNKNOWN = "the list's extension is not understood: add it to late.csv"
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
 DAYS_UNKNOWN = "days late are unknown: add uploaded,TIME,{attempt} to late.csv"
+TIME_IS_EARLY = (
+    "{line} has a time before the due date, but the upload is marked late: correct "
+    "it, or use `confirm`"
+)
 FREE_UNKNOWN = "its free days depend on {earlier}"
 
 # Decisions.
@@ -168,7 +172,20 @@ class Doubts:
             return Doubt(ORDER_UNKNOWN)
         if self.lacks_time(grade.counted, grade):
             return Doubt(DAYS_UNKNOWN.format(attempt=grade.counted.upload.label))
-        return None
+        return self.about_early_time(grade.counted.upload)
+
+    def about_early_time(self, upload: Attempt) -> Doubt | None:
+        """Finds a typo in an `uploaded` line."""
+        line, due = self.dating.line_for(upload), self.rules.due
+        if line is None or line.kind != "uploaded" or not upload.result.late:
+            return None
+        evidence = f"{upload.label} at {line.value:%F %R}"
+        if due is None or line.value >= due or evidence in self.deadline.dismissed:
+            return None
+        if line.basis and line.basis.due and line.value.timestamp() > line.basis.due:
+            return None  # the due date has moved since
+        text = TIME_IS_EARLY.format(line=os.path.basename(line.where))
+        return Doubt(text, evidence=(evidence,))
 
     def listed_for(self, team: list[str]) -> list[ListedExtension]:
         return [one for one in self.deadline.other_extensions if one.uid in team]

@@ -149,6 +149,8 @@ class Evaluation:
                 self.give([grade], personal_copy(rated, grade), own, is_personal=True)
         if others:
             uid = others[0].person.uid
+            if len(others) < len(team):
+                rated = copy_for(others, rated, rated.attempt.result.name)
             self.give(others, rated, [line for line in lines if line.applies_to(uid)])
 
     def give(
@@ -204,11 +206,24 @@ class Evaluation:
             grade.spent, grade.free_days_doubt = 0, None
 
 
-def personal_copy(rated: Rated, grade: Grade) -> Rated:
-    """Copies an attempt under another name, so that the member gets a page."""
-    result = rated.attempt.result
-    person = grade.person
-    name = name_of(f"{result.name}-{person.name}-{person.id}".replace("/", "-"))
-    copy = dataclasses.replace(result, name=name)
-    attempt = dataclasses.replace(rated.attempt, result=copy)
+def copy_for(grades: list[Grade], rated: Rated, name: str) -> Rated:
+    """Copies an attempt for some members of its team, under their names."""
+    people = [grade.person for grade in grades]
+    result = dataclasses.replace(
+        rated.attempt.result,
+        name=name,
+        student=" and ".join(person.name for person in people),
+        id=people[0].id if len(people) == 1 else "",
+    )
+    if result.student != rated.attempt.result.student:
+        result.notes = [*result.notes, f"handed in by {rated.attempt.result.student}"]
+    owners = [person.uid for person in people]
+    attempt = dataclasses.replace(rated.attempt, result=result, owners=owners)
     return dataclasses.replace(rated, attempt=attempt)
+
+
+def personal_copy(rated: Rated, grade: Grade) -> Rated:
+    """The copy has another file name, so that the member gets a page."""
+    person = grade.person
+    name = f"{rated.attempt.result.name}-{person.name}-{person.id}"
+    return copy_for([grade], rated, name_of(name.replace("/", "-")))

@@ -55,6 +55,8 @@ def settle(line: Decision, grade: Grade, deadline: Deadline) -> Facts:
 
 def may_be_old(line: Decision, grade: Grade, deadline: Deadline) -> bool:
     """Whether an earlier release may have applied the line to other facts."""
+    if line.kind == "uploaded" and line.names_an_attempt:
+        return False
     if len({rated.attempt.files for rated in grade.attempts}) > 1:
         return True
     is_extended = grade.due != deadline.rules.due

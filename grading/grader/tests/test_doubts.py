@@ -167,6 +167,35 @@ def test_points_for_one_upload_do_not_cap_the_next(course, line, before, confirm
     assert course.exported() == {"Ann": confirmed}
 
 
+@pytest.mark.parametrize(
+    "file, line, edited",
+    [
+        ("overrides", "901,,0,damaged,,", "Ann Ames,,0.00,it was damaged,,"),
+        ("late", "uploaded,2020-10-25 09:00,901", "uploaded,2020-10-25 09:00,Ann Ames"),
+        ("late", "uploaded,2020-10-25 09:00:41,901", "uploaded,2020-10-25 09:00,901"),
+        ("late", "uploaded,2020-10-25 09:00,901", "uploaded,2020-10-25 10:00,901"),
+    ],
+)
+def test_an_edit_does_not_move_a_line_to_the_next_upload(course, file, line, edited):
+    course.canvas(50, "none", "_LATE")
+    course.decide(file, line)
+    course.run("report", "1-a")
+    course.canvas(51, "one two", "_LATE" if file == "late" else "")
+    course.decide(file, edited)
+    assert course.exported() == {}
+
+
+def test_an_upload_time_must_be_whole_and_fit_the_late_mark(course):
+    course.canvas(50, "one", "_LATE")
+    for time, hint in ("2020-10-25", "09:05"), ("11/1/2020 9:00", "2020-11-01 09:00"):
+        course.decide("late", f"uploaded,{time},901")
+        assert hint in course.run("report", "1-a", refused=True)
+    course.decide("late", "uploaded,2020-09-25 09:00,901")
+    assert course.exported() == {}
+    course.run("confirm", "1-a", "901")
+    assert course.exported() == {"Ann": "10"}
+
+
 def test_a_line_written_before_the_next_download_is_for_the_old_one(course):
     course.canvas(50, "none")
     course.decide("overrides", "901,,0,damaged,,")
@@ -230,6 +259,7 @@ def test_one_member_of_a_team_is_penalized_alone(course):
     assert course.exported() == {"Ann": "36", "Bob": "16"}
     pages = sorted((course.term.top / "grades/lab1-a/pages").iterdir())
     assert sorted("did not help" in page.read_text() for page in pages) == [False, True]
+    assert "Bob Birch 40 16" in course.run("report", "1-a")
     course.decide("overrides", "only Bob Birch,one,0,did not help,,")
     assert "only the total" in course.run("report", "1-a", refused=True)
 

@@ -17,6 +17,7 @@ REMEDIES = {
     "the list shows less lateness": "copy_extensions",
     "the files of an earlier attempt came again": "download_again",
     "days late are unknown": "look_up_time",
+    "has a time before the due date": "vouch_for_time",
     "may be outdated": "review_lines",
     "an earlier list showed a longer extension": "copy_extensions",
     "the list's extension is not understood": "copy_extensions",
@@ -215,6 +216,10 @@ class Round:
             if remedy == "days":
                 enter = self.instructor.enter_days
             self.edit(person, remedy, lambda: enter(self.deadline, upload, label[1]))
+
+    def vouch_for_time(self, person: Person, doubt: str) -> None:
+        """The instructor's times are true; the due date has moved."""
+        self.to_confirm.append(person)
 
     # --- lines that may be outdated ---
 
