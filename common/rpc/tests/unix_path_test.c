@@ -16,7 +16,7 @@
 
 enum {
     SHORT_MS = 300,
-    RESTARTS_MAX = 2000, // until an inode comes again
+    RESTARTS_MS = 2000, // until an inode comes again
 };
 
 START_TEST(a_stop_removes_no_socket_but_its_own)
@@ -56,7 +56,9 @@ START_TEST(an_inode_that_comes_again_is_another_owner)
     ck_assert_int_eq(owner_start(&o, path.text, "0"), ERR_OK);
     expect_owner(d, path.text, "0");
     int again = 0;
-    for (int i = 1; i < RESTARTS_MAX && again < 3; i++) {
+    // On a busy machine, other processes may take each freed inode first.
+    int64_t end_ms = clock_now_ms() + RESTARTS_MS;
+    for (int i = 1; again < 3 && clock_now_ms() < end_ms; i++) {
         ino_t before = inode_of(path.text);
         owner_stop(&o);
         expect_nobody(d, path.text);
