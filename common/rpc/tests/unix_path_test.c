@@ -56,7 +56,7 @@ START_TEST(an_inode_that_comes_again_is_another_owner)
     ck_assert_int_eq(owner_start(&o, path.text, "0"), ERR_OK);
     expect_owner(d, path.text, "0");
     int again = 0;
-    // On a busy machine, other processes may take each freed inode first.
+    // Some file systems, such as tmpfs, never reuse an inode.
     int64_t end_ms = clock_now_ms() + RESTARTS_MS;
     for (int i = 1; again < 3 && clock_now_ms() < end_ms; i++) {
         ino_t before = inode_of(path.text);
