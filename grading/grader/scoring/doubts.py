@@ -49,6 +49,7 @@ EXTENSION_IMPLIED = (
 EXTENSION_UNKNOWN = "the list's extension is not understood: add it to late.csv"
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
 DAYS_UNKNOWN = "days late are unknown: add uploaded,TIME,{attempt} to late.csv"
+CAME_TWICE = ", for the first of two uploads of these files, before {limit:%F %R}"
 TIME_IS_EARLY = (
     "{line} has a time before the due date, but the upload is marked late: correct "
     "it, or use `confirm`"
@@ -170,9 +171,20 @@ class Doubts:
         assert grade.counted is not None
         if not is_picked and self.is_tied(grade):
             return Doubt(ORDER_UNKNOWN)
+        for rated in grade.attempts:
+            if has_impossible_time(rated.attempt):
+                return self.days_unknown(rated.attempt)
         if self.lacks_time(grade.counted, grade):
-            return Doubt(DAYS_UNKNOWN.format(attempt=grade.counted.upload.label))
+            return self.days_unknown(grade.counted.upload)
         return self.about_early_time(grade.counted.upload)
+
+    def days_unknown(self, upload: Attempt) -> Doubt:
+        text = DAYS_UNKNOWN.format(attempt=upload.label)
+        if upload.not_after:
+            text += CAME_TWICE.format(
+                limit=upload.not_after.astimezone(self.rules.zone)
+            )
+        return Doubt(text)
 
     def about_early_time(self, upload: Attempt) -> Doubt | None:
         """Finds a typo in an `uploaded` line."""
@@ -251,6 +263,13 @@ def is_behind_barred(upload: Ungraded, grade: Grade) -> bool:
     """On Gradescope a student chooses the active upload. The others matter only
     if a later one can earn no points."""
     return any(one.barred and upload.is_before(one.attempt) for one in grade.attempts)
+
+
+def has_impossible_time(attempt: Attempt) -> bool:
+    """Whether an `uploaded` line puts an upload after the download that had it."""
+    if attempt.time is None or attempt.not_after is None:
+        return False
+    return attempt.time > attempt.not_after
 
 
 def is_unplaced(upload: Attempt, attempts: list[Attempt]) -> bool:

@@ -367,6 +367,18 @@ def test_files_that_were_downloaded_in_time_stay_on_time(course):
     assert course.exported(too_late) == {"Ann": "10"}
 
 
+def test_an_upload_cannot_be_later_than_its_download(course):
+    course.term.settle("percent_a_day = 10\nlast_day = 3", ("10-22", "10-31", "11-07"))
+    course.moodle("one", None, packed=True)
+    too_late = sheet("2020-11-20 12:00")
+    course.moodle("one", too_late)
+    assert course.exported(too_late) == {}
+    label = course.label()
+    for time, exported in ("11-20", {}), ("10-23", {"Ann": "9"}):
+        course.decide("late", f"uploaded,2020-{time} 12:00,{label}")
+        assert course.exported(too_late) == exported
+
+
 def test_a_line_that_waited_for_an_attempt_is_not_for_any_of_several(course):
     listed = CLASS + "Ann Ames,3,903,s,,,,\n"
     for day, passes in ("20", "none"), ("21", "one two"):

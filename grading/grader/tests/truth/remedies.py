@@ -7,7 +7,15 @@ from grading.grader.tests.truth.desk import KEPT, NO_ROW, Export, Failure
 from grading.grader.tests.truth.instructor import Instructor, Line
 from grading.grader.tests.truth.systems import Column
 from grading.grader.tests.truth.true_grade import TOTALS
-from grading.grader.tests.truth.world import Decision, Files, Kind, Person, Team, Upload
+from grading.grader.tests.truth.world import (
+    ZONE,
+    Decision,
+    Files,
+    Kind,
+    Person,
+    Team,
+    Upload,
+)
 
 # How each doubt's text starts, and the method of Round that deals with it.
 REMEDIES = {
@@ -207,6 +215,8 @@ class Round:
         if label is None:
             raise Failure(f"the doubt names no attempt: {doubt}")
         upload = self.desk.upload_labeled(self.deadline, label[1])
+        if limit := re.search(r"first of two uploads.* before ([-\d]+ [\d:]+)", doubt):
+            upload = self.same_files_before(upload, limit[1])
         is_current = upload in self.system.available_uploads(self.deadline)
         if self.system.has_list_per_deadline and is_current and self.rng.random() < 0.7:
             self.download_again(person, doubt)
@@ -216,6 +226,16 @@ class Round:
             if remedy == "days":
                 enter = self.instructor.enter_days
             self.edit(person, remedy, lambda: enter(self.deadline, upload, label[1]))
+
+    def same_files_before(self, upload: Upload, limit: str) -> Upload:
+        """Looks into the course system's log."""
+        uploads = self.deadline.uploads_of(self.world.team_of(upload.author))
+        return [
+            other
+            for other in uploads
+            if other.files == upload.files
+            and f"{other.time.astimezone(ZONE):%F %R}" <= limit
+        ][-1]
 
     def vouch_for_time(self, person: Person, doubt: str) -> None:
         """The instructor's times are true; the due date has moved."""
