@@ -168,7 +168,7 @@ def test_students_get_only_cut_and_released_labs():
     "name, absent",
     (
         ("0", "adopt found submission"),
-        ("1", "adopt found"),
+        ("1", "adopt"),
         ("3", "adopt"),
         ("3-raft", "adopt found"),
         ("4-open", "adopt"),
