@@ -15,6 +15,7 @@
 #include "lab3-paxos/paxos.h"
 // SOLUTION BEGIN 3b
 #include "common/kv/machine.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/cond.h"
 #include "common/runtime/mutex.h"
 #include "common/runtime/random.h"
@@ -23,7 +24,10 @@
 // request handlers take turns, and each proposes its entry for successive
 // instances until it is chosen. That also fills gaps and catches up, so the
 // server needs no background thread.
-enum { TAG_BYTES = sizeof(uint64_t) };
+enum {
+    TAG_BYTES = sizeof(uint64_t),
+    CATCH_UP_MS = 100, // for each missed instance, even after a deadline
+};
 // SOLUTION END
 
 struct kvd {
@@ -55,6 +59,15 @@ static bool apply_locked(struct kvd *k, struct slice entry, struct buf *reply)
         k->kv, slice_of(entry.data + TAG_BYTES, entry.size - TAG_BYTES), reply);
 }
 
+// A server that is behind keeps catching up after a request's deadline.
+// Otherwise it would lose ground again until the client's next attempt.
+static int64_t limit_for(struct kvd *k, int64_t instance, int64_t deadline_ms)
+{
+    int64_t later_ms = clock_now_ms() + CATCH_UP_MS;
+    bool is_behind = instance < paxos_max(k->paxos);
+    return is_behind && later_ms > deadline_ms ? later_ms : deadline_ms;
+}
+
 // Applies the log up to and including `entry`. After a timeout the entry may
 // still be decided: a later request then applies it like another server's.
 static bool commit_locked(struct kvd *k, struct slice entry,
@@ -65,11 +78,11 @@ static bool commit_locked(struct kvd *k, struct slice entry,
     buf_init(&decided, PAXOS_VALUE_MAX);
     bool won = false;
     bool has_reply = false;
-    while (!won) { // ends: at the deadline, or when the peer stops
+    while (!won) { // ends: at a limit, or when the peer stops
         int64_t instance = k->next;
         mutex_unlock(&k->lock);
-        int err =
-            paxos_propose(k->paxos, instance, entry, deadline_ms, &decided);
+        int64_t limit_ms = limit_for(k, instance, deadline_ms);
+        int err = paxos_propose(k->paxos, instance, entry, limit_ms, &decided);
         mutex_lock(&k->lock);
         if (err != ERR_OK)
             break;
