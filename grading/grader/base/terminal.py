@@ -30,6 +30,8 @@ def character_width(character: str) -> int:
 
 
 def width(text: str) -> int:
+    if text.isascii():
+        return len(text)
     return sum(map(character_width, text))
 
 

@@ -8,10 +8,10 @@
     decided.json    the facts that these lines were made for: decided.py
 """
 import collections
-import dataclasses
 import datetime
 import unicodedata
 from collections.abc import Iterable
+from copy import copy as shallow_copy
 
 from grading.grader.formats import class_list, term_settings
 from grading.grader.formats.class_list import ClassList
@@ -90,7 +90,7 @@ class DeadlineReader:
 
     def attempt(self, result: Result, stamp: Stamp) -> Attempt:
         """Builds an attempt from a copy of the result, and from the class list."""
-        copy = dataclasses.replace(result)
+        copy = shallow_copy(result)
         if not result.uploaded:
             copy.uploaded = stamp.time
             copy.late = True if stamp.is_late else result.late

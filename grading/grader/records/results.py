@@ -8,6 +8,7 @@ A directory of format version 1 has no such files; results_v1.py reads
 its results.json instead.
 """
 import dataclasses
+import functools
 import glob
 import hashlib
 import json
@@ -126,9 +127,7 @@ class Result:
     @property
     def label(self) -> str:
         """Identifies this attempt among those with the same name."""
-        facts = f"{self.hash} {self.uploaded} {self.upload}"
-        digest = hashlib.sha256(facts.encode(errors="replace")).hexdigest()
-        return f"{self.name}@{digest[:6]}"
+        return label_of(self.name, f"{self.hash} {self.uploaded} {self.upload}")
 
     @property
     def by_hand(self) -> bool:
@@ -181,9 +180,19 @@ class Result:
         return [run for run in self.runs if run["test"] == test.title]
 
 
+FIELDS = {field.name for field in dataclasses.fields(Result)}
+
+
+@functools.cache
+def label_of(name: str, facts: str) -> str:
+    digest = hashlib.sha256(facts.encode(errors="replace")).hexdigest()
+    return f"{name}@{digest[:6]}"
+
+
 # --- from a grading ----------------------------------------------------------
 
 
+@functools.cache
 def lab_title(number: str, root: str = TOP) -> str:
     """Returns the heading of the lab's assignment."""
     pattern = os.path.join(glob.escape(root), f"lab{number}-*", "assignment.md")
@@ -315,8 +324,7 @@ def key_of(run: Run) -> tuple[str, int, str]:
 
 def from_json(row: dict[str, typing.Any]) -> Result:
     """Ignores fields that a later release has added."""
-    known = {field.name for field in dataclasses.fields(Result)}
-    result = Result(**{name: value for name, value in row.items() if name in known})
+    result = Result(**{name: value for name, value in row.items() if name in FIELDS})
     result.tests = [Test(**test) for test in row["tests"]]
     result.outcomes = {
         title: Outcome(**outcome) for title, outcome in row["outcomes"].items()
@@ -396,7 +404,9 @@ def each_of(out: str, lab: str) -> typing.Iterator[Result]:
     adopt_released(out)
     pattern = os.path.join(glob.escape(out), "students", f"lab{lab}", "*.json")
     for path in sorted(glob.glob(pattern)):
-        yield dataclasses.replace(load_one(path), abridged=path)
+        result = load_one(path)
+        result.abridged = path
+        yield result
 
 
 def load(out: str, lab: str) -> dict[str, Result]:

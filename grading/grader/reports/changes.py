@@ -85,7 +85,7 @@ def load(out: str) -> State:
 
 
 def save(out: str, state: State) -> None:
-    text = json.dumps(dataclasses.asdict(state), indent=1)
+    text = json.dumps(state, indent=1, default=vars)
     write_changed(f"{out}/{FILE}", text.encode())
 
 

@@ -215,16 +215,14 @@ class StoredTerm(contextlib.ExitStack):
     def skip_pages(self) -> None:
         """Saves time: leaves the HTML pages empty, returns no reports, and
         parses each version of course.toml once."""
-        read = term_settings.read
-        cached = functools.cache(lambda top, _: read(top))
+        read, path = term_settings.read, self.top / "course.toml"
+        cached = functools.cache(lambda _: read(self.top.resolve()))
         for name, new in (
             ("reports.student_page.of_class", lambda *_: b""),
             ("reports.class_page.index", lambda *_: b""),
             ("exports.feedback.reports", lambda *_: []),
-            (
-                "formats.term_settings.read",
-                lambda top: cached(top, (top / "course.toml").read_bytes()),
-            ),
+            ("formats.term_settings.read", lambda _: cached(path.read_bytes())),
+            ("formats.term_settings.around", lambda _: cached(path.read_bytes())),
         ):
             self.enter_context(mock.patch(f"grading.grader.{name}", new))
 
