@@ -194,12 +194,20 @@ class Ledger:
             return free_days.outside_term(book, people)
         names = [deadline.name for deadline in self.deadlines]
         earlier = self.deadlines[: names.index(book.deadline.name)]
-        graded = [deadline for deadline in earlier if results.any_in(deadline.out)]
-        used = free_days.in_term([self.book(d.out, d.number).checked() for d in graded])
-        skipped = [d.name for d in earlier if d.weight and d not in graded]
+        books = self.graded_books(earlier)
+        used = free_days.in_term([other.checked() for other in books])
+        graded = {other.name for other in books}
+        skipped = [d.name for d in earlier if d.weight and d.name not in graded]
         for person in people if skipped else ():
             used.unsure.setdefault(person.uid, f"lab {skipped[0]}: grade it first")
         return used
+
+    def graded_books(self, deadlines: list[term_settings.Deadline]) -> list[Book]:
+        """A deadline is graded once a student's attempt is. An attempt of
+        Canvas's Test Student is stored, but does not count."""
+        stored = [deadline for deadline in deadlines if results.any_in(deadline.out)]
+        books = [self.book(deadline.out, deadline.number) for deadline in stored]
+        return [book for book in books if book.scored]
 
     def book(self, out: str, lab: str, pending: Iterable[Result] = ()) -> Book:
         """pending: attempts that are about to be graded."""

@@ -4,17 +4,15 @@ import dataclasses
 import json
 import os
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from grading.grader.base.errors import Fatal
+from grading.grader.intake.intake import NO_FILES, Submission
+from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging.runs import read_json
 from grading.grader.judging.trees import write_whole
-from grading.grader.records import results
+from grading.grader.records import results, results_v1
 from grading.grader.records.results import Result, Seen
-
-if TYPE_CHECKING:
-    from grading.grader.intake.intake import Submission
-    from grading.grader.intake.lab_releases import Lab
 
 BEGUN = "begun.json"  # the attempts that were received but are not graded
 # The fields that identify an attempt, its authors and its time.
@@ -32,7 +30,7 @@ IDENTITY = (
 )
 
 
-def check_lab(lab: "Lab", submissions: list["Submission"]) -> None:
+def check_lab(lab: Lab, submissions: list[Submission]) -> None:
     """Stops if the lab number is wrong, before every student gets 0."""
     if any(submission.files for submission in submissions):
         return
@@ -88,10 +86,25 @@ def keep(out: str, new: Result) -> None:
     results.save(out, results.renewed(old, new))
 
 
+def keep_old_labels(out: str, lab: str, submissions: Iterable[Submission]) -> None:
+    """Earlier releases gave all unreadable uploads one hash. An upload that they
+    stored gets it again, or it would be a second attempt."""
+    unreadable = [submission for submission in submissions if not submission.files]
+    if not unreadable:
+        return
+    stored = map(results.from_json, results_v1.read(out))
+    labels = {result.label for result in stored}
+    if results.are_in(out):  # a dry run must not convert format version 1
+        labels |= {result.label for result in results.each_of(out, lab)}
+    for submission in unreadable:
+        if dataclasses.replace(ungraded(submission), hash=NO_FILES).label in labels:
+            submission.hash = NO_FILES
+
+
 # --- attempts that are not graded yet ----------------------------------------
 
 
-def identity_of(attempt: "Submission | Result") -> dict[str, Any]:
+def identity_of(attempt: Submission | Result) -> dict[str, Any]:
     return {field: getattr(attempt, field) for field in IDENTITY}
 
 
@@ -102,12 +115,12 @@ def from_identity(identity: dict[str, Any]) -> Result:
     return attempt
 
 
-def ungraded(submission: "Submission | Result") -> Result:
+def ungraded(submission: Submission | Result) -> Result:
     """Returns a Result without outcomes that has the submission's label."""
     return from_identity(identity_of(submission))
 
 
-def begin(out: str, lab: str, submissions: Iterable["Submission | Result"]) -> None:
+def begin(out: str, lab: str, submissions: Iterable[Submission | Result]) -> None:
     """Replaces the record of the attempts that await grading. Without it, a
     report would count an older attempt of their authors, or none."""
     by_label: dict[str, Result] = {}
@@ -176,7 +189,7 @@ def finish(out: str, lab: str) -> None:
     begin(out, lab, still_waiting(out, lab))
 
 
-def receive_again(out: str, lab: str, submissions: Iterable["Submission"]) -> None:
+def receive_again(out: str, lab: str, submissions: Iterable[Submission]) -> None:
     """Updates the time of each stored attempt that arrives again after another
     one. It does not count as waiting, so an interrupted grading would otherwise
     hide that a student went back to earlier files."""

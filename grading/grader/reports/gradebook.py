@@ -107,7 +107,7 @@ def rows_of_submission(
 
     rows = []
     team = [grade for grade in book.members[result.name] if not grade.excused]
-    submitters = set(book.rated(result).attempt.owners)
+    submitters = set(book.rated(result).attempt.shown_owners)
     # If a submitter has another grade, the submitters cannot share a row.
     if submitters <= {grade.person.uid for grade in team}:
         notes = points.notes(result, doubts.for_instructor(book, result, score))

@@ -166,7 +166,7 @@ class Evaluation:
         rated.free = adjusted.free_days
         score = adjusted.score
         score.is_personal = is_personal
-        owners = rated.attempt.owners
+        owners = rated.attempt.shown_owners
         score.partners = [g.person.name for g in grades if g.person.uid not in owners]
         late_lines = self.decisions.about(
             rated.attempt.members, "due", "days", "uploaded", "attempt"
@@ -207,7 +207,8 @@ class Evaluation:
 
 
 def copy_for(grades: list[Grade], rated: Rated, name: str) -> Rated:
-    """Copies an attempt for some members of its team, under their names."""
+    """Copies an attempt for some members of its team, under their names. Its
+    owners and label stay, so the copy has the same doubts."""
     people = [grade.person for grade in grades]
     result = dataclasses.replace(
         rated.attempt.result,
@@ -217,8 +218,8 @@ def copy_for(grades: list[Grade], rated: Rated, name: str) -> Rated:
     )
     if result.student != rated.attempt.result.student:
         result.notes = [*result.notes, f"handed in by {rated.attempt.result.student}"]
-    owners = [person.uid for person in people]
-    attempt = dataclasses.replace(rated.attempt, result=result, owners=owners)
+    uids = [person.uid for person in people]
+    attempt = dataclasses.replace(rated.attempt, result=result, copied_for=uids)
     return dataclasses.replace(rated, attempt=attempt)
 
 

@@ -31,6 +31,13 @@ class Attempt:
     is_empty: bool = False  # no work; it only carries manual points
     not_after: datetime.datetime | None = None  # a bound for an unknown time
     came_again: bool = False  # in a download without a list: uploads.py
+    # Of a copy for some members of the team: their uids.
+    copied_for: list[str] = dataclasses.field(default_factory=list)
+
+    @property
+    def shown_owners(self) -> list[str]:
+        """The uids of the people whose names the result has."""
+        return self.copied_for if self.copied_for else self.owners
 
     @property
     def files(self) -> str:

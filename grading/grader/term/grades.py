@@ -36,10 +36,7 @@ def check_corrected(deadline: Deadline) -> None:
 
 
 def books_of(term: Term, ledger: Ledger) -> dict[str, Book]:
-    return {
-        deadline.name: ledger.book(deadline.out, deadline.number)
-        for deadline in graded(term.deadlines)
-    }
+    return {book.name: book for book in ledger.graded_books(term.deadlines)}
 
 
 def refresh_deadline(ledger: Ledger, deadline: Deadline) -> None:

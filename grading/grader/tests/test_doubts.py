@@ -4,10 +4,12 @@ import os
 import re
 import shutil
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from grading.grader.formats import class_list
+from grading.grader.intake import intake
 from grading.grader.ledger import worksheet
 from grading.grader.tests.stored_term import CANVAS, StoredTerm, edition
 from grading.support import workbench
@@ -64,7 +66,7 @@ class Course:
 
     def exported(self, listed=CLASS, deadline="a"):
         """Returns the points that an export gives, by first name."""
-        system = "moodle" if listed.startswith(WORKSHEET) else "canvas"
+        system = "moodle" if listed.startswith("Identifier") else "canvas"
         self.run("export", f"1-{deadline}", system, *self.roster(listed))
         rows = self.term.rows(f"grades/lab1-{deadline}/export/{system}.csv")
         if system == "moodle":
@@ -318,6 +320,58 @@ def test_earlier_files_without_a_worksheet_may_be_a_new_upload(course):
     assert "came again" in course.output
     course.moodle("none", sheet("2020-10-21 12:00"))
     assert course.exported(sheet("2020-10-21 12:00")) == {"Ann": "0"}
+
+
+def test_a_personal_line_does_not_hide_the_teams_last_download(course):
+    def worksheet(day):
+        rows = [f"P {n},{name},x,,2020-10-{day} 12:00,-,red" for n, name in members]
+        return "\n".join([WORKSHEET.strip() + ",Group", *rows])
+
+    def grade(name, text, listed):
+        download = course.download({f"red_5_assignsubmission_file/{name}": text})
+        course.run("1-a", download, *course.roster(listed))
+
+    members = (7, "Ann Ames"), (8, "Bob Birch")
+    grade("app_wc.c", "one", worksheet(20))
+    grade("app_wc.c", "one", None)
+    grade("lab1.zip", "damaged", worksheet(21))
+    course.decide("overrides", "only Ann Ames,,-1,slow,,")
+    assert course.exported(worksheet(21)) == {"Ann": "9", "Bob": "10"}
+
+
+def grade_damaged(course, text, listed=None):
+    files = {"Ann Ames_7_assignsubmission_file/lab1.zip": text}
+    course.run("1-a", course.download(files), *course.roster(listed))
+
+
+def test_unreadable_uploads_are_told_apart_by_their_bytes(course):
+    untimed = sheet("-")
+    grade_damaged(course, "damaged", untimed)
+    course.decide("overrides", "Ann Ames,,15,read by hand,,")
+    grade_damaged(course, "damaged")
+    assert course.exported(untimed) == {"Ann": "15"}
+    grade_damaged(course, "damaged in another way")
+    assert course.exported(untimed) == {}
+
+
+def test_an_unreadable_upload_of_an_earlier_release_keeps_its_label(course):
+    listed = sheet("2020-10-20 12:00")
+    with mock.patch.object(intake, "fingerprint", return_value=intake.NO_FILES):
+        grade_damaged(course, "damaged", listed)
+    course.decide("overrides", "Ann Ames,,15,read by hand,,")
+    grade_damaged(course, "damaged", listed)
+    assert course.exported(listed) == {"Ann": "15"}
+
+
+def test_the_test_student_alone_does_not_make_a_deadline_graded(course):
+    course.term.settle("percent_a_day = 10\nfree_days = 1")
+    download = course.download({"studenttest_9_49_app_wc.c": "one"})
+    course.run("1-a", download, *course.roster(CLASS))
+    assert "no student's work" in course.run("export", "1-a", "canvas", refused=True)
+    late = [(1, "Ann Ames", 901, "2020-11-01 12:00:00 Z", "two")]
+    course.run("1-b", course.term.download(late))
+    output = course.run("term", "export", "canvas")
+    assert "lab 1-a is not" in output and "lab 1-a: grade it first" in output
 
 
 def test_days_do_not_say_which_upload_came_last(course):

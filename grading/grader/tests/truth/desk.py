@@ -104,7 +104,10 @@ class Desk:
         self.system.write(f"{self.directory(deadline)}/{file}", text.getvalue())
 
     def is_graded(self, deadline: Deadline) -> bool:
-        return (self.term.top / self.directory(deadline) / "gradebook.csv").exists()
+        """Whether the gradebook has any student's work."""
+        if not (self.term.top / self.directory(deadline) / "gradebook.csv").exists():
+            return False
+        return any(row["submission"] for row in self.gradebook(deadline))
 
     def gradebook(self, deadline: Deadline) -> list[dict[str, str]]:
         return self.term.rows(f"{self.directory(deadline)}/gradebook.csv")
