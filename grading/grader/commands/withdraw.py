@@ -3,6 +3,7 @@
 The attempts that came with no other download leave the reports, and their files
 move to DIR/withdrawn/. Their runs stay, so grading the download again is quick.
 Every step can be repeated, so the same command completes an interrupted one.
+Until then, all of the deadline's grades are in doubt.
 """
 
 import contextlib
@@ -44,7 +45,9 @@ def describe(out: str, download: Download) -> str:
         f"graded {graded:%Y-%m-%d %H:%M}",
         plural(len(download.labels), "attempt"),
     ]
-    if download.is_withdrawn:
+    if download.number in downloads.withdrawing(out).get(download.lab, ()):
+        facts.append("partly withdrawn")
+    elif download.is_withdrawn:
         facts.append("withdrawn")
     paths = download.paths[:3]
     if len(download.paths) > len(paths):
@@ -250,9 +253,11 @@ def withdraw(out: str, lab: str, name: str) -> None:
         withdrawal.check()
         if results_v1.read(out):  # its results.json would restore the attempts
             report.again(out, lab)
+        downloads.set_withdrawing(out, download, is_unfinished=True)
         for place in batches:
             Withdrawal(place, download).apply()
         withdrawal.apply()
+        downloads.set_withdrawing(out, download, is_unfinished=False)
         withdrawal.say("withdrew")
         if withdrawal.staying(withdrawal.stored):
             report.show(report.again(out, lab))

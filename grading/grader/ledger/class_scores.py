@@ -20,7 +20,7 @@ from grading.grader.ledger import free_days, lateness, roster, uploads
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.deadline_reader import DeadlineReader
 from grading.grader.ledger.roster import Kept, Roster
-from grading.grader.records import regrade, results
+from grading.grader.records import downloads, regrade, results
 from grading.grader.records.results import Result
 from grading.grader.scoring import decided, manual_items
 
@@ -32,7 +32,13 @@ FILES = (
     manual_items.FILE,
 )
 # The grader's files that a deadline's grades depend on, besides the attempts.
-RECORDS = (roster.FILE, uploads.FILE, decided.FILE, regrade.BEGUN)
+RECORDS = (
+    roster.FILE,
+    uploads.FILE,
+    decided.FILE,
+    regrade.BEGUN,
+    downloads.WITHDRAWING,
+)
 
 
 class Given(typing.NamedTuple):

@@ -20,7 +20,7 @@ from grading.grader.ledger import decisions, lateness, uploads, worksheet
 from grading.grader.ledger.book import Book, Scored
 from grading.grader.ledger.free_days import Used
 from grading.grader.ledger.uploads import Stamp
-from grading.grader.records import regrade
+from grading.grader.records import downloads, regrade
 from grading.grader.records.results import Result
 from grading.grader.scoring import doubts, evaluation
 from grading.grader.scoring.grades import (
@@ -199,6 +199,7 @@ class DeadlineReader:
             unknown=unknown,
             ungraded=[one for one in not_graded if one.id not in dismissed],
             other_extensions=[one for one in in_doubt if one.id not in dismissed],
+            withdrawing=downloads.withdrawing(book.out).get(book.lab, []),
             has_listed_times=bool(self.uploads.times),
             dismissed=dismissed,
             is_of_earlier_release=book.memory.is_of_earlier_release,

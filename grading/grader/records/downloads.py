@@ -5,6 +5,7 @@ attempts. A withdrawn download stays in the file, so that its number is never
 given to another one.
 """
 
+import contextlib
 import dataclasses
 import json
 import os
@@ -16,6 +17,9 @@ from grading.grader.judging.trees import write_whole
 from grading.grader.records.results import Seen
 
 FILE = "downloads.json"
+# The numbers of the downloads whose withdrawal has begun but not ended, by lab.
+# Grades depend on this file, unlike on the other.
+WITHDRAWING = "withdrawing.json"
 
 
 @dataclasses.dataclass
@@ -88,3 +92,33 @@ def mark_withdrawn(out: str, withdrawn: Download) -> None:
         if download.is_same(withdrawn):
             download.is_withdrawn = True
     save(out, downloads)
+
+
+# --- unfinished withdrawals --------------------------------------------------
+
+
+def withdrawing(out: str) -> dict[str, list[int]]:
+    path = os.path.join(out, WITHDRAWING)
+    try:
+        stored = read_json(path) or {}
+        return {lab: list(map(int, numbers)) for lab, numbers in stored.items()}
+    except (ValueError, TypeError, AttributeError) as error:
+        raise Fatal(
+            f"{path} is damaged ({error!r}): delete it, and repeat the last `withdraw`"
+        ) from None
+
+
+def set_withdrawing(out: str, download: Download, is_unfinished: bool) -> None:
+    """The caller holds grading_dir.writing()."""
+    by_lab = withdrawing(out)
+    numbers = set(by_lab.pop(download.lab, ())) - {download.number}
+    if is_unfinished:
+        numbers.add(download.number)
+    if numbers:
+        by_lab[download.lab] = sorted(numbers)
+    path = os.path.join(out, WITHDRAWING)
+    if by_lab:
+        write_whole(path, json.dumps(by_lab).encode())
+        return
+    with contextlib.suppress(FileNotFoundError):
+        os.remove(path)

@@ -7,6 +7,8 @@ from grading.grader.scoring.grades import Deadline, Decision, Rated
 from grading.grader.scoring.overrides import Applied, Line
 from grading.grader.scoring.points import Score
 
+LATE_POLICY = "late policy"  # signs the penalty on a student's page
+
 
 @dataclasses.dataclass
 class Adjusted:
@@ -39,7 +41,7 @@ def penalty(rated: Rated, source: str) -> list[Line]:
     """Rule 6: returns the penalty as an override of the total, if there is one."""
     if not rated.days:
         return []
-    line = Line(where=source, reason=rated.words, by=source)
+    line = Line(where=source, reason=rated.words, by=LATE_POLICY)
     if rated.is_too_late:
         return [line]  # sets the total to 0
     return [line._replace(sign="-", amount=rated.percent, percent=True)]

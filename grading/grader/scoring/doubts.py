@@ -19,6 +19,7 @@ from grading.grader.scoring.grades import (
 )
 
 # Work that may have no grade yet.
+WITHDRAWING = "`withdraw` was interrupted: run it again for download {number}"
 WAITING = "not graded yet"
 LISTED = (
     "a list shows an upload that is not graded: grade a new download, or use "
@@ -57,10 +58,7 @@ TIME_IS_EARLY = (
 FREE_UNKNOWN = "its free days depend on {earlier}"
 
 # Decisions.
-OUTDATED = (
-    "{lines} may be outdated, since the attempt or its due date has changed: "
-    "correct it, or use `confirm`"
-)
+OUTDATED = "{lines} may be outdated, since {changes}: correct it, or use `confirm`"
 MANUAL_DIFFERS = "manual.csv gives the members of the team different points"
 
 
@@ -118,6 +116,8 @@ class Doubts:
     # --- work that has no grade ---
 
     def about_work(self, grade: Grade) -> Doubt | None:
+        if self.deadline.withdrawing:
+            return Doubt(WITHDRAWING.format(number=self.deadline.withdrawing[0]))
         for text in WAITING, LISTED, HISTORY:
             uploads = [upload for upload in grade.ungraded if upload.doubt == text]
             if uploads:
@@ -314,8 +314,9 @@ def of_lines(lines: outdated.Lines) -> Doubt | None:
     if not lines:
         return None
     places = dict.fromkeys(os.path.basename(line.where) for line in lines)
-    confirmed = {line.key: facts for line, facts in lines.items()}
-    return Doubt(OUTDATED.format(lines=", ".join(places)), lines=confirmed)
+    changes = dict.fromkeys(change.text for change in lines.values())
+    text = OUTDATED.format(lines=", ".join(places), changes=", and ".join(changes))
+    return Doubt(text, lines={line.key: change.facts for line, change in lines.items()})
 
 
 def about_blank(grade: Grade) -> Doubt | None:
@@ -337,4 +338,4 @@ def total_is_final(grade: Grade, lines: outdated.Checker) -> bool:
     if len(lines.rivals) > 1:
         return False
     totals = [line for line in grade.decisions if line.sets_total]
-    return bool(totals) and not lines.is_for_other_facts(totals[-1])
+    return bool(totals) and not lines.change_of_work(totals[-1])

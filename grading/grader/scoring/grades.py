@@ -173,6 +173,7 @@ class Deadline:
     unknown: dict[str, str]  # why work that matches no one may be the person's
     ungraded: list[Ungraded]
     other_extensions: list[ListedExtension]
+    withdrawing: list[int]  # the downloads that are only partly withdrawn
     has_listed_times: bool  # a class list has had upload times
     dismissed: list[str]  # evidence that the instructor has declared void
     is_of_earlier_release: bool  # which did not record what lines were made for
@@ -212,6 +213,14 @@ class Rated:
     def upload(self) -> Attempt:
         """The attempt that determines this one's lateness."""
         return self.like or self.attempt
+
+    @property
+    def is_late(self) -> bool:
+        """The course system's mark decides only if the days are not computed,
+        since it may not know of an extension."""
+        if self.due is None or self.days is None:
+            return bool(self.attempt.result.late)
+        return self.days > 0
 
     @property
     def is_too_late(self) -> bool:

@@ -12,13 +12,26 @@
 Extensions, excuses, adjustments such as -10%, and lines for the whole class do
 not depend on any attempt.
 """
+import datetime
+import typing
+
+from grading.grader.base.text import plural
 from grading.grader.scoring import adjustments, rules
 from grading.grader.scoring.dating import Dating
 from grading.grader.scoring.decided import Facts
 from grading.grader.scoring.grades import Deadline, Decision, Grade, Rated
 
-# Outdated lines, each with the facts that it is for if the instructor confirms it.
-Lines = dict[Decision, Facts]
+UNCLEAR = "it is unclear which attempt it was written for"
+
+
+class Change(typing.NamedTuple):
+    """Why a line is outdated."""
+
+    text: str  # completes "since ..."
+    facts: Facts  # what the line is for if the instructor confirms it
+
+
+Lines = dict[Decision, Change]
 
 
 def facts_of(grade: Grade, dating: Dating) -> Facts:
@@ -65,6 +78,16 @@ def may_be_old(line: Decision, grade: Grade, deadline: Deadline) -> bool:
     return line.sets_total and is_extended and bool(grade.attempts)
 
 
+def lateness(days: int | None) -> str:
+    return f"{plural(days, 'day')} late" if days else "on time"
+
+
+def change_of_days(before: int, now: int) -> str:
+    if before == now:
+        return ""
+    return f"the work was {lateness(before)} and is {lateness(now)}"
+
+
 class Checker:
     """Checks the lines about one grade that has an attempt."""
 
@@ -81,42 +104,57 @@ class Checker:
     def lines(self) -> Lines:
         return self.pick_lines() | self.dating_lines() | self.point_lines()
 
+    def _moved_due_date(self, basis: Facts) -> str:
+        return (
+            f"the due date has moved from {self._date(basis.due)} "
+            f"to {self._date(self.today.due)}"
+        )
+
+    def _date(self, seconds: float | None) -> str:
+        if seconds is None:
+            return "none"
+        time = datetime.datetime.fromtimestamp(seconds, self.deadline.rules.zone)
+        return f"{time:%F %R}"
+
     # --- late.csv ---
 
     def pick_lines(self) -> Lines:
         if self.pick is None or self.pick.basis is None:
             return {}
         basis = self.pick.basis
-        if basis.is_unclear or not set(self.today.attempts) <= set(basis.attempts):
-            return {self.pick: self.today}
-        return {}
+        new = [label for label in self.today.attempts if label not in basis.attempts]
+        if new:
+            return {self.pick: Change(f"attempt {new[-1]} is new", self.today)}
+        return {self.pick: Change(UNCLEAR, self.today)} if basis.is_unclear else {}
 
     def dating_lines(self) -> Lines:
         lines = {}
         for rated in self.rivals:
             line = self.dating.line_for(rated.attempt)
             line = line or self.dating.line_for(rated.upload)
-            if line and self._is_dating_outdated(line, rated):
-                lines[line] = self.today._replace(dated=line.dated)
+            if line and (text := self._change_of_dating(line, rated)):
+                lines[line] = Change(text, self.today._replace(dated=line.dated))
             elif line is None and (line := self._days_of_older_attempt(rated)):
                 dated = (*line.dated, rated.upload.label)
-                lines[line] = self.today._replace(dated=dated)
+                text = f"the newer attempt {dated[-1]} is {lateness(rated.days)}"
+                lines[line] = Change(text, self.today._replace(dated=dated))
         return lines
 
-    def _is_dating_outdated(self, line: Decision, rated: Rated) -> bool:
+    def _change_of_dating(self, line: Decision, rated: Rated) -> str:
+        """Says why a `days` or `uploaded` line is outdated; "" if it is not."""
         basis = line.basis
         assert basis is not None
         if basis.is_unclear:
-            return True
+            return UNCLEAR
         upload = rated.upload
         lost_mark = upload.label in basis.marked_late and upload.result.late is False
         if lost_mark and rated.days:
-            return True
+            return "the upload is no longer marked late"
         if line.kind == "uploaded" or basis.due is None or self.today.due is None:
-            return False
-        if line.value == 0:  # work that was on time is so with an extension, too
-            return self.today.due < basis.due
-        return self.today.due != basis.due
+            return ""
+        if line.value == 0 and self.today.due > basis.due:
+            return ""  # work that was on time is so with an extension, too
+        return self._moved_due_date(basis) if self.today.due != basis.due else ""
 
     def _days_of_older_attempt(self, rated: Rated) -> Decision | None:
         """Returns a `days` line that may be meant for this newer attempt too,
@@ -132,30 +170,53 @@ class Checker:
 
     # --- overrides.csv and manual.csv ---
 
-    def is_for_other_facts(self, line: Decision) -> bool:
+    def change_of_work(self, line: Decision) -> str:
+        """Says how the work differs from what a line that gives points was made
+        for; "" if it does not."""
         basis = line.basis
         if basis is None:
-            return False
-        if basis.is_unclear or basis.files != self.today.files:
-            return True
-        return line.sets_total and self._has_other_lateness(basis)
+            return ""
+        if basis.is_unclear:
+            return UNCLEAR
+        if basis.files != self.today.files:
+            return self._other_attempt(basis)
+        return self._change_of_lateness(basis) if line.sets_total else ""
 
-    def _has_other_lateness(self, basis: Facts) -> bool:
-        if basis.days is not None and self.today.days is not None:
-            return basis.days != self.today.days
-        if basis.counted != self.today.counted or basis.due != self.today.due:
-            return bool(basis.attempts)
-        return basis.marked_late != self.today.marked_late
+    def _other_attempt(self, basis: Facts) -> str:
+        counted = self.today.counted
+        if not basis.files:
+            return f"attempt {counted} has come"
+        if not self.today.files:
+            return "no attempt is left"
+        if basis.counted == counted:  # the line names another attempt
+            return f"attempt {counted} counts, which has other files"
+        return f"attempt {counted} counts instead of {basis.counted}"
+
+    def _change_of_lateness(self, basis: Facts) -> str:
+        today = self.today
+        if basis.days is not None and today.days is not None:
+            return change_of_days(basis.days, today.days)
+        if basis.counted != today.counted:
+            return self._other_attempt(basis) if basis.attempts else ""
+        if basis.due != today.due:
+            return self._moved_due_date(basis) if basis.attempts else ""
+        if basis.marked_late != today.marked_late:
+            return "the course system marks other uploads as late"
+        return ""
 
     def point_lines(self) -> Lines:
         """Returns no line if the total is the same with and without them."""
         lines = [line for line in self.grade.decisions if line.changes_points]
-        suspects = [line for line in lines if self.is_for_other_facts(line)]
+        suspects = [line for line in lines if self.change_of_work(line)]
         if not suspects:
             return {}
         totals = {self._total(lines, without=[]), self._total(lines, without=suspects)}
         totals |= {self._total(lines, without=[line]) for line in suspects}
-        return dict.fromkeys(suspects, self.today) if len(totals) > 1 else {}
+        if len(totals) == 1:
+            return {}
+        return {
+            line: Change(self.change_of_work(line), self.today) for line in suspects
+        }
 
     def _total(self, lines: list[Decision], without: list[Decision]) -> float | None:
         remaining = [line for line in lines if line not in without]

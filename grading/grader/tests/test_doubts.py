@@ -101,9 +101,19 @@ def test_days_are_in_doubt_after_the_due_date_changes(course, change):
     else:
         course.term.settle("percent_a_day = 10", ("10-25", "10-31", "11-07"))
     assert course.exported() == {}
-    assert "late.csv:2 may be outdated" in course.output
+    assert (
+        "late.csv:2 may be outdated, since the due date has moved from "
+        "2020-10-24 23:59 to 2020-10-25 23:59"
+    ) in course.output
     assert "confirmed for Ann Ames" in course.run("confirm", "1-a", "901")
     assert course.exported() == {"Ann": "32"}
+
+
+def test_a_total_is_in_doubt_after_the_lateness_changes(course):
+    course.moodle("one two", sheet("2020-10-26 12:00"))
+    course.decide("overrides", "Ann Ames,,30,agreed,,")
+    assert course.exported(sheet("2020-10-26 12:00", EXTENSION)) == {}
+    assert "since the work was 2 days late and is on time" in course.output
 
 
 def test_an_upload_time_survives_an_extension(course):
@@ -163,6 +173,7 @@ def test_points_for_one_upload_do_not_cap_the_next(course, line, before, confirm
     assert course.exported() == {"Ann": before}
     course.canvas(51, "one two")
     assert course.exported() == {}
+    assert re.search(r"since attempt \S+ counts instead of amesann_1@", course.output)
     course.decide("overrides", "902,,,a new first line,,", line)
     assert course.exported() == {}, "saving the file again confirms nothing"
     course.run("confirm", "1-a", "*")
@@ -515,6 +526,36 @@ def test_free_days_wait_for_an_earlier_deadline(scratch):
         assert "depend on lab 1-a: grade it first" in course.output
         course.canvas(50, "one")
         assert course.exported(deadline="b") == {"Ann": "30"}
+
+
+# --- pages -------------------------------------------------------------------
+
+
+def pages(course):
+    """Returns the index and Ann's page."""
+    course.run("report", "1-a")
+    out = course.term.top / "grades/lab1-a"
+    return [(out / path).read_text() for path in ("index.html", "pages/amesann_1.html")]
+
+
+def test_the_index_marks_points_in_doubt(course):
+    course.canvas(50, "one", "_LATE")
+    index, _ = pages(course)
+    assert ">10?<" in index and ">25?<" in index and "are in doubt" in index
+    course.decide("late", "days,1,901")
+    index, _ = pages(course)
+    assert ">9<" in index and "?<" not in index and "are in doubt" not in index
+
+
+def test_work_within_an_extension_is_not_called_late(course):
+    course.canvas(50, "one", "_LATE")
+    course.decide("late", "uploaded,2020-10-26 09:00,901")
+    index, page = pages(course)
+    assert ">late<" in index and ", late" in page
+    assert "(late policy)" in page and "course.toml" not in page
+    course.decide("late", "uploaded,2020-10-26 09:00,901", "due,2020-10-26,901")
+    index, page = pages(course)
+    assert ">late<" not in index and ", late" not in page
 
 
 # --- the manual --------------------------------------------------------------

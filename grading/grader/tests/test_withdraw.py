@@ -1,5 +1,6 @@
 """Tests `grade withdraw`, with real commands and a fake test bench."""
 
+import itertools
 import json
 import os
 from unittest import mock
@@ -151,6 +152,29 @@ def test_the_same_command_completes_an_interrupted_one(term, module, step):
             term.run("withdraw", "1-a", "2")
     assert "Ann Ames 10 to 40" in term.run("withdraw", "1-a", "2")
     assert term.points("a") == RIGHT_POINTS
+
+
+@pytest.mark.parametrize("moved", [0, 1])
+def test_grades_are_withheld_until_an_interrupted_one_is_repeated(term, moved):
+    def replace(*paths):
+        if next(calls) == moved:
+            raise KeyboardInterrupt
+        os.rename(*paths)
+
+    def exported():
+        output = term.run("export", "1-a", "canvas")
+        rows = term.rows(f"{OUT}/export/canvas.csv")[1:]
+        return " ".join(output.split()), [[*row.values()][-1] for row in rows]
+
+    grade_both(term)
+    calls = itertools.count()
+    with mock.patch.object(os, "replace", replace), pytest.raises(KeyboardInterrupt):
+        term.run("withdraw", "1-a", "2")
+    output, points = exported()
+    assert points == [] and "run it again for download 2" in output
+    assert "partly withdrawn" in " ".join(term.run("withdraw", "1-a").split())
+    term.run("withdraw", "1-a", "2")
+    assert exported()[1] == ["40", "30"]
 
 
 def test_a_deadline_without_attempts_is_ungraded_again(term):
