@@ -542,6 +542,7 @@ def test_the_index_marks_points_in_doubt(course):
     course.canvas(50, "one", "_LATE")
     index, _ = pages(course)
     assert ">10?<" in index and ">25?<" in index and "are in doubt" in index
+    assert "Days late are unknown" in index and "unknown number" not in index
     course.decide("late", "days,1,901")
     index, _ = pages(course)
     assert ">9<" in index and "?<" not in index and "are in doubt" not in index
