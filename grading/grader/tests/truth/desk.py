@@ -104,10 +104,10 @@ class Desk:
         self.system.write(f"{self.directory(deadline)}/{file}", text.getvalue())
 
     def is_graded(self, deadline: Deadline) -> bool:
-        """Whether the gradebook has any student's work."""
-        if not (self.term.top / self.directory(deadline) / "gradebook.csv").exists():
+        """Whether the reports have any student's work."""
+        if not (self.term.top / self.directory(deadline) / "results.json").exists():
             return False
-        return any(row["submission"] for row in self.gradebook(deadline))
+        return bool(self.read_json(deadline, "results.json")["submissions"])
 
     def gradebook(self, deadline: Deadline) -> list[dict[str, str]]:
         return self.term.rows(f"{self.directory(deadline)}/gradebook.csv")

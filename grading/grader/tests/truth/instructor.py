@@ -58,7 +58,7 @@ class Instructor:
 
     def list_to_grade_with(self, deadline: Deadline) -> Document | None:
         needs_teams = self.world.has_teams and deadline not in self.has_list
-        if needs_teams and self.system.needs_team_list:
+        if needs_teams and not self.system.hints_at_teams(deadline):
             return self.system.list_for_grading(deadline)
         if self.rng.random() < 0.25:
             return None

@@ -69,7 +69,6 @@ class System:
     export_format = ""
     key = ""  # the column by which an import finds a student
     has_list_per_deadline = False
-    needs_team_list = True  # False: without it, a download still hints at teams
 
     def __init__(self, world: World, place: Path, rng: random.Random) -> None:
         self.world, self.place, self.rng = world, place, rng
@@ -94,6 +93,11 @@ class System:
 
     def ids_of(self, person: Person) -> list[str]:
         return [person.student_id, person.user_id, person.login, person.email]
+
+    def hints_at_teams(self, deadline: Deadline) -> bool:
+        """Whether a download shows that there are teams. If it does not, only a
+        list can tell the grader."""
+        return False
 
     def first_list(self) -> Document:
         return self.gradebook(None)
@@ -173,7 +177,6 @@ class System:
 class Canvas(System):
     name = export_format = "canvas"
     key = "ID"
-    needs_team_list = False
     TEST_STUDENT_ID = "1099"
 
     def __init__(self, world: World, place: Path, rng: random.Random) -> None:
@@ -182,6 +185,9 @@ class Canvas(System):
 
     def key_of(self, person: Person, column: Column) -> str:
         return person.user_id
+
+    def hints_at_teams(self, deadline: Deadline) -> bool:
+        return any(upload.author.team for upload in deadline.uploads)
 
     def download(self, deadline: Deadline) -> Document:
         document = self.new_download()
@@ -249,7 +255,7 @@ class Canvas(System):
 
 class Gradescope(Canvas):
     name = "gradescope"
-    needs_team_list = True
+    hints_at_teams = System.hints_at_teams
     list_for_grading = System.list_for_grading
 
     def __init__(self, world: World, place: Path, rng: random.Random) -> None:
@@ -337,7 +343,9 @@ class Moodle(System):
     name = export_format = "moodle"
     key = "Identifier"
     has_list_per_deadline = True
-    needs_team_list = False
+
+    def hints_at_teams(self, deadline: Deadline) -> bool:
+        return True
 
     def participant(self, person: Person, column: Column) -> int:
         """Moodle numbers the participants of each assignment separately."""
