@@ -59,7 +59,7 @@ def confirmable(book: Book, student: str) -> list[Grade]:
 def description(book: Book, grade: Grade) -> list[str]:
     name = book.people.shown(grade.person)
     if grade.confirmable.evidence:
-        reason, _, _ = grade.doubt.partition(":")
+        reason, _, _ = grade.confirmable.text.rpartition(": ")
         return [f'confirmed for {name}: ignoring the doubt "{reason}"']
     lines = [line for line in grade.decisions if line.key in grade.confirmable.lines]
     return [f"confirmed for {name}: {derivation.decision(line)}" for line in lines]

@@ -8,7 +8,8 @@ H1. A value that no file has for the student was typed by hand.
 H2. The value of the student's last file was exported.
 H3. The value of an earlier file was exported if the later files were not
     imported, and typed back by hand if one of them was. Other students' cells
-    may show which; otherwise the origin is undecided.
+    may show which; otherwise the origin is undecided. It also is if the value
+    has arrived only after a list that lacked it: its file was outdated by then.
 H4. A value is forgotten once a list shows that another one replaced it.
 
 An export with the same download as the last export keeps the origins. A new
@@ -56,6 +57,8 @@ class ColumnHistory:
     download: list[str] = dataclasses.field(default_factory=list)
     # The origins of that download's cells.
     origins: dict[str, Origin] = dataclasses.field(default_factory=dict)
+    # By student: the files' values that a later download did not have.
+    missed: dict[str, list[str]] = dataclasses.field(default_factory=dict)
 
     def origin(self, student: str) -> Origin:
         return self.origins.get(student, Origin.BY_HAND)
@@ -81,10 +84,19 @@ class ColumnHistory:
             for student, cell in cells.items()
         }
         for student, cell in cells.items():
+            self._note_missed(student, cell)
             if cell:
                 self._forget_replaced(student, cell)
                 self.last_listed[student] = cell
         return True
+
+    def _note_missed(self, student: str, cell: str) -> None:
+        values = {file[student] for file in self.files if student in file}
+        missed = {*self.missed.pop(student, ()), *(values - {cell})} & values
+        if self.origins[student] is Origin.EXPORTED:
+            missed.discard(cell)
+        if missed:
+            self.missed[student] = sorted(missed)
 
     def _files_with(self, student: str, value: str) -> list[int]:
         return [
@@ -132,7 +144,7 @@ class ColumnHistory:
             return Origin.EXPORTED  # H2
         if later_files & imported:
             return Origin.BY_HAND  # H3
-        if later_files <= not_imported:
+        if later_files <= not_imported and cell not in self.missed.get(student, ()):
             return Origin.EXPORTED  # H3
         return Origin.UNDECIDED
 

@@ -75,17 +75,23 @@ class Book:
 
     def unknown_work(self, attempts: list[Attempt]) -> dict[str, str]:
         """Says, by uid, why a submission may be a student's although it does not
-        count for them."""
+        count for them, or why theirs may have further authors."""
         working = {uid for attempt in attempts for uid in attempt.members}
         reasons = {}
         if self.people.groups or self.strangers:
             reason = GROUPS if self.people.groups else STRANGERS
             reasons = dict.fromkeys(self.people.listed - working, reason)
         reasons |= dict.fromkeys(self._in_one_group(attempts), GROUPS)
+        if GROUPS in reasons.values():  # their lines and free days would count
+            reasons |= dict.fromkeys(self._uploaders_of_groups(attempts), GROUPS)
         candidates = [self.people.people[uid] for uid in self.people.maybe]
         teams = {member.uid for member in self.people.members(candidates)}
         reasons |= dict.fromkeys(teams & self.people.listed, UNCLEAR)
         return reasons
+
+    def _uploaders_of_groups(self, attempts: list[Attempt]) -> set[str]:
+        groups = [one for one in attempts if one.result.called in self.people.groups]
+        return {uid for attempt in groups for uid in attempt.owners}
 
     def _in_one_group(self, attempts: list[Attempt]) -> set[str]:
         """Returns the people who have handed in under the same group's name."""

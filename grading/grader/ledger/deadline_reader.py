@@ -223,6 +223,7 @@ def ungraded(attempt: Attempt) -> Ungraded:
         attempt.time,
         number=result.upload,
         received=result.seen.last if result.hash else None,
+        has_history=bool(result.history),
     )
 
 

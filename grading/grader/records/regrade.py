@@ -27,6 +27,7 @@ IDENTITY = (
     "uploaded",
     "late",
     "seen",
+    "history",
 )
 
 
@@ -72,6 +73,14 @@ def is_setback(old: Result, new: Result) -> bool:
     return unjudged(new) and not unjudged(old) and not new.hidden_log
 
 
+def whole_history(out: str, new: Result) -> list[str]:
+    history = list(new.history)
+    for waited in recorded(out, new.lab):
+        if waited.label == new.label:
+            history += [time for time in waited.history if time not in new.history]
+    return history
+
+
 def keep(out: str, new: Result) -> None:
     """Stores an attempt. If this machine could not judge it, its earlier
     results are kept."""
@@ -83,6 +92,8 @@ def keep(out: str, new: Result) -> None:
         if note not in old.notes:
             old.notes.append(note)
         new = dataclasses.replace(old, seen=new.seen)
+    if old is None:  # it may have waited, with the history of another download
+        new = dataclasses.replace(new, history=whole_history(out, new))
     results.save(out, results.renewed(old, new))
 
 
@@ -109,7 +120,7 @@ def identity_of(attempt: Submission | Result) -> dict[str, Any]:
 
 
 def from_identity(identity: dict[str, Any]) -> Result:
-    attempt = Result(**{field: identity[field] for field in IDENTITY})
+    attempt = Result(**{key: identity[key] for key in IDENTITY if key in identity})
     attempt.keys = results.keys_of(attempt.people)
     attempt.seen = Seen(*attempt.seen)
     return attempt
@@ -190,15 +201,21 @@ def finish(out: str, lab: str) -> None:
 
 
 def receive_again(out: str, lab: str, submissions: Iterable[Submission]) -> None:
-    """Updates the time of each stored attempt that arrives again after another
-    one. It does not count as waiting, so an interrupted grading would otherwise
-    hide that a student went back to earlier files."""
+    """Notes what a download says about the stored attempts that arrive again.
+    They do not count as waiting, so an interrupted grading would otherwise hide
+    a late mark that is gone, another upload in the history, or that a student
+    went back to earlier files."""
     arrived = {attempt.label: attempt for attempt in map(ungraded, submissions)}
     stored = results.load_brief(out, lab).values()
     others = [result.seen.last for result in stored if result.label not in arrived]
     latest_other = max(others, default=0)
     for result in stored:
         again = arrived.get(result.label)
-        if again and result.seen.last < latest_other < again.seen.last:
-            seen = Seen(result.seen.first, again.seen.last)
-            results.save(out, dataclasses.replace(result, seen=seen))
+        if again is None:
+            continue
+        noted = dataclasses.replace(result, late=again.late, history=again.history)
+        if result.seen.last < latest_other < again.seen.last:
+            noted.seen = again.seen
+        noted = results.renewed(result, noted)
+        if noted != result:
+            results.save(out, noted)

@@ -118,6 +118,7 @@ class Result:
     hidden_log: str = ""
     # The times of the student's other uploads, if the download lacked their files.
     history: list[str] = dataclasses.field(default_factory=list)
+    was_unmarked: bool = False  # some other download did not mark it as late
 
     @property
     def upload(self) -> int:
@@ -135,6 +136,11 @@ class Result:
         if self.late is not None:
             return False
         return not any((self.uploaded, self.id, self.keys, self.upload))
+
+    @property
+    def is_always_late(self) -> bool:
+        """Whether every download has marked the attempt as late."""
+        return bool(self.late) and not self.was_unmarked
 
     @property
     def files(self) -> dict[str, bytes]:
@@ -352,10 +358,16 @@ def file_of(out: str, result: Result) -> str:
 
 
 def renewed(old: Result | None, new: Result) -> Result:
-    """Keeps a regraded attempt's position among the student's attempts."""
+    """Keeps a regraded attempt's position among the student's attempts, and
+    the evidence of its other downloads, which may be newer."""
     if old is None:
         return new
-    return dataclasses.replace(new, seen=Seen(old.seen.first, new.seen.last))
+    return dataclasses.replace(
+        new,
+        seen=Seen(old.seen.first, new.seen.last),
+        history=list(dict.fromkeys(old.history + new.history)),
+        was_unmarked=old.was_unmarked or (old.late is False and new.late is True),
+    )
 
 
 def save(out: str, result: Result) -> None:

@@ -88,6 +88,8 @@ class Doubts:
             doubt = self.check_counted(grade)
         if doubt and doubt.text != EXTENDED:  # work within it spends no free day
             grade.free_days_doubt = doubt
+            if not grade.doubt:  # it withholds only the grades of later deadlines
+                grade.confirmable = doubt
 
     def check_counted(self, grade: Grade) -> Doubt | None:
         """Sets the doubt of a grade that has an attempt. Returns the doubt about
@@ -136,7 +138,7 @@ class Doubts:
         if grade.counted is None or grade.counted.attempt.is_empty:
             return True
         if self.is_too_late(upload, grade.due):
-            return False
+            return upload.has_history
         if self.dating.picked(attempts):
             return not upload.is_before(grade.attempts[-1].upload)
         if self.rules.attempt == "best" or grade.counted.barred:

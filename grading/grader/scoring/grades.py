@@ -60,6 +60,7 @@ class Ungraded(typing.NamedTuple):
     time: datetime.datetime | None
     number: int = 0  # the course system's; it grows with each upload
     received: float | None = None  # when a download had it
+    has_history: bool = False  # its download names other uploads, which may count
 
     def is_before(self, attempt: Attempt) -> bool:
         """Whether it was certainly uploaded before the attempt."""

@@ -41,7 +41,7 @@ def facts_of(grade: Grade, dating: Dating) -> Facts:
     attempts = [rated.attempt for rated in grade.attempts]
     return Facts(
         attempts=tuple(attempt.label for attempt in attempts),
-        marked_late=tuple(one.label for one in attempts if one.result.late),
+        marked_late=tuple(one.label for one in attempts if one.result.is_always_late),
         dated=(dating.last(attempts).label,),
         counted=grade.counted.attempt.label,
         files=grade.counted.attempt.files,
@@ -147,9 +147,9 @@ class Checker:
         if basis.is_unclear:
             return UNCLEAR
         upload = rated.upload
-        lost_mark = upload.label in basis.marked_late and upload.result.late is False
-        if lost_mark and rated.days:
-            return "the upload is no longer marked late"
+        is_unmarked = upload.result.late is False or upload.result.was_unmarked
+        if upload.label in basis.marked_late and is_unmarked and rated.days:
+            return "a download has not marked the upload as late"
         if line.kind == "uploaded" or basis.due is None or self.today.due is None:
             return ""
         if line.value == 0 and self.today.due > basis.due:

@@ -11,7 +11,7 @@ import pytest
 from grading.grader.formats import class_list
 from grading.grader.intake import intake
 from grading.grader.ledger import worksheet
-from grading.grader.tests.stored_term import CANVAS, StoredTerm, edition
+from grading.grader.tests.stored_term import CANVAS, Interruption, StoredTerm, edition
 from grading.support import workbench
 from handout.labs import TOP
 
@@ -298,6 +298,20 @@ def test_days_that_withhold_only_a_later_deadline_can_be_confirmed(scratch):
         assert course.exported(deadline="b") == {"Ann": "30"}
 
 
+def test_a_time_that_withholds_only_a_later_deadline_can_be_confirmed(course):
+    course.term.settle("percent_a_day = 10\nfree_days = 2")
+    course.canvas(50, "one", "_LATE")
+    course.decide("late", "uploaded,2020-10-20 09:00,901")
+    course.run("report", "1-a")
+    course.decide("overrides", "901,,12,agreed,,")
+    late = [(1, "Ann Ames", 901, "2020-11-01 12:00:00 Z", "two")]
+    course.run("1-b", course.term.download(late))
+    assert course.exported() == {"Ann": "12"}
+    assert course.exported(deadline="b") == {}
+    course.run("confirm", "1-a", "901")
+    assert course.exported(deadline="b") == {"Ann": "30"}
+
+
 def test_a_line_about_a_team_does_not_go_to_one_with_a_similar_name(course):
     listed = "name,id,team\nAnn Ames,1,C\nBob Birch,2,C++\n"
     course.run(
@@ -306,6 +320,15 @@ def test_a_line_about_a_team_does_not_go_to_one_with_a_similar_name(course):
     course.decide("overrides", "C++,,-1,slow,,")
     assert "Bob Birch has handed in nothing" in course.run("report", "1-a")
     assert course.term.points("a")["Ann Ames"] == "10"
+
+
+def test_a_group_that_is_not_listed_withholds_its_uploaders_grade(course):
+    download = course.download({"red_1_50_app_wc.c": "one"})
+    course.run("1-a", download, *course.roster(CLASS))
+    course.decide("overrides", "902,,-4,slow,,")
+    assert course.exported() == {}
+    course.run("report", "1-a", *course.roster(TEAM))
+    assert course.exported() == {"Ann": "6", "Bob": "6"}
 
 
 def test_a_line_about_namesakes_does_not_go_to_the_one_with_work(course):
@@ -500,6 +523,41 @@ def test_gradescopes_history_matters_if_the_active_upload_is_too_late(
     download = course.term.download([(1, "Ann Ames", 901, time, "one")])
     course.run("1-a", download, *course.roster(CLASS))
     assert course.exported() == exported
+
+
+def with_history(course, number, day, *others):
+    """Returns a Gradescope download. others: the days of Ann's other uploads."""
+    history = "".join(f"\n  - :created_at: 2020-{one} 12:00:00 Z" for one in others)
+    time = f"2020-{day} 12:00:00 Z" + (f"\n  :history:{history}" if others else "")
+    return course.term.download([(number, "Ann Ames", 901, time, "one")])
+
+
+@pytest.mark.parametrize("is_known", [False, True])
+def test_the_history_in_an_interrupted_download_counts(course, is_known):
+    course.run("1-a", with_history(course, 1, "10-20"), *course.roster(CLASS))
+    if is_known:
+        course.run("1-a", with_history(course, 3, "11-20"))
+    download = with_history(course, 3, "11-20", "10-22", "10-20")
+    course.term.run_interrupted(Interruption(0, is_kill=True), "1-a", download)
+    assert course.exported() == {}
+    course.run("1-a", with_history(course, 3, "11-20"))
+    assert course.exported() == {}, "an older download takes no evidence away"
+
+
+@pytest.mark.parametrize("then", ["a kill", "an older download"])
+def test_a_download_without_the_late_mark_is_not_forgotten(course, then):
+    course.canvas(50, "one two", "_LATE")
+    course.decide("late", "uploaded,2020-10-26 09:00,901")
+    assert course.exported() == {"Ann": "32"}
+    if then == "a kill":
+        download = course.download({"amesann_1_50_app_wc.c": "one two"})
+        course.term.run_interrupted(Interruption(0, is_kill=True), "1-a", download)
+    else:
+        course.canvas(50, "one two")
+        course.canvas(50, "one two", "_LATE")
+    assert course.exported() == {}
+    course.run("confirm", "1-a", "901")
+    assert course.exported() == {"Ann": "32"}
 
 
 @pytest.mark.parametrize("lateness", ["00:00:00", "08:01:00"])

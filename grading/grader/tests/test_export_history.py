@@ -9,6 +9,7 @@ import os
 import pytest
 
 from grading.grader.commands import export
+from grading.grader.exports.export_history import ColumnHistory, Origin
 from grading.grader.records import results
 from grading.grader.tests.builders import a_result, error_of, override, read, write
 
@@ -206,3 +207,14 @@ def test_a_withheld_students_typed_grade_is_not_called_exported(course):
     course.canvas["ann"] = "50"
     course.export_fresh()
     assert "may be wrong" not in course.output
+
+
+def test_an_old_value_that_arrives_after_a_list_without_it_may_be_typed():
+    history = ColumnHistory()
+    history.read_download({"ann": "", "bob": ""}, ["first"])
+    history.add_file({"ann": "3"})
+    history.read_download({"ann": "", "bob": ""}, ["second"])
+    history.add_file({"ann": "13", "bob": "20"})
+    for download in "third", "fourth":
+        history.read_download({"ann": "3", "bob": ""}, [download])
+        assert history.origin("ann") is Origin.UNDECIDED

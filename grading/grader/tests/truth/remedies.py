@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from grading.grader.tests.truth.desk import KEPT, NO_ROW, Export, Failure
 from grading.grader.tests.truth.instructor import Instructor, Line
-from grading.grader.tests.truth.systems import Column
+from grading.grader.tests.truth.systems import Column, name_of
 from grading.grader.tests.truth.true_grade import TOTALS
 from grading.grader.tests.truth.world import (
     ZONE,
@@ -350,9 +350,27 @@ def doubts_by_column(
     return doubts
 
 
+def add_causes(
+    instructor: Instructor,
+    exports: list[Export],
+    doubts: dict[Column, dict[Person, str]],
+) -> None:
+    """Adds the doubts that only a later deadline names: a total that is set needs
+    no upload time, but the free days that it leaves do."""
+    exported = {name_of(export.column): export.column for export in exports}
+    for doubt in [doubt for some in doubts.values() for doubt in some.values()]:
+        cause = re.search(r"free days depend on lab (1-\w) of (.*?): (.*)", doubt)
+        if cause is None or cause[1] not in exported:
+            continue
+        earlier = doubts.setdefault(exported[cause[1]], {})
+        for person in instructor.desk.people_in(cause[2]):
+            earlier.setdefault(person, cause[3])
+
+
 def follow(instructor: Instructor, exports: list[Export]) -> None:
     """Takes one step toward resolving each doubt that the exports name."""
     doubts = doubts_by_column(instructor, exports)
+    add_causes(instructor, exports, doubts)
     rounds = []
     for column in instructor.system.columns:
         rounds.append(Round(instructor, column))
