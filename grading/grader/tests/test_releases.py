@@ -49,6 +49,17 @@ def test_each_release_keeps_its_tests(place, number):
 
 
 @pytest.mark.slow
+def test_loose_files_are_not_asked_for_a_file_that_came_later(place):
+    """Students of the fifth release were given the coordinator."""
+    releases = Releases("4", place)
+    root = lab_releases.export(lab_releases.commit_of("2b7ffd80"), place)
+    for tree in Lab("4", root, form="transactions"), Lab("4", form="transactions"):
+        loose = {Path(path).name: file_of(data) for path, data in tree.solution.items()}
+        lab, _ = releases.choose(None, loose)
+        assert lab.version == tree.version
+
+
+@pytest.mark.slow
 def test_features_of_releases_that_declare_none(place):
     found = [
         features.of(lab_releases.export(lab_releases.commit_of(commit), place))
