@@ -145,6 +145,14 @@ static void no_retry_after_a_lost_session(void *arg)
                   "the clerk repeats a transaction that may have run");
     ck_assert(may_have_run);
     ck_assert_msg(runs == 1, "a1 ran the transaction %d times", runs);
+    // WRONG_GROUP and AGAIN speak of one attempt, not of the ones before it.
+    static const char *const refused[] = {"xwe", "xae"};
+    for (int i = 0; i < 2; i++) {
+        ck_assert_msg(!run(refused[i], &may_have_run) && may_have_run,
+                      "after a lost reply, %s and SESSION_EXPIRED, the clerk "
+                      "has forgotten that the first attempt may have run",
+                      i == 0 ? "WRONG_GROUP" : "AGAIN");
+    }
     ck_assert(run("", &may_have_run)); // the next transaction
     end();
 }
