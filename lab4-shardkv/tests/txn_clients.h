@@ -37,6 +37,12 @@ const Txn__Answer *txn_answer(struct cluster *c, const char *client);
 // The transaction that was begun last must end with this status.
 const Txn__Answer *txn_expect(struct cluster *c, const char *client,
                               Txn__Status status);
+// The same, and it must end within `ticks`.
+void txn_expect_within(struct cluster *c, const char *client,
+                       Txn__Status status, int ticks);
+// Waits until the operation of any client has ended, and returns the ticks that
+// this took: 1 to SOON.
+int txn_ticks(struct cluster *c, const char *client);
 // After txn_end: the client claims that it did not run and will not run.
 bool txn_did_not_run(struct cluster *c, const char *client);
 // txn_begin followed by txn_expect.
@@ -80,6 +86,7 @@ void swarm_bank(struct cluster *c, const char *groups,
 #define swarm_bank(...) CLUSTER_AT(swarm_bank(__VA_ARGS__))
 #define txn_answer(...) CLUSTER_AT(txn_answer(__VA_ARGS__))
 #define txn_expect(...) CLUSTER_AT(txn_expect(__VA_ARGS__))
+#define txn_expect_within(...) CLUSTER_AT(txn_expect_within(__VA_ARGS__))
 #define txn_run(...) CLUSTER_AT(txn_run(__VA_ARGS__))
 #define bank_run(...) CLUSTER_AT(bank_run(__VA_ARGS__))
 #define bank_close(...) CLUSTER_AT(bank_close(__VA_ARGS__))

@@ -130,6 +130,23 @@ const Txn__Answer *txn_expect(struct cluster *c, const char *client,
     return answer;
 }
 
+void txn_expect_within(struct cluster *c, const char *client,
+                       Txn__Status status, int ticks)
+{
+    if (client_wait(c, client, ticks) != CLIENT_OK)
+        cluster_fail_waiting(c, "%s's transaction has no answer after %d ticks",
+                             client, ticks);
+    txn_expect(c, client, status);
+}
+
+int txn_ticks(struct cluster *c, const char *client)
+{
+    int ticks = 1;
+    while (client_wait(c, client, 1) == CLIENT_RUNNING && ticks < SOON)
+        ticks++; // ends: soon
+    return ticks;
+}
+
 unsigned count_ends(struct cluster *c, const char *groups)
 {
     unsigned count = 0;

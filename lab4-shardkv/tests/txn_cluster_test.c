@@ -174,13 +174,6 @@ static void a_get_never_sees_a_partial_transaction(struct cluster *c)
     kv_expect(c, "k4", key.b, "3");
 }
 
-static void expect_prompt_end(struct cluster *c, const char *client)
-{
-    if (client_wait(c, client, PROMPT) != CLIENT_OK)
-        cluster_fail_waiting(c, "%s's transaction has no answer after %d ticks",
-                             client, PROMPT);
-}
-
 // Two groups, each the coordinator group of a transaction that needs a key
 // which the other one has locked.
 static void a_deadlock_is_broken(struct cluster *c)
@@ -202,10 +195,8 @@ static void a_deadlock_is_broken(struct cluster *c)
                "a1 and b1 receive the transactions' requests");
     cluster_release(c, "a1");
     cluster_release(c, "b1");
-    expect_prompt_end(c, "k1");
-    expect_prompt_end(c, "k2");
-    txn_expect(c, "k1", TXN__STATUS__OK);
-    txn_expect(c, "k2", TXN__STATUS__OK);
+    txn_expect_within(c, "k1", TXN__STATUS__OK, PROMPT);
+    txn_expect_within(c, "k2", TXN__STATUS__OK, PROMPT);
     const Txn__Answer *read =
         RUN(c, "k3", OK, {key_in(1), NULL, NULL}, {key_in(2), NULL, NULL});
     ck_assert_msg(read->found[0]->value.data[0] ==
@@ -237,19 +228,9 @@ static void a_wounded_transaction_begins_again(struct cluster *c)
     eventually(c, cluster_is_held(c, "a1"), SOON,
                "a1 receives the transaction's request");
     cluster_release(c, held);
-    expect_prompt_end(c, "k1");
-    txn_expect(c, "k1", TXN__STATUS__OK);
+    txn_expect_within(c, "k1", TXN__STATUS__OK, PROMPT);
     cluster_release(c, "a1");
     txn_expect(c, "k2", TXN__STATUS__FAILED);
-}
-
-// Ticks until the client's operation has ended.
-static int ticks_of(struct cluster *c, const char *client)
-{
-    int ticks = 1;
-    while (client_wait(c, client, 1) == CLIENT_RUNNING && ticks < SOON)
-        ticks++; // ends: soon
-    return ticks;
 }
 
 // Returns the ticks that a transaction on these two keys takes.
@@ -257,7 +238,7 @@ static int cost(struct cluster *c, const char *key, const char *other)
 {
     const struct txn_op ops[] = {{key, NULL, "2"}, {other, NULL, "2"}};
     txn_begin(c, "k1", ops, 2);
-    int ticks = ticks_of(c, "k1");
+    int ticks = txn_ticks(c, "k1");
     txn_expect(c, "k1", TXN__STATUS__OK);
     never(c, false, SHORT); // the decision is on its way to the participant
     return ticks;
@@ -295,7 +276,7 @@ static void a_transaction_costs_three_puts(struct cluster *c)
     // Puts go first, so that a transaction's cleanup does not slow them down.
     for (int i = 0; i < COSTS; i++) {
         kv_begin_put(c, "k4", key.a, "1");
-        put += ticks_of(c, "k4");
+        put += txn_ticks(c, "k4");
         kv_done(c, "k4");
     }
     int within = 0;
@@ -387,7 +368,7 @@ static void disjoint_transactions_do_not_wait(struct cluster *c)
         for (int i = 0; i < MANY; i++)
             txn_begin(c, names[i], ops[i], 2);
         for (int i = 0; i < MANY; i++) {
-            together += ticks_of(c, names[i]) - (i > 0);
+            together += txn_ticks(c, names[i]) - (i > 0);
             txn_expect(c, names[i], TXN__STATUS__OK);
         }
         never(c, false, SHORT);
@@ -498,7 +479,7 @@ static void slow_transactions_recover_from_a_pause(struct cluster *c)
     txn_begin(c, "k1", ops, 2);
     never(c, false, PAUSE);
     resume_group(c, 'b');
-    int ticks = ticks_of(c, "k1");
+    int ticks = txn_ticks(c, "k1");
     cluster_log(c, "the transaction has ended after %d ticks", ticks);
     txn_expect(c, "k1", TXN__STATUS__OK);
     eventually(c, count_ends(c, "ab") == 0, PAUSE,
@@ -728,48 +709,48 @@ static const struct cluster_test tests[] = {
     TEST("T1", "1.2", 11, SAFETY, "a retry within a group runs once",
          a_retry_within_a_group_runs_once,
          "A transaction runs once, although replies are lost."),
-    TEST("T2", "2.1", 4, SAFETY, "write skew does not happen",
+    TEST("T2", "2.1", 3, SAFETY, "write skew does not happen",
          write_skew_does_not_happen,
          "Of two transactions that read what the other one writes, one fails."),
-    TEST("T2", "2.1", 3, SAFETY, "a Get never sees a partial transaction",
+    TEST("T2", "2.1", 2, SAFETY, "a Get never sees a partial transaction",
          a_get_never_sees_a_partial_transaction,
          "A Get or Put of a locked key waits for the end of the transaction."),
-    TEST("T2", "2.2", 2, SAFETY, "all or nothing", all_or_nothing,
+    TEST("T2", "2.2", 1, SAFETY, "all or nothing", all_or_nothing,
          "A transaction of two groups writes all its values, or none."),
-    TEST("T2", "2.2", 3, SAFETY, "transfers keep the sum",
+    TEST("T2", "2.2", 2, SAFETY, "transfers keep the sum",
          transfers_keep_the_sum, "Transactions are serializable."),
     TEST("T2", "2.3", 2, SAFETY, "a wounded transaction begins again",
          a_wounded_transaction_begins_again,
          "A client gets the decision in the log, which may differ from the "
          "votes."),
-    TEST("T2", "2.3", 2, SAFETY, "a retry gets the decision after a crash",
+    TEST("T2", "2.3", 1, SAFETY, "a retry gets the decision after a crash",
          a_retry_gets_the_decision_after_a_crash,
          "A retry gets the answer that was decided before the crash."),
-    TEST("T2", "2.3", 2, SAFETY, "transfers while servers crash",
+    TEST("T2", "2.3", 1, SAFETY, "transfers while servers crash",
          transfers_while_servers_crash,
          "Transactions are serializable while servers of all groups "
          "crash."),
-    TEST("T2", "2.4", 3, PROGRESS, "a deadlock is broken", a_deadlock_is_broken,
+    TEST("T2", "2.4", 2, PROGRESS, "a deadlock is broken", a_deadlock_is_broken,
          "Two transactions that need each other's keys both end, soon."),
     TEST("T2", "2.4", 0, PROGRESS, "a large transaction is not starved",
          a_large_transaction_is_not_starved,
          "A transaction that loses to others does not lose forever."),
-    TEST("T2", "2.5", 2, PROGRESS,
+    TEST("T2", "2.5", 1, PROGRESS,
          "a group that is down locks nothing elsewhere",
          a_group_that_is_down_locks_nothing_elsewhere,
          "Keys of other groups are free while a group does not vote."),
-    TEST("T2", "2.5", 0, PROGRESS, "a group that has left may be shut down",
+    TEST("T2", "2.6", 0, PROGRESS, "a group that has left may be shut down",
          a_group_that_has_left_may_be_shut_down,
          "A group that has left need not confirm the end of a transaction."),
-    TEST("T2", "2.6", 1, LIMIT, "a transaction costs three Puts at most",
+    TEST("T2", "2.7", 1, LIMIT, "a transaction costs three Puts at most",
          a_transaction_costs_three_puts,
          "A transaction takes as long as a Put in one group, and three times "
          "as long in two, at most."),
-    TEST("T2", "2.6", 1, LIMIT, "disjoint transactions do not wait",
+    TEST("T2", "2.7", 1, LIMIT, "disjoint transactions do not wait",
          disjoint_transactions_do_not_wait,
          "Six transactions without a common key take no longer than two that "
          "wait for each other."),
-    TEST("T3", "3.1", 4, PROGRESS,
+    TEST("T3", "3.1", 3, PROGRESS,
          "an abandoned transaction releases its locks",
          an_abandoned_transaction_releases_its_locks,
          "A transaction ends without its coordinator and its client."),
@@ -785,7 +766,7 @@ static const struct cluster_test tests[] = {
     TEST("T3", "3.2", 0, PROGRESS, "slow transactions recover from a pause",
          slow_transactions_recover_from_a_pause,
          "When a group is back, the transactions that need it end."),
-    TEST("T3", "3.2", 5, SAFETY, "transfers while messages are lost",
+    TEST("T3", "3.2", 4, SAFETY, "transfers while messages are lost",
          transfers_while_messages_are_lost,
          "Transactions are serializable while messages are lost and "
          "late."),

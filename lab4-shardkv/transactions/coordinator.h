@@ -1,55 +1,51 @@
-// coordinator.h - runs two-phase commit for one transaction.
+// coordinator.h - a server in its role as coordinator of transactions.
 //
 // Any server of the coordinator group may coordinate, even two at once: the
 // first decision in the group's log counts (X8). A coordinator has no state
-// beyond that log.
+// beyond that log. All functions are for any thread.
 //
-//  X9  The client is answered when the decision has been applied here, not
-//      before. It need not wait for the participants: their keys are locked
-//      until they have the new values. A refusal promises that the request did
-//      not run and will not run; a coordinator that is not certain answers
-//      WAIT.
-//  X12  If a vote is missing after VOTE_TICKS, or a group says WRONG_GROUP, the
-//      transaction is aborted, so a group that is down cannot keep keys locked
-//      elsewhere. The client gets AGAIN, and retries with the same timestamp.
-//      After a wound (X5), the coordinator itself retries at once.
-//
-// Read next: recovery.h.
+// Read next: commit.h.
 #ifndef LAB4_TXN_COORDINATOR_H
 #define LAB4_TXN_COORDINATOR_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
-#include "lab4-shardkv/transactions/api.pb-c.h"
+#include "lab4-shardkv/transactions/log.pb-c.h"
 
 struct neighbors;
 struct node;
 struct replica;
 
 enum {
-    VOTE_TICKS = 40,
+    VOTE_TICKS = 40, // how long an attempt may collect votes
 };
 
 struct coordinator {
-    struct node *node;
-    struct replica *replica;
+    struct node *node;       // makes this server's calls
+    struct replica *replica; // this server's copy of the group's log
     int64_t tick_ms;
-    struct neighbors *neighbors;
+    struct neighbors *neighbors; // which server of another group to call
+    uint64_t gid;                // of this server's group
 };
 
-// Returns the current unit of this server's timeouts: see node_tick_ms.
-int64_t coordinator_tick_ms(const struct coordinator *c);
-
-// Runs a client's transaction. Returns the answer (owned), or NULL if the
-// outcome is unknown. Any thread.
+// Runs a client's transaction: puts Begin into the log, and calls commit_decide
+// if other groups have to vote. After a wound (X5) it begins again at once.
+//
+// Returns the answer (owned), or NULL if the outcome is unknown. The client
+// need not wait for phase two: the participants' keys are locked until they
+// have the new values. A refusal promises that this request did not run and
+// will not run; a coordinator that is not certain answers WAIT.
 Txn__Answer *coordinator_run(const struct coordinator *c,
                              const Txn__Transaction *txn, int64_t deadline_ms);
 
-// Collects votes until `votes_ms`, decides, and returns the answer. `begun` is
-// the coordinator group's own YES. AGAIN: this call aborted the transaction.
-// OVER: another coordinator decided it, or it was wounded.
-Txn__Answer *coordinator_decide(const struct coordinator *c,
-                                const Txn__Answer *begun, int64_t votes_ms);
+// --- The group's log -------------------------------------------------------
+
+// Puts an entry (borrowed) into the log, and waits until this server has
+// applied it. Returns the entry's answer, owned. NULL: it timed out, and the
+// entry may or may not be in the log, now or later.
+Txn__Answer *coordinator_submit(const struct coordinator *c,
+                                const Txn__Entry *entry);
 
 // Returns the deadline for an entry that this server submits to its own log
 // now. It is independent of the RPC caller's deadline: a proposer that gives up
@@ -57,7 +53,19 @@ Txn__Answer *coordinator_decide(const struct coordinator *c,
 // a slot to fill.
 int64_t coordinator_log_ms(const struct coordinator *c);
 
-// Returns txns_low of this server's state, which may be stale.
+// Returns txns_low of this server's state. That may be stale, which is safe:
+// the low-water mark never falls.
 uint64_t coordinator_low(const struct coordinator *c);
+
+// --- Time ------------------------------------------------------------------
+
+// Returns the current unit of this server's timeouts: see node_tick_ms.
+int64_t coordinator_tick_ms(const struct coordinator *c);
+
+// For a loop that retries: false after the deadline, or if the server stops.
+bool coordinator_has_time(const struct coordinator *c, int64_t deadline_ms);
+
+// Sleeps for a tick, or until the deadline if that comes first.
+void coordinator_pause(const struct coordinator *c, int64_t deadline_ms);
 
 #endif

@@ -50,7 +50,8 @@ bool due_since(struct due *d, const Txn__Number *number, enum due_kind kind,
     return d->now_ms >= s.first_ms + ticks * d->tick_ms + d->delay_ms;
 }
 
-// X13: checks whether an unwounded subtransaction has been here too long.
+// X13: adds a subtransaction that is not wounded to d->orphans or d->strays, if
+// it is due. Both lists have room. Its kind, for due_since, is DUE_HELD.
 static void look_for_forgotten(struct due *d, const struct txns *t,
                                const Txn__Part *part)
 {

@@ -29,9 +29,9 @@ struct due {
     // Set by due_look, owned.
     Txn__End **ends; // this group's unconfirmed decisions
     size_t n_ends;
-    Txn__Answer **orphans; // this group's votes whose coordinator seems gone
+    Txn__Answer **orphans; // this group's votes (locks_vote) for its orphans
     size_t n_orphans;
-    Txn__Part **strays; // coordinated by other groups, and wounded or stale
+    Txn__Part **strays; // copies of strays and of wounded subtransactions
     size_t n_strays;
 
     int64_t now_ms;          // when due_look was called
@@ -46,8 +46,8 @@ void due_look(struct due *d, const struct txns *t, bool hurry);
 void due_release(struct due *d);
 
 // For use during due_look: returns whether this server has seen the transaction
-// in state `kind` for `ticks` ticks. Also records that this scan has found it.
-// May be called any number of times.
+// in state `kind` for `ticks` ticks. The time runs from the first call, as long
+// as each scan repeats the call. A scan may call it any number of times.
 bool due_since(struct due *d, const Txn__Number *number, enum due_kind kind,
                int64_t ticks);
 

@@ -41,6 +41,8 @@ static bool conflicts(const struct txns *t, const Txn__Part *a,
 }
 // SOLUTION END
 
+// X3. `part` may or may not be in t->state->parts. It has a timestamp and
+// operations, but perhaps no number.
 static bool is_blocked(const struct txns *t, const Txn__Part *part)
 {
     // SOLUTION BEGIN T1; stub: return not_yet("T1 is_blocked"), false;
@@ -54,7 +56,8 @@ static bool is_blocked(const struct txns *t, const Txn__Part *part)
     // SOLUTION END
 }
 
-// X5. Returns true if locks have been freed.
+// X5, for a subtransaction that is not in the state yet. Returns true if locks
+// have been freed; the caller then wakes the waiting subtransactions.
 static bool wound_younger(struct txns *t, const Txn__Part *part)
 {
     // SOLUTION BEGIN T2; stub: return not_yet("T2 wound_younger"), false;
@@ -108,7 +111,9 @@ static Txn__Answer *run_single(struct txns *t, Txn__Part *part)
     return run;
 }
 
-// An unblocked subtransaction gets its locks, or it runs and is freed.
+// Lets a subtransaction proceed that is in the state and is not blocked (X6,
+// X16), and returns its answer. Unless that is YES, `part` is removed and
+// freed.
 static Txn__Answer *take(struct txns *t, Txn__Part *part)
 {
     if (part->single != NULL)
@@ -165,6 +170,7 @@ static Txn__Part *next_free(const struct txns *t)
 }
 // SOLUTION END
 
+// X14: lets the waiting subtransactions proceed, and answers their tickets.
 static void wake(struct txns *t)
 {
     // SOLUTION BEGIN T1; stub: not_yet("T1 wake");

@@ -37,14 +37,17 @@ struct neighbor {
 struct neighbors *neighbors_new(struct node *n, int64_t tick_ms); // borrows n
 void neighbors_free(struct neighbors *n); // NULL is fine
 
+// Chooses the server of `group` for the next call.
 struct neighbor neighbors_find(struct neighbors *n, const Shard__Group *group);
 
-// Records whether the server that was called has answered.
+// Records whether the server that was called has answered. If not,
+// neighbors_find chooses the group's next server from now on.
 void neighbors_note(struct neighbors *n, const struct neighbor *called,
                     bool answered);
 
-// The group has named its leader ("": none). Further calls go there, unless the
-// last two calls to that server have failed.
+// The group has named its leader ("": none, as always with Paxos). Further
+// calls go there, unless the last two calls to that server have failed. This
+// only saves time.
 void neighbors_follow(struct neighbors *n, const Shard__Group *group,
                       const char *leader);
 

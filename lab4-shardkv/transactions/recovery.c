@@ -16,7 +16,7 @@
 #include "lab3-paxos/rsm.h"
 #include "lab4-shardkv/master_clerk.h"
 #include "lab4-shardkv/shards.h"
-#include "lab4-shardkv/transactions/apply.h"
+#include "lab4-shardkv/transactions/commit.h"
 #include "lab4-shardkv/transactions/coordinator.h"
 #include "lab4-shardkv/transactions/departed_groups.h"
 #include "lab4-shardkv/transactions/due.h"
@@ -63,154 +63,90 @@ static int64_t deadline_for(const struct neighbor *n)
            (n->failures > 0 ? DOUBT_TICKS : ANSWER_TICKS) * n->tick_ms;
 }
 
-static void note(const struct recovery *e, const struct neighbor *n,
-                 bool answered)
+static void submit(const struct recovery *e, const Txn__Entry *entry)
 {
-    neighbors_note(e->spec.coordinator->neighbors, n, answered);
-    if (!answered)
-        neighbors_rest(e->spec.coordinator->neighbors, n->group);
-}
-
-// Submits an entry. Returns true if this server has applied it.
-static bool submit(const struct recovery *e, const Txn__Entry *entry)
-{
-    const struct coordinator *c = e->spec.coordinator;
-    Txn__Answer *answer =
-        txn_log_submit(c->replica, entry, coordinator_log_ms(c));
-    bool is_applied = answer != NULL;
-    txn__answer__free_unpacked(answer, NULL);
-    return is_applied;
+    txn__answer__free_unpacked(coordinator_submit(e->spec.coordinator, entry),
+                               NULL);
 }
 
 // --- Finish: X10 -----------------------------------------------------------
 
-// One request to some participants, with the endings that concern them.
-struct finishing {
-    struct recovery *recovery;
-    struct neighbor asked[RPC_GATHER_MAX]; // they borrow from recovery->due
-    bool confirmed[RPC_GATHER_MAX];
-    size_t count;
-    Txn__Ending *endings;
-    Txn__Ending **list;
-    size_t n_endings;
-};
-
-static bool take_reply(void *finishing, size_t i, struct rpc_answer *answer)
+static bool is_listed(const struct neighbor *list, size_t count, uint64_t gid)
 {
-    struct finishing *f = finishing;
-    f->confirmed[i] = answer->outcome == RPC_OK;
-    return true;
-}
-
-// Whether this round calls `group`; adds it if so. A `doubtful` round calls the
-// groups whose last call failed, and a normal round calls the others.
-static bool is_asked(struct finishing *f, const Shard__Group *group,
-                     bool doubtful)
-{
-    for (size_t i = 0; i < f->count; i++)
-        if (f->asked[i].group->gid == group->gid)
+    for (size_t i = 0; i < count; i++)
+        if (list[i].group->gid == gid)
             return true;
-    struct neighbor n = neighbor_of(f->recovery, group);
-    if ((n.failures > 0) != doubtful || f->count == RPC_GATHER_MAX || n.rests)
-        return false;
-    f->asked[f->count++] = n;
-    return true;
+    return false;
 }
 
-static void add_ending(struct finishing *f, const Txn__End *end, uint64_t gid)
+// Lists the participants that this round calls, and returns their count. A
+// `doubtful` round calls the groups whose last call failed, and a normal round
+// calls the others. The list borrows from e->due.
+static size_t choose_receivers(const struct recovery *e, bool doubtful,
+                               struct neighbor to[RPC_GATHER_MAX])
 {
-    size_t n = f->n_endings++;
-    f->endings = xrealloc(f->endings, f->n_endings * sizeof *f->endings);
-    txn__ending__init(&f->endings[n]);
-    f->endings[n].count = end->number->count;
-    f->endings[n].gid = gid;
-    f->endings[n].commit = end->commit;
-}
-
-static void collect_endings(struct finishing *f, bool doubtful)
-{
-    const struct due *due = &f->recovery->due;
-    for (size_t i = 0; i < due->n_ends; i++) {
-        const Txn__Transaction *txn = due->ends[i]->txn;
-        for (size_t g = 0; g < txn->n_groups; g++)
-            if (is_asked(f, txn->groups[g], doubtful))
-                add_ending(f, due->ends[i], txn->groups[g]->gid);
+    size_t count = 0;
+    for (size_t i = 0; i < e->due.n_ends; i++) {
+        const Txn__Transaction *txn = e->due.ends[i]->txn;
+        for (size_t g = 0; g < txn->n_groups && count < RPC_GATHER_MAX; g++) {
+            if (is_listed(to, count, txn->groups[g]->gid))
+                continue;
+            struct neighbor n = neighbor_of(e, txn->groups[g]);
+            if ((n.failures > 0) == doubtful && !n.rests)
+                to[count++] = n;
+        }
     }
-    f->list = xcalloc(f->n_endings + 1, sizeof(Txn__Ending *));
-    for (size_t i = 0; i < f->n_endings; i++)
-        f->list[i] = &f->endings[i];
+    return count;
 }
 
-static void send_endings(struct finishing *f)
+// X17: confirms decisions on behalf of a silent group, if it has left.
+static void confirm_for_departed(struct recovery *e, uint64_t gid)
 {
-    static const struct rpc_method method = {&txn__groups__descriptor,
-                                             "Finish"};
-    struct recovery *e = f->recovery;
-    Txn__FinishRequest request = TXN__FINISH_REQUEST__INIT;
-    request.home = e->spec.gid;
-    request.low = coordinator_low(e->spec.coordinator);
-    request.endings = f->list;
-    request.n_endings = f->n_endings;
-    const char *servers[RPC_GATHER_MAX];
-    int64_t deadline_ms = 0;
-    for (size_t i = 0; i < f->count; i++) {
-        servers[i] = f->asked[i].server;
-        if (deadline_for(&f->asked[i]) > deadline_ms)
-            deadline_ms = deadline_for(&f->asked[i]);
-    }
-    rpc_gather(e->spec.coordinator->node, servers, f->count, &method,
-               &request.base, deadline_ms, take_reply, f);
-    for (size_t i = 0; i < f->count; i++)
-        note(e, &f->asked[i], f->confirmed[i]);
-}
-
-// Whether the participant has confirmed this ending, or has left (X17).
-static bool is_confirmed(const struct finishing *f, const Txn__Ending *ending)
-{
-    size_t i = 0;
-    while (f->asked[i].group->gid != ending->gid) // ends: it is in `asked`
-        i++;
-    if (f->confirmed[i])
-        return true;
-    const struct recovery *e = f->recovery;
-    if (!neighbor_of(e, f->asked[i].group).is_silent)
-        return false;
-    size_t end = 0;
-    while (e->due.ends[end]->number->count != ending->count) // ends: it is due
-        end++;
-    if (!departed_from(&e->departed, e->due.ends[end], ending->gid))
-        return false;
-    log_info("txn", "group %" PRIu64 " has left; confirming on its behalf",
-             ending->gid);
-    return true;
-}
-
-static void confirm(struct finishing *f)
-{
-    size_t confirmed = 0;
-    for (size_t i = 0; i < f->n_endings; i++)
-        if (is_confirmed(f, f->list[i]))
-            f->list[confirmed++] = f->list[i];
+    Txn__Ending *endings = xcalloc(e->due.n_ends, sizeof *endings);
     Txn__Confirm confirm = TXN__CONFIRM__INIT;
-    confirm.endings = f->list;
-    confirm.n_endings = confirmed;
-    Txn__Entry entry = TXN__ENTRY__INIT;
-    entry.what_case = TXN__ENTRY__WHAT_CONFIRM;
-    entry.confirm = &confirm;
-    if (confirmed > 0)
-        submit(f->recovery, &entry);
+    confirm.endings = xcalloc(e->due.n_ends, sizeof(Txn__Ending *));
+    for (size_t i = 0; i < e->due.n_ends; i++) {
+        const Txn__End *end = e->due.ends[i];
+        if (ops_group(end->txn, gid) == NULL ||
+            !departed_from(&e->departed, end, gid))
+            continue;
+        txn__ending__init(&endings[i]);
+        endings[i].count = end->number->count;
+        endings[i].gid = gid;
+        confirm.endings[confirm.n_endings++] = &endings[i];
+    }
+    if (confirm.n_endings > 0) {
+        log_info("txn", "group %" PRIu64 " has left; confirming on its behalf",
+                 gid);
+        Txn__Entry entry = TXN__ENTRY__INIT;
+        entry.what_case = TXN__ENTRY__WHAT_CONFIRM;
+        entry.confirm = &confirm;
+        submit(e, &entry);
+    }
+    free(confirm.endings);
+    free(endings);
 }
 
 static void finish(struct recovery *e, bool doubtful)
 {
-    struct finishing f = {.recovery = e};
-    collect_endings(&f, doubtful);
-    if (f.count > 0) {
-        send_endings(&f);
-        confirm(&f);
+    struct neighbor to[RPC_GATHER_MAX];
+    struct delivery d = {.ends = e->due.ends,
+                         .n_ends = e->due.n_ends,
+                         .to = to,
+                         .n_to = choose_receivers(e, doubtful, to)};
+    if (d.n_to == 0)
+        return;
+    for (size_t i = 0; i < d.n_to; i++)
+        if (deadline_for(&to[i]) > d.deadline_ms)
+            d.deadline_ms = deadline_for(&to[i]);
+    commit_finish(e->spec.coordinator, &d);
+    for (size_t i = 0; i < d.n_to; i++) {
+        struct neighbor now = neighbor_of(e, to[i].group);
+        if (now.failures > 0)
+            neighbors_rest(e->spec.coordinator->neighbors, now.group);
+        if (now.is_silent)
+            confirm_for_departed(e, now.group->gid);
     }
-    free(f.endings);
-    free(f.list);
 }
 
 // --- Wounded and stale subtransactions -------------------------------------
@@ -229,7 +165,10 @@ static void wound(struct recovery *e, const Txn__Part *part)
     struct rpc_answer answer;
     rpc_call(e->spec.coordinator->node, n.server, &method, &part->number->base,
              deadline_for(&n), &answer);
-    note(e, &n, answer.outcome == RPC_OK);
+    struct neighbors *neighbors = e->spec.coordinator->neighbors;
+    neighbors_note(neighbors, &n, answer.outcome == RPC_OK);
+    if (answer.outcome != RPC_OK)
+        neighbors_rest(neighbors, coord);
     const Txn__Answer *reply = (const Txn__Answer *)answer.reply;
     if (reply != NULL && reply->status == TXN__STATUS__OVER) {
         Txn__Ending ending = TXN__ENDING__INIT;
@@ -267,7 +206,7 @@ static void adopt_orphan(struct recovery *e, const Txn__Answer *begun)
     log_info("txn", "transaction %" PRIu64 " has no coordinator; taking over",
              begun->number->count);
     txn__answer__free_unpacked(
-        coordinator_decide(e->spec.coordinator, begun, after(e, ANSWER_TICKS)),
+        commit_decide(e->spec.coordinator, begun, after(e, ANSWER_TICKS)),
         NULL);
 }
 

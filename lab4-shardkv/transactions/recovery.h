@@ -3,10 +3,10 @@
 // Every server of a group has a recovery thread. Each tick, and right after a
 // decision here, the thread scans the group's state and does what is due:
 //
-//   - It sends this group's decisions to the participants (Finish), and puts
-//     their confirmations into the log.
+//   - It runs phase two for this group's decisions (commit_finish).
 //   - It asks other groups to abort transactions that block older ones (Wound).
-//   - It decides this group's transactions whose coordinator seems gone.
+//   - It decides this group's transactions whose coordinator seems gone
+//     (commit_decide).
 //
 //  X13  Any server of the group may do this, and two may at once. To save
 //      messages, the group's first server acts in the next tick, and each other

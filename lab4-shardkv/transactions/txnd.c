@@ -99,8 +99,7 @@ static void groups_wound(Txn__Groups_Service *service,
     entry.what_case = TXN__ENTRY__WHAT_WOUND;
     entry.wound = (Txn__Number *)request;
     const struct coordinator *c = coordinator_of(service);
-    reply_with(c, txn_log_submit(c->replica, &entry, coordinator_log_ms(c)),
-               reply, call);
+    reply_with(c, coordinator_submit(c, &entry), reply, call);
 }
 
 static void groups_finish(Txn__Groups_Service *service,
@@ -111,10 +110,9 @@ static void groups_finish(Txn__Groups_Service *service,
     Txn__Entry entry = TXN__ENTRY__INIT;
     entry.what_case = TXN__ENTRY__WHAT_FINISH;
     entry.finish = (Txn__FinishRequest *)request;
-    Txn__Answer *answer =
-        repeats_finish(c->replica, request)
-            ? ops_answer(TXN__STATUS__OK)
-            : txn_log_submit(c->replica, &entry, coordinator_log_ms(c));
+    Txn__Answer *answer = repeats_finish(c->replica, request)
+                              ? ops_answer(TXN__STATUS__OK)
+                              : coordinator_submit(c, &entry);
     Txn__FinishReply finished = TXN__FINISH_REPLY__INIT;
     if (answer != NULL) // else the coordinator group sends it again
         reply(&finished, call);
@@ -139,8 +137,8 @@ struct txnd *txnd_new(struct shards *shards)
 int txnd_start(struct txnd *t, struct node *n, struct replica *r,
                const struct txnd_spec *spec)
 {
-    t->coordinator = (struct coordinator){n, r, spec->tick_ms,
-                                          neighbors_new(n, spec->tick_ms)};
+    t->coordinator = (struct coordinator){
+        n, r, spec->tick_ms, neighbors_new(n, spec->tick_ms), spec->gid};
     const struct recovery_spec recovery = {&t->coordinator, spec->gid,
                                            spec->masters, spec->rank};
     return recovery_start(&recovery, &t->recovery);

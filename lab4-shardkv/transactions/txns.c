@@ -143,6 +143,8 @@ Txn__Answer *txns_prepare(struct txns *t, const Txn__PrepareRequest *prepare)
     // SOLUTION END
 }
 
+// Applies one decision of the coordinator group `coord`. The caller wakes the
+// waiting subtransactions.
 static void finish_one(struct txns *t, uint64_t coord,
                        const Txn__Ending *ending)
 {

@@ -17,7 +17,7 @@
 //      answer and creates no second subtransaction.
 //  X8  The first decision counts. It writes the values at the coordinator
 //      group, records the answer in the session, and frees the locks there, in
-//      one entry. An abort is not recorded: the same session number may begin
+//      one entry. An abort is not recorded: the same sequence number may begin
 //      again.
 //  X10  The coordinator group keeps each decision (an `End`), including an
 //      abort, until every participant has confirmed it.
@@ -70,6 +70,7 @@ void *txns_owner(const struct txns *t);
 // WRONG_GROUP, SESSION_EXPIRED, TOO_LARGE, AGAIN.
 Txn__Answer *txns_begin(struct txns *t, const Txn__Begin *begin);
 // Returns a copy of the Decide's answer; OVER for an abort or a late Decide.
+// (For the coordinator, apply.c turns the OVER of an abort into AGAIN.)
 Txn__Answer *txns_decide(struct txns *t, const Txn__Decide *decide);
 void txns_confirm(struct txns *t, const Txn__Confirm *confirm);
 // An older subtransaction waits at a participant: aborts, if nothing is

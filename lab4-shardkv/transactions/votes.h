@@ -4,6 +4,8 @@
 #ifndef LAB4_TXN_VOTES_H
 #define LAB4_TXN_VOTES_H
 
+#include <stdbool.h>
+
 #include "lab4-shardkv/transactions/api.pb-c.h"
 
 // votes[i] is the answer of txn->groups[i], the coordinator group included;
@@ -17,6 +19,10 @@
 // the first in `votes` counts.
 Txn__Answer *votes_decide(const Txn__Transaction *txn,
                           Txn__Answer *const *votes);
+
+// Whether this answer ends the transaction, and so belongs in its session: OK,
+// FAILED or TOO_LARGE.
+bool votes_is_final(const Txn__Answer *answer);
 
 // Returns the answer AGAIN, with the transaction's timestamp.
 Txn__Answer *votes_again(const Txn__Transaction *txn);

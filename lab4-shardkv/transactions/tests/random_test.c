@@ -489,7 +489,7 @@ static void transactions_are_serializable(void *arg)
 // --- The registry ----------------------------------------------------------
 
 static const struct graded_test tests[] = {
-    GRADED_TEST("T3", "3.4", 2, GRADED_SAFETY, "transactions are serializable",
+    GRADED_TEST("T3", "3.4", 1, GRADED_SAFETY, "transactions are serializable",
                 transactions_are_serializable,
                 "Transactions are serializable in any order of messages.",
                 .limit_s = 30),

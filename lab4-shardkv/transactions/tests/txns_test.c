@@ -1061,7 +1061,7 @@ static const struct graded_test tests[] = {
     TEST("T3", "3.3", 1, SAFETY, "a shard with a locked key does not move",
          a_shard_with_a_locked_key_does_not_move,
          "A shard moves when its last locked key is free."),
-    TEST("T3", "3.3", 2, PROGRESS, "a move is not starved",
+    TEST("T3", "3.3", 1, PROGRESS, "a move is not starved",
          a_move_is_not_starved,
          "A shard that is about to move takes no locks."),
 };

@@ -1,0 +1,319 @@
+// The coordinator's two-phase commit, one rule of commit.h at a time. Group a
+// coordinates; b and c are its participants. Runs with processes and in the
+// simulation.
+//
+// The tests of phase one pass without phase two: each uses a participant's key
+// once, since that key may stay locked.
+#include "common/runtime/world.h"
+#include "grading/workload.h"
+#include "lab4-shardkv/tests/txn_clients.h"
+
+enum {
+    // In ticks.
+    LATE = 5,      // less than the caller of a Prepare waits
+    SHORT = 20,    // of a fault
+    PROMPT = 30,   // less than a coordinator waits for votes
+    PATIENT = 180, // longer than a server waits for votes and for its log
+
+    COSTS = 3,           // repetitions of a measurement
+    PHASE_TWO_CALLS = 6, // in a row, at most
+    KEYS_MAX = 12,       // of one test in one group
+    SLOW_TICK = 10,      // ticks in one tick of a patient client
+};
+
+#define SERVERS GROUP_A " " GROUP_B " " GROUP_C
+
+// The n-th key of a group.
+static const char *key(char group, unsigned n)
+{
+    static char keys[GROUPS_MAX][KEYS_MAX][KEY_SIZE];
+    unsigned shard = (unsigned)(group - 'a');
+    nth_key_in(shard, n, keys[shard][n]);
+    return keys[shard][n];
+}
+
+// Group a gets shard 0, b gets shard 1, and so on. k1 and k2 run transactions,
+// and k3 single operations.
+static void begin(struct cluster *c, const char *groups)
+{
+    begin_groups(c, groups, groups);
+    for (const char *g = groups; *g != '\0'; g++)
+        move(c, (unsigned)(*g - 'a'), *g);
+    await_settled(c, groups);
+    start_txn_clients(c, "k1 k2");
+    start_clerks(c, "k3");
+}
+
+// Begins to write "new" to the n-th key of each of `groups`. The key of group
+// `failing` has a condition that does not hold; '-' names no group.
+static void begin_write(struct cluster *c, const char *client,
+                        const char *groups, unsigned n, char failing)
+{
+    struct txn_op ops[GROUPS_MAX];
+    size_t count = 0;
+    for (const char *g = groups; *g != '\0'; g++)
+        ops[count++] =
+            (struct txn_op){key(*g, n), *g == failing ? "never" : NULL, "new"};
+    txn_begin(c, client, ops, count);
+}
+
+static void await_confirmations(struct cluster *c, const char *groups)
+{
+    eventually(c, count_ends(c, groups) == 0, SOON,
+               "every participant has confirmed every decision");
+}
+
+// --- Phase one -------------------------------------------------------------
+
+static void a_commit_needs_every_vote(struct cluster *c)
+{
+    begin(c, "abc");
+    begin_write(c, "k1", "abc", 0, '-');
+    const Txn__Answer *answer = txn_expect(c, "k1", TXN__STATUS__OK);
+    cluster_expect_eq(c, answer->n_found, 3, "values in the answer of k1");
+    kv_expect(c, "k3", key('a', 0), "new");
+    // The vote that refuses comes last.
+    for (unsigned n = 1; n <= 2; n++) {
+        kv_put(c, "k3", key('a', n), "old");
+        cluster_lose(c, n == 1 ? GROUP_B : GROUP_C, "Groups.Prepare", 100, 0);
+        begin_write(c, "k1", "abc", n, n == 1 ? 'b' : 'c');
+        client_wait(c, "k1", SHORT);
+        cluster_clear(c);
+        txn_expect(c, "k1", TXN__STATUS__FAILED);
+        kv_expect(c, "k3", key('a', n), "old");
+    }
+}
+
+static void another_server_is_asked_for_the_vote(struct cluster *c)
+{
+    begin(c, "abc");
+    cluster_kill(c, "b1");
+    cluster_pause(c, "c1");
+    begin_write(c, "k1", "abc", 0, '-');
+    txn_expect_within(c, "k1", TXN__STATUS__OK, PROMPT);
+}
+
+static void one_refusal_decides(struct cluster *c)
+{
+    begin(c, "abc");
+    pause_group(c, 'b');
+    begin_write(c, "k1", "abc", 0, 'c');
+    txn_expect_within(c, "k1", TXN__STATUS__FAILED, PROMPT);
+}
+
+// b does not receive the first decision, so its key stays locked.
+static void wait_is_not_a_vote(struct cluster *c)
+{
+    begin(c, "ab");
+    cluster_lose(c, GROUP_B, "Groups.Finish", 100, 0);
+    begin_write(c, "k1", "ab", 0, '-');
+    txn_expect(c, "k1", TXN__STATUS__OK);
+    uint64_t before = cluster_ran(c, NULL, NULL, "Groups.Prepare");
+    begin_write(c, "k2", "ab", 0, '-');
+    eventually(c, cluster_ran(c, NULL, NULL, "Groups.Prepare") >= before + 2,
+               SOON, "b is asked again for the vote that waits for a lock");
+    if (cluster_ran(c, "k2", NULL, "Transactions.Run") > 1)
+        cluster_fail(c, "k2 had to begin again: its coordinator gave up after "
+                        "one Prepare, although b only waits for a lock");
+}
+
+// In ticks. With processes, one more is reserved for the machine's load.
+static int call_delay(void)
+{
+    return world_is_simulated() ? 2 : 1;
+}
+
+// Returns the ticks that COSTS transactions on `groups` take, with the keys
+// from `first` on.
+static int cost(struct cluster *c, const char *groups, unsigned first)
+{
+    int ticks = 0;
+    for (unsigned n = first; n < first + COSTS; n++) {
+        begin_write(c, "k1", groups, n, '-');
+        ticks += txn_ticks(c, "k1");
+        txn_expect(c, "k1", TXN__STATUS__OK);
+        never(c, false, PHASE_TWO_CALLS * call_delay());
+    }
+    return ticks;
+}
+
+// Each call is delayed. So this compares the numbers of sequential calls: 8 for
+// two groups, and 11 for three if one participant is asked after the other.
+static void participants_are_asked_at_once(struct cluster *c)
+{
+    begin(c, "abc");
+    begin_write(c, "k1", "a", 0, '-'); // the client has a configuration
+    txn_expect(c, "k1", TXN__STATUS__OK);
+    cluster_inject(c, &(struct cluster_rule){.at = SERVERS,
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = call_delay(),
+                                             .delay_max_ticks = call_delay()});
+    int two = cost(c, "ab", 1);
+    int three = cost(c, "abc", 1 + COSTS);
+    cluster_log(c, "ticks: %d with two groups, %d with three", two, three);
+    if (4 * three > 5 * two)
+        cluster_fail(c,
+                     "%d transactions took %d ticks with one participant, and "
+                     "%d with two",
+                     COSTS, two, three);
+}
+
+// --- Phase two -------------------------------------------------------------
+
+static void participants_apply_the_decision(struct cluster *c)
+{
+    begin(c, "abc");
+    begin_write(c, "k1", "abc", 0, '-');
+    txn_expect(c, "k1", TXN__STATUS__OK);
+    kv_expect(c, "k3", key('b', 0), "new");
+    kv_expect(c, "k3", key('c', 0), "new");
+    // b has voted YES by the time that c refuses.
+    kv_put(c, "k3", key('b', 1), "old");
+    cluster_inject(c, &(struct cluster_rule){.at = GROUP_C,
+                                             .method = "Groups.Prepare",
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = LATE,
+                                             .delay_max_ticks = LATE});
+    begin_write(c, "k1", "abc", 1, 'c');
+    txn_expect(c, "k1", TXN__STATUS__FAILED);
+    kv_expect(c, "k3", key('b', 1), "old");
+    await_confirmations(c, "abc");
+}
+
+// b receives the decision, and c does not. If a forgets the decision, the
+// second transaction's low-water mark tells c to drop the first one's write.
+static void a_lost_finish_is_sent_again(struct cluster *c)
+{
+    begin(c, "abc");
+    cluster_lose(c, GROUP_C, "Groups.Finish", 100, 0);
+    begin_write(c, "k1", "abc", 0, '-');
+    txn_expect(c, "k1", TXN__STATUS__OK);
+    kv_expect(c, "k3", key('b', 0), "new");
+    never(c, false, SHORT);
+    begin_write(c, "k1", "ac", 1, '-');
+    txn_expect(c, "k1", TXN__STATUS__OK);
+    cluster_clear(c);
+    kv_expect(c, "k3", key('c', 0), "new");
+    await_confirmations(c, "abc");
+}
+
+// b1 votes, and crashes when the decision arrives.
+static void another_server_gets_the_decision(struct cluster *c)
+{
+    begin(c, "ab");
+    cluster_crash_at(c, "b1", CRASH_BEFORE_HANDLER, "Groups.Finish", 1);
+    begin_write(c, "k1", "ab", 0, '-');
+    txn_expect(c, "k1", TXN__STATUS__OK);
+    kv_expect(c, "k3", key('b', 0), "new");
+    await_confirmations(c, "ab");
+}
+
+// --- Two coordinators ------------------------------------------------------
+
+// Begins a transaction for which a1 gets no vote. Its client, k4, waits for a1
+// until its deadline. After a refusal it waits for the masters and does not
+// retry, so it reports what a1 has told it.
+static void begin_without_votes(struct cluster *c)
+{
+    begin(c, "ab");
+    cluster_start_clerks(c, "k4", "--role txn --masters m1,m2,m3 --tick %d",
+                         cluster_long_tick_ms(SLOW_TICK));
+    const struct txn_op ops[2][2] = {
+        {{key('a', 0), NULL, "old"}, {key('b', 0), NULL, "old"}},
+        {{key('a', 0), NULL, "new"}, {key('b', 0), NULL, "new"}}};
+    txn_run(c, "k4", ops[0], 2, TXN__STATUS__OK);
+    await_confirmations(c, "ab");
+    cluster_cut(c, "k4", MASTERS, CUT_SILENT);
+    cluster_cut(c, "a1", GROUP_B, CUT_SILENT);
+    txn_begin_for(c, "k4", ops[1], 2, PATIENT);
+    eventually(c, count_ends(c, "a") >= REPLICAS, SOON,
+               "each server of a has locked the key");
+}
+
+// Reads the key, once a server has decided. On a busy machine a1 may have
+// aborted before the test could stop it, so either value is right.
+static bool is_committed(struct cluster *c)
+{
+    kv_begin_get(c, "k3", key('a', 0));
+    const Kv__Answer *read = kv_done(c, "k3");
+    return read->value.len > 0 && read->value.data[0] == 'n';
+}
+
+static void expect_true_report(struct cluster *c, bool committed)
+{
+    txn_end(c, "k4");
+    if (committed && txn_did_not_run(c, "k4"))
+        cluster_fail(c, "a1 told k4 that its transaction did not run, but "
+                        "another server of a has committed it");
+}
+
+// a2 commits while a1 is paused. Then a1 finds that its time is up.
+static void a_late_abort_is_not_a_refusal(struct cluster *c)
+{
+    begin_without_votes(c);
+    cluster_pause(c, "a1");
+    bool committed = is_committed(c);
+    cluster_resume(c, "a1");
+    expect_true_report(c, committed);
+}
+
+// a2 commits while a1 tries to put its abort into the log.
+static void an_unlogged_abort_is_not_a_refusal(struct cluster *c)
+{
+    begin_without_votes(c);
+    cluster_partition(c, "a1", "a2 a3", CUT_SILENT);
+    expect_true_report(c, is_committed(c));
+}
+
+// --- The registry ----------------------------------------------------------
+
+#define NODES MASTERS " " SERVERS " adm k1 k2 k3 k4"
+#define TEST(part, section, points, kind, name, run, claim)                    \
+    CLUSTER_TEST(part, 60, NODES, section, points, GRADED_##kind, name, run,   \
+                 claim)
+
+static const struct cluster_test tests[] = {
+    TEST("T2", "2.5", 1, SAFETY, "phase one: a commit needs every vote",
+         a_commit_needs_every_vote,
+         "A transaction commits if all groups vote YES, and fails if a late "
+         "vote refuses."),
+    TEST("T2", "2.5", 1, PROGRESS, "phase one: another server is asked",
+         another_server_is_asked_for_the_vote,
+         "A crashed or hung server of a participant delays a commit by less "
+         "than 30 ticks."),
+    TEST("T2", "2.5", 1, PROGRESS, "phase one: one refusal decides",
+         one_refusal_decides,
+         "After a vote FAILED, the coordinator does not wait for a group that "
+         "is down."),
+    TEST("T2", "2.5", 1, PROGRESS, "phase one: WAIT is not a vote",
+         wait_is_not_a_vote,
+         "A participant that waits for a lock is asked again in the same "
+         "attempt."),
+    TEST("T2", "2.5", 1, LIMIT, "phase one: participants are asked at once",
+         participants_are_asked_at_once,
+         "A second participant makes a transaction at most a quarter slower."),
+    TEST("T2", "2.6", 1, SAFETY, "phase two: participants apply the decision",
+         participants_apply_the_decision,
+         "Each participant writes after a commit, and not after an abort."),
+    TEST("T2", "2.6", 1, SAFETY, "phase two: a lost Finish is sent again",
+         a_lost_finish_is_sent_again,
+         "A decision is kept until each participant has replied."),
+    TEST("T2", "2.6", 1, PROGRESS, "phase two: another server is informed",
+         another_server_gets_the_decision,
+         "A participant learns the decision although the server that voted "
+         "has crashed."),
+    TEST("T3", "3.1", 1, SAFETY,
+         "two coordinators: a late abort is not a refusal",
+         a_late_abort_is_not_a_refusal,
+         "A coordinator does not refuse what another one has committed."),
+    TEST("T3", "3.1", 1, SAFETY,
+         "two coordinators: an unlogged abort is not a refusal",
+         an_unlogged_abort_is_not_a_refusal,
+         "A coordinator that cannot reach its log does not know the outcome."),
+};
+
+int main(int argc, char **argv)
+{
+    return cluster_main(argc, argv, "lab4 commit", &lab4, tests,
+                        sizeof tests / sizeof tests[0]);
+}
