@@ -15,7 +15,6 @@
 #include "lab3-paxos/paxos.h"
 // SOLUTION BEGIN 3b
 #include "common/kv/machine.h"
-#include "common/runtime/clock.h"
 #include "common/runtime/cond.h"
 #include "common/runtime/mutex.h"
 #include "common/runtime/random.h"
@@ -24,10 +23,7 @@
 // request handlers take turns, and each proposes its entry for successive
 // instances until it is chosen. That also fills gaps and catches up, so the
 // server needs no background thread.
-enum {
-    TAG_BYTES = sizeof(uint64_t),
-    CATCH_UP_MS = 100, // for each missed instance, even after a deadline
-};
+enum { TAG_BYTES = sizeof(uint64_t) };
 // SOLUTION END
 
 struct kvd {
@@ -40,8 +36,9 @@ struct kvd {
     struct mutex lock; // guards the rest
     struct cond turn;  // `proposing` has become false
     bool proposing;
-    uint64_t waiting; // requests in progress
-    int64_t next;     // the first instance not yet applied
+    uint64_t waiting;  // requests in progress
+    int64_t next;      // the first instance not yet applied
+    int64_t requested; // request_missed_locked has dealt with those below
     struct kv *kv;
     struct random tags;
     // SOLUTION END
@@ -59,13 +56,18 @@ static bool apply_locked(struct kvd *k, struct slice entry, struct buf *reply)
         k->kv, slice_of(entry.data + TAG_BYTES, entry.size - TAG_BYTES), reply);
 }
 
-// A server that is behind keeps catching up after a request's deadline.
-// Otherwise it would lose ground again until the client's next attempt.
-static int64_t limit_for(struct kvd *k, int64_t instance, int64_t deadline_ms)
+// Has Paxos learn all missed instances in the background, several at a time.
+// Learning them one by one, and only while a request waits, is too slow after
+// a long partition. Each is decided already, since a server proposes only for
+// its first unapplied instance: the empty value is never chosen.
+static void request_missed_locked(struct kvd *k)
 {
-    int64_t later_ms = clock_now_ms() + CATCH_UP_MS;
-    bool is_behind = instance < paxos_max(k->paxos);
-    return is_behind && later_ms > deadline_ms ? later_ms : deadline_ms;
+    mutex_assert_held(&k->lock);
+    int64_t highest = paxos_max(k->paxos);
+    if (k->requested < k->next)
+        k->requested = k->next;
+    for (; k->requested < highest; k->requested++)
+        paxos_start(k->paxos, k->requested, slice_of(NULL, 0));
 }
 
 // Applies the log up to and including `entry`. After a timeout the entry may
@@ -78,11 +80,12 @@ static bool commit_locked(struct kvd *k, struct slice entry,
     buf_init(&decided, PAXOS_VALUE_MAX);
     bool won = false;
     bool has_reply = false;
-    while (!won) { // ends: at a limit, or when the peer stops
+    request_missed_locked(k);
+    while (!won) { // ends: at the deadline, or when the peer stops
         int64_t instance = k->next;
         mutex_unlock(&k->lock);
-        int64_t limit_ms = limit_for(k, instance, deadline_ms);
-        int err = paxos_propose(k->paxos, instance, entry, limit_ms, &decided);
+        int err =
+            paxos_propose(k->paxos, instance, entry, deadline_ms, &decided);
         mutex_lock(&k->lock);
         if (err != ERR_OK)
             break;
