@@ -15,6 +15,7 @@
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/source.h"
+#include "grading/harness/check/term.h"
 
 enum {
     INDENT = 4,
@@ -327,14 +328,14 @@ static bool is_simulated_cluster(const struct block *b)
 
 // " LAB=3" of build/debug/tests/lab3-paxos/rsm_test: without it, make builds
 // the tests of all labs.
-static void put_lab(FILE *out, const char *program)
+static void put_lab(FILE *out, const struct block *b)
 {
     static const char folder[] = "/tests/lab";
-    const char *at = strstr(program, folder);
+    const char *at = strstr(b->program, folder);
     size_t digits = at != NULL ? strspn(at + strlen(folder), "0123456789") : 0;
     if (digits > 0)
         fprintf(out, " LAB=%.*s%s", (int)digits, at + strlen(folder),
-                form_is_open() ? "-open" : "");
+                b->is_open || form_is_open() ? "-open" : "");
 }
 
 // `command`, and what picks this test among all: its lab and its full name.
@@ -343,7 +344,7 @@ static void put_command(FILE *out, const char *label, const char *command,
 {
     put_label(out, label);
     fputs(command, out);
-    put_lab(out, b->program);
+    put_lab(out, b);
     fputs(" T=", out);
     char *name = b->suite != NULL ? xasprintf("%s: %s", b->suite, b->test->name)
                                   : xstrdup(b->test->name);
@@ -373,7 +374,7 @@ static void put_search(FILE *out, const struct block *b)
         put_label(out, "in gdb");
         block_print_replay(out, b->folder);
         fputs(" GDB=1", out);
-        put_lab(out, b->program);
+        put_lab(out, b);
     } else {
         char *command = xasprintf("make search K=%d", b->test->faults);
         put_command(out, "to replay", command, b);
@@ -400,10 +401,20 @@ static void put_gdb(FILE *out, const struct block *b)
 
 void block_print_again(FILE *out, const struct block *b)
 {
-    const char *command = setting("UNIT_COMMAND");
+    const char *command =
+        b->command != NULL ? b->command : setting("UNIT_COMMAND");
     put_command(out, "again", command != NULL ? command : "make test", b);
     fprintf(out, " SEED=%" PRIu64 "%s\n", b->seed,
             is_simulated_cluster(b) ? " SIM=1" : "");
+}
+
+static void put_cost(FILE *out, const struct block *b)
+{
+    if (!b->trial->wrong_answer || term_wrong_answer_cap() == 100)
+        return;
+    put_label(out, "cost");
+    fprintf(out, "in grading, a wrong answer caps its part at %d %%\n",
+            term_wrong_answer_cap());
 }
 
 void block_print(FILE *out, const struct block *b)
@@ -412,6 +423,7 @@ void block_print(FILE *out, const struct block *b)
     put_reason(out, b);
     put_file(out, b->folder, "waits");
     put_claim(out, b);
+    put_cost(out, b);
     put_story(out, b->folder);
     if (!has(b->folder, ".", "lead"))
         put_locks(out, b->folder);

@@ -21,6 +21,9 @@ struct block {
     const char *folder;  // the test's files, as far as they are still there
     bool kept;           // they will be, when this is read
     uint64_t seed;
+    // For run-tests, which is not linked with a lab and runs several variants:
+    bool is_open;        // the test's program is built in the open form
+    const char *command; // repeats it; NULL: UNIT_COMMAND
 };
 
 // Where, why, what must hold, the last of what was done to the cluster, and

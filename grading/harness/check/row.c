@@ -61,6 +61,45 @@ static void put_fields(FILE *out, const char *const *names_and_texts)
     }
 }
 
+// 0 if the test's section has none.
+static int section_points(const struct graded_test *test)
+{
+    enum graded_form other = form_is_open() ? FORM_GUIDED : FORM_OPEN;
+    for (const struct graded_section *s = test->sections;
+         s != NULL && s->part != NULL; s++)
+        if (s->form != other && strcmp(s->part, test->part) == 0 &&
+            strcmp(s->section, test->section) == 0)
+            return s->points;
+    return 0;
+}
+
+const char *row_weight_mistake(const struct graded_test *test)
+{
+    if (test->weight == 0)
+        return NULL;
+    if (test->weight < 0 || test->points != 0)
+        return "must have either points or a positive weight";
+    if (test->hidden)
+        return "is hidden, so it must state its points: students could not "
+               "compute the shares of its section";
+    if (section_points(test) == 0)
+        return "has a weight, but tests/points.h gives its section no points";
+    return NULL;
+}
+
+static void put_points(FILE *out, const char *suite,
+                       const struct graded_test *test)
+{
+    bool shares = test->weight > 0 && !term_states_points(suite, test);
+    // Correctness weighs twice as much as economy.
+    int weight = test->kind == GRADED_LIMIT ? test->weight : 2 * test->weight;
+    fprintf(out, "\"points\": %g, \"weight\": %d, \"section_points\": %d, ",
+            term_points(suite, test), shares ? weight : 0,
+            shares ? section_points(test) : 0);
+    fprintf(out, "\"wrong_answer_cap\": %d, \"published_seeds\": %d, ",
+            term_wrong_answer_cap(), test->published_seeds);
+}
+
 char *row_about(const char *suite, const char *program,
                 const struct graded_test *test)
 {
@@ -79,8 +118,9 @@ char *row_about(const char *suite, const char *program,
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     put_fields(out, names);
-    fprintf(out, "\"points\": %d, \"hidden\": %s, \"repetitions\": %d",
-            term_points(suite, test), test->hidden ? "true" : "false",
+    put_points(out, suite, test);
+    fprintf(out, "\"hidden\": %s, \"repetitions\": %d",
+            test->hidden ? "true" : "false",
             test->repetitions > 0 ? test->repetitions : 1);
     fclose(out);
     return text;
@@ -94,8 +134,10 @@ char *row_make(const char *about, const struct row_end *end)
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     fprintf(out, "{%s, \"repetition\": %d, ", about, end->repetition);
-    fprintf(out, "\"verdict\": \"%s\", \"seconds\": %.3f, ",
-            verdict_text(end->verdict), end->seconds);
+    fprintf(out, "\"verdict\": \"%s\", \"wrong_answer\": %s, ",
+            verdict_text(end->verdict), end->wrong_answer ? "true" : "false");
+    fprintf(out, "\"exit_status\": %d, \"seconds\": %.3f, ", end->exit_status,
+            end->seconds);
     fprintf(out, "\"seed\": %" PRIu64 ", ", end->seed);
     fprintf(out, "\"scale\": %g, \"machine_factor\": %g, ", end->scale,
             end->machine_factor);
@@ -115,8 +157,23 @@ void listing_write(FILE *out, size_t index, const char *suite,
     fprintf(out, "{\"index\": %zu, ", index);
     put_text(out, "marks", test->marks);
     fprintf(out, ", \"generated\": %d", test->generated);
+    fprintf(out, ", \"open\": %d", form_is_open());
+    fprintf(out, ", \"faults\": %d", test->faults);
     fprintf(out, ", %s}\n", about);
     free(about);
+}
+
+static bool field_is(const char *row, const char *name, const char *text)
+{
+    return slice_equal(json_field(row, name), slice_text(text));
+}
+
+static int hundredths_of(const char *row, const char *name)
+{
+    struct slice number = json_field(row, name);
+    if (number.size == 0)
+        return 0;
+    return (int)(100 * strtod((const char *)number.data, NULL) + 0.5);
 }
 
 bool listing_read(FILE *in, struct listing *l)
@@ -127,23 +184,28 @@ bool listing_read(FILE *in, struct listing *l)
     char *about = read ? strstr(line, "\"suite\": ") : NULL;
     char *end = about != NULL ? strrchr(about, '}') : NULL;
     if (end != NULL) {
-        char *kind = json_text(line, "kind");
         char *program = json_text(line, "program");
         *l = (struct listing){
             .index = json_number(line, "index"),
-            .alone = strcmp(kind, kind_text(GRADED_LIMIT)) == 0 &&
+            .alone = field_is(line, "kind", kind_text(GRADED_LIMIT)) &&
                      !setting_is_simulated(program),
             .generated = json_number(line, "generated") != 0,
             .repetitions = (int)json_number(line, "repetitions"),
-            .points = (int)json_number(line, "points"),
+            .is_safety = field_is(line, "kind", kind_text(GRADED_SAFETY)),
+            .is_open = json_number(line, "open") != 0,
+            .is_search = json_number(line, "faults") != 0,
+            .published_seeds = (int)json_number(line, "published_seeds"),
+            .hundredths = hundredths_of(line, "points"),
+            .weight = (int)json_number(line, "weight"),
+            .section_points = (int)json_number(line, "section_points"),
             .suite = json_text(line, "suite"),
             .part = json_text(line, "part"),
+            .section = json_text(line, "section"),
             .name = json_text(line, "name"),
             .marks = json_text(line, "marks"),
         };
         *end = '\0';
         l->about = xstrdup(about);
-        free(kind);
         free(program);
     }
     free(line);
@@ -154,6 +216,7 @@ void listing_release(struct listing *l)
 {
     free(l->suite);
     free(l->part);
+    free(l->section);
     free(l->name);
     free(l->marks);
     free(l->about);
@@ -164,4 +227,9 @@ bool row_has_folder(const char *row)
     static const char key[] = "\"folder\": \"";
     const char *at = strstr(row, key); // quotes in texts are escaped
     return at != NULL && at[strlen(key)] != '"';
+}
+
+bool row_has_wrong_answer(const char *row)
+{
+    return field_is(row, "wrong_answer", "true");
 }

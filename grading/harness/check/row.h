@@ -1,10 +1,12 @@
 // row.h - tests, and how they ended, as lines of JSON.
 //
 // A row of build/tests-debug.jsonl has these fields, in this order:
-//   suite program part name claim section kind evidence points hidden
-//   repetitions: what the registry says;
-//   repetition verdict seconds seed scale machine_factor message where folder:
-//   how it went.
+//   suite program part name claim section kind evidence points weight
+//   section_points wrong_answer_cap published_seeds hidden repetitions: what
+//   the registry says; repetition verdict wrong_answer exit_status seconds seed
+//   scale machine_factor message where folder: how it went.
+// `points` are those that the test or a term states. Otherwise the tests of a
+// part's section share `section_points` by `weight` (runner/points.h).
 // `where` is "file:line", `folder` what was kept of a failure; both and the
 // message are "" if there is nothing to say.
 #ifndef COMMON_CHECK_ROW_H
@@ -28,6 +30,9 @@ enum verdict {
 const char *verdict_text(enum verdict verdict); // "pass", "timeout": a word
 const char *kind_text(enum graded_kind kind);   // "safety"
 
+// What is wrong with the test's weight, as the end of a sentence; or NULL.
+const char *row_weight_mistake(const struct graded_test *test);
+
 // The first half, without the braces. Owned.
 char *row_about(const char *suite, const char *program,
                 const struct graded_test *test);
@@ -35,6 +40,8 @@ char *row_about(const char *suite, const char *program,
 struct row_end {
     int repetition; // from 1
     enum verdict verdict;
+    bool wrong_answer; // see rule.h
+    int exit_status;   // see trial.h
     double seconds;
     uint64_t seed;
     double scale;          // of the time limits, as it was used
@@ -46,18 +53,26 @@ struct row_end {
 
 // The whole, and a newline. Owned.
 char *row_make(const char *about, const struct row_end *end);
-bool row_has_folder(const char *row); // were the test's files kept?
+bool row_has_folder(const char *row);       // were the test's files kept?
+bool row_has_wrong_answer(const char *row); // also for a row of a seed
 
-// A test as its program lists it for run-tests: `index`, `marks` and
-// `generated`, and then the first half of its row.
+// A test as its program lists it for run-tests: `index`, `marks`,
+// `generated`, `open` and `faults`, and then the first half of its row.
 struct listing {
     size_t index;    // what UNIT_RUN takes
     bool alone;      // nothing else may run beside it
     bool generated;  // see struct graded_test
     int repetitions; // at least 1
-    int points;
+    bool is_safety;
+    bool is_search;
+    bool is_open; // its program is built in the open form
+    int published_seeds;
+    int hundredths; // of points that it states
+    int weight;
+    int section_points;
     char *suite; // these are owned
     char *part;
+    char *section;
     char *name;
     char *marks; // "": none
     char *about; // the first half of its row

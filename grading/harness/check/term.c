@@ -7,7 +7,7 @@ enum { DROPPED = -1 };
 static const struct change {
     const char *suite; // NULL ends the table; "": `name` is a whole part
     const char *name;
-    int points;
+    double points;
 } changes[] = {
 #include "grading/harness/check/term.def"
     {NULL, NULL, 0},
@@ -21,22 +21,42 @@ static bool applies(const struct change *c, const char *suite,
     return strcmp(c->suite, suite) == 0 && strcmp(c->name, test->name) == 0;
 }
 
-static int changed_points(const char *suite, const struct graded_test *test)
+// NULL if the term does not change the test.
+static const struct change *change_of(const char *suite,
+                                      const struct graded_test *test)
 {
     for (const struct change *c = changes; c->suite != NULL; c++)
         if (applies(c, suite, test))
-            return c->points;
-    return test->points;
+            return c;
+    return NULL;
 }
 
-int term_points(const char *suite, const struct graded_test *test)
+double term_points(const char *suite, const struct graded_test *test)
 {
-    return term_drops(suite, test) ? 0 : changed_points(suite, test);
+    const struct change *c = change_of(suite, test);
+    if (c == NULL)
+        return test->points;
+    return c->points == DROPPED ? 0 : c->points;
+}
+
+bool term_states_points(const char *suite, const struct graded_test *test)
+{
+    return change_of(suite, test) != NULL;
+}
+
+int term_wrong_answer_cap(void)
+{
+#ifdef TERM_WRONG_ANSWER_CAP
+    return TERM_WRONG_ANSWER_CAP;
+#else
+    return WRONG_ANSWER_CAP_PERCENT;
+#endif
 }
 
 bool term_drops(const char *suite, const struct graded_test *test)
 {
-    return changed_points(suite, test) == DROPPED;
+    const struct change *c = change_of(suite, test);
+    return c != NULL && c->points == DROPPED;
 }
 
 bool term_drops_any(void)

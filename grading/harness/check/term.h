@@ -8,8 +8,12 @@
 
 #include "grading/harness/check/graded.h"
 
-// The test's points in this term.
-int term_points(const char *suite, const struct graded_test *test);
+// The points that the term states for the test, or else the test itself.
+double term_points(const char *suite, const struct graded_test *test);
+bool term_states_points(const char *suite, const struct graded_test *test);
+
+// The percentage of its points that a part can get after a wrong answer.
+int term_wrong_answer_cap(void);
 
 // Whether the test is left out.
 bool term_drops(const char *suite, const struct graded_test *test);

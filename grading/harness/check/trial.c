@@ -40,8 +40,9 @@ struct page {
     pid_t finished; // the same, once the body has come to its end
     double limit_s;
     int own_fds[2];
-    bool late;     // it has ended itself
-    bool searches; // its children run a small world
+    bool late;           // it has ended itself
+    bool searches;       // its children run a small world
+    bool checks_answers; // between unit_answers_begin and unit_answers_end
     struct crash crash;
     struct focus focus;
     struct trial_rule rule;
@@ -72,6 +73,18 @@ void unit_rule(const char *section, const char *sentence)
 void unit_rule_end(void)
 {
     unit_rule("", "");
+}
+
+void unit_answers_begin(void)
+{
+    if (page != NULL)
+        page->checks_answers = true;
+}
+
+void unit_answers_end(void)
+{
+    if (page != NULL)
+        page->checks_answers = false;
 }
 
 static void note_nothing(int number)
@@ -215,6 +228,7 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
                xstrdup("not implemented: the test has printed what"));
     else
         failed(t, VERDICT_FAIL, crash_explain(&page->crash, message));
+    t->exit_status = status;
     if (t->verdict == VERDICT_FAIL && tr_rtype(result) == CK_ERROR)
         page->focus.count = 0; // a crash: no check has failed
     remove_places(t->message);
@@ -274,6 +288,7 @@ static void keep_check(struct trial *t)
     memcpy(t->rule.section, page->rule.section, sizeof t->rule.section - 1);
     memcpy(t->rule.sentence, page->rule.sentence, sizeof t->rule.sentence - 1);
     t->stack = page->crash.stack;
+    t->wrong_answer = page->checks_answers && t->verdict == VERDICT_FAIL;
     if (t->verdict == VERDICT_TIMEOUT)
         focus_add(&page->focus, FOCUS_WAITED, slice_text(""));
     if (setting("TMPDIR") != NULL)

@@ -21,10 +21,12 @@ struct trial_rule {
 struct trial {
     enum verdict verdict;
     double seconds;
-    char *message; // owned; why it has not passed; NULL: it has
-    char *where;   // owned; "file:line", or NULL if that says nothing
-    bool behind;   // somewhere behind that line
-    char *to_do;   // owned; "II job_request" is not implemented; NULL: all is
+    char *message;     // owned; why it has not passed; NULL: it has
+    char *where;       // owned; "file:line", or NULL if that says nothing
+    bool behind;       // somewhere behind that line
+    bool wrong_answer; // it has failed, since a client got one: rule.h
+    int exit_status;   // of a test's process that has exited early; else 0
+    char *to_do; // owned; "II job_request" is not implemented; NULL: all is
     struct trial_rule rule;  // of the check that failed: rule.h
     struct stack_note stack; // of a crash outside of the nodes of a cluster
 };

@@ -82,8 +82,10 @@ bool graded_apply_form(struct graded_test *test)
 {
     if (!form_is_open())
         return test->form != FORM_OPEN;
-    if (test->open.points != 0)
+    if (test->open.points != 0 || test->open.weight != 0) {
         test->points = test->open.points == NO_POINTS ? 0 : test->open.points;
+        test->weight = test->open.weight;
+    }
     if (test->open.repetitions != 0)
         test->repetitions = test->open.repetitions;
     if (test->open.claim != NULL)
@@ -164,6 +166,8 @@ static void add_row(struct run *run, const struct graded_test *test,
     end->machine_factor = run->machine_factor;
     end->message = t->message;
     end->where = t->where;
+    end->wrong_answer = t->wrong_answer;
+    end->exit_status = t->exit_status;
     char *about = row_about(run->suite, run->program, test);
     char *row = row_make(about, end);
     fputs(row, run->rows);
@@ -458,8 +462,25 @@ static void release(struct run *run)
     free(run->tmp);
 }
 
+// False, and a sentence, if a test has a weight and nothing to share.
+static bool check_weights(const struct run *run)
+{
+    for (size_t i = 0; i < run->count; i++) {
+        const struct graded_test *test = &run->tests[i];
+        const char *mistake = row_weight_mistake(test);
+        if (mistake != NULL) {
+            fprintf(stderr, "\"%s: %s\" (part %s, section %s) %s\n", run->suite,
+                    test->name, test->part, test->section, mistake);
+            return false;
+        }
+    }
+    return true;
+}
+
 static int run_program(struct run *run)
 {
+    if (!check_weights(run))
+        return 2;
     if (run->list != NULL)
         return write_list(run);
     if (run->one != NULL && !parse_one(run))

@@ -13,6 +13,7 @@
 #include "common/runtime/form.h"
 #include "common/runtime/world.h"
 #include "grading/harness/check/focus.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 enum {
@@ -141,6 +142,17 @@ void cluster_fail(struct cluster *c, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
+    end_test(c, text, "");
+}
+
+void cluster_fail_answer(struct cluster *c, const char *format, ...)
+{
+    char text[MESSAGE_BYTES];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    unit_answers_begin();
     end_test(c, text, "");
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
+#include "common/runtime/json.h"
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
@@ -188,23 +189,37 @@ static void write_row(struct run *run, const struct job *job, const char *row,
     fflush(run->rows);
 }
 
-// One failure is shown whole: the one whose files were kept, or else the first.
-// Of the others only the seeds are shown.
-static void note_end(struct test *test, struct job *job, bool failed, bool kept,
-                     char *complaint)
+// Whether this run is shown in place of an earlier one that has failed.
+static bool tells_more(const struct test *test, const char *row)
 {
+    if (row == NULL || test->wrong_answer)
+        return false;
+    return row_has_wrong_answer(row) || row_has_folder(row);
+}
+
+// One failure is shown whole: a wrong answer, or the one whose files were kept,
+// or else the first. Of the others only the seeds are shown. `row` may be NULL.
+static void note_end(struct test *test, struct job *job, bool failed,
+                     const char *row, char *complaint)
+{
+    bool is_shown = test->failed == 0 || tells_more(test, row);
     test->ended++;
     test->took_ms += job->took_ms;
     if (failed && test->failed > 0) {
         char *more =
             xasprintf("%s    repetition %d failed, too: SEED=%" PRIu64 "\n",
                       test->more != NULL ? test->more : "",
-                      kept ? test->repetition : job->repetition,
-                      kept ? test->seed : job->seed);
+                      is_shown ? test->repetition : job->repetition,
+                      is_shown ? test->seed : job->seed);
         free(test->more);
         test->more = more;
     }
-    if (test->failed == 0 || kept) {
+    if (is_shown) {
+        test->wrong_answer = row != NULL && row_has_wrong_answer(row);
+        test->exit_status =
+            row != NULL ? (int)json_number(row, "exit_status") : 0;
+        free(test->message);
+        test->message = row != NULL ? json_text(row, "message") : NULL;
         free(test->output);
         free(test->complaint);
         test->repetition = job->repetition;
@@ -232,9 +247,8 @@ void judge_test(struct run *run, struct job *job)
     struct test *test = job->test;
     if (complaint == NULL && r.to_do != NULL && test->to_do == NULL)
         test->to_do = xstrdup(r.to_do);
-    bool kept = r.row != NULL && row_has_folder(r.row);
+    note_end(test, job, failed, r.row, complaint);
     result_release(&r);
-    note_end(test, job, failed, kept, complaint);
     run->stop = run->stop || (run->keep && failed);
     if (test->ended < test->about.repetitions && !run->stop)
         return;

@@ -1,9 +1,14 @@
 // main.c - runs the tests of many programs side by side, and sums up.
 //
-//     run-tests [-j N] [-o FILE] [-e FILE] [-u 'COMMAND ...'] PROGRAM...
+//     run-tests [-a] [-j N] [-o FILE] [-e FILE] [-u 'COMMAND ...'] PROGRAM...
+//     run-tests [-j N] [-o FILE] --points DIRECTORY PROGRAM...
 //     run-tests --gdb NODE PROGRAM...
 //     run-tests --trace PROGRAM [-- OPTION...]
 //
+// -a: the programs have all graded tests of their parts, so the tests' shares
+// of points can be computed (points.h).
+// --points: grades as the grader does (grade.h). The programs below DIRECTORY
+// are built with AddressSanitizer.
 // -j: N tests at the same time; with N-M, up to M while processors are idle.
 // Those that measure a limit in real time run alone, after the others.
 // -o: FILE gets a row of JSON for each test and repetition
@@ -70,21 +75,21 @@
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/debug.h"
 #include "grading/harness/runner/estimate.h"
-#include "grading/harness/runner/idle.h"
-#include "grading/harness/runner/judge.h"
+#include "grading/harness/runner/grade.h"
 #include "grading/harness/runner/machine.h"
 #include "grading/harness/runner/pool.h"
 #include "grading/harness/runner/show.h"
+#include "grading/harness/runner/test_jobs.h"
 #include "grading/harness/seeds/search.h"
 
 enum {
-    FILES_LEAST = 1024,   // that a process must be able to open
-    THREADS_LEAST = 1000, // that a user must be able to have
+    FILES_LEAST = 1024, // that a process must be able to open
 };
 
 static const char usage[] =
-    "usage: run-tests [-j N] [-o FILE] [-e FILE] [-u 'COMMAND ...'] "
+    "usage: run-tests [-a] [-j N] [-o FILE] [-e FILE] [-u 'COMMAND ...'] "
     "PROGRAM...\n"
+    "       run-tests [-j N] [-o FILE] --points DIRECTORY PROGRAM...\n"
     "       run-tests --gdb NODE PROGRAM...\n"
     "       run-tests --trace PROGRAM [-- OPTION...]\n"
     "       run-tests -n SEEDS [OPTION...] PROGRAM...: as sim\n";
@@ -97,67 +102,6 @@ static const char sim_usage[] =
     "       sim --show[=SERVER] [-k FOLDER] PROGRAM...\n";
 
 // --- the phases ---
-
-static struct job *new_job(struct run *run, const char *program,
-                           struct test *test, uint64_t seed)
-{
-    struct job *job = job_new(run, program, test);
-    job->seed = seed;
-    job->output = xasprintf("%s.out", job->result);
-    job_set(job, xasprintf("UNIT_RESULT=%s", job->result));
-    job_set(job, xasprintf("UNIT_KEEP=%s", run->keep ? "1" : ""));
-    job_set(job, xasprintf("SEED=%" PRIu64, seed));
-    job_set(job, xasprintf("LAB_TIME_SCALE=%g", run->time_scale));
-    job_set(job, xasprintf("LAB_MACHINE_FACTOR=%g", run->machine_factor));
-    return job;
-}
-
-// Asks the next program for its tests.
-static struct job *next_program(struct run *run)
-{
-    if (run->stop || run->asked == run->program_count)
-        return NULL;
-    struct job *job =
-        new_job(run, run->programs[run->asked++], NULL, run->seed);
-    job->list = xasprintf("%s.list", job->result);
-    job_set(job, xasprintf("UNIT_LIST=%s", job->list));
-    return job;
-}
-
-// The next repetition of those tests that run alone, or of the others.
-static struct job *next_test(struct run *run, bool alone)
-{
-    for (size_t i = 0; i < run->test_count && !run->stop; i++) {
-        struct test *test = run->tests[i];
-        if (test->about.alone != alone ||
-            test->started == test->about.repetitions)
-            continue;
-        int repetition = ++test->started;
-        struct job *job = new_job(run, test->program, test,
-                                  setting_seed_of(run->seed, repetition));
-        job->repetition = repetition;
-        job_set(job, xasprintf("UNIT_LIST="));
-        job_set(job, xasprintf("UNIT_RUN=%zu", test->about.index));
-        job_set(job, xasprintf("UNIT_REPETITION=%d", repetition));
-        return job;
-    }
-    return NULL;
-}
-
-static struct job *next_beside(struct run *run)
-{
-    return next_test(run, false);
-}
-
-static struct job *next_alone(struct run *run)
-{
-    return next_test(run, true);
-}
-
-static bool go_on(const struct run *run)
-{
-    return !run->stop && process_interrupted() == 0;
-}
 
 // The exit status, and that is said.
 static int interrupted(void)
@@ -179,14 +123,9 @@ static int sum_up(const struct run *run)
 static void release(struct run *run)
 {
     for (size_t i = 0; i < run->test_count; i++) {
-        struct test *test = run->tests[i];
-        listing_release(&test->about);
-        free(test->output);
-        free(test->complaint);
-        free(test->to_do);
-        free(test->more);
-        free(test->reached);
-        free(test);
+        listing_release(&run->tests[i]->about);
+        test_release(run->tests[i]);
+        free(run->tests[i]);
     }
     free(run->tests);
     free(run->tally.first_row);
@@ -240,6 +179,7 @@ struct request {
     const char *past;   // -e
     const char *gdb;    // a node, or a call's number
     const char *trace;  // a program
+    const char *points; // a directory
     const char *replay; // a file
     const char *search; // how many faults
     const char *show;   // a server, or ""
@@ -274,6 +214,11 @@ static bool take_option(struct run *run, struct request *r, int option)
     switch (option) {
     case 'j':
         return parse_parallel(run, optarg);
+    case 'a':
+        return run->has_all = true;
+    case 'p':
+        r->points = optarg;
+        return run->has_all = true;
     case 'n':
         return parse_count("N (-n)", optarg, 1, &d->seeds);
     case 'o':
@@ -321,6 +266,7 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
     static const struct option options[] = {
         {"gdb", required_argument, NULL, 'g'},
         {"trace", required_argument, NULL, 't'},
+        {"points", required_argument, NULL, 'p'},
         {"replay", required_argument, NULL, 'r'},
         {"search", required_argument, NULL, 's'},
         {"show", optional_argument, NULL, 'S'},
@@ -329,7 +275,7 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
         {"hunt", no_argument, NULL, 'h'},
         {"whole", no_argument, NULL, 'w'},
         {0}};
-    const char *letters = r->sim ? "j:n:o:k:u:" : "+j:n:o:e:k:u:";
+    const char *letters = r->sim ? "j:n:o:k:u:" : "+aj:n:o:e:k:u:";
     int c = 0;
     bool ok = true;
     while (ok && (c = getopt_long(argc, argv, letters, options, NULL)) != -1)
@@ -350,6 +296,7 @@ static void read_settings(struct run *run, bool foreground)
     run->keep = keep != NULL && strcmp(keep, "0") != 0 && !foreground;
     if (run->keep)
         run->parallel = 1;
+    run->has_all = run->has_all && setting("T") == NULL;
     run->seed = setting_seed();
     run->machine_factor = setting("LAB_MACHINE_FACTOR") != NULL
                               ? setting_number("LAB_MACHINE_FACTOR", 1)
@@ -358,23 +305,12 @@ static void read_settings(struct run *run, bool foreground)
     run->time_scale = setting_number("LAB_TIME_SCALE", 1) * run->machine_factor;
 }
 
-static int extra_tests(const struct run *run)
-{
-    struct rlimit threads = {0};
-    getrlimit(RLIMIT_NPROC, &threads);
-    bool has_room = threads.rlim_cur / 2 >= THREADS_LEAST && idle_is_usable();
-    return has_room && !run->keep ? run->extra : 0;
-}
-
 static int test(struct run *run, const char *past)
 {
     show_scale(run);
     if (past != NULL)
         estimate_show(run, past);
-    if (go_on(run))
-        pool_run(run, run->parallel, extra_tests(run), next_beside, judge_test);
-    if (go_on(run))
-        pool_run(run, 1, 0, next_alone, judge_test);
+    test_jobs_run(run);
     if (past != NULL)
         estimate_keep(run, past);
     return sum_up(run);
@@ -398,7 +334,7 @@ static int run_all(struct run *run, const struct request *r)
     if (r->search != NULL)
         return debug_search(run, r->search, r->out);
     // Which seed a test gets depends on its place.
-    pool_run(run, seeds ? 1 : run->parallel, 0, next_program, judge_listing);
+    test_jobs_list(run, seeds ? 1 : run->parallel);
     if (process_interrupted() != 0)
         return interrupted();
     if (seeds && run->test_count == 0) {
@@ -411,6 +347,10 @@ static int run_all(struct run *run, const struct request *r)
         return debug_show(run, r->show);
     if (r->gdb != NULL)
         return debug_gdb(run, r->gdb);
+    if (r->points != NULL) {
+        int status = grade_run(run, r->points);
+        return process_interrupted() != 0 ? interrupted() : status;
+    }
     return seeds ? deal_seeds(run, r->out) : test(run, r->past);
 }
 

@@ -5,7 +5,8 @@
 // a simulated test under some seeds. A program that does not know how to list
 // (UNIT_LIST) runs all it has instead, and counts as a whole.
 //
-// Read next: main.c, pool.c, judge.c, show.c; for seeds seed_jobs.c, tally.c.
+// Read next: main.c, test_jobs.c, pool.c, judge.c, show.c; for seeds
+// seed_jobs.c, tally.c.
 #ifndef GRADING_RUNNER_RUN_H
 #define GRADING_RUNNER_RUN_H
 
@@ -30,11 +31,15 @@ struct test {
     int started; // repetitions
     int ended;   // the same, or seeds
     int failed;
+    bool has_own_seed;  // `seed` is set beforehand, in place of the run's
+    bool wrong_answer;  // in the failure that is shown
+    int exit_status;    // of that failure: trial.h
     uint64_t seed;      // of the failure that is shown
     int repetition;     // of that failure
     int64_t took_ms;    // of all its repetitions
     char *output;       // owned; of the first that failed, else of the last
     char *complaint;    // owned; of run-tests about that one; NULL: none
+    char *message;      // owned; of that one; NULL: none
     char *to_do;        // owned; what is not implemented; NULL: nothing
     char *more;         // owned; lines about others that failed; NULL: none
     char *reached;      // owned; the marks of its seeds; NULL: none
@@ -73,6 +78,8 @@ struct run {
     double time_scale;     // what the jobs get, machine factor included
     double machine_factor; // its part of it
     bool keep;             // KEEP=1: stop at the first failure
+    bool has_all;          // -a: no graded test of a part is left out
+    bool is_brief;         // the end of a test is not shown
     FILE *rows;            // NULL: nobody wants them
     struct deal deal;
     struct tally tally; // of seeds

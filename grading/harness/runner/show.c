@@ -172,7 +172,7 @@ void show_test(struct run *run, struct test *test)
     bool is_wanted = has_failed(test)
                          ? run->failures_shown++ < IN_FULL_MAX
                          : test->failed == 0 && run->test_count <= LISTED_MAX;
-    if (is_wanted || run->keep || !is_quiet())
+    if (!run->is_brief && (is_wanted || run->keep || !is_quiet()))
         print_test(run, test);
     if (!run->keep)
         unlink(test->output);
@@ -246,6 +246,19 @@ static void list_failures(const struct run *run)
         printf("        and %zu more; V=1 prints all\n", count - LISTED_MAX);
 }
 
+void show_again(const struct test *test, const char *command)
+{
+    block_print_again(
+        stdout, &(struct block){
+                    .suite = test->about.suite,
+                    .test = &(struct graded_test){.name = test->about.name},
+                    .program = test->program,
+                    .seed = test->seed,
+                    .is_open = test->about.is_open,
+                    .command = command,
+                });
+}
+
 static void show_next(const struct run *run)
 {
     const struct test *next = sum_next(run);
@@ -257,12 +270,7 @@ static void show_next(const struct run *run)
                (int)strcspn(next->to_do, " "), next->to_do);
     } else if (run->test_count > 1) {
         printf("next    look into this failure:\n");
-        block_print_again(
-            stdout, &(struct block){
-                        .suite = next->about.suite,
-                        .test = &(struct graded_test){.name = next->about.name},
-                        .program = next->program,
-                        .seed = next->seed});
+        show_again(next, NULL);
     }
 }
 
@@ -281,7 +289,10 @@ void show_sum(const struct run *run)
     show_no_status();
     if (isatty(STDOUT_FILENO))
         list_failures(run);
-    sum_parts(stdout, run, is_quiet());
+    bool has_points = sum_parts(stdout, run, is_quiet());
+    if (has_points)
+        printf("not checked: memory errors, published seeds; `make points` "
+               "grades all\n");
     if (isatty(STDOUT_FILENO))
         show_next(run);
     if (run->passed + run->failed == 0) {

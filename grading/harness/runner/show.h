@@ -26,16 +26,19 @@ void show_no_status(void);
 // Prints " with T='a name' and PART='2b'", as far as these are set.
 void show_selection(void);
 
+// The command that repeats a test's failure. `command` NULL: UNIT_COMMAND.
+void show_again(const struct test *test, const char *command);
+
 // What is to do, the points, and the last line, "N passed, N failed".
 void show_sum(const struct run *run);
 
 // sum.c: what all tests say together, for those who write a lab. For each part
 // of which something is not implemented, the functions, and how many of its
 // tests came to each first. Then, for each part that has points, how many the
-// tests that have passed are worth, of those that have run. Nothing if there is
-// nothing to do, and there are no points. `brief`: one line for a part's
-// functions.
-void sum_parts(FILE *out, const struct run *run, bool brief);
+// tests that have passed are worth, of those that have run (points.h). Nothing
+// if there is nothing to do, and there are no points. `brief`: one line for a
+// part's functions. Returns whether it has printed points.
+bool sum_parts(FILE *out, const struct run *run, bool brief);
 
 // The test to look into next: of the earliest part that has not passed, a
 // failure before an unwritten function, and a unit test before a cluster's.

@@ -8,6 +8,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
+#include "grading/harness/runner/points.h"
 
 enum {
     LABEL_COLUMNS = 8,
@@ -97,30 +98,14 @@ static void print_part_to_do(FILE *out, const struct run *run, const char *part,
 
 // --- points ---
 
-struct points {
-    int got;
-    int of;
-};
-
-// part: NULL for all.
-static struct points points_of(const struct run *run, const char *part)
-{
-    struct points p = {0};
-    for (size_t i = 0; i < run->test_count; i++) {
-        const struct test *test = run->tests[i];
-        bool ran = test->ended > 0;
-        if (!ran || (part != NULL && strcmp(test->about.part, part) != 0))
-            continue;
-        p.of += test->about.points;
-        p.got += test->failed == 0 ? test->about.points : 0;
-    }
-    return p;
-}
-
 static void print_points(FILE *out, const char *part, struct points p)
 {
-    fprintf(out, "%-*s%-*s%4d of %d\n", LABEL_COLUMNS, "points", PART_COLUMNS,
-            part, p.got, p.of);
+    fprintf(out, "%-*s%-*s%4g of %g", LABEL_COLUMNS, "points", PART_COLUMNS,
+            part, p.got / 100.0, p.of / 100.0);
+    if (p.capped_by != NULL)
+        fprintf(out, ", capped at %d %%: a client got a wrong answer",
+                term_wrong_answer_cap());
+    fputc('\n', out);
 }
 
 static bool all_are_simulated(const struct run *run)
@@ -131,27 +116,31 @@ static bool all_are_simulated(const struct run *run)
     return true;
 }
 
-void sum_parts(FILE *out, const struct run *run, bool brief)
+bool sum_parts(FILE *out, const struct run *run, bool brief)
 {
     for (const char *part = next_part(run, NULL, true); part != NULL;
          part = next_part(run, part, true))
         print_part_to_do(out, run, part, brief);
     int parts = 0;
+    struct points all = {0};
     for (const char *part = next_part(run, NULL, false); part != NULL;
          part = next_part(run, part, false)) {
-        struct points p = points_of(run, part);
+        struct points p = points_of_part(run, part);
         if (p.of == 0)
             continue;
         print_points(out, part, p);
+        all.got += p.got;
+        all.of += p.of;
         parts++;
     }
     if (parts > 1)
-        print_points(out, "all", points_of(run, NULL));
+        print_points(out, "all", all);
     if (parts > 0 && all_are_simulated(run))
         fprintf(out, "%*sof simulated tests only; most points need processes\n",
                 LABEL_COLUMNS, "");
     if (parts > 0 && term_note() != NULL)
         fprintf(out, "%-*s%s\n", LABEL_COLUMNS, "later", term_note());
+    return parts > 0;
 }
 
 // --- the next step ---

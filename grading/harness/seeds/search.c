@@ -296,6 +296,7 @@ static void explain(struct seeds *s, struct search_result *result)
                               : t.message;
     snprintf(result->message, sizeof result->message, "%.*s",
              (int)strcspn(message, "\n"), message);
+    result->wrong_answer = t.wrong_answer;
     if (t.to_do != NULL)
         snprintf(result->to_do, sizeof result->to_do, "%s", t.to_do);
     trial_release(&t);

@@ -22,6 +22,7 @@
 
 struct settings {
     char *run; // owned, all of them; NULL: not set
+    char *published;
     char *replay;
     char *search;
     char *out;
@@ -57,6 +58,7 @@ static void read_settings(struct settings *o)
 {
     *o = (struct settings){
         .run = setting_take("SIM_RUN"),
+        .published = setting_take("SIM_PUBLISHED"),
         .replay = setting_take("SIM_REPLAY"),
         .search = setting_take("SIM_SEARCH"),
         .out = setting_take("SIM_OUT"),
@@ -75,6 +77,7 @@ static void read_settings(struct settings *o)
 static void settings_release(struct settings *o)
 {
     free(o->run);
+    free(o->published);
     free(o->replay);
     free(o->search);
     free(o->out);
@@ -84,7 +87,8 @@ static void settings_release(struct settings *o)
 bool seeds_wanted(void)
 {
     return setting("SIM_RUN") != NULL || setting("SIM_REPLAY") != NULL ||
-           setting("SIM_SEARCH") != NULL || setting("SIM_SHOW") != NULL;
+           setting("SIM_SEARCH") != NULL || setting("SIM_SHOW") != NULL ||
+           setting("SIM_PUBLISHED") != NULL;
 }
 
 static void seeds_init(struct seeds *s, const char *program, const char *suite)
@@ -142,6 +146,7 @@ void seeds_row_write(FILE *out, const char *begin, const struct seed_outcome *o)
 {
     fprintf(out, "%s, \"verdict\": \"%s\", \"replays\": %u, \"same\": %u",
             begin, o->verdict, o->replays, o->same);
+    fprintf(out, ", \"wrong_answer\": %s", o->wrong_answer ? "true" : "false");
     fputs(", \"folder\": ", out);
     json_put(out, slice_text(o->folder != NULL ? o->folder : ""));
     const char *message = o->message != NULL ? o->message : "";
@@ -153,9 +158,14 @@ void seeds_row_write(FILE *out, const char *begin, const struct seed_outcome *o)
 
 // --- Seeds ------------------------------------------------------------------
 
-// False: no more seeds.
-static bool run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
-                     bool *failed, FILE *out)
+// What the seeds of one process have come to.
+struct failures {
+    unsigned count;
+    bool is_final; // a wrong answer, unwritten code or a timeout
+};
+
+static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
+                     struct failures *failures, FILE *out)
 {
     struct trial t;
     s->events = NULL;
@@ -167,16 +177,19 @@ static bool run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
     bool bad = t.verdict != VERDICT_PASS;
     unsigned replays = bad ? o->times : 0;
     unsigned same = replays > 0 ? seeds_replay(s, seed, &t, replays) : 0;
-    if (bad && !*failed && o->kept != NULL) {
+    if (bad && failures->count == 0 && o->kept != NULL) {
         folder = seeds_keep(s, o->kept, o->whole, seed, &t);
     } else if (!bad && o->twice && !seeds_same_again(s, seed, &difference)) {
         bad = true;
         verdict = "different";
     }
-    *failed = *failed || bad;
+    failures->count += bad;
+    failures->is_final = t.wrong_answer || t.verdict == VERDICT_UNSOLVED ||
+                         t.verdict == VERDICT_TIMEOUT;
     seeds_row_write(out, row,
                     &(struct seed_outcome){
                         .verdict = verdict,
+                        .wrong_answer = t.wrong_answer,
                         .replays = replays,
                         .same = same,
                         .folder = folder,
@@ -186,7 +199,17 @@ static bool run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
     free(folder);
     free(difference);
     trial_release(&t);
-    return !(bad && o->hunt);
+}
+
+// NULL if it cannot be opened.
+static FILE *open_rows(const char *name)
+{
+    int fd = -1;
+    if (name == NULL)
+        return stdout;
+    if (sscanf(name, "fd:%d", &fd) == 1)
+        return fdopen(fd, "a");
+    return fopen(name, "ae");
 }
 
 static int run_seeds(struct seeds *s, const struct settings *o,
@@ -201,15 +224,41 @@ static int run_seeds(struct seeds *s, const struct settings *o,
         return 2;
     }
     s->test = &tests[index];
-    FILE *out = o->out != NULL ? fopen(o->out, "ae") : stdout;
+    FILE *out = open_rows(o->out);
     if (out == NULL)
         return 2;
-    bool failed = false;
+    struct failures failures = {0};
     uint64_t batched =
         o->twice || o->apart ? 0 : batch_run(s, first, step, seeds, out);
-    for (uint64_t i = batched; i < seeds; i++)
-        if (!run_seed(s, o, first + i * step, &failed, out))
-            break;
+    for (uint64_t i = batched; i < seeds && !(o->hunt && failures.count > 0);
+         i++)
+        run_seed(s, o, first + i * step, &failures, out);
+    if (out != stdout)
+        fclose(out);
+    return 0;
+}
+
+static int run_published(struct seeds *s, const struct settings *o,
+                         const struct graded_test *tests, size_t count)
+{
+    size_t index = 0;
+    if (sscanf(o->published, "%zu", &index) != 1 || index >= count) {
+        fprintf(stderr, "SIM_PUBLISHED is \"%s\"\n", o->published);
+        return 2;
+    }
+    s->test = &tests[index];
+    FILE *out = open_rows(o->out);
+    if (out == NULL)
+        return 2;
+    uint64_t last = (uint64_t)s->test->published_seeds;
+    struct failures failures = {0};
+    for (uint64_t seed = 1; seed <= last && !failures.is_final &&
+                            failures.count < PUBLISHED_FAILURES_MAX;
+         seed++) {
+        seed += batch_run(s, seed, 1, last - seed + 1, out); // those that pass
+        if (seed <= last)
+            run_seed(s, o, seed, &failures, out);
+    }
     if (out != stdout)
         fclose(out);
     return 0;
@@ -370,6 +419,8 @@ int seeds_main(const char *program, const char *suite,
         status = run_trace(&s, &o, tests, count);
     else if (setting("SIM_SHOW") != NULL)
         status = run_shown(&s, &o, tests, count);
+    else if (o.published != NULL)
+        status = run_published(&s, &o, tests, count);
     else if (o.search != NULL)
         status = run_search(&s, &o, tests, count);
     else

@@ -6,6 +6,9 @@
 //
 //   SIM_RUN    "INDEX FIRST STEP COUNT": the test, and the seeds FIRST,
 //              FIRST + STEP, ...
+//   SIM_PUBLISHED "INDEX" instead: that test's published seeds, in order, up to
+//              the first wrong answer. It gives up earlier at unwritten code,
+//              at a timeout, and after PUBLISHED_FAILURES_MAX other failures
 //   SIM_REPLAY a trace (trace.h) instead: the same run, or what is left of it
 //   SIM_TIMES  replay it so often, and compare all runs; of seeds, each that
 //              fails
@@ -13,13 +16,13 @@
 //              faults, in N processes (search.h)
 //   SIM_APART=1   each seed, and each run of a search, gets a process of its
 //              own instead of a snapshot (repeat.h): slow, and the same result
-//   SIM_OUT    a row is appended to this file for each seed, an object of JSON:
+//   SIM_OUT    a file, or fd:N. It gets a row for each seed, an object of JSON:
 //              hash, of all calls of the runtime and all messages;
 //              calls, messages, bytes, virtual_ms; stuck (0 or 1); how many
 //              events of each kind; marks, between semicolons; verdict (row.h,
 //              or "different": the same seed twice was not the same run);
-//              replays, and how many of these were the same run; folder;
-//              message
+//              wrong_answer; replays, and how many of these were the same run;
+//              folder; message
 //   SIM_KEPT   what is kept of failures goes below this folder
 //   SIM_SHOW   "INDEX": one run of that test is kept with its page, whether it
 //              passes or not; under SEED, or in a world with FAULTS
@@ -41,6 +44,10 @@
 #include "common/runtime/sim/record.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/trial.h"
+
+enum {
+    PUBLISHED_FAILURES_MAX = 25, // failing seeds take longer than passing ones
+};
 
 struct seeds {
     const char *program;
@@ -79,6 +86,7 @@ int seeds_main(const char *program, const char *suite,
 char *seeds_row_begin(const struct sim_record *r);
 struct seed_outcome {
     const char *verdict;
+    bool wrong_answer;
     unsigned replays;
     unsigned same;
     const char *folder;  // NULL: nothing was kept

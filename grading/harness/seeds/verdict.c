@@ -15,6 +15,7 @@
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/renamed.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
 #include "grading/harness/seeds/search.h"
@@ -183,6 +184,8 @@ void search_test(const char *program, const char *suite,
     free(s.tmp);
     if (result.to_do[0] != '\0')
         trial_unsolved(result.to_do);
+    if (result.wrong_answer)
+        unit_answers_begin();
     if (!holds)
         ck_abort_msg("%s", text);
 }

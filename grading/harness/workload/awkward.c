@@ -54,13 +54,15 @@ static void expect_bytes(struct cluster *c, const char *client,
     const Kv__Answer *answer = kv_expect_status(c, client, KV__STATUS__OK);
     struct slice got = slice_of(answer->value.data, answer->value.len);
     if (!answer->found)
-        cluster_fail(c, "%s: expected a value of %zu bytes; `found` is false",
-                     client_operation(c, client), value.size);
+        cluster_fail_answer(
+            c, "%s: expected a value of %zu bytes; `found` is false",
+            client_operation(c, client), value.size);
     if (!slice_equal(got, value))
-        cluster_fail(c,
-                     "%s: expected the %zu bytes that were written; got %zu "
-                     "other bytes (a value is not a C string)",
-                     client_operation(c, client), value.size, got.size);
+        cluster_fail_answer(
+            c,
+            "%s: expected the %zu bytes that were written; got %zu "
+            "other bytes (a value is not a C string)",
+            client_operation(c, client), value.size, got.size);
 }
 
 static void expect_pair(struct cluster *c, const char *client, struct pair pair)
@@ -220,8 +222,9 @@ static void append_as(struct cluster *c, const char *direct, size_t session,
                session + 1, SESSIONS);
     size_t found = kv_done(c, direct)->value.len;
     if (found != session)
-        cluster_fail(c, "%s: expected an old value of %zu bytes; got %zu (%s)",
-                     client_operation(c, direct), session, found, complaint);
+        cluster_fail_answer(
+            c, "%s: expected an old value of %zu bytes; got %zu (%s)",
+            client_operation(c, direct), session, found, complaint);
 }
 
 void kv_fill_sessions(struct cluster *c, const char *direct, const char *key)

@@ -116,8 +116,8 @@ void recording_judge(struct recording *r)
     for (int i = 0; i < why.count; i++)
         print_line(r, out, why.cited[i]);
     fclose(out);
-    cluster_fail(r->c, "%s\n%sall operations: log/operations", why.sentence,
-                 cited);
+    cluster_fail_answer(r->c, "%s\n%sall operations: log/operations",
+                        why.sentence, cited);
 }
 
 void recording_free(struct recording *r)

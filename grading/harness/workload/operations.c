@@ -1,5 +1,6 @@
 // operations.c - operations of a key/value service, one by one.
 #define CLUSTER_NO_PLACES
+#include "grading/harness/check/rule.h"
 #include "grading/workload.h"
 
 #include <stdio.h>
@@ -159,6 +160,8 @@ const Kv__Answer *kv_expect_status(struct cluster *c, const char *client,
     if (answer == NULL)
         cluster_fail_waiting(c, "%s: expected an answer; got none in time",
                              client_operation(c, client));
+    if (status == KV__STATUS__OK && answer->status == KV__STATUS__NO_KEY)
+        unit_answers_begin(); // a write is lost
     if (answer->status != status)
         cluster_fail(c, "%s: expected %s; got %s", client_operation(c, client),
                      status_name(&(Kv__Answer){.status = status}),
@@ -221,17 +224,18 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
     struct slice got = slice_of(answer->value.data, answer->value.len);
     int shown = (int)(got.size < SHOWN ? got.size : SHOWN);
     if (value == NULL && answer->found)
-        cluster_fail(c, "%s: there should be no value, and there is '%.*s'",
-                     ended, shown, (const char *)got.data);
+        cluster_fail_answer(c,
+                            "%s: there should be no value, and there is '%.*s'",
+                            ended, shown, (const char *)got.data);
     if (value == NULL)
         return;
     if (!answer->found)
-        cluster_fail(c,
-                     "%s: the value should be '%.*s', and there is none (%s)",
-                     ended, SHOWN, value, status_name(answer));
+        cluster_fail_answer(
+            c, "%s: the value should be '%.*s', and there is none (%s)", ended,
+            SHOWN, value, status_name(answer));
     if (!slice_equal(got, slice_text(value)))
-        cluster_fail(c, "%s: the value should be '%.*s', and is '%.*s'", ended,
-                     SHOWN, value, shown, (const char *)got.data);
+        cluster_fail_answer(c, "%s: the value should be '%.*s', and is '%.*s'",
+                            ended, SHOWN, value, shown, (const char *)got.data);
 }
 
 void kv_expect(struct cluster *c, const char *client, const char *key,

@@ -11,6 +11,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/cluster/subjects.h"
 #include "grading/linear/explain.h"
 #include "grading/linear/picture.h"
@@ -233,6 +234,8 @@ static void fail_with(struct recorder *r, const struct linear_report *report)
     }
     fclose(out);
     linear_explanation_release(&e);
+    if (report->verdict == LINEAR_NO_ORDER)
+        unit_answers_begin();
     cluster_fail(r->c, "%s\n%s", r->wrong, text);
 }
 

@@ -60,7 +60,32 @@ START_TEST(what_is_to_do_is_summed_up)
     const char *const env[] = {"T=unwritten: b", NULL};
     run_victims("unwritten", no_words, env, text);
     assert_said(text, "    not implemented: I wc_map\n");
-    assert_said(text, "\npoints  I       0 of 3\n0 passed");
+    assert_said(text, "\npoints  I       0 of 3\nnot checked");
+}
+END_TEST
+
+START_TEST(sections_are_shared_and_wrong_answers_cap)
+{
+    char text[OUTPUT_MAX];
+    const char *const all[] = {"-a", NULL};
+    ck_assert_int_eq(run_victims("weighted", all, NULL, text), 1);
+    // The limit has a third of section 1.2, and 4 points are stated.
+    assert_said(text, "points  I      18 of 20\n"
+                      "points  II      6 of 8, capped at 75 %: a client got a "
+                      "wrong answer\n"
+                      "points  all    24 of 28\n"
+                      "not checked: ");
+    assert_said(text, "a wrong answer caps its part at 75 %");
+
+    // Shares are unknown unless all tests are there.
+    const char *const none[] = {NULL};
+    run_victims("weighted", none, NULL, text);
+    assert_said(text, "points  I       4 of 4\n");
+    assert_not_said(text, "points  II");
+
+    ck_assert_int_eq(run_victims("sectionless", all, NULL, text), 1);
+    assert_said(text, "(part II, section 1.1) has a weight, but tests/points.h "
+                      "gives its section no points");
 }
 END_TEST
 
@@ -356,6 +381,8 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"runner", "each test has its line, each failure its block",
          lines_and_blocks_are_shown, 0},
+        {"runner", "tests share a section's points, and a wrong answer caps",
+         sections_are_shared_and_wrong_answers_cap, 0},
         {"runner", "what is to do, and the points, are summed up",
          what_is_to_do_is_summed_up, 0},
         {"runner", "a test that was picked shows what it prints",

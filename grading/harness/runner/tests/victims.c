@@ -13,6 +13,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/runner/tests/call.h"
 
@@ -206,6 +207,49 @@ static int unwritten_main(int argc, char **argv, const char *suite)
                        sizeof tests / sizeof tests[0]);
 }
 
+static void answers_wrongly(void *arg)
+{
+    (void)arg;
+    unit_answers_begin();
+    ck_abort_msg("a stale value");
+}
+
+static void fails_after_right_answers(void *arg)
+{
+    unit_answers_begin();
+    unit_answers_end();
+    fails(arg);
+}
+
+static const struct graded_section lab_sections[] = {
+    {"I", "1.1", 10, FORM_BOTH},  {"I", "1.2", 99, FORM_OPEN},
+    {"I", "1.2", 6, FORM_GUIDED}, {"II", "2.1", 8, FORM_BOTH},
+    {NULL, NULL, 0, FORM_BOTH},
+};
+
+static int weighted_main(int argc, char **argv, const char *suite)
+{
+    const struct graded_test tests[] = {
+        WEIGHTED_TEST("I", "1.1", 2, GRADED_SAFETY, "a", passes, NULL),
+        WEIGHTED_TEST("I", "1.1", 1, GRADED_SAFETY, "b", passes, NULL),
+        WEIGHTED_TEST("I", "1.2", 1, GRADED_SAFETY, "c", passes, NULL),
+        WEIGHTED_TEST("I", "1.2", 1, GRADED_LIMIT, "d",
+                      fails_after_right_answers, NULL),
+        GRADED_TEST("I", "1.2", 4, GRADED_SAFETY, "e", passes, NULL),
+        WEIGHTED_TEST("II", "2.1", 1, GRADED_SAFETY, "f", passes, NULL),
+        GRADED_TEST("II", "2.1", 0, GRADED_SAFETY, "g", answers_wrongly, NULL),
+    };
+    return graded_main(argc, argv, suite, tests,
+                       sizeof tests / sizeof tests[0]);
+}
+
+static int sectionless_main(int argc, char **argv, const char *suite)
+{
+    const struct graded_test test =
+        WEIGHTED_TEST("II", "1.1", 1, GRADED_SAFETY, "a", passes, NULL);
+    return graded_main(argc, argv, suite, &test, 1);
+}
+
 static int dying_main(int argc, char **argv, const char *suite)
 {
     const struct graded_test tests[] = {
@@ -259,6 +303,7 @@ bool victims_main(int argc, char **argv, int *status)
         int (*main)(int argc, char **argv, const char *suite);
     } suites[] = {
         {"plain", plain_main},       {"dying", dying_main},
+        {"weighted", weighted_main}, {"sectionless", sectionless_main},
         {"repeated", repeated_main}, {"limits", limits_main},
         {"nodes", nodes_main},       {"unwritten", unwritten_main},
     };

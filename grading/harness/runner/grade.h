@@ -1,0 +1,17 @@
+// grade.h - `make points`: the grader's checks, on a student's machine.
+//
+// The steps are those of docs/learn/points.md, in the grader's order: graded
+// tests, searches, published seeds, memory errors. Only the seeds of the first
+// and the last step differ from the grader's, which are secret.
+#ifndef GRADING_RUNNER_GRADE_H
+#define GRADING_RUNNER_GRADE_H
+
+#include "grading/harness/runner/run.h"
+
+// Runs the steps on run->tests, and prints each deduction and the points. Tests
+// of programs below the directory `sanitized` are built with AddressSanitizer.
+// run->rows ends with a row for each part: `part`, `got` and `of`.
+// Returns the exit status: 0 for full points, 2 if no test has any, else 1.
+int grade_run(struct run *run, const char *sanitized);
+
+#endif

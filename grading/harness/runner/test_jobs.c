@@ -1,0 +1,105 @@
+#include "grading/harness/runner/test_jobs.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+
+#include "common/runtime/alloc.h"
+#include "grading/harness/check/setting.h"
+#include "grading/harness/runner/idle.h"
+#include "grading/harness/runner/judge.h"
+#include "grading/harness/runner/pool.h"
+
+static struct job *new_job(struct run *run, const char *program,
+                           struct test *test, uint64_t seed)
+{
+    struct job *job = job_new(run, program, test);
+    job->seed = seed;
+    job->output = xasprintf("%s.out", job->result);
+    job_set(job, xasprintf("UNIT_RESULT=%s", job->result));
+    job_set(job, xasprintf("UNIT_KEEP=%s", run->keep ? "1" : ""));
+    job_set(job, xasprintf("SEED=%" PRIu64, seed));
+    job_set(job, xasprintf("LAB_TIME_SCALE=%g", run->time_scale));
+    job_set(job, xasprintf("LAB_MACHINE_FACTOR=%g", run->machine_factor));
+    return job;
+}
+
+// Asks the next program for its tests.
+static struct job *next_program(struct run *run)
+{
+    if (run->stop || run->asked == run->program_count)
+        return NULL;
+    struct job *job =
+        new_job(run, run->programs[run->asked++], NULL, run->seed);
+    job->list = xasprintf("%s.list", job->result);
+    job_set(job, xasprintf("UNIT_LIST=%s", job->list));
+    return job;
+}
+
+// The next repetition of those tests that run alone, or of the others.
+static struct job *next_test(struct run *run, bool alone)
+{
+    for (size_t i = 0; i < run->test_count && !run->stop; i++) {
+        struct test *test = run->tests[i];
+        if (test->about.alone != alone ||
+            test->started == test->about.repetitions)
+            continue;
+        int repetition = ++test->started;
+        uint64_t seed = test->has_own_seed
+                            ? test->seed
+                            : setting_seed_of(run->seed, repetition);
+        struct job *job = new_job(run, test->program, test, seed);
+        job->repetition = repetition;
+        job_set(job, xasprintf("UNIT_LIST="));
+        job_set(job, xasprintf("UNIT_RUN=%zu", test->about.index));
+        job_set(job, xasprintf("UNIT_REPETITION=%d", repetition));
+        return job;
+    }
+    return NULL;
+}
+
+static struct job *next_beside(struct run *run)
+{
+    return next_test(run, false);
+}
+
+static struct job *next_alone(struct run *run)
+{
+    return next_test(run, true);
+}
+
+static bool go_on(const struct run *run)
+{
+    return !run->stop && process_interrupted() == 0;
+}
+
+static int extra_tests(const struct run *run)
+{
+    struct rlimit threads = {0};
+    getrlimit(RLIMIT_NPROC, &threads);
+    bool has_room = threads.rlim_cur / 2 >= THREADS_LEAST && idle_is_usable();
+    return has_room && !run->keep ? run->extra : 0;
+}
+
+void test_jobs_list(struct run *run, int parallel)
+{
+    pool_run(run, parallel, 0, next_program, judge_listing);
+}
+
+void test_jobs_run(struct run *run)
+{
+    if (go_on(run))
+        pool_run(run, run->parallel, extra_tests(run), next_beside, judge_test);
+    if (go_on(run))
+        pool_run(run, 1, 0, next_alone, judge_test);
+}
+
+void test_release(struct test *test)
+{
+    free(test->output);
+    free(test->complaint);
+    free(test->message);
+    free(test->to_do);
+    free(test->more);
+    free(test->reached);
+}

@@ -1,0 +1,22 @@
+// test_jobs.h - the jobs that list tests, and those that run each of them.
+#ifndef GRADING_RUNNER_TEST_JOBS_H
+#define GRADING_RUNNER_TEST_JOBS_H
+
+#include "grading/harness/runner/run.h"
+
+enum {
+    THREADS_LEAST = 1000, // that a user must be able to have
+};
+
+// Asks each program for its tests, and adds them to run->tests. They are in the
+// order of the programs only if `parallel` is 1.
+void test_jobs_list(struct run *run, int parallel);
+
+// Runs all repetitions of run->tests. Those that measure a limit come last, one
+// at a time. Returns early after Ctrl-C.
+void test_jobs_run(struct run *run);
+
+// Frees what the runs of a test have left in it, but not its listing.
+void test_release(struct test *test);
+
+#endif
