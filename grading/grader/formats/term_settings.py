@@ -23,7 +23,15 @@ FORMAT = 1  # the format version of the term's directory
 REVEAL = ("names", "points", "all")  # of hidden tests; the default first
 NUMBER_MAX = 10_000
 DEADLINE_KEYS = ("due", "weight", "column", "manual")
-LAB_KEYS = ("points", "drop", "safety_cap", "reveal", "earlier", "deadline")
+LAB_KEYS = (
+    "points",
+    "drop",
+    "safety_cap",
+    "wrong_answer_cap",
+    "reveal",
+    "earlier",
+    "deadline",
+)
 
 
 @dataclasses.dataclass
@@ -34,6 +42,7 @@ class Assignment:
     safety_cap: float | None  # percent of a part's maximum
     reveal: str
     earlier: str
+    wrong_answer_cap: int | None = None  # percent; None: the course's
 
 
 @dataclasses.dataclass
@@ -235,6 +244,8 @@ def add_lab(term: Term, name: str, table: Section) -> None:
         table.choice("reveal", REVEAL),
         table.choice("earlier", tree.EARLIER),
     )
+    if "wrong_answer_cap" in table.values:
+        lab.wrong_answer_cap = table.whole("wrong_answer_cap", most=100)
     if not several.values:
         term.deadlines.append(deadline_of(term, lab, name, table))
     for label in several.values:

@@ -52,6 +52,17 @@ class Outcome:
     run: int | None = None  # the one that decided: an index of Result.runs
 
 
+@dataclasses.dataclass
+class WrongAnswer:
+    """A run in which a client got a wrong answer. It caps the part."""
+
+    part: str
+    test: str  # the title of a graded test, a small world or a generated test
+    # Only for the last two, whose runs are not stored.
+    message: str = ""
+    again: str = ""  # the command that repeats it
+
+
 class Seen(typing.NamedTuple):
     """When the grader first and last received an attempt, as Unix times."""
 
@@ -110,6 +121,8 @@ class Result:
     checks: list[str] = dataclasses.field(default_factory=list)
     intake_notes: int = 0
     safety_cap: float | None = None  # percent of a part, after a violation
+    wrong_answer_cap: int | None = None  # percent of a part
+    wrong_answers: list[WrongAnswer] = dataclasses.field(default_factory=list)
     # The graded files; earlier releases did not store them.
     code: dict[str, str] = dataclasses.field(default_factory=dict)
     abridged: str = ""  # after load_brief(): the file with the full result
@@ -239,6 +252,15 @@ def runs_to_store(graded: judge.Graded) -> list[Run]:
     return stored
 
 
+def wrong_answers_of(graded: judge.Graded) -> list[WrongAnswer]:
+    in_tests = [
+        WrongAnswer(test.part, test.title)
+        for test in graded.tests
+        if test.title in graded.outcomes and graded.outcomes[test.title].is_wrong_answer
+    ]
+    return in_tests + [WrongAnswer(**found) for found in graded.wrong_answers]
+
+
 def of_graded(lab: Lab, graded: judge.Graded) -> Result:
     """Builds the Result of a submission, which may not have run yet."""
     handed_in = graded.submission
@@ -268,6 +290,8 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         title=lab_title(lab.name, lab.root),
         release=lab.release,
         safety_cap=lab.safety_cap,
+        wrong_answer_cap=next((t.wrong_answer_cap for t in graded.tests), None),
+        wrong_answers=wrong_answers_of(graded),
         parts=parts_graded(lab, graded),
         code={
             path: data.decode(errors="surrogateescape")
@@ -332,6 +356,7 @@ def from_json(row: dict[str, typing.Any]) -> Result:
     """Ignores fields that a later release has added."""
     result = Result(**{name: value for name, value in row.items() if name in FIELDS})
     result.tests = [Test(**test) for test in row["tests"]]
+    result.wrong_answers = [WrongAnswer(**w) for w in row.get("wrong_answers", [])]
     result.outcomes = {
         title: Outcome(**outcome) for title, outcome in row["outcomes"].items()
     }

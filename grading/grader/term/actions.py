@@ -202,7 +202,7 @@ def copy_test_file(term: Term, edition: Edition, file: str) -> None:
     print(f"{copy} now replaces the course's file")
 
 
-def row_of(test: scheme.Row, points: int) -> terminal.Row:
+def row_of(test: scheme.Row, points: float) -> terminal.Row:
     file = os.path.basename(test["program"]) + ".c"
     shown = "drop" if points == scheme.DROPPED else str(points)
     title = test["title"]

@@ -20,7 +20,7 @@ from grading.grader.reports import changes
 from grading.grader.scoring import grades, overrides
 from grading.grader.term import editions, publish
 from grading.grader.term.editions import Edition
-from grading.support import workbench
+from grading.support import shares, workbench
 
 
 class Stored(Submission):
@@ -74,7 +74,7 @@ def covers(line: overrides.Line, test: results.Test) -> bool:
 
 def maximum(result: Result, line: overrides.Line) -> float:
     """Returns the maximum points of the tests that an override covers."""
-    return sum(test.points for test in result.tests if covers(line, test))
+    return shares.total(test.points for test in result.tests if covers(line, test))
 
 
 def grades_with(

@@ -23,7 +23,7 @@ from grading.grader.base import disk_space
 from grading.grader.base.errors import Fatal, Rejected
 from grading.grader.formats import spreadsheet
 from grading.grader.formats.file_tree import File
-from grading.grader.formats.term_settings import Assignment, Term, nearest
+from grading.grader.formats.term_settings import Assignment, Section, Term, nearest
 from grading.grader.intake.lab_releases import OF_TERM, TOP, Lab, Releases, word_in
 from grading.grader.judging import runs, scheduler, trees
 from grading.grader.term import scheme
@@ -32,6 +32,7 @@ from handout import owned
 from handout.labs import OPEN
 
 KINDS = ("tests", "hidden")  # directories of a term
+NO_CAP = 100  # percent
 
 
 def digest(*values: object) -> str:
@@ -47,14 +48,18 @@ class Edition:
     parts: list[str] = dataclasses.field(default_factory=list)
     # These have the course's points; `points` has the term's, by title.
     tests: list[scheme.Row] = dataclasses.field(default_factory=list)
-    points: dict[str, int] = dataclasses.field(default_factory=dict)
+    points: dict[str, float] = dataclasses.field(default_factory=dict)
+    wrong_answer_cap: int | None = None  # None: handed out before there was one
     told: str = ""  # the dates and rules announced in the assignment
     date: str = dataclasses.field(default_factory=record.now, compare=False)
 
     @property
     def release(self) -> str:
         """A checksum of everything that stored results depend on."""
-        return OF_TERM + digest(self.course, self.files, self.points, self.safety_cap)
+        facts = [self.course, self.files, self.points, self.safety_cap]
+        if self.wrong_answer_cap is not None:
+            facts.append(self.wrong_answer_cap)
+        return OF_TERM + digest(*facts)
 
     @property
     def graded(self) -> list[scheme.Row]:
@@ -208,7 +213,29 @@ def changed_files(term: Term, lab: Assignment, edition: Edition) -> list[str]:
     points = scheme.points(term, lab, edition.tests, edition.parts)
     if points != edition.points or lab.safety_cap != edition.safety_cap:
         return [str(term.path)]
+    if wrong_answer_cap(term, lab, edition.tests) != edition.wrong_answer_cap:
+        return [str(term.path)]
     return []
+
+
+def wrong_answer_cap(
+    term: Term, lab: Assignment, tests: list[scheme.Row]
+) -> int | None:
+    """Returns the term's cap, or else the course's. An assignment that was first
+    handed out without a cap gets one only if the instructor sets it."""
+    default: int | None = tests[0].get("wrong_answer_cap") if tests else None
+    if lab.wrong_answer_cap is not None:
+        if default is None:
+            Section(term.path, f"lab.{lab.name}", {}).refuse(
+                "wrong_answer_cap",
+                "the release that was handed out does not record wrong answers: "
+                f"remove this, or run grading/grade term correct {lab.name} --upgrade",
+            )
+        return lab.wrong_answer_cap
+    known = history(term, lab.name)
+    if known and known[0].wrong_answer_cap is None:
+        return None
+    return default
 
 
 # --- trees -------------------------------------------------------------------
@@ -295,6 +322,8 @@ def lab_of(term: Term, edition: Edition) -> TermLab:
     )
     lab = TermLab(plain.number, root, edition.release, plain.form)
     lab.points, lab.safety_cap = edition.points, edition.safety_cap
+    cap = edition.wrong_answer_cap
+    lab.wrong_answer_cap = NO_CAP if cap is None else cap
     lab.hidden = frozenset(test["title"] for test in edition.tests if test["hidden"])
     lab.hidden_files = tuple(placed(plain, edition, "hidden"))
     return lab
@@ -349,6 +378,7 @@ def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
     else:
         list_tests(term, new)
     new.points = scheme.points(term, lab, new.tests, new.parts)
+    new.wrong_answer_cap = wrong_answer_cap(term, lab, new.tests)
     return new
 
 

@@ -21,7 +21,7 @@ from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
 from grading.grader.term import editions, scheme
 from grading.grader.term.editions import Edition
-from grading.support import suites, workbench
+from grading.support import shares, suites, workbench
 from handout import texts, tree
 
 CHANGES = "grading/harness/check/term.def"
@@ -39,7 +39,7 @@ def worth(deadline: Deadline, edition: Edition) -> str:
     parts = parts_of(deadline, edition)
     tests = [test for test in edition.graded if test["part"] in parts]
     hidden = texts.hidden_points(tests)
-    visible = sum(test["points"] for test in tests) - hidden
+    visible = shares.total(test["points"] for test in tests if not test["hidden"])
     items = [("tests", visible), ("hidden tests", hidden), *deadline.manual.items()]
     total = sum(most for _, most in items)
     details = [f"{name} {most:g}" for name, most in items if most]
@@ -78,8 +78,17 @@ def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
     """Returns {path: text} for the assignment, with the term's rules."""
     lab = editions.unchanged(term, edition)
     path = os.path.normpath(f"{lab.folder}/{lab.form}/{tree.ASSIGNMENT}")
-    rows = [{**test, "name": cell(test["name"])} for test in edition.graded]
-    graded = {row["part"] for row in rows}
+    rows = [
+        {
+            **test,
+            "name": cell(test["name"]),
+            "points": edition.points[test["title"]],
+            "wrong_answer_cap": edition.wrong_answer_cap,
+        }
+        for test in edition.tests
+        if edition.points[test["title"]] != scheme.DROPPED
+    ]
+    graded = {test["part"] for test in edition.graded}
     table = texts.points(rows, [part for part in edition.parts if part in graded])
     text = texts.replace(lab.read(path).decode(), {"points": table})
     title, _, rest = text.partition("\n")
@@ -95,17 +104,18 @@ def c_string(text: str) -> str:
     return f'"{escaped}"'
 
 
-def entry(suite: str, name: str, points: int | str) -> str:
+def entry(suite: str, name: str, points: float | str) -> str:
     """Formats a line of term.def."""
     return f"{{{c_string(suite)}, {c_string(name)}, {points}}},"
 
 
-def entries_of_test(test: scheme.Row, points: int, parts: Sequence[str]) -> list[str]:
+def entries_of_test(test: scheme.Row, points: float, parts: Sequence[str]) -> list[str]:
     """Returns the lines of term.def that give a test the term's points."""
     suite, name = test["suite"], test["name"]
     if points == scheme.DROPPED or test["part"] not in parts:
         return [entry(suite, name, "DROPPED"), entry(f"{suite} sim", name, "DROPPED")]
-    if points != test["points"]:
+    # A share would change with the tests that are dropped, so all are stated.
+    if points or test["points"]:
         return [entry(suite, name, points)]
     return []
 
@@ -132,6 +142,10 @@ def changes(term: Term, edition: Edition, parts: Sequence[str]) -> bytes:
     for test in edition.tests:
         if not test["hidden"]:
             lines += entries_of_test(test, edition.points[test["title"]], parts)
+    cap = edition.wrong_answer_cap
+    lines.append(
+        f"#define TERM_WRONG_ANSWER_CAP {editions.NO_CAP if cap is None else cap}"
+    )
     further = further_points(term, edition)
     if further:
         lines.append(f"#define TERM_NOTE {c_string('more points: ' + further)}")

@@ -10,12 +10,13 @@ from grading.grader.formats.term_settings import (
     nearest,
 )
 from grading.grader.scoring import overrides, renamed_tests
+from grading.support import shares
 
 Row = dict[str, Any]  # the fields of a runs.Test
 DROPPED = -1  # a points value, as in grading/harness/check/term.c
 
 
-def shares(total: int, weights: list[int]) -> list[int]:
+def whole_shares(total: int, weights: list[int]) -> list[int]:
     """Splits `total` into positive integers in proportion to the weights
     (Sainte-Lague's method)."""
     amounts = [1] * len(weights)
@@ -91,11 +92,11 @@ def titles_by_part(tests: list[Row], parts: list[str]) -> dict[str, list[str]]:
 
 def fixed_points(
     table: Section, lab: Assignment, tests: list[Row], parts: list[str]
-) -> dict[str, int]:
+) -> dict[str, float]:
     """Returns the points of the tests that the settings name or drop, by title."""
     labels = [f"part {part}" for part in parts]
     titles_of_part = titles_by_part(tests, parts)
-    fixed = {}
+    fixed: dict[str, float] = {}
     for name, amount in lab.points.items():
         if overrides.plain(name) not in titles_of_part:
             title = title_of(table.table("points"), name, name, tests, labels)
@@ -108,45 +109,78 @@ def fixed_points(
     return fixed
 
 
+def has_fractions(tests: list[Row]) -> bool:
+    """Whether the tests' release has fractions of points. They came with the cap."""
+    return any(test.get("wrong_answer_cap") is not None for test in tests)
+
+
 def scale_part(
-    table: Section, name: str, total: int, current: dict[str, int], fixed: Set[str]
-) -> dict[str, int]:
+    table: Section,
+    name: str,
+    total: int,
+    current: dict[str, float],
+    fixed: Set[str],
+    in_fractions: bool,
+) -> dict[str, float]:
     """Returns the new points of those tests that scale, so that the part `name`
     has `total` points. current: the points of the part's tests, by title."""
-    weights = {
+    scaled = {
         title: amount
         for title, amount in current.items()
         if amount and title not in fixed
     }
     taken = sum(max(amount, 0) for title, amount in current.items() if title in fixed)
-    if weights:
-        least = taken + len(weights)
-        fits, needed = total >= least, f"at least {least}"
-    else:
-        fits, needed = total == taken, str(taken)
-    if not fits:
+    rest = int(total - taken)
+    if not scaled:
+        if rest:
+            table.refuse(name, f"the entries of its tests add up to {taken} points")
+        return {}
+    if not in_fractions:
+        if rest < len(scaled):
+            table.refuse(
+                name,
+                f"its tests need at least {taken + len(scaled)} points, as points are "
+                "whole numbers in the release that was handed out: drop tests, or "
+                "raise other parts",
+            )
+        return dict(zip(scaled, whole_shares(rest, list(map(int, scaled.values())))))
+    if 100 * rest < len(scaled):
         table.refuse(
             name,
-            f"its tests need {needed} points, as points are whole numbers: "
-            "drop tests, or raise other parts",
+            f"that leaves nothing for {len(scaled)} of its tests: raise it, or "
+            "drop them",
         )
-    return dict(zip(weights, shares(total - taken, list(weights.values()))))
+    return dict(zip(scaled, positive_shares(rest, list(scaled.values()))))
+
+
+def positive_shares(total: int, points: list[float]) -> list[float]:
+    """Splits `total` in proportion to `points`, at least a hundredth for each."""
+    weights = [round(100 * amount) for amount in points]
+    amounts = shares.divide(total, weights)
+    if all(amounts):
+        return amounts
+    return list(map(shares.from_hundredths, whole_shares(100 * total, weights)))
 
 
 def points(
     term: Term, lab: Assignment, tests: list[Row], parts: list[str]
-) -> dict[str, int]:
+) -> dict[str, float]:
     """Returns points by title; raises Fatal if settings and tests conflict."""
     table = Section(term.path, f"lab.{lab.name}", {})
     fixed = fixed_points(table, lab, tests, parts)
-    by_title = {test["title"]: int(test["points"]) for test in tests} | fixed
+    by_title = {test["title"]: test["points"] for test in tests} | fixed
     titles_of_part = titles_by_part(tests, parts)
     for name, total in lab.points.items():
         titles = titles_of_part.get(overrides.plain(name))
         if titles:
             current = {title: by_title[title] for title in titles}
             by_title |= scale_part(
-                table.table("points"), name, total, current, fixed.keys()
+                table.table("points"),
+                name,
+                total,
+                current,
+                fixed.keys(),
+                has_fractions(tests),
             )
     graded = {test["part"] for test in tests if by_title[test["title"]] > 0}
     check_deadlines(term, lab, parts, graded)

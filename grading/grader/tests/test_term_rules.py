@@ -10,6 +10,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from grading.grader.base.errors import Fatal
 from grading.grader.commands import export
 from grading.grader.formats import people, submission_names, term_settings
 from grading.grader.ledger.class_scores import Given, Ledger
@@ -17,8 +18,8 @@ from grading.grader.records import results
 from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.grader.scoring import manual_items, points
-from grading.grader.term import actions, grades, scheme
+from grading.grader.scoring import manual_items, overrides, points
+from grading.grader.term import actions, editions, grades, scheme
 from grading.grader.term.table import Table
 from grading.grader.tests.builders import (
     CANVAS,
@@ -31,7 +32,7 @@ from grading.grader.tests.builders import (
     refused,
     write,
 )
-from grading.support import workbench
+from grading.support import shares, workbench
 from handout import tree
 from handout.labs import TOP
 
@@ -132,7 +133,7 @@ def test_points(scratch):
 
 @given(st.lists(st.integers(1, 9), min_size=1), st.integers(1, 5))
 def test_shares_keep_proportions(weights, times):
-    assert scheme.shares(sum(weights) * times, weights) == [
+    assert scheme.whole_shares(sum(weights) * times, weights) == [
         weight * times for weight in weights
     ]
 
@@ -174,6 +175,67 @@ def test_safety_cap(run, total):
     result.tests[1].part = "2a"
     result.runs[0].update(run)
     assert points.score(result).total == total
+
+
+@pytest.mark.parametrize(
+    "cap, wrong, total",
+    [
+        (75, [("2a", "a seed")], 75),
+        (95, [("2a", "a seed")], 90),
+        (100, [("2a", "a seed")], 90),
+        (None, [("2a", "a seed")], 90),
+        (75, [("2b", "a seed")], 90),
+        (75, [], 90),
+    ],
+)
+def test_wrong_answer_cap(cap, wrong, total):
+    result = a_result("ann", "ann")
+    result.tests[1].part = "2a"
+    result.wrong_answer_cap = cap
+    result.wrong_answers = [results.WrongAnswer(*each) for each in wrong]
+    assert points.score(result).parts["2a"] == total
+
+
+def test_a_cap_names_no_hidden_test_and_ends_with_an_override():
+    result = a_result("ann", "ann")
+    failed = result.tests[0]
+    result.tests[1].part, failed.hidden = "2a", True
+    result.wrong_answer_cap = 75
+    result.wrong_answers = [results.WrongAnswer("2a", failed.title)]
+    assert points.score(result).remarks[0].endswith("wrong answer in a hidden test")
+    applied = overrides.Applied(tests={failed.title: Namespace(amount=1)})
+    assert points.score(result, applied).total == 91
+
+
+@given(st.integers(1, 200), st.lists(st.integers(1, 900), min_size=1, max_size=90))
+def test_a_part_takes_any_weight(total, hundredths):
+    amounts = scheme.positive_shares(total, [amount / 100 for amount in hundredths])
+    assert shares.total(amounts) == total and min(amounts) > 0
+
+
+@pytest.mark.parametrize(
+    "setting, course, first_edition, cap",
+    [
+        ("", 75, [], 75),
+        ("", 75, [50], 75),
+        ("wrong_answer_cap = 50", 75, [], 50),
+        ("", None, [None], None),
+        ("", 75, [None], None),  # upgraded in the middle of the term
+        ("wrong_answer_cap = 75", 75, [None], 75),
+    ],
+)
+def test_only_new_handouts_get_the_cap(scratch, setting, course, first_edition, cap):
+    term = a_term(scratch, SETTINGS + setting)
+    known = [editions.Edition("2", "", {}, wrong_answer_cap=c) for c in first_edition]
+    write(f"{scratch}/record", "lab2.json", json.dumps(list(map(vars, known))))
+    tests = [{"wrong_answer_cap": course}]
+    assert editions.wrong_answer_cap(term, term.lab("2"), tests) == cap
+
+
+def test_an_earlier_release_refuses_a_cap(scratch):
+    term = a_term(scratch, SETTINGS + "wrong_answer_cap = 50")
+    with pytest.raises(Fatal, match="wrong_answer_cap.*--upgrade"):
+        editions.wrong_answer_cap(term, term.lab("2"), TESTS)
 
 
 @pytest.mark.parametrize(

@@ -31,9 +31,9 @@ def graded_tests_of_lab5():
     text = Path(TOP, "lab5-causal/assignment.md").read_text("utf-8")
     tests = []
     for part, table in re.findall(r"\*\*Part (\w+):.*\n\n((?:\|.*\n)+)", text):
-        for name, points in re.findall(r"\| ([^|]+) \| \w+ \| (\d+) \|", table):
+        for name, points in re.findall(r"\| ([^|]+) \| \w+ \| ([\d.]+) \|", table):
             tests.append(
-                {"name": name, "title": name, "part": part, "points": int(points)}
+                {"name": name, "title": name, "part": part, "points": float(points)}
             )
     return tests
 
