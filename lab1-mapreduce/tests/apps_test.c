@@ -5,6 +5,7 @@
 
 #include "grading/harness/check/graded.h"
 #include "lab1-mapreduce/apps.h"
+#include "lab1-mapreduce/tests/points.h"
 
 // Prints all pairs as "key=value " into a text.
 struct printer {
@@ -193,9 +194,9 @@ START_TEST(arguments_are_checked)
 }
 END_TEST
 
-#define GRADED(section, points, name, function, claim)                         \
-    GRADED_TEST("I", section, points, GRADED_SAFETY, name, NULL, claim,        \
-                .limit_s = 2, .test = function)
+#define GRADED(section, weight, name, function, claim)                         \
+    WEIGHTED_TEST("I", section, weight, GRADED_SAFETY, name, NULL, claim,      \
+                  .limit_s = 2, .test = function)
 
 int main(int argc, char **argv)
 {

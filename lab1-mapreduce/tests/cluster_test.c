@@ -14,6 +14,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/world.h"
 #include "grading/cluster.h"
+#include "grading/harness/check/rule.h"
 #include "lab1-mapreduce/api.pb-c.h"
 #include "lab1-mapreduce/apps.h"
 #include "lab1-mapreduce/engine/sequential.h"
@@ -21,6 +22,7 @@
 #include "lab1-mapreduce/tests/count.h"
 #include "lab1-mapreduce/tests/files.h"
 #include "lab1-mapreduce/tests/lab1.h"
+#include "lab1-mapreduce/tests/points.h"
 
 enum {
     A_WHILE = 16,   // ticks: less than JOB_SILENT_MS and JOB_BACKUP_MS
@@ -56,7 +58,9 @@ static void count_words(struct cluster *c, unsigned split)
                   "%s",
                   split, REDUCES, inputs[0], inputs[1]);
     cluster_expect_exit(c, "w1", 0, SOON);
+    unit_answers_begin();
     expect_word_counts("files/out", inputs, 2);
+    unit_answers_end();
 }
 
 // The job of most tests: four or five map tasks.
@@ -80,7 +84,9 @@ static void expect_output(const struct mr_app *app, uint32_t reduces)
 {
     char *why = sequential_run(app, NULL, inputs, 2, reduces, "files/oracle");
     ck_assert_msg(why == NULL, "%s", why);
+    unit_answers_begin();
     expect_same_output("files/out", "files/oracle");
+    unit_answers_end();
 }
 
 // The master ends well, and then the output is complete: nothing else is
@@ -691,7 +697,9 @@ static void a_hung_worker_is_overtaken(struct cluster *c)
     cluster_hold_at(c, "w1", CRASH_BEFORE_COMMIT, "map-00000", 1);
     cluster_resume(c, "w1"); // its master is gone, its folder as well
     await_held(c, "w1");     // it has written all that it will write
+    unit_answers_begin();
     expect_same_output("files/out", "files/oracle");
+    unit_answers_end();
 }
 
 static void two_hung_workers_are_overtaken(struct cluster *c)
@@ -901,7 +909,7 @@ static void a_master_without_its_socket_gives_up(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define TEST(part, ...)                                                        \
-    CLUSTER_TEST(part, 60, "master w1 w2 w3 w4", __VA_ARGS__)
+    WEIGHTED_CLUSTER_TEST(part, 60, "master w1 w2 w3 w4", __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("I", "1.1", 8, GRADED_SAFETY, "each word is counted",

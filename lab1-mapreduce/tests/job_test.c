@@ -9,6 +9,7 @@
 #include "grading/harness/check/unit.h"
 #include "lab1-mapreduce/job.h"
 #include "lab1-mapreduce/job_status.h"
+#include "lab1-mapreduce/tests/points.h"
 
 enum {
     BEGIN_MS = 1000000,
@@ -1119,9 +1120,9 @@ END_TEST
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(part_, section_, points_, kind_, name_, test_, claim_)          \
-    GRADED_TEST(part_, section_, points_, kind_, name_, NULL, claim_,          \
-                .test = test_)
+#define GRADED(part_, section_, weight_, kind_, name_, test_, claim_)          \
+    WEIGHTED_TEST(part_, section_, weight_, kind_, name_, NULL, claim_,        \
+                  .test = test_)
 
 static size_t part_two(struct graded_test *out)
 {
@@ -1211,7 +1212,7 @@ static size_t silence_and_reports(struct graded_test *out)
          .claim = "Whatever workers do, each task is done once, and the job "
                   "ends.",
          .section = "3.2",
-         .points = 1,
+         WEIGHT(1),
          .kind = GRADED_SAFETY,
          .evidence = GRADED_SAME_PROCESS,
          .limit_s = 20,

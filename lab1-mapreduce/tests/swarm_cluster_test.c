@@ -1,4 +1,5 @@
 // Part III: a job under generated faults (grading/swarm.h).
+#include "grading/harness/check/rule.h"
 #include "grading/swarm.h"
 #include "lab1-mapreduce/api.pb-c.h"
 #include "lab1-mapreduce/apps.h"
@@ -115,7 +116,9 @@ static void word_count_survives(struct cluster *c)
 {
     start_job(c, "wc");
     finish_job(c);
+    unit_answers_begin();
     expect_word_counts("files/out", inputs, 2);
+    unit_answers_end();
 }
 
 static void survives_generated_faults(struct cluster *c)
@@ -125,7 +128,9 @@ static void survives_generated_faults(struct cluster *c)
     char *why =
         sequential_run(&app_index, NULL, inputs, 2, reduces, "files/oracle");
     ck_assert_msg(why == NULL, "%s", why);
+    unit_answers_begin();
     expect_same_output("files/out", "files/oracle");
+    unit_answers_end();
 }
 
 int main(int argc, char **argv)
@@ -136,7 +141,7 @@ int main(int argc, char **argv)
                      survives_generated_faults,
                      "Under any faults the output is correct, and one healthy "
                      "worker is enough to finish the job.",
-                     .generated = true),
+                     .generated = true, .published_seeds = 200),
         CLUSTER_TEST(
             "III", 60, "master w1 w2 w3 w4", "3.6", 0, GRADED_SAFETY,
             "word count survives generated faults", word_count_survives,

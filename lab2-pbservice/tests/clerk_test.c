@@ -12,6 +12,7 @@
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/setting.h"
 #include "lab2-pbservice/clerk.h"
+#include "lab2-pbservice/tests/points.h"
 #include "lab2-pbservice/view.h"
 
 enum {
@@ -196,11 +197,11 @@ static void an_operation_that_may_have_run_is_not_started_again(void *arg)
 }
 
 static const struct graded_test tests[] = {
-    GRADED_TEST("2b", "2.6", 1, GRADED_SAFETY,
-                "an operation that may have run is not started again",
-                an_operation_that_may_have_run_is_not_started_again,
-                "When its session has expired, the clerk starts an operation "
-                "again, in a new session, only if no attempt can have run."),
+    WEIGHTED_TEST("2b", "2.6", 1, GRADED_SAFETY,
+                  "an operation that may have run is not started again",
+                  an_operation_that_may_have_run_is_not_started_again,
+                  "When its session has expired, the clerk starts an operation "
+                  "again, in a new session, only if no attempt can have run."),
 };
 
 int main(int argc, char **argv)

@@ -6,6 +6,7 @@
 
 #include "grading/harness/check/graded.h"
 #include "lab2-pbservice/replica.h"
+#include "lab2-pbservice/tests/points.h"
 
 static struct replica s2; // the server that is tested
 
@@ -268,7 +269,7 @@ static void a_superseded_primary_serves_no_client(void *arg)
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(...) GRADED_TEST("2b", __VA_ARGS__)
+#define GRADED(...) WEIGHTED_TEST("2b", __VA_ARGS__)
 
 static const struct graded_test tests[] = {
     GRADED("2.2", 1, GRADED_PROGRESS, "the first primary serves",

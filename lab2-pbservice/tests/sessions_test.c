@@ -4,6 +4,7 @@
 
 #include "common/kv/sessions.h"
 #include "grading/harness/check/graded.h"
+#include "lab2-pbservice/tests/points.h"
 
 enum {
     ANN = 11,
@@ -142,24 +143,25 @@ static void the_memory_for_sessions_is_bounded(void *arg)
 }
 
 static const struct graded_test tests[] = {
-    GRADED_TEST(
+    WEIGHTED_TEST(
         "2b", "2.6", 1, GRADED_SAFETY, "a retry gets the recorded answer",
         a_retry_gets_the_recorded_answer,
         "A retry of a client's last operation gets the recorded answer."),
-    GRADED_TEST("2b", "2.6", 1, GRADED_SAFETY, "only the next operation runs",
-                only_the_next_operation_runs,
-                "Only the next operation of a session runs: no older one, and "
-                "none after a gap."),
-    GRADED_TEST(
+    WEIGHTED_TEST(
+        "2b", "2.6", 1, GRADED_SAFETY, "only the next operation runs",
+        only_the_next_operation_runs,
+        "Only the next operation of a session runs: no older one, and "
+        "none after a gap."),
+    WEIGHTED_TEST(
         "2b", "2.6", 1, GRADED_SAFETY, "a closed session stays closed",
         a_closed_session_stays_closed,
         "A duplicate that arrives after its session was closed does not "
         "run."),
-    GRADED_TEST("2b", "2.6", 1, GRADED_SAFETY,
-                "the memory for sessions is bounded",
-                the_memory_for_sessions_is_bounded,
-                "A full table evicts the least recently used session, or the "
-                "oldest answers, whose operations still do not run again."),
+    WEIGHTED_TEST("2b", "2.6", 1, GRADED_SAFETY,
+                  "the memory for sessions is bounded",
+                  the_memory_for_sessions_is_bounded,
+                  "A full table evicts the least recently used session, or the "
+                  "oldest answers, whose operations still do not run again."),
 };
 
 int main(int argc, char **argv)

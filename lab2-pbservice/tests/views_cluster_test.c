@@ -7,6 +7,7 @@
 #include "lab2-pbservice/api.pb-c.h"
 #include "lab2-pbservice/tests/lab2.h"
 #include "lab2-pbservice/tests/pings.h"
+#include "lab2-pbservice/tests/points.h"
 
 enum {
     DEAD = 10,       // ticks without a ping: section 1.2 of the text
@@ -293,8 +294,8 @@ static void many_servers_ping_at_the_same_time(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define TEST(...)                                                              \
-    CLUSTER_TEST("2a", 30, "views k1 k2 k3 watch m1 m2 m3 m4 m5 m6 m7 m8",     \
-                 __VA_ARGS__)
+    WEIGHTED_CLUSTER_TEST(                                                     \
+        "2a", 30, "views k1 k2 k3 watch m1 m2 m3 m4 m5 m6 m7 m8", __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("1.1", 1, GRADED_PROGRESS, "the first server is primary",

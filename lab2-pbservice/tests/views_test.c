@@ -8,6 +8,7 @@
 #include "common/runtime/random.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
+#include "lab2-pbservice/tests/points.h"
 #include "lab2-pbservice/views.h"
 
 static struct views *views;
@@ -569,11 +570,11 @@ static void the_rules_hold_for_random_pings(void *arg)
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(...) GRADED_TEST("2a", __VA_ARGS__)
+#define GRADED(...) WEIGHTED_TEST("2a", __VA_ARGS__)
 // One claim, several scenarios: all must pass.
-#define GRADED_EACH(section_, points_, kind_, name_, claim_, ...)              \
-    GRADED_TEST("2a", section_, points_, kind_, name_, run_each, claim_,       \
-                .arg = (void (*[])(void *)){__VA_ARGS__, NULL})
+#define GRADED_EACH(section_, weight_, kind_, name_, claim_, ...)              \
+    WEIGHTED_TEST("2a", section_, weight_, kind_, name_, run_each, claim_,     \
+                  .arg = (void (*[])(void *)){__VA_ARGS__, NULL})
 
 static void run_each(void *scenarios)
 {

@@ -6,6 +6,7 @@
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/acceptor.h"
 #include "lab3-paxos/paxos.h"
+#include "lab3-paxos/tests/points.h"
 
 static struct acceptor a;
 
@@ -146,8 +147,8 @@ static void a_decided_value_never_changes(void *arg)
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(section_, points_, name_, run_, claim_)                         \
-    GRADED_TEST("3a", section_, points_, GRADED_SAFETY, name_, run_, claim_)
+#define GRADED(section_, weight_, name_, run_, claim_)                         \
+    WEIGHTED_TEST("3a", section_, weight_, GRADED_SAFETY, name_, run_, claim_)
 
 static const struct graded_test tests[] = {
     GRADED("1.6", 1, "ballots are unique and increase",

@@ -10,6 +10,7 @@
 #include "grading/workload.h"
 #include "lab3-paxos/api.pb-c.h"
 #include "lab3-paxos/tests/kvs.h"
+#include "lab3-paxos/tests/points.h"
 
 enum {
     WHILE = 30, // ticks: for what must not happen
@@ -202,6 +203,23 @@ static void a_server_that_is_behind_returns_no_stale_value(struct cluster *c)
     cluster_heal(c);
     kv_expect_answer(c, kv_end(c, "d2"), "new");
     kv_expect_answer(c, kv_end(c, "d3"), "newer");
+}
+
+// s1 has answered, and no other server has learned that the Put is chosen. What
+// they have applied is stale; only what they have accepted is not.
+static void a_write_is_seen_without_its_decide(struct cluster *c)
+{
+    begin(c);
+    start_directs(c);
+    kv_put(c, "d1", "a", "old");
+    kv_expect(c, "d2", "a", "old");
+    kv_expect(c, "d3", "a", "old");
+    cluster_inject(c, &(struct cluster_rule){.from = "s1",
+                                             .method = "Paxos.Decide",
+                                             .lose_request_percent = 100});
+    kv_put(c, "d1", "a", "new");
+    cluster_kill(c, "s1");
+    kv_expect(c, "d2", "a", "new");
 }
 
 // The Get begins when the server can be reached again, not before. It arrives
@@ -1004,7 +1022,7 @@ static void idle_servers_send_nothing(struct cluster *c)
 #define NODES                                                                  \
     "s1 s2 s3 s4 s5 c1 c2 d1 d2 d3 m1 m2 m3 m4 m5 m6 m7 m8 m9 m10 m11 m12 "    \
     "m13 m14 m15 m16"
-#define TEST(...) CLUSTER_TEST("3b", 40, NODES, __VA_ARGS__)
+#define TEST(...) WEIGHTED_CLUSTER_TEST("3b", 40, NODES, __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("2.1", 1, GRADED_SAFETY, "values are kept", values_are_kept,
@@ -1024,6 +1042,10 @@ static const struct cluster_test tests[] = {
     TEST("2.2", 1, GRADED_SAFETY, "each server returns the latest value",
          each_server_returns_the_latest_value,
          "Each server's answer includes the operations of all servers."),
+    TEST("2.2", 1, GRADED_SAFETY, "a write is seen without its Decide",
+         a_write_is_seen_without_its_decide,
+         "A Get returns an answered write, even if only a server that has "
+         "crashed knew that the write was chosen."),
     TEST("2.2", 2, GRADED_SAFETY,
          "a server that is behind returns no stale value",
          a_server_that_is_behind_returns_no_stale_value,

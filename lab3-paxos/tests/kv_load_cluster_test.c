@@ -9,6 +9,7 @@
 #include "grading/workload.h"
 #include "lab3-paxos/api.pb-c.h"
 #include "lab3-paxos/tests/kvs.h"
+#include "lab3-paxos/tests/points.h"
 
 enum {
     SOME = 60,  // operations that must be answered in a phase
@@ -246,6 +247,7 @@ static void anything_happens(struct cluster *c)
     nemesis_mend(c, &bad_luck);
     load_run(l, SOME, SOON);
     load_end(l);
+    cluster_expect_role_memory(c, "kvd", 20 << 20);
     // A server may take a tick or two for each slot that it has missed.
     struct survey now = survey(c);
     expect_equal_states(c, SOON + 2 * (int)(now.most - now.least));
@@ -255,7 +257,7 @@ static void anything_happens(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define NODES "s1 s2 s3 s4 s5 d1 d2 d3 d4 d5 " CLIENTS " " READER
-#define TEST(...) CLUSTER_TEST("3b", 60, NODES, __VA_ARGS__)
+#define TEST(...) WEIGHTED_CLUSTER_TEST("3b", 60, NODES, __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("2.2", 1, GRADED_SAFETY, "clients share keys", clients_share_keys,
@@ -286,7 +288,7 @@ static const struct cluster_test tests[] = {
                         "clients are served as soon as a quorum of the servers "
                         "is connected.",
                .section = "2.4",
-               .points = 2,
+               WEIGHT(2),
                .kind = GRADED_SAFETY,
                .marks = "deed kill;deed crash;deed pause;deed hold;deed cut;"
                         "deed part;lose-reply KeyValue.Append;"

@@ -1,6 +1,7 @@
 // The learner: each peer's Done, and the instances that may be forgotten.
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/learner.h"
+#include "lab3-paxos/tests/points.h"
 
 static struct learner l; // of peer 1 of 3
 
@@ -68,12 +69,11 @@ static void a_peer_ignores_what_others_report_of_its_done(void *arg)
     .evidence = GRADED_SAME_PROCESS
 
 static const struct graded_test tests[] = {
-    {ABOUT, .points = 1, .name = "Min never decreases",
+    {ABOUT, WEIGHT(1), .name = "Min never decreases",
      .claim = "Min is the lowest instance that any peer is known to need, and "
               "late messages do not lower it.",
      .run = min_never_decreases},
-    {ABOUT, .points = 1,
-     .name = "a peer ignores what others report of its Done",
+    {ABOUT, WEIGHT(1), .name = "a peer ignores what others report of its Done",
      .claim = "A peer ignores what others say about its own Done.",
      .run = a_peer_ignores_what_others_report_of_its_done},
 };

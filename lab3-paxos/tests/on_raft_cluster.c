@@ -29,7 +29,8 @@ int on_raft_main(int argc, char **argv, const struct on_raft *how,
         struct cluster_test *test = &chosen[n++];
         *test = tests[i];
         test->about.part = "raft";
-        test->about.points = 0;
+        test->about.weight = 0;
+        test->about.published_seeds = 0;
         test->about.hidden = true;
         test->about.marks = NULL; // marks name Paxos events
         test->about.repetitions = test->simulated = 1;

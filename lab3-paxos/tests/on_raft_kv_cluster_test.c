@@ -8,6 +8,7 @@ int main(int argc, char **argv)
 {
     static const char *const of_paxos[] = {
         "a server that resumes returns no stale value",
+        "a write is seen without its Decide",
         "a server recovers a lost decision",
         "a crashed server's gap is filled",
         "a crashed server's operation runs once or never",

@@ -61,7 +61,7 @@ int main(int argc, char **argv)
         tests[count] = tests[i];
         tests[count].part = "raft";
         tests[count].hidden = true;
-        tests[count++].points = 0;
+        tests[count++].weight = 0;
     }
     return graded_main(argc, argv, "lab3 rsm on raft", tests, count);
 }

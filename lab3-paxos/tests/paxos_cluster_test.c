@@ -9,6 +9,7 @@
 #include "common/runtime/clock.h"
 #include "lab3-paxos/paxos.h"
 #include "lab3-paxos/tests/peers.h"
+#include "lab3-paxos/tests/points.h"
 
 enum {
     WHILE = 40,    // ticks: for what must not happen
@@ -393,7 +394,8 @@ static void instances_do_not_wait_for_each_other(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define TEST(...) CLUSTER_TEST("3a", 30, "s1 s2 s3 s4 s5 p1", __VA_ARGS__)
+#define TEST(...)                                                              \
+    WEIGHTED_CLUSTER_TEST("3a", 30, "s1 s2 s3 s4 s5 p1", __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("1.1", 1, GRADED_PROGRESS, "one proposes, all learn",

@@ -7,6 +7,7 @@
 
 #include "common/rpc/faults.h"
 #include "lab3-paxos/tests/peers.h"
+#include "lab3-paxos/tests/points.h"
 
 enum {
     WHILE = 40,        // ticks: for what must not happen
@@ -221,9 +222,9 @@ static void a_paused_peer_learns_large_values(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define TEST(section, points, name, run, claim)                                \
-    CLUSTER_TEST("3a", 30, "s1 s2 s3 s4 s5", section, points, GRADED_LIMIT,    \
-                 name, run, claim)
+#define TEST(section, weight, name, run, claim)                                \
+    WEIGHTED_CLUSTER_TEST("3a", 30, "s1 s2 s3 s4 s5", section, weight,         \
+                          GRADED_LIMIT, name, run, claim)
 
 static const struct cluster_test tests[] = {
     TEST("1.12", 1, "three small messages to each peer",

@@ -8,6 +8,7 @@
 #include "common/runtime/clock.h"
 #include "lab3-paxos/paxos.h"
 #include "lab3-paxos/tests/peers.h"
+#include "lab3-paxos/tests/points.h"
 
 enum {
     WHILE = 24,    // ticks: for what must not happen
@@ -304,6 +305,24 @@ static void expect_few_instances(struct cluster *c, struct peers *p,
     }
 }
 
+// The peers' own counters would not show a value that is dropped without being
+// freed.
+static void memory_does_not_grow(struct cluster *c)
+{
+    enum { TIMES = 128, SIZE = MIB / 4, BYTES = 16 * MIB };
+    struct peers *p = peers_begin(c, 3);
+    char *bytes = calloc(SIZE, 1);
+    int times = cluster_memory(c, "s1") >= 0 ? TIMES : 3;
+    for (int64_t i = 0; i < times; i++) {
+        peers_start_value(p, "s1", i, slice_of(bytes, SIZE));
+        peers_await(p, all, i, SOON);
+        peers_done(p, all, i);
+    }
+    free(bytes);
+    cluster_expect_role_memory(c, "paxos-peer", BYTES);
+    peers_end(p);
+}
+
 static void every_peer_frees_its_memory(struct cluster *c)
 {
     struct peers *p = peers_begin(c, 3);
@@ -340,7 +359,8 @@ static void every_peer_frees_its_memory(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define TEST(...) CLUSTER_TEST("3a", 30, "s1 s2 s3 s4 s5 p1", __VA_ARGS__)
+#define TEST(...)                                                              \
+    WEIGHTED_CLUSTER_TEST("3a", 30, "s1 s2 s3 s4 s5 p1", __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("1.10", 1, GRADED_SAFETY, "Min waits for all peers",
@@ -368,6 +388,8 @@ static const struct cluster_test tests[] = {
     TEST("1.11", 1, GRADED_SAFETY, "stuck instances are forgotten",
          stuck_instances_are_forgotten,
          "An instance is forgotten even while rounds for it are running."),
+    TEST("1.11", 1, GRADED_LIMIT, "real memory does not grow",
+         memory_does_not_grow, "A peer frees each copy of a forgotten value."),
     TEST("1.11", 1, GRADED_SAFETY, "every peer frees its memory",
          every_peer_frees_its_memory,
          "What is below Min takes no memory at any peer, so each keeps a few "

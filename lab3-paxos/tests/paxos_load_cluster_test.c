@@ -10,6 +10,7 @@
 #include "grading/nemesis.h"
 #include "lab3-paxos/paxos.h"
 #include "lab3-paxos/tests/peers.h"
+#include "lab3-paxos/tests/points.h"
 
 enum {
     PEERS = 5,
@@ -291,7 +292,7 @@ static void anything_happens(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define TEST(...) CLUSTER_TEST("3a", 60, "s1 s2 s3 s4 s5", __VA_ARGS__)
+#define TEST(...) WEIGHTED_CLUSTER_TEST("3a", 60, "s1 s2 s3 s4 s5", __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("1.9", 1, GRADED_PROGRESS, "messages are lost and late",
@@ -312,7 +313,7 @@ static const struct cluster_test tests[] = {
                .claim = "No two peers ever learn different values, whatever "
                         "happens.",
                .section = "1.7",
-               .points = 1,
+               WEIGHT(1),
                .kind = GRADED_SAFETY,
                .marks = "deed kill;deed crash;deed pause;deed hold;deed cut;"
                         "deed part;lose-request Paxos.Accept;"

@@ -11,6 +11,7 @@
 #include "grading/harness/check/rule.h"
 #include "lab3-paxos/paxos.h"
 #include "lab3-paxos/tests/peers.h"
+#include "lab3-paxos/tests/points.h"
 
 enum {
     WHILE = 24,                  // ticks: for what must not happen
@@ -399,7 +400,8 @@ static void the_next_quorum_decides_the_same(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define TEST(...) CLUSTER_TEST("3a", 40, "s1 s2 s3 s4 s5 p1", __VA_ARGS__)
+#define TEST(...)                                                              \
+    WEIGHTED_CLUSTER_TEST("3a", 40, "s1 s2 s3 s4 s5 p1", __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("1.5", 1, GRADED_SAFETY, "a promise is kept", a_promise_is_kept,

@@ -160,19 +160,19 @@ static void note_decided(struct peers *p, const char *name, int64_t instance,
     char a[64];
     char b[64];
     if (value == NULL)
-        cluster_fail(p->c,
-                     "%s answers that instance %" PRId64
-                     " is decided: %s, which no peer has proposed",
-                     name, instance, show(data, size, a));
+        cluster_fail_answer(p->c,
+                            "%s answers that instance %" PRId64
+                            " is decided: %s, which no peer has proposed",
+                            name, instance, show(data, size, a));
     if (k->decided == NULL)
         k->decided = value;
     if (k->decided != value)
-        cluster_fail(p->c,
-                     "%s answers that instance %" PRId64
-                     " is decided: %s; another peer, or the same one "
-                     "earlier, has answered: %s",
-                     name, instance, show(data, size, a),
-                     show(k->decided->data, k->decided->size, b));
+        cluster_fail_answer(p->c,
+                            "%s answers that instance %" PRId64
+                            " is decided: %s; another peer, or the same one "
+                            "earlier, has answered: %s",
+                            name, instance, show(data, size, a),
+                            show(k->decided->data, k->decided->size, b));
 }
 
 static const char *const fates[] = {"pending", "decided", "forgotten"};
@@ -460,8 +460,9 @@ void peers_expect(struct peers *p, int64_t instance, const char *value)
         cluster_fail(p->c, "no peer knows the value of instance %" PRId64,
                      instance);
     if (!peers_has(p, instance, value))
-        cluster_fail(p->c, "instance %" PRId64 " is decided: %s, and not '%s'",
-                     instance, show(decided->data, decided->size, text), value);
+        cluster_fail_answer(
+            p->c, "instance %" PRId64 " is decided: %s, and not '%s'", instance,
+            show(decided->data, decided->size, text), value);
 }
 
 // --- Done, Min, Max --------------------------------------------------------

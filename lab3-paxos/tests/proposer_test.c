@@ -12,6 +12,7 @@
 #include "lab3-paxos/acceptor.h"
 #include "lab3-paxos/paxos.h"
 #include "lab3-paxos/proposer.h"
+#include "lab3-paxos/tests/points.h"
 
 static struct proposer p;
 
@@ -379,8 +380,8 @@ static void no_schedule_decides_two_values(void *arg)
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(section_, points_, name_, run_, claim_)                         \
-    GRADED_TEST("3a", section_, points_, GRADED_SAFETY, name_, run_, claim_)
+#define GRADED(section_, weight_, name_, run_, claim_)                         \
+    WEIGHTED_TEST("3a", section_, weight_, GRADED_SAFETY, name_, run_, claim_)
 
 static const struct graded_test tests[] = {
     GRADED("1.6", 1, "a quorum is a majority of all peers",

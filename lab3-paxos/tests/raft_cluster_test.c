@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "grading/nemesis.h"
+#include "lab3-paxos/raft/tests/points.h"
 #include "lab3-paxos/tests/raft_servers.h"
 
 enum {
@@ -231,9 +232,9 @@ static void a_value_is_sent_once_to_each_server(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define TEST(...)                                                              \
-    CLUSTER_TEST("R2", 60,                                                     \
-                 "s1 s2 s3 s4 s5 d1 d2 d3 " RAFT_CLIENTS " " RAFT_READER,      \
-                 __VA_ARGS__)
+    WEIGHTED_CLUSTER_TEST(                                                     \
+        "R2", 60, "s1 s2 s3 s4 s5 d1 d2 d3 " RAFT_CLIENTS " " RAFT_READER,     \
+        __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("2.1", 3, GRADED_SAFETY, "any server answers clients",

@@ -5,6 +5,7 @@
 
 #include "common/runtime/clock.h"
 #include "grading/nemesis.h"
+#include "lab3-paxos/raft/tests/points.h"
 #include "lab3-paxos/tests/raft_servers.h"
 
 enum {
@@ -217,7 +218,7 @@ static void elections_take_few_messages(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define TEST(...) CLUSTER_TEST("R1", 40, "s1 s2 s3 s4 s5", __VA_ARGS__)
+#define TEST(...) WEIGHTED_CLUSTER_TEST("R1", 40, "s1 s2 s3 s4 s5", __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("1.2", 4, GRADED_PROGRESS, "one leader is elected",

@@ -6,6 +6,7 @@
 #include "common/rpc/faults.h"
 #include "grading/harness/check/rule.h"
 #include "grading/nemesis.h"
+#include "lab3-paxos/raft/tests/points.h"
 #include "lab3-paxos/tests/raft_servers.h"
 
 enum {
@@ -281,8 +282,9 @@ static void servers_restart_while_the_log_is_replaced(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define TEST(part, ...)                                                        \
-    CLUSTER_TEST(part, 60, "s1 s2 s3 s4 s5 d1 " RAFT_CLIENTS " " RAFT_READER,  \
-                 __VA_ARGS__)
+    WEIGHTED_CLUSTER_TEST(part, 60,                                            \
+                          "s1 s2 s3 s4 s5 d1 " RAFT_CLIENTS " " RAFT_READER,   \
+                          __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("R3", "3.1", 3, GRADED_SAFETY, "all servers crash and restart",

@@ -51,7 +51,7 @@ int main(int argc, char **argv)
                      survives_generated_faults,
                      "The store is linearizable under any faults. While a "
                      "majority is healthy it answers, and stays within bounds.",
-                     .generated = true),
+                     .generated = true, .published_seeds = 100),
     };
     return cluster_main(argc, argv, "raft swarm", &lab3_on_raft, tests, 1);
 }

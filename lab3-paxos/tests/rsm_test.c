@@ -14,6 +14,7 @@
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/rsm.h"
 #include "lab3-paxos/tests/counter.h"
+#include "lab3-paxos/tests/points.h"
 #include "lab3-paxos/tests/scripted_log.h"
 
 enum {
@@ -350,9 +351,9 @@ static void a_stop_ends_all_waits(void *arg)
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(section_, points_, kind_, name_, function, claim_)              \
-    GRADED_TEST("3b", section_, points_, kind_, name_, function, claim_,       \
-                .limit_s = 30)
+#define GRADED(section_, weight_, kind_, name_, function, claim_)              \
+    WEIGHTED_TEST("3b", section_, weight_, kind_, name_, function, claim_,     \
+                  .limit_s = 30)
 
 static struct graded_test tests[] = {
     GRADED("2.2", 1, GRADED_SAFETY, "replicas share one log",
@@ -396,6 +397,6 @@ int main(int argc, char **argv)
 {
     size_t count = sizeof tests / sizeof tests[0];
     for (size_t i = 0; world_is_simulated() && i < count; i++)
-        tests[i].points = 0; // only runs with processes give points
+        tests[i].weight = 0; // only runs with processes give points
     return graded_main(argc, argv, "lab3 rsm", tests, count);
 }

@@ -17,6 +17,7 @@
 #include "lab3-paxos/clerk.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/kvd.h"
+#include "lab3-paxos/tests/points.h"
 
 enum {
     TICK_MS = 25,
@@ -226,7 +227,7 @@ static void late_duplicates_do_not_run(void *arg)
 // --- The registry ----------------------------------------------------------
 
 #define ABOUT                                                                  \
-    .part = "3b", .section = "2.5", .points = 1, .kind = GRADED_SAFETY,        \
+    .part = "3b", .section = "2.5", WEIGHT(1), .kind = GRADED_SAFETY,          \
     .evidence = GRADED_SAME_PROCESS, .limit_s = 30
 
 static const struct graded_test tests[] = {

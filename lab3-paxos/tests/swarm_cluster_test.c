@@ -34,7 +34,7 @@ int main(int argc, char **argv)
                      survives_generated_faults,
                      "The store is linearizable under any faults. While a "
                      "quorum is healthy it answers, and stays within bounds.",
-                     .generated = true),
+                     .generated = true, .published_seeds = 150),
     };
     return cluster_main(argc, argv, "lab3 swarm", &lab3, tests, 1);
 }

@@ -142,9 +142,9 @@ static void read_all(struct admins *l)
 {
     uint64_t newest = ask(l->c, "k1", "query")->number;
     if (newest != l->known)
-        cluster_fail(l->c,
-                     "the newest is %" PRIu64 "; another client got %" PRIu64,
-                     newest, l->known);
+        cluster_fail_answer(
+            l->c, "the newest is %" PRIu64 "; another client got %" PRIu64,
+            newest, l->known);
     cluster_expect_le(l->c, newest, CONFIGS - 1,
                       "the configuration number in the Query of k1");
     for (uint64_t n = 0; n <= newest; n++)
@@ -152,10 +152,11 @@ static void read_all(struct admins *l)
     for (size_t i = 0; i < l->count; i++) {
         const Shard__Config *told = l->operations[i].config;
         if (!configs_equal(told, config_at(l, told->number)))
-            cluster_fail(l->c,
-                         "%s got a configuration %" PRIu64
-                         " that differs from the one that k1 got",
-                         admin_names[l->operations[i].client], told->number);
+            cluster_fail_answer(l->c,
+                                "%s got a configuration %" PRIu64
+                                " that differs from the one that k1 got",
+                                admin_names[l->operations[i].client],
+                                told->number);
     }
 }
 
@@ -226,20 +227,20 @@ static void judge_changes(struct admins *l)
         uint64_t n = op->config->number;
         bool made = may_have_made(l, op);
         if (!made && is_new(op))
-            cluster_fail(l->c,
-                         "configuration %" PRIu64
-                         " is not the one before, changed as %s asked",
-                         n, admin_names[op->client]);
+            cluster_fail_answer(l->c,
+                                "configuration %" PRIu64
+                                " is not the one before, changed as %s asked",
+                                n, admin_names[op->client]);
         if (op->kind == MOVE && op->config->owners[op->shard] != op->gid)
-            cluster_fail(l->c,
-                         "%s moved shard %u to group %" PRIu64
-                         ", and got a configuration without that",
-                         admin_names[op->client], op->shard, op->gid);
+            cluster_fail_answer(l->c,
+                                "%s moved shard %u to group %" PRIu64
+                                ", and got a configuration without that",
+                                admin_names[op->client], op->shard, op->gid);
         if (op->kind == OLD_QUERY && n != op->asked)
-            cluster_fail(l->c,
-                         "%s asked for configuration %" PRIu64
-                         ", and got %" PRIu64,
-                         admin_names[op->client], op->asked, n);
+            cluster_fail_answer(l->c,
+                                "%s asked for configuration %" PRIu64
+                                ", and got %" PRIu64,
+                                admin_names[op->client], op->asked, n);
         if (made && op->kind != MOVE)
             expect_balanced(l->c, op->config, n, op->config->n_groups);
         if (made && op->kind != MOVE && l->expects_few_moves)
@@ -249,8 +250,9 @@ static void judge_changes(struct admins *l)
     }
     for (uint64_t n = 1; n <= l->known; n++)
         if (makers[n] != 1)
-            cluster_fail(l->c, "%u changes have made configuration %" PRIu64,
-                         makers[n], n);
+            cluster_fail_answer(l->c,
+                                "%u changes have made configuration %" PRIu64,
+                                makers[n], n);
     free(makers);
 }
 
@@ -266,11 +268,12 @@ static void judge_times(struct admins *l)
                 continue;
             uint64_t least = a->config->number + is_new(b);
             if (b->config->number < least)
-                cluster_fail(l->c,
-                             "stale answer: %s got configuration %" PRIu64
-                             ", after %s had got %" PRIu64,
-                             admin_names[b->client], b->config->number,
-                             admin_names[a->client], a->config->number);
+                cluster_fail_answer(
+                    l->c,
+                    "stale answer: %s got configuration %" PRIu64
+                    ", after %s had got %" PRIu64,
+                    admin_names[b->client], b->config->number,
+                    admin_names[a->client], a->config->number);
         }
 }
 

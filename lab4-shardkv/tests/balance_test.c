@@ -9,6 +9,7 @@
 #include "grading/harness/check/graded.h"
 #include "lab4-shardkv/balance.h"
 #include "lab4-shardkv/config.h"
+#include "lab4-shardkv/tests/points.h"
 
 enum {
     SHARDS = 64,
@@ -352,8 +353,8 @@ static void as_few_shards_move_as_possible(void *arg)
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(points_, kind_, name_, function, claim_)                        \
-    GRADED_TEST("4a", "1.4", points_, kind_, name_, function, claim_)
+#define GRADED(weight_, kind_, name_, function, claim_)                        \
+    WEIGHTED_TEST("4a", "1.4", weight_, kind_, name_, function, claim_)
 
 static const struct graded_test tests[] = {
     GRADED(1, GRADED_SAFETY, "without groups no shard has an owner",

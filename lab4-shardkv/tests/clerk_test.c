@@ -16,6 +16,7 @@
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/master_clerk.h"
 #include "lab4-shardkv/master_service.h"
+#include "lab4-shardkv/tests/points.h"
 
 enum {
     TICK_MS = 25,    // a busy machine must not make a call time out
@@ -390,7 +391,7 @@ static void the_number_of_shards_never_changes(void *arg)
 
 // STAFF END
 
-#define TEST(...) GRADED_TEST("4b", __VA_ARGS__)
+#define TEST(...) WEIGHTED_TEST("4b", __VA_ARGS__)
 
 static const struct graded_test tests[] = {
     TEST("2.6", 1, GRADED_SAFETY, "no retry after a lost session",

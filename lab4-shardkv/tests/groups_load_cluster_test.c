@@ -10,6 +10,7 @@
 #include "grading/workload.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/tests/groups.h"
+#include "lab4-shardkv/tests/points.h"
 
 enum {
     SOME = 60,   // operations that must be answered in a phase
@@ -321,9 +322,9 @@ static void random_faults(struct cluster *c)
 #define RANDOM_MARKS                                                           \
     "a crash;a pause;a partition;an unreachable server;"                       \
     "a server without masters;lose-reply KeyValue.Append;late Paxos.Accept"
-#define TEST(section, points, name, run, claim, ...)                           \
-    CLUSTER_TEST("4b", 60, NODES, section, points, GRADED_SAFETY, name, run,   \
-                 claim, __VA_ARGS__)
+#define TEST(section, weight, name, run, claim, ...)                           \
+    WEIGHTED_CLUSTER_TEST("4b", 60, NODES, section, weight, GRADED_SAFETY,     \
+                          name, run, claim, __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("2.3", 1, "groups join and leave under load",
@@ -363,7 +364,7 @@ static const struct cluster_test tests[] = {
                .claim = "What clients see is linearizable whatever fails, and "
                         "the service goes on as soon as it can.",
                .section = "2.4",
-               .points = 1,
+               WEIGHT(1),
                .kind = GRADED_SAFETY,
                // STAFF BEGIN guided
                .marks = RANDOM_MARKS ";lose-reply Shards.Fetch",

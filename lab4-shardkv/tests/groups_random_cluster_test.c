@@ -4,6 +4,7 @@
 #include "grading/nemesis.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/tests/groups.h"
+#include "lab4-shardkv/tests/points.h"
 
 enum {
     OPERATIONS = 14, // of each client, at first
@@ -92,6 +93,7 @@ static void anything_at_any_time(struct cluster *c)
         cluster_mark(c, "twenty pieces");
     // STAFF END
     load_end(l);
+    cluster_expect_role_memory(c, "shardkvd", 20 << 20);
 }
 
 // --- The registry ----------------------------------------------------------
@@ -102,7 +104,7 @@ static const struct cluster_test tests[] = {
                .claim = "What clients see is linearizable, whatever fails, "
                         "and each operation ends soon after the last fault.",
                .section = "2.4",
-               .points = 1,
+               WEIGHT(1),
                .kind = GRADED_SAFETY,
                // STAFF BEGIN guided
                .marks = "deed kill;deed crash;deed pause;deed cut;deed part;"

@@ -92,10 +92,11 @@ void expect_large(struct cluster *c, const char *client, const char *key,
     const Kv__Answer *answer = kv_done(c, client);
     const char *data = (const char *)answer->value.data;
     if (answer->value.len != size || data[0] != fill || data[size - 1] != fill)
-        cluster_fail(c,
-                     "the value of %s: expected %zu bytes of '%c'; got %zu "
-                     "bytes that differ",
-                     key, size, fill, answer->value.len);
+        cluster_fail_answer(
+            c,
+            "the value of %s: expected %zu bytes of '%c'; got %zu "
+            "bytes that differ",
+            key, size, fill, answer->value.len);
 }
 
 static char fill_of(unsigned i)

@@ -11,6 +11,7 @@
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/master.h"
 #include "lab4-shardkv/tests/names.h"
+#include "lab4-shardkv/tests/points.h"
 
 enum {
     SHARDS = 10,
@@ -603,7 +604,7 @@ static void a_retry_gets_the_same_answer(void *arg)
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(...) GRADED_TEST("4a", __VA_ARGS__)
+#define GRADED(...) WEIGHTED_TEST("4a", __VA_ARGS__)
 
 static const struct graded_test tests[] = {
     GRADED("1.2", 1, GRADED_SAFETY, "changes make the next number",

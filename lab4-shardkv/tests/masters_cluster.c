@@ -194,8 +194,9 @@ void ask_number(struct cluster *c, const char *client, uint64_t number,
     va_end(arguments);
     const Shard__Config *config = ask_end(c, client);
     if (config->number != number)
-        cluster_fail(c, "%s: configuration %" PRIu64 ", and not %" PRIu64,
-                     client_operation(c, client), config->number, number);
+        cluster_fail_answer(
+            c, "%s: configuration %" PRIu64 ", and not %" PRIu64,
+            client_operation(c, client), config->number, number);
 }
 
 void ask_refused(struct cluster *c, const char *client,

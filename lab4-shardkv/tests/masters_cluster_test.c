@@ -8,6 +8,7 @@
 
 #include "common/rpc/faults.h"
 #include "lab4-shardkv/tests/masters.h"
+#include "lab4-shardkv/tests/points.h"
 
 enum {
     WHILE = 30, // ticks: for what must not happen
@@ -140,17 +141,17 @@ static void expect_agreement(struct cluster *c, const char *const *clients,
         for (size_t i = 0; i < count; i++) {
             const Shard__Config *config = ask_end(c, clients[i]);
             if (config->number != n)
-                cluster_fail(c,
-                             "%s asked for configuration %" PRIu64
-                             ", and got %" PRIu64,
-                             clients[i], n, config->number);
+                cluster_fail_answer(c,
+                                    "%s asked for configuration %" PRIu64
+                                    ", and got %" PRIu64,
+                                    clients[i], n, config->number);
             if (seen[n] == NULL)
                 seen[n] = config_copy(config);
             if (!configs_equal(seen[n], config))
-                cluster_fail(c,
-                             "%s got a configuration %" PRIu64
-                             " that differs from the one seen before",
-                             clients[i], n);
+                cluster_fail_answer(c,
+                                    "%s got a configuration %" PRIu64
+                                    " that differs from the one seen before",
+                                    clients[i], n);
         }
     }
 }
@@ -474,7 +475,7 @@ static void change_all_at_once(struct cluster *c)
             expect_range(c, "the configuration that a change has made", first,
                          first + CLIENTS - 1, number);
             if (made[number - first])
-                cluster_fail(
+                cluster_fail_answer(
                     c, "two changes are answered with configuration %" PRIu64,
                     number);
             made[number - first] = true;
@@ -493,7 +494,8 @@ static void expect_all_changes(struct cluster *c)
                         n <= 2 * CLIENTS ? n : (size_t)(4 * CLIENTS - n));
     for (uint64_t k = 1; k <= CLIENTS; k++)
         if (config_group(seen[EACH * CLIENTS], k) == NULL)
-            cluster_fail(c, "group %d has joined, and is not there", (int)k);
+            cluster_fail_answer(c, "group %d has joined, and is not there",
+                                (int)k);
     ask_number(c, "d1", EACH * CLIENTS, "query");
     forget(seen);
 }
@@ -554,7 +556,7 @@ static void old_slots_are_discarded(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define NODES "m1 m2 m3 m4 m5 k1 k2 k3 d1 d2 d3 n1 n2 n3 n4 n5 n6 n7 n8"
-#define TEST(...) CLUSTER_TEST("4a", 40, NODES, __VA_ARGS__)
+#define TEST(...) WEIGHTED_CLUSTER_TEST("4a", 40, NODES, __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("1.3", 1, GRADED_SAFETY, "groups join and leave",

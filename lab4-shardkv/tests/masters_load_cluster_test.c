@@ -5,6 +5,7 @@
 
 #include "grading/nemesis.h"
 #include "lab4-shardkv/tests/admins.h"
+#include "lab4-shardkv/tests/points.h"
 
 enum {
     SHORT = 20, // ticks of a fault
@@ -112,10 +113,10 @@ static void random_faults(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define TEST(times, section, points, name, run, claim, ...)                    \
-    CLUSTER_TEST("4a", 60, "m1 m2 m3 m4 m5 k1 n1 n2 n3 n4 n5 n6", section,     \
-                 points, GRADED_SAFETY, name, run, claim,                      \
-                 .repetitions = times, __VA_ARGS__)
+#define TEST(times, section, weight, name, run, claim, ...)                    \
+    WEIGHTED_CLUSTER_TEST("4a", 60, "m1 m2 m3 m4 m5 k1 n1 n2 n3 n4 n5 n6",     \
+                          section, weight, GRADED_SAFETY, name, run, claim,    \
+                          .repetitions = times, __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST(1, "1.6", 1, "clients see one history", clients_see_one_history,

@@ -181,7 +181,7 @@ int main(int argc, char **argv)
             "Under any faults, each valid change makes one configuration, and "
             "an invalid one none. The masters answer while a majority is "
             "healthy.",
-            .generated = true, .open.section = "2.10"),
+            .generated = true, .published_seeds = 40, .open.section = "2.10"),
     };
     return cluster_main(argc, argv, "lab4 masters swarm", &lab4, tests, 1);
 }

@@ -14,6 +14,7 @@
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/shards.h"
 #include "lab4-shardkv/tests/names.h"
+#include "lab4-shardkv/tests/points.h"
 
 enum {
     GROUPS = 3, // gids 1, 2, 3
@@ -1072,7 +1073,7 @@ static void random_steps_lose_nothing(void *arg)
 
 // --- The registry ----------------------------------------------------------
 
-#define GRADED(...) GRADED_TEST("4b", __VA_ARGS__)
+#define GRADED(...) WEIGHTED_TEST("4b", __VA_ARGS__)
 
 static const struct graded_test tests[] = {
     GRADED("2.3", 1, GRADED_SAFETY, "configurations are adopted one by one",
@@ -1117,7 +1118,7 @@ static const struct graded_test tests[] = {
         .claim = "In any order of configurations, pieces and deletions each "
                  "operation runs once, at one group, and is kept.",
         .section = "2.4",
-        .points = 1,
+        WEIGHT(1),
         .kind = GRADED_SAFETY,
         .evidence = GRADED_SAME_PROCESS,
         .repetitions = 5,

@@ -5,9 +5,12 @@ static void survives_generated_faults(struct cluster *c)
 {
     const char *groups = draw_groups(c);
     start_groups(c, groups);
-    // The open form does not count calls.
-    swarm_store(c, groups,
-                (struct swarm_bounds){.calls = form_is_open() ? 0 : CALLS_MAX});
+    struct swarm_bounds bounds = {.memory_bytes = 20 << 20,
+                                  .copies = 8,
+                                  .needs_all = true,
+                                  .calls = CALLS_MAX};
+    // The open form does not count calls, and need not delete shards.
+    swarm_store(c, groups, form_is_open() ? (struct swarm_bounds){0} : bounds);
 }
 
 int main(int argc, char **argv)
@@ -19,7 +22,7 @@ int main(int argc, char **argv)
             "The store is linearizable under any faults and changes. "
             "It answers while a majority of each group is healthy, and "
             "a group that hangs stops only what depends on it.",
-            .generated = true, .open.section = "2.10"),
+            .generated = true, .published_seeds = 120, .open.section = "2.10"),
     };
     return cluster_main(argc, argv, "lab4 swarm", &lab4, tests, 1);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/rule.h"
 #include "grading/recorder.h"
 #include "grading/workload.h"
 
@@ -120,10 +121,18 @@ const Txn__Answer *txn_run(struct cluster *c, const char *client,
     return txn_expect(c, client, status);
 }
 
+static bool is_decided(Txn__Status status)
+{
+    return status == TXN__STATUS__OK || status == TXN__STATUS__FAILED;
+}
+
 const Txn__Answer *txn_expect(struct cluster *c, const char *client,
                               Txn__Status status)
 {
     const Txn__Answer *answer = txn_answer(c, client);
+    if (answer->status != status && is_decided(status) &&
+        is_decided(answer->status))
+        unit_answers_begin(); // its conditions were judged on other values
     if (answer->status != status)
         cluster_fail(c, "the transaction of %s: expected %s; got %s", client,
                      status_name(status), status_name(answer->status));
@@ -246,7 +255,7 @@ static void check_conditions(struct bank *b, const struct customer *who,
         const struct linear_act *op = &who->acts[i];
         if (op->seen != LINEAR_SAW_UNKNOWN &&
             slice_equal(op->found, slice_text(who->old[i])) != is_ok)
-            cluster_fail(
+            cluster_fail_answer(
                 b->cluster,
                 "the transfer of %s got %s, but its condition %s = '%s' %s",
                 who->name, is_ok ? "OK" : "FAILED", who->keys[i], who->old[i],
@@ -303,9 +312,11 @@ static void write_value(struct customer *who, int balance, char *text)
 static void keep_value(const struct customer *who, const Txn__Found *found,
                        char text[VALUE_SIZE])
 {
+    unit_answers_begin();
     ck_assert_msg(found->found && found->value.len < VALUE_SIZE,
                   "%s read an account that is missing or that no client wrote",
                   who->name);
+    unit_answers_end();
     memcpy(text, found->value.data, found->value.len);
     text[found->value.len] = '\0';
 }
@@ -341,7 +352,7 @@ static void check_audit(struct bank *b, const Txn__Answer *answer)
     }
     int wanted = FUNDS * (int)b->accounts;
     if (sum != wanted)
-        cluster_fail(
+        cluster_fail_answer(
             b->cluster,
             "the total of %u accounts: expected %d; got %d\nbalances:%s",
             b->accounts, wanted, sum, all);

@@ -5,9 +5,11 @@
 
 #include "common/rpc/faults.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/rule.h"
 #include "grading/nemesis.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/tests/txn_clients.h"
+#include "lab4-shardkv/transactions/tests/points.h"
 
 enum {
     SOME = 20,    // transfers in a phase
@@ -135,10 +137,11 @@ static void write_skew_does_not_happen(struct cluster *c)
         int gone = (txn_answer(c, "k1")->status == TXN__STATUS__OK) +
                    (txn_answer(c, "k2")->status == TXN__STATUS__OK);
         if (gone != 1)
-            cluster_fail(c,
-                         "k1 and k2 each write a key that the other one reads: "
-                         "one transaction must commit, but %s did",
-                         gone == 0 ? "neither" : "both");
+            cluster_fail_answer(
+                c,
+                "k1 and k2 each write a key that the other one reads: "
+                "one transaction must commit, but %s did",
+                gone == 0 ? "neither" : "both");
     }
 }
 
@@ -166,11 +169,13 @@ static void a_get_never_sees_a_partial_transaction(struct cluster *c)
     cluster_clear(c);
     kv_done(c, "k5");
     const Kv__Answer *read = kv_done(c, "k4");
+    unit_answers_begin();
     ck_assert_msg(read->value.len == 1 && (read->value.data[0] == '2' ||
                                            read->value.data[0] == '3'),
                   "the Get of k4: expected '2' or '3'; got '%.*s'",
                   (int)read->value.len,
                   read->value.len > 0 ? (char *)read->value.data : "");
+    unit_answers_end();
     kv_expect(c, "k4", key.b, "3");
 }
 
@@ -199,9 +204,11 @@ static void a_deadlock_is_broken(struct cluster *c)
     txn_expect_within(c, "k2", TXN__STATUS__OK, PROMPT);
     const Txn__Answer *read =
         RUN(c, "k3", OK, {key_in(1), NULL, NULL}, {key_in(2), NULL, NULL});
+    unit_answers_begin();
     ck_assert_msg(read->found[0]->value.data[0] ==
                       read->found[1]->value.data[0],
                   "k3 read one value of k1's transaction and one of k2's");
+    unit_answers_end();
 }
 
 // b aborts its younger transaction, though a has voted for it. So the client's
@@ -698,9 +705,9 @@ static void transfers_under_random_faults(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define NODES MASTERS " " ALL " adm " CLIENTS " " AUDITOR
-#define TEST(part, section, points, kind, name, run, claim, ...)               \
-    CLUSTER_TEST(part, 60, NODES, section, points, GRADED_##kind, name, run,   \
-                 claim, __VA_ARGS__)
+#define TEST(part, section, weight, kind, name, run, claim, ...)               \
+    WEIGHTED_CLUSTER_TEST(part, 60, NODES, section, weight, GRADED_##kind,     \
+                          name, run, claim, __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     TEST("T1", "1.1", 10, SAFETY, "transfers within a group",

@@ -7,6 +7,7 @@
 #include "common/runtime/world.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/tests/txn_clients.h"
+#include "lab4-shardkv/transactions/tests/points.h"
 
 enum {
     // In ticks.
@@ -268,9 +269,9 @@ static void an_unlogged_abort_is_not_a_refusal(struct cluster *c)
 // --- The registry ----------------------------------------------------------
 
 #define NODES MASTERS " " SERVERS " adm k1 k2 k3 k4"
-#define TEST(part, section, points, kind, name, run, claim)                    \
-    CLUSTER_TEST(part, 60, NODES, section, points, GRADED_##kind, name, run,   \
-                 claim)
+#define TEST(part, section, weight, kind, name, run, claim)                    \
+    WEIGHTED_CLUSTER_TEST(part, 60, NODES, section, weight, GRADED_##kind,     \
+                          name, run, claim)
 
 static const struct cluster_test tests[] = {
     TEST("T2", "2.5", 1, SAFETY, "phase one: a commit needs every vote",

@@ -42,8 +42,9 @@ static char read_both(const struct world *w, const char *client)
         values[i] = (char)answer->found[i]->value.data[0];
     }
     if (values[0] != values[1])
-        cluster_fail(w->c, "%s saw half of a transaction: the values %c and %c",
-                     client, values[0], values[1]);
+        cluster_fail_answer(
+            w->c, "%s saw half of a transaction: the values %c and %c", client,
+            values[0], values[1]);
     return values[0];
 }
 
@@ -51,8 +52,8 @@ static void expect_both(const struct world *w, char expected)
 {
     char value = read_both(w, "k2");
     if (value != expected)
-        cluster_fail(w->c, "k2 read both keys: expected %c; got %c", expected,
-                     value);
+        cluster_fail_answer(w->c, "k2 read both keys: expected %c; got %c",
+                            expected, value);
 }
 
 // With two groups, each has one of the keys.

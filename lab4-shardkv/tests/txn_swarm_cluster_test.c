@@ -17,7 +17,7 @@ int main(int argc, char **argv)
             "Transactions are serializable under any faults and "
             "changes. They end while a majority of each group is "
             "healthy, and a group that hangs stops only what depends on it.",
-            .generated = true),
+            .generated = true, .published_seeds = 80),
     };
     return cluster_main(argc, argv, "txn swarm", &lab4, tests, 1);
 }

@@ -4,6 +4,7 @@
 #include "common/runtime/random.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
+#include "lab5-causal/tests/points.h"
 
 enum {
     RUNS = 100,
@@ -135,7 +136,7 @@ static void offsets(void *unused)
     }
 }
 
-#define A(...) GRADED_TEST("5a", "1", 4, GRADED_SAFETY, __VA_ARGS__)
+#define A(...) WEIGHTED_TEST("5a", "1", 4, GRADED_SAFETY, __VA_ARGS__)
 
 int main(int argc, char **argv)
 {

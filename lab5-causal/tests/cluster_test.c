@@ -4,6 +4,7 @@
 // PUT(r, 1, 2, 3): client c1 writes a new value at server s2 to key k3, with
 // the context of its last Get of that key.
 #include "lab5-causal/tests/clients.h"
+#include "lab5-causal/tests/points.h"
 
 // --- 5b --------------------------------------------------------------------
 
@@ -457,8 +458,8 @@ static void stamps_follow_causes(struct cluster *c)
 
 // --- The registry ----------------------------------------------------------
 
-#define B(...) CLUSTER_TEST("5b", 60, NODES, __VA_ARGS__)
-#define C(...) CLUSTER_TEST("5c", 60, NODES, __VA_ARGS__)
+#define B(...) WEIGHTED_CLUSTER_TEST("5b", 60, NODES, __VA_ARGS__)
+#define C(...) WEIGHTED_CLUSTER_TEST("5c", 60, NODES, __VA_ARGS__)
 
 static const struct cluster_test tests[] = {
     B("2.1", 6, GRADED_SAFETY, "a Put replaces what was read",

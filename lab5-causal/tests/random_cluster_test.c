@@ -1,6 +1,7 @@
 // Lab 5: six clients under random faults, partitions and wall clocks.
 #include "grading/nemesis.h"
 #include "lab5-causal/tests/clients.h"
+#include "lab5-causal/tests/points.h"
 
 enum {
     CHANGE_TICKS = 15, // mean time between changes of the partitions
@@ -91,9 +92,9 @@ static void five_are_causal(struct cluster *c)
     at_random(run_begin(c, 5, WITH_SESSIONS));
 }
 
-#define RANDOM(part, section, points, ...)                                     \
-    CLUSTER_TEST(part, 60, NODES, section, points, GRADED_SAFETY, __VA_ARGS__, \
-                 .marks = "deed kill", .repetitions = 2)
+#define RANDOM(part, section, weight, ...)                                     \
+    WEIGHTED_CLUSTER_TEST(part, 60, NODES, section, weight, GRADED_SAFETY,     \
+                          __VA_ARGS__, .marks = "deed kill", .repetitions = 2)
 #define CONVERGE "No write is lost, and the servers converge."
 #define CAUSAL "The store is causally consistent under all faults."
 

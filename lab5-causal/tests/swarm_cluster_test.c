@@ -165,11 +165,11 @@ int main(int argc, char **argv)
             "the store survives generated faults", converges,
             "No write is lost under any faults. Healthy servers answer, "
             "and converge.",
-            .generated = true),
+            .generated = true, .published_seeds = 50),
         CLUSTER_TEST("5c", 60, NODES, "3.1", 0, GRADED_SAFETY,
                      "sessions survive generated faults", is_causal,
                      "The store is causally consistent under any faults.",
-                     .generated = true),
+                     .generated = true, .published_seeds = 50),
     };
     return cluster_main(argc, argv, "lab5 swarm", &lab5, tests, 2);
 }

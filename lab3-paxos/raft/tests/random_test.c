@@ -1,6 +1,7 @@
 // The five properties of the paper's Figure 3 under random faults.
 #include "common/runtime/random.h"
 #include "lab3-paxos/raft/tests/figure3.h"
+#include "lab3-paxos/raft/tests/points.h"
 #include "lab3-paxos/raft/tests/servers.h"
 
 enum {
@@ -28,7 +29,7 @@ static const struct graded_test tests[] = {
      .claim = "No schedule of faults breaks one of the paper's five "
               "properties.",
      .section = "4.4",
-     .points = 1,
+     WEIGHT(1),
      .kind = GRADED_SAFETY,
      .evidence = GRADED_SAME_PROCESS,
      .limit_s = 30,

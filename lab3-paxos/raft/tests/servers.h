@@ -12,6 +12,7 @@
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/raft/durable.h"
 #include "lab3-paxos/raft/raft.h"
+#include "lab3-paxos/raft/tests/points.h"
 
 enum {
     TICK_MS = 10,
@@ -19,9 +20,9 @@ enum {
 };
 
 // Registers a test of the protocol core, which runs in this process.
-#define CORE_TEST(part_, section_, points_, name_, run_, claim_, ...)          \
-    GRADED_TEST(part_, section_, points_, GRADED_SAFETY, name_, run_, claim_,  \
-                __VA_ARGS__)
+#define CORE_TEST(part_, section_, weight_, name_, run_, claim_, ...)          \
+    WEIGHTED_TEST(part_, section_, weight_, GRADED_SAFETY, name_, run_,        \
+                  claim_, __VA_ARGS__)
 
 struct server {
     struct raft raft;

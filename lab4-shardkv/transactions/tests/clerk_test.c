@@ -14,6 +14,7 @@
 #include "lab4-shardkv/master_clerk.h"
 #include "lab4-shardkv/master_service.h"
 #include "lab4-shardkv/transactions/clerk.h"
+#include "lab4-shardkv/transactions/tests/points.h"
 
 enum {
     TICK_MS = 25,    // a busy machine must not make a call time out
@@ -182,14 +183,15 @@ static void a_refused_transaction_begins_again(void *arg)
 // --- The registry ----------------------------------------------------------
 
 static const struct graded_test tests[] = {
-    GRADED_TEST("T1", "1.6", 1, GRADED_SAFETY, "no retry after a lost session",
-                no_retry_after_a_lost_session,
-                "A transaction that may have run is not repeated in a new "
-                "session."),
-    GRADED_TEST("T1", "1.6", 1, GRADED_SAFETY,
-                "a refused transaction begins again",
-                a_refused_transaction_begins_again,
-                "A transaction that no server has run is repeated."),
+    WEIGHTED_TEST("T1", "1.6", 1, GRADED_SAFETY,
+                  "no retry after a lost session",
+                  no_retry_after_a_lost_session,
+                  "A transaction that may have run is not repeated in a new "
+                  "session."),
+    WEIGHTED_TEST("T1", "1.6", 1, GRADED_SAFETY,
+                  "a refused transaction begins again",
+                  a_refused_transaction_begins_again,
+                  "A transaction that no server has run is repeated."),
 };
 
 int main(int argc, char **argv)

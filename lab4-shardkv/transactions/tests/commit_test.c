@@ -16,6 +16,7 @@
 #include "lab4-shardkv/transactions/coordinator.h"
 #include "lab4-shardkv/transactions/neighbors.h"
 #include "lab4-shardkv/transactions/ops.h"
+#include "lab4-shardkv/transactions/tests/points.h"
 #include "lab4-shardkv/transactions/tests/scenes.h"
 
 enum {
@@ -179,14 +180,14 @@ static void a_group_that_is_down_is_not_flooded(void *arg)
 // --- The registry ----------------------------------------------------------
 
 static const struct graded_test tests[] = {
-    GRADED_TEST("T3", "3.2", 1, GRADED_SAFETY,
-                "each message carries the low-water mark",
-                each_message_carries_the_mark,
-                "Prepare and Finish tell a participant what it may forget."),
-    GRADED_TEST("T3", "3.5", 1, GRADED_LIMIT,
-                "a group that is down is not flooded",
-                a_group_that_is_down_is_not_flooded,
-                "A coordinator pauses between calls that fail at once."),
+    WEIGHTED_TEST("T3", "3.2", 1, GRADED_SAFETY,
+                  "each message carries the low-water mark",
+                  each_message_carries_the_mark,
+                  "Prepare and Finish tell a participant what it may forget."),
+    WEIGHTED_TEST("T3", "3.5", 1, GRADED_LIMIT,
+                  "a group that is down is not flooded",
+                  a_group_that_is_down_is_not_flooded,
+                  "A coordinator pauses between calls that fail at once."),
 };
 
 int main(int argc, char **argv)

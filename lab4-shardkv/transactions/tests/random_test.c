@@ -10,6 +10,7 @@
 #include "common/runtime/random.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/transactions/ops.h"
+#include "lab4-shardkv/transactions/tests/points.h"
 #include "lab4-shardkv/transactions/tests/story.h"
 
 enum {
@@ -489,10 +490,11 @@ static void transactions_are_serializable(void *arg)
 // --- The registry ----------------------------------------------------------
 
 static const struct graded_test tests[] = {
-    GRADED_TEST("T3", "3.4", 1, GRADED_SAFETY, "transactions are serializable",
-                transactions_are_serializable,
-                "Transactions are serializable in any order of messages.",
-                .limit_s = 30),
+    WEIGHTED_TEST("T3", "3.4", 1, GRADED_SAFETY,
+                  "transactions are serializable",
+                  transactions_are_serializable,
+                  "Transactions are serializable in any order of messages.",
+                  .limit_s = 30),
 };
 
 int main(int argc, char **argv)

@@ -9,6 +9,7 @@
 #include "grading/harness/check/rule.h"
 #include "lab4-shardkv/transactions/due.h"
 #include "lab4-shardkv/transactions/ops.h"
+#include "lab4-shardkv/transactions/tests/points.h"
 #include "lab4-shardkv/transactions/tests/scenes.h"
 #include "lab4-shardkv/transactions/votes.h"
 
@@ -944,8 +945,8 @@ static void a_retry_after_a_move_runs_once(void *arg)
 
 // --- The registry ------------------------------------------------------------
 
-#define TEST(part, section, points, kind, ...)                                 \
-    GRADED_TEST(part, section, points, GRADED_##kind, __VA_ARGS__)
+#define TEST(part, section, weight, kind, ...)                                 \
+    WEIGHTED_TEST(part, section, weight, GRADED_##kind, __VA_ARGS__)
 
 static const struct graded_test tests[] = {
     TEST("T1", "1.1", 1, SAFETY, "all keys change, or none",
