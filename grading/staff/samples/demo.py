@@ -37,6 +37,9 @@ def show_violation() -> bool:
     if run is None or not run["message"].startswith(VIOLATION):
         terminal.say(f'FAILED {STUDENT}: "{TEST}" found no stale read')
         return False
+    if not result.wrong_answers:
+        terminal.say(f"FAILED {STUDENT}: its stale read is not a wrong answer")
+        return False
     terminal.say(
         f'\n{STUDENT} fails "{TEST}":',
         *(f"    {line}" for line in run["message"].splitlines()[:6]),
@@ -72,7 +75,7 @@ def demo() -> int:
     failed = expected.compare(expected.read_book(OUT), wanted)
     failed = failed or int(not show_violation())
     print(
-        "\nLeft out: the memory check and the search of small worlds.\n"
+        "\nLeft out: the memory check, the search and the published seeds.\n"
         f"Open the student's report: {OUT}/pages/{STUDENT}.html"
     )
     return 1 if failed else 0

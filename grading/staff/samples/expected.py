@@ -10,6 +10,8 @@ import json
 from collections.abc import Callable, Iterator
 from typing import NamedTuple, Optional
 
+from grading.support import shares
+
 TESTS_SHOWN = 10
 # 0 in each part of any assignment: an unreadable archive does not show which
 # one it solves.
@@ -93,12 +95,14 @@ def of_sections(row: Row, sections: str) -> Row:
         for title, (section, points) in row.tests.items()
         if section in sections.split(",")
     }
-    got = sum(
+    got = shares.total(
         points for title, points in tests.items() if row.outcomes.get(title) == "pass"
     )
     # A misspelled section must fail the check, not count as zero points.
     known = set(sections.split(",")) <= {s for s, _ in row.tests.values()}
-    return row._replace(points=[got if known else None], most=[sum(tests.values())])
+    return row._replace(
+        points=[got if known else None], most=[shares.total(tests.values())]
+    )
 
 
 def differences(row: Row, want: Expected) -> Iterator[str]:
