@@ -63,6 +63,10 @@ size_t recorder_answered(const struct recorder *r);
 // be decided, the test fails with an explanation.
 void recorder_end(struct recorder *r);
 
+// For cluster_judge_first, if each operation is recorded when it begins: fails
+// the test if the history so far is not linearizable.
+void recorder_judge_so_far(void *recorder);
+
 // So that a failure names the line of the test.
 #ifndef CLUSTER_NO_PLACES
 #define recorder_call(...) CLUSTER_AT(recorder_call(__VA_ARGS__))

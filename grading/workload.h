@@ -48,6 +48,10 @@ const Kv__Answer *kv_expect_status(struct cluster *c, const char *client,
 bool kv_runs(struct cluster *c, const char *client);
 // None of these clients' operations may end for so many ticks.
 void kv_expect_waiting(struct cluster *c, const char *clients, int ticks);
+// The same for one client's Get, whose key has this value. If the Get ends with
+// another one, that is a wrong answer.
+void kv_expect_get_waiting(struct cluster *c, const char *client,
+                           const char *value, int ticks);
 
 // From begin to end; the status must be OK.
 void kv_put(struct cluster *c, const char *client, const char *key,
@@ -191,6 +195,8 @@ struct swarm_work load_as_work(struct load *l); // borrows `l`
 #define kv_append_after_outage(...)                                            \
     CLUSTER_AT(kv_append_after_outage(__VA_ARGS__))
 #define kv_expect_waiting(...) CLUSTER_AT(kv_expect_waiting(__VA_ARGS__))
+#define kv_expect_get_waiting(...)                                             \
+    CLUSTER_AT(kv_expect_get_waiting(__VA_ARGS__))
 #define kv_put(...) CLUSTER_AT(kv_put(__VA_ARGS__))
 #define kv_append(...) CLUSTER_AT(kv_append(__VA_ARGS__))
 #define kv_put_promptly(...) CLUSTER_AT(kv_put_promptly(__VA_ARGS__))

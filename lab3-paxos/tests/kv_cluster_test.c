@@ -7,6 +7,7 @@
 
 #include "common/rpc/faults.h"
 #include "common/runtime/clock.h"
+#include "grading/harness/check/rule.h"
 #include "grading/workload.h"
 #include "lab3-paxos/api.pb-c.h"
 #include "lab3-paxos/tests/kvs.h"
@@ -153,8 +154,10 @@ static void sixteen_clients_with_large_values(struct cluster *c)
     for (size_t k = 0; k < CLIENTS; k++) {
         kv_begin_get(c, "c2", sixteen[k]);
         const Kv__Answer *answer = kv_done(c, "c2");
+        unit_answers_begin();
         cluster_expect_eq(c, answer->value.len, SIZE - k,
                           "bytes in c2's Get of '%s'", sixteen[k]);
+        unit_answers_end();
     }
     free(value);
 }
@@ -199,7 +202,8 @@ static void a_server_that_is_behind_returns_no_stale_value(struct cluster *c)
     kv_put(c, "c1", "b", "new");
     kv_begin_get(c, "d3", "a");
     kv_begin_get(c, "d2", "b");
-    kv_expect_waiting(c, "d2 d3", WHILE);
+    kv_expect_get_waiting(c, "d3", "newer", WHILE);
+    kv_expect_get_waiting(c, "d2", "new", 0);
     cluster_heal(c);
     kv_expect_answer(c, kv_end(c, "d2"), "new");
     kv_expect_answer(c, kv_end(c, "d3"), "newer");
@@ -997,7 +1001,9 @@ static void a_value_is_sent_twice(struct cluster *c)
     cluster_kill(c, "s1");
     kv_begin_get(c, "c2", "a");
     const Kv__Answer *answer = kv_done(c, "c2");
+    unit_answers_begin();
     cluster_expect_eq(c, answer->value.len, SIZE, "bytes in c2's Get of 'a'");
+    unit_answers_end();
 }
 
 static void idle_servers_send_nothing(struct cluster *c)

@@ -460,9 +460,8 @@ void peers_expect(struct peers *p, int64_t instance, const char *value)
         cluster_fail(p->c, "no peer knows the value of instance %" PRId64,
                      instance);
     if (!peers_has(p, instance, value))
-        cluster_fail_answer(
-            p->c, "instance %" PRId64 " is decided: %s, and not '%s'", instance,
-            show(decided->data, decided->size, text), value);
+        cluster_fail(p->c, "instance %" PRId64 " is decided: %s, and not '%s'",
+                     instance, show(decided->data, decided->size, text), value);
 }
 
 // --- Done, Min, Max --------------------------------------------------------

@@ -245,10 +245,10 @@ void expect_balanced(struct cluster *c, const Shard__Config *config,
                      uint64_t number, size_t groups)
 {
     if (config->number != number || config->n_groups != groups)
-        cluster_fail(c,
-                     "configuration %" PRIu64 " of %zu groups, and not %" PRIu64
-                     " of %zu",
-                     config->number, config->n_groups, number, groups);
+        cluster_fail_answer(c,
+                            "configuration %" PRIu64
+                            " of %zu groups, and not %" PRIu64 " of %zu",
+                            config->number, config->n_groups, number, groups);
     size_t least = config->n_owners;
     size_t most = 0;
     for (size_t i = 0; i < groups; i++) {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/rpc/faults.h"
+#include "grading/harness/check/rule.h"
 #include "lab4-shardkv/tests/masters.h"
 #include "lab4-shardkv/tests/points.h"
 
@@ -171,8 +172,10 @@ static void make_many(struct cluster *c, uint64_t count, Shard__Config **seen)
         seen[n] = config_copy(
             n <= count ? ask(c, client, "join %" PRIu64 "=g%" PRIu64, 7 * n, n)
                        : ask(c, client, "leave %" PRIu64, 7 * (n - count)));
+        unit_answers_begin();
         expect_range(c, "the number of a change's configuration", n, n,
                      seen[n]->number);
+        unit_answers_end();
     }
 }
 
@@ -342,7 +345,9 @@ static void a_minority_does_not_answer(struct cluster *c)
     cluster_heal(c);
     expect_balanced(c, ask_end(c, "d1"), 3, 3);
     uint64_t number = ask_end(c, "d2")->number;
+    unit_answers_begin();
     expect_range(c, "the configuration that d2 gets", 2, 3, number);
+    unit_answers_end();
     expect_balanced(c, ask_end(c, "d3"), 1, 1);
 }
 
@@ -472,8 +477,10 @@ static void change_all_at_once(struct cluster *c)
         bool made[CLIENTS] = {false};
         for (size_t k = 0; k < CLIENTS; k++) {
             uint64_t number = ask_end(c, many[k])->number;
+            unit_answers_begin();
             expect_range(c, "the configuration that a change has made", first,
                          first + CLIENTS - 1, number);
+            unit_answers_end();
             if (made[number - first])
                 cluster_fail_answer(
                     c, "two changes are answered with configuration %" PRIu64,

@@ -244,8 +244,9 @@ static void expect_true_report(struct cluster *c, bool committed)
 {
     txn_end(c, "k4");
     if (committed && txn_did_not_run(c, "k4"))
-        cluster_fail(c, "a1 told k4 that its transaction did not run, but "
-                        "another server of a has committed it");
+        cluster_fail_answer(c,
+                            "a1 told k4 that its transaction did not run, but "
+                            "another server of a has committed it");
 }
 
 // a2 commits while a1 is paused. Then a1 finds that its time is up.

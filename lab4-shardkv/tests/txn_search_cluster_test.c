@@ -1,5 +1,6 @@
 // Searches all runs of a few transactions with few faults (grading/search.h).
 // Faults between groups need the recovery of part T3.
+#include "grading/harness/check/rule.h"
 #include "grading/search.h"
 #include "lab4-shardkv/tests/txn_clients.h"
 
@@ -37,8 +38,10 @@ static char read_both(const struct world *w, const char *client)
     cluster_expect_eq(w->c, answer->n_found, 2, "values read by %s", client);
     char values[2];
     for (int i = 0; i < 2; i++) {
+        unit_answers_begin();
         cluster_expect_eq(w->c, answer->found[i]->value.len, 1,
                           "bytes of a value read by %s", client);
+        unit_answers_end();
         values[i] = (char)answer->found[i]->value.data[0];
     }
     if (values[0] != values[1])

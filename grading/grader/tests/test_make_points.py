@@ -13,7 +13,7 @@ import types
 import pytest
 
 from grading.grader.intake.lab_releases import TOP
-from grading.grader.judging import memory_check, search_check, sim_checks
+from grading.grader.judging import judge, memory_check, search_check, sim_checks
 from grading.grader.judging.runs import Test
 from grading.grader.records import results
 from grading.grader.scoring import points
@@ -22,6 +22,15 @@ from grading.support import record, shares, suites
 PASS = {"verdict": "pass", "message": ""}
 FAIL = {"verdict": "fail", "message": "it is '1'"}
 WRONG = FAIL | {"wrong_answer": True}
+# These fail only in their first run.
+FLAKY = [
+    ending | {"once": True}
+    for ending in (
+        FAIL,
+        FAIL | {"message": "s1 serves: not within 40 ticks"},
+        FAIL | {"verdict": "timeout"},
+    )
+]
 VIOLATION = "violated, with 1 fault: crash s1 #1: "
 SEARCH_ENDINGS = [
     *[PASS] * 5,
@@ -67,7 +76,7 @@ def random_lab(dice):
     lab = {kind: [] for kind in PROGRAMS}
     for part in PARTS:
         for about in graded_tests(dice, part):
-            ends = dice.choices([PASS, FAIL, WRONG], [40, 1, 1])[0]
+            ends = dice.choices([PASS, FAIL, WRONG, *FLAKY], [40, 1, 1, 1, 1, 1])[0]
             lab["graded"].append(about | {"ends": ends})
             ends = dice.choices([PASS, FAIL, WRONG, MEMORY_ERROR], [20, 1, 1, 2])[0]
             lab["sanitized"].append(listed("s sim", about["name"], part, ends=ends))
@@ -92,7 +101,11 @@ def write_program(path, tests):
         listing.append(json.dumps({"index": index, **about}))
         failed = int(test["ends"] != PASS)
         result = echo([f"{1 - failed} {failed}", json.dumps(test["ends"])])
-        cases.append(f"run{index}) {result} >$UNIT_RESULT; exit {failed};;")
+        script = f"{result} >$UNIT_RESULT; exit {failed}"
+        if "once" in test["ends"]:
+            passing = echo(["1 0", json.dumps(PASS)])
+            script = f"mkdir ran{index} && {{ {script}; }}; {passing} >$UNIT_RESULT"
+        cases.append(f"run{index}) {script}; exit;;")
         seeds = echo(map(json.dumps, test.get("seeds", [])))
         cases.append(f"seeds{index}) {seeds} >$SIM_OUT; exit;;")
     path.parent.mkdir(exist_ok=True)
@@ -136,6 +149,11 @@ class Tree(sim_checks.Tree):
         return self.lab["generated"][test.index]["seeds"]
 
 
+def passes(test, ending):
+    is_excused = "once" in ending and not judge.fails_for_certain(test, ending)
+    return ending == PASS or is_excused
+
+
 def by_the_grader(lab, directory, monkeypatch):
     def of_kind(kind):
         rows = enumerate(shares.with_points(lab[kind]))
@@ -143,7 +161,7 @@ def by_the_grader(lab, directory, monkeypatch):
 
     tests = of_kind("graded")
     ends = {test.title: lab["graded"][test.index]["ends"] for test in tests}
-    passed = {title for title in ends if ends[title] == PASS}
+    passed = {test.title for test in tests if passes(test, ends[test.title])}
     wrong = [test for test in tests if ends[test.title] == WRONG]
     course = types.SimpleNamespace(lab=types.SimpleNamespace(name="1"))
     searches = search_check.Searches(course, tests)
@@ -151,7 +169,6 @@ def by_the_grader(lab, directory, monkeypatch):
     searches.published = lambda: of_kind("generated")
     monkeypatch.setattr(memory_check, "evasion", lambda tree: "")
     with Tree(lab, str(directory)) as tree:
-        tree.capped = {test.part for test in wrong}
         for check in searches, memory_check.Memory(course, tests):
             passed -= check.errors(tree, passed, 1).keys()
     result = results.Result("ann", parts=list(PARTS), wrong_answer_cap=75)

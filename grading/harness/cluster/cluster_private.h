@@ -93,6 +93,8 @@ struct cluster {
     FILE *story;      // log/harness
     FILE *facts;      // log/.faults; used only with `story`
     void (*describe)(struct cluster *c, FILE *out); // NULL: there is none
+    void (*judge)(void *arg); // cluster_judge_first; NULL: none
+    void *judge_arg;
     struct node *asking; // the harness's own end of control calls
     struct member members[NAMES_MAX];
     int count;

@@ -108,10 +108,20 @@ static void describe_nodes(struct cluster *c, char *text, size_t room)
     describing = false;
 }
 
+void cluster_judge_first(struct cluster *c, void (*judge)(void *arg), void *arg)
+{
+    c->judge = judge;
+    c->judge_arg = arg;
+}
+
 // Ends the test. Behind the message come the nodes' states, then `more`.
 static _Noreturn void end_test(struct cluster *c, const char *message,
                                const char *more)
 {
+    void (*judge)(void *arg) = c->judge;
+    c->judge = NULL;
+    if (judge != NULL)
+        judge(c->judge_arg);
     char text[MESSAGE_BYTES] = "";
     if (here_line == 0)
         snprintf(text, sizeof text, "at %s: ", here_file);

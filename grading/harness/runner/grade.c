@@ -1,5 +1,6 @@
 #include "grading/harness/runner/grade.h"
 
+#include <regex.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,26 +50,22 @@ static bool is_in_part(const struct test *test, const struct test *other)
     return strcmp(test->about.part, other->about.part) == 0;
 }
 
-// Whether a further run of this test's part can change its points: the part
-// has earned some, and has no wrong answer yet.
-static bool part_can_lose(const struct grading *g, const struct test *test)
+static bool part_has_earned_points(const struct grading *g,
+                                   const struct test *test)
 {
-    bool has_points = false;
     for (size_t i = 0; i < g->run->test_count; i++) {
         const struct test *other = g->run->tests[i];
-        if (!is_in_part(test, other))
-            continue;
-        if (other->wrong_answer)
-            return false;
-        has_points |= is_graded(g, other) && other->failed == 0;
+        if (is_in_part(test, other) && is_graded(g, other) &&
+            other->failed == 0)
+            return true;
     }
-    return has_points;
+    return false;
 }
 
 static bool is_search(const struct grading *g, const struct test *test)
 {
     return test->about.is_search && !is_graded(g, test) &&
-           !is_sanitized(g, test) && part_can_lose(g, test);
+           !is_sanitized(g, test) && part_has_earned_points(g, test);
 }
 
 static bool has_published_seeds(const struct grading *g,
@@ -76,7 +73,7 @@ static bool has_published_seeds(const struct grading *g,
 {
     return test->about.published_seeds > 0 &&
            setting_is_simulated(test->program) && !is_sanitized(g, test) &&
-           term_wrong_answer_cap() < 100 && part_can_lose(g, test);
+           term_wrong_answer_cap() < 100 && part_has_earned_points(g, test);
 }
 
 // The graded test with processes that has passed, and of which `test` is the
@@ -145,7 +142,8 @@ static void run_once_and_slowly(struct run *run)
     run->time_scale /= SLOWER;
 }
 
-static bool fails_again(struct run *run, const struct test *test)
+// A wrong answer in the repetition decides the test.
+static bool fails_again(struct run *run, struct test *test)
 {
     struct test again = {.about = test->about,
                          .program = test->program,
@@ -153,30 +151,49 @@ static bool fails_again(struct run *run, const struct test *test)
                          .seed = test->seed};
     again.about.repetitions = 1;
     run_only(run, (struct test *[]){&again}, 1, test_jobs_run);
+    test->wrong_answer = again.wrong_answer;
     test_release(&again);
     return again.failed > 0;
 }
 
+// Tests of safety wait, too, and a slow machine fails them so.
+static bool has_waited(const char *message)
+{
+    static const char pattern[] =
+        "^[^\n]*((not within|ready after|ended within|no service|under way) "
+        "[0-9]+ ticks|the sandbox of [[:alnum:]_]+ does not answer)";
+    regex_t waited;
+    if (regcomp(&waited, pattern, REG_EXTENDED | REG_NOSUB) != 0)
+        abort();
+    bool matches = regexec(&waited, message, 0, NULL, 0) == 0;
+    regfree(&waited);
+    return matches;
+}
+
 static bool may_be_the_machine(const struct grading *g, const struct test *test)
 {
-    return is_graded(g, test) && test->failed == 1 && !test->about.is_safety &&
-           !test->wrong_answer && test->to_do == NULL;
+    if (!is_graded(g, test) || test->failed == 0 || test->wrong_answer ||
+        test->to_do != NULL)
+        return false;
+    return !test->about.is_safety || !test->has_failed_check ||
+           has_waited(test->message);
 }
 
 static void repeat_failures(struct run *run)
 {
     for (size_t i = 0; i < run->test_count; i++) {
+        struct test *test = run->tests[i];
         int failures = 0;
         int passes = 0;
-        while (failures < AGAIN_FAILURES &&
+        while (failures < AGAIN_FAILURES && !test->wrong_answer &&
                passes <= AGAIN_RUNS - AGAIN_FAILURES) {
-            if (fails_again(run, run->tests[i]))
+            if (fails_again(run, test))
                 failures++;
             else
                 passes++;
         }
-        if (failures < AGAIN_FAILURES)
-            run->tests[i]->failed = 0;
+        if (failures < AGAIN_FAILURES && !test->wrong_answer)
+            test->failed = 0;
     }
 }
 

@@ -218,6 +218,9 @@ static void note_end(struct test *test, struct job *job, bool failed,
         test->wrong_answer = row != NULL && row_has_wrong_answer(row);
         test->exit_status =
             row != NULL ? (int)json_number(row, "exit_status") : 0;
+        test->has_failed_check =
+            row != NULL && slice_equal(json_field(row, "verdict"),
+                                       slice_text(verdict_text(VERDICT_FAIL)));
         free(test->message);
         test->message = row != NULL ? json_text(row, "message") : NULL;
         free(test->output);

@@ -31,20 +31,21 @@ struct test {
     int started; // repetitions
     int ended;   // the same, or seeds
     int failed;
-    bool has_own_seed;  // `seed` is set beforehand, in place of the run's
-    bool wrong_answer;  // in the failure that is shown
-    int exit_status;    // of that failure: trial.h
-    uint64_t seed;      // of the failure that is shown
-    int repetition;     // of that failure
-    int64_t took_ms;    // of all its repetitions
-    char *output;       // owned; of the first that failed, else of the last
-    char *complaint;    // owned; of run-tests about that one; NULL: none
-    char *message;      // owned; of that one; NULL: none
-    char *to_do;        // owned; what is not implemented; NULL: nothing
-    char *more;         // owned; lines about others that failed; NULL: none
-    char *reached;      // owned; the marks of its seeds; NULL: none
-    int stuck;          // seeds
-    uint64_t seed_cost; // in calls of the runtime, from its first seed
+    bool has_own_seed;     // `seed` is set beforehand, in place of the run's
+    bool wrong_answer;     // in the failure that is shown
+    int exit_status;       // of that failure: trial.h
+    bool has_failed_check; // that failure is not a timeout or an error
+    uint64_t seed;         // of the failure that is shown
+    int repetition;        // of that failure
+    int64_t took_ms;       // of all its repetitions
+    char *output;          // owned; of the first that failed, else of the last
+    char *complaint;       // owned; of run-tests about that one; NULL: none
+    char *message;         // owned; of that one; NULL: none
+    char *to_do;           // owned; what is not implemented; NULL: nothing
+    char *more;            // owned; lines about others that failed; NULL: none
+    char *reached;         // owned; the marks of its seeds; NULL: none
+    int stuck;             // seeds
+    uint64_t seed_cost;    // in calls of the runtime, from its first seed
 };
 
 struct job {

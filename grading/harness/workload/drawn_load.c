@@ -124,11 +124,6 @@ static void rely_on(void *load, const char *healthy)
     l->is_patient = healthy != NULL;
 }
 
-static void judge(void *load)
-{
-    load_leave(load);
-}
-
 struct swarm_work load_as_work(struct load *l)
 {
     // A client may have a value under way, and another one as its last answer.
@@ -140,7 +135,6 @@ struct swarm_work load_as_work(struct load *l)
         .step = step,
         .answered = answered,
         .rely_on = rely_on,
-        .judge = judge,
         .data_bytes =
             values * (l->spec.value_bytes + SMALL_VALUE) + AWKWARD_DATA,
         .ticks = PHASE_OPERATIONS * (2 + l->spec.rest) / 2 / cost,

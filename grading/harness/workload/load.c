@@ -38,6 +38,7 @@ struct load *load_begin(struct cluster *c, const struct load_spec *spec)
         l->spec.patience = KV_SOON;
     ck_assert_uint_le(l->spec.keys, KEYS_MAX);
     l->recorder = recorder_begin(c, NULL);
+    cluster_judge_first(c, recorder_judge_so_far, l->recorder);
     world_may_stall();
     char *list = xstrdup(spec->clients);
     char *rest = list;
@@ -337,6 +338,7 @@ bool load_comes_to_rest(struct load *l, int ticks)
 
 void load_leave(struct load *l)
 {
+    cluster_judge_first(l->c, NULL, NULL);
     recorder_end(l->recorder);
     free(l);
 }

@@ -215,6 +215,25 @@ void kv_put_promptly(struct cluster *c, const char *client, const char *key,
     }
 }
 
+// Such an answer says nothing about the key.
+static bool is_refusal(const Kv__Answer *answer)
+{
+    return answer->status != KV__STATUS__OK &&
+           answer->status != KV__STATUS__NO_KEY;
+}
+
+void kv_expect_get_waiting(struct cluster *c, const char *client,
+                           const char *value, int ticks)
+{
+    struct cluster_wait wait = cluster_wait_begin(c, "", ticks, NULL, 0);
+    while (kv_runs(c, client) && cluster_wait_not(&wait, false))
+        continue;
+    const Kv__Answer *answer = kv_runs(c, client) ? NULL : kv_end(c, client);
+    if (answer != NULL && !is_refusal(answer))
+        kv_expect_answer(c, answer, value);
+    kv_expect_waiting(c, client, 0);
+}
+
 void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
                       const char *value)
 {
@@ -229,10 +248,12 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
                             ended, shown, (const char *)got.data);
     if (value == NULL)
         return;
+    if (!answer->found && !is_refusal(answer))
+        unit_answers_begin();
     if (!answer->found)
-        cluster_fail_answer(
-            c, "%s: the value should be '%.*s', and there is none (%s)", ended,
-            SHOWN, value, status_name(answer));
+        cluster_fail(c,
+                     "%s: the value should be '%.*s', and there is none (%s)",
+                     ended, SHOWN, value, status_name(answer));
     if (!slice_equal(got, slice_text(value)))
         cluster_fail_answer(c, "%s: the value should be '%.*s', and is '%.*s'",
                             ended, SHOWN, value, shown, (const char *)got.data);

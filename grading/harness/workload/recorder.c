@@ -239,11 +239,25 @@ static void fail_with(struct recorder *r, const struct linear_report *report)
     cluster_fail(r->c, "%s\n%s", r->wrong, text);
 }
 
-void recorder_end(struct recorder *r)
+static void finish_all(struct recorder *r)
 {
     for (uint32_t i = 0; i < r->h.clients.count; i++)
         if (r->running[i] != IDLE)
             finish(r, i);
+}
+
+void recorder_judge_so_far(void *recorder)
+{
+    struct recorder *r = recorder;
+    finish_all(r);
+    struct linear_report report;
+    if (linear_check(&r->h, NULL, &report) == LINEAR_NO_ORDER)
+        fail_with(r, &report);
+}
+
+void recorder_end(struct recorder *r)
+{
+    finish_all(r);
     cluster_log(r->c, "%zu operations, %zu of them answered", r->h.count,
                 r->answered);
     if (r->file != NULL)
