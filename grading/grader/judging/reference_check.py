@@ -58,7 +58,8 @@ def run_once(
 ) -> str:
     """Like run(), but skipped if the reference passed in the same setting."""
     titles = [test.title for test in check.tests]  # depends on --parts
-    key = hashlib.sha256(repr((machine(), box.level, seed, titles)).encode())
+    setting = machine(), box.level, check.uses_seed and seed, titles, check.scope()
+    key = hashlib.sha256(repr(setting).encode())
     passed = os.path.join(
         os.path.dirname(check.course.base),
         "passed",
