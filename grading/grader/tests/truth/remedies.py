@@ -152,8 +152,7 @@ class Round:
         elif not all(grading.is_finished for grading in gradings):
             self.finish_grading(person, doubt)
         else:
-            for grading in gradings:
-                missing -= set(grading.download.held.values())
+            missing -= self.desk.traces.downloaded
             self.count("write off an upload")
             self.to_confirm.append(person)
             self.to_write_off += missing

@@ -15,8 +15,8 @@ An upload has a trace if
       Gradescope's students choose their active upload.
 
 An upload with a trace counts with its true time and files, whether or not the
-input shows them. If its files were never graded and the course system has lost
-them, the instructor can write it off with `confirm`.
+input shows them. If it has no trace by T1 and the course system has lost its
+files, the instructor can write it off with `confirm`.
 
 An extension has a trace if
 
@@ -48,6 +48,7 @@ class Traces:
     def __init__(self, team_of) -> None:
         self.team_of = team_of
         self.uploads: set[Upload] = set()
+        self.downloaded: set[Upload] = set()  # those with a trace by T1
         self.history: set[Upload] = set()
         self.extensions: set[Extension] = set()
         self.written_off: set[Upload] = set()
@@ -58,7 +59,6 @@ class Traces:
         self.uploads.update(document.timed)  # T2
         self.history.update(document.history)  # T2
         self.extensions.update(document.extensions)  # T3, T4
-        self.written_off.difference_update(document.held.values())
         if document.path in self.downloads:
             return
         self.downloads.add(document.path)
@@ -66,6 +66,8 @@ class Traces:
             team = self.team_of(upload.author)
             if document.is_numbered or self.last_files.get(team) != upload.files:
                 self.uploads.add(upload)  # T1
+                self.downloaded.add(upload)
+                self.written_off.discard(upload)
             self.last_files[team] = upload.files
 
     def counts(self, upload: Upload) -> bool:
