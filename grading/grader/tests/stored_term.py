@@ -18,7 +18,7 @@ from unittest import mock
 
 from grading.grader.base.errors import Fatal
 from grading.grader.commands import grade_class
-from grading.grader.formats import term_settings
+from grading.grader.formats import datetimes, people, spreadsheet, term_settings
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
 from grading.grader.records import grading_dir
@@ -65,6 +65,24 @@ def edition(one: int = 10, two: int = 30) -> editions.Edition:
 @functools.cache
 def lab_of(release: str) -> Lab:
     return Lab("1", release=release)
+
+
+def once(function, key_of):
+    """Caches a pure function whose arguments cannot be hashed. It keeps them
+    alive, so `id` is a valid key."""
+    calls = {}
+
+    def cached(*args):
+        key = key_of(*args)
+        if key not in calls:
+            calls[key] = function(*args), args
+        return calls[key][0]
+
+    return cached
+
+
+def table_key(path, data, known):
+    return path, data, frozenset(known)
 
 
 @dataclasses.dataclass
@@ -214,7 +232,7 @@ class StoredTerm(contextlib.ExitStack):
 
     def skip_pages(self) -> None:
         """Saves time: leaves the HTML pages empty, returns no reports, and
-        parses each version of course.toml once."""
+        parses each course.toml, table and date once."""
         read, path = term_settings.read, self.top / "course.toml"
         cached = functools.cache(lambda _: read(self.top.resolve()))
         for name, new in (
@@ -223,6 +241,10 @@ class StoredTerm(contextlib.ExitStack):
             ("exports.feedback.reports", lambda *_: []),
             ("formats.term_settings.read", lambda _: cached(path.read_bytes())),
             ("formats.term_settings.around", lambda _: cached(path.read_bytes())),
+            ("formats.spreadsheet.table_in", once(spreadsheet.table_in, table_key)),
+            ("formats.people.people_of", once(people.people_of, id)),
+            ("formats.datetimes.moment", functools.cache(datetimes.moment)),
+            ("records.results_v1.read", lambda _: []),  # no term has that format
         ):
             self.enter_context(mock.patch(f"grading.grader.{name}", new))
 
