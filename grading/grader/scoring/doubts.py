@@ -138,7 +138,7 @@ class Doubts:
         if grade.counted is None or grade.counted.attempt.is_empty:
             return True
         if self.is_too_late(upload, grade.due):
-            return upload.has_history
+            return upload.has_history or replaces_accepted_work(upload, grade)
         if self.dating.picked(attempts):
             return not upload.is_before(grade.attempts[-1].upload)
         if self.rules.attempt == "best" or grade.counted.barred:
@@ -265,6 +265,15 @@ def is_behind_barred(upload: Ungraded, grade: Grade) -> bool:
     """On Gradescope a student chooses the active upload. The others matter only
     if a later one can earn no points."""
     return any(one.barred and upload.is_before(one.attempt) for one in grade.attempts)
+
+
+def replaces_accepted_work(upload: Ungraded, grade: Grade) -> bool:
+    """If all attempts are too late, the latest counts (rule 1). That matters once
+    the instructor has given points to an earlier one."""
+    assert grade.counted is not None
+    if not grade.counted.is_too_late or not grade.points:
+        return False
+    return not upload.is_before(grade.counted.upload)
 
 
 def has_impossible_time(attempt: Attempt) -> bool:

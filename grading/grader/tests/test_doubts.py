@@ -430,6 +430,16 @@ def test_a_listed_upload_withholds_the_grade_until_it_is_graded(course):
     assert course.exported(sheet("2020-11-20 12:00")) == {"Ann": "30"}, "too late"
 
 
+def test_a_too_late_upload_matters_if_too_late_work_has_points(course):
+    course.moodle("one", sheet("2020-11-10 12:00"))
+    fresh = sheet("2020-11-20 12:00")
+    assert course.exported(fresh) == {"Ann": "0"}
+    course.decide("overrides", "Ann Ames,,8,accepted,,")
+    assert course.exported(fresh) == {}
+    course.moodle("two", fresh)
+    assert course.exported(fresh) == {} and "may be outdated" in course.output
+
+
 def test_a_listed_upload_that_is_gone_can_be_dismissed(course):
     course.moodle("one", sheet("2020-10-20 12:00"))
     course.exported(sheet("2020-10-22 12:00"))
