@@ -253,16 +253,16 @@ static void check_names(const char *code, int expected, const char *said)
 START_TEST(variables_are_refused)
 {
     check_names("int f(void) { static _Thread_local int n; return n++; }", 1,
-                "it: _Thread_local ");
+                "/it.c: _Thread_local ");
 }
 END_TEST
 
 START_TEST(calls_are_refused)
 {
     check_names("int __poll_chk(void); int f(void) { return __poll_chk(); }", 1,
-                "it: poll(): ");
+                "it: it.c: poll(): ");
     check_names("int on_exit(void); int f(void) { return on_exit(); }", 1,
-                "it: on_exit(): ");
+                "it: it.c: on_exit(): ");
 }
 END_TEST
 
