@@ -81,25 +81,23 @@ class Book:
         if self.people.groups or self.strangers:
             reason = GROUPS if self.people.groups else STRANGERS
             reasons = dict.fromkeys(self.people.listed - working, reason)
-        reasons |= dict.fromkeys(self._in_one_group(attempts), GROUPS)
-        if GROUPS in reasons.values():  # their lines and free days would count
-            reasons |= dict.fromkeys(self._uploaders_of_groups(attempts), GROUPS)
+        # A further member's attempts, lines and free days would count, too.
+        for uploaders in self._uploaders_by_group(attempts):
+            if len(uploaders) > 1 or self.people.listed - working:
+                reasons |= dict.fromkeys(uploaders, GROUPS)
         candidates = [self.people.people[uid] for uid in self.people.maybe]
         teams = {member.uid for member in self.people.members(candidates)}
         reasons |= dict.fromkeys(teams & self.people.listed, UNCLEAR)
         return reasons
 
-    def _uploaders_of_groups(self, attempts: list[Attempt]) -> set[str]:
-        groups = [one for one in attempts if one.result.called in self.people.groups]
-        return {uid for attempt in groups for uid in attempt.owners}
-
-    def _in_one_group(self, attempts: list[Attempt]) -> set[str]:
-        """Returns the people who have handed in under the same group's name."""
-        owners: dict[str, set[str]] = collections.defaultdict(set)
+    def _uploaders_by_group(self, attempts: list[Attempt]) -> list[set[str]]:
+        """Returns who has handed in under the name of each possible group."""
+        uploaders: dict[str, set[str]] = collections.defaultdict(set)
         for attempt in attempts:
-            if attempt.result.called in self.people.groups:
-                owners[attempt.result.called].update(attempt.owners)
-        return {uid for uids in owners.values() if len(uids) > 1 for uid in uids}
+            for name, *_ids in attempt.result.named:
+                if name in self.people.groups:
+                    uploaders[name].update(attempt.owners)
+        return list(uploaders.values())
 
     def is_pending(self, doubt: str) -> bool:
         """Whether this doubt means that a student without an attempt probably has

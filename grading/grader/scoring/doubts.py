@@ -138,7 +138,7 @@ class Doubts:
         if grade.counted is None or grade.counted.attempt.is_empty:
             return True
         if self.is_too_late(upload, grade.due):
-            return upload.has_history or replaces_accepted_work(upload, grade)
+            return matters_although_too_late(upload, grade)
         if self.dating.picked(attempts):
             return not upload.is_before(grade.attempts[-1].upload)
         if self.rules.attempt == "best" or grade.counted.barred:
@@ -267,10 +267,12 @@ def is_behind_barred(upload: Ungraded, grade: Grade) -> bool:
     return any(one.barred and upload.is_before(one.attempt) for one in grade.attempts)
 
 
-def replaces_accepted_work(upload: Ungraded, grade: Grade) -> bool:
-    """If all attempts are too late, the latest counts (rule 1). That matters once
-    the instructor has given points to an earlier one."""
+def matters_although_too_late(upload: Ungraded, grade: Grade) -> bool:
+    """Its history may name an upload that is in time. And if all attempts are
+    too late, the latest counts (rule 1), even if an earlier one was given points."""
     assert grade.counted is not None
+    if upload.has_history:
+        return True
     if not grade.counted.is_too_late or not grade.points:
         return False
     return not upload.is_before(grade.counted.upload)

@@ -331,6 +331,12 @@ def test_a_group_that_is_not_listed_withholds_its_uploaders_grade(course):
     assert course.exported() == {"Ann": "6", "Bob": "6"}
 
 
+def test_uploads_under_one_groups_name_are_withheld_if_there_are_no_others(course):
+    files = {"red_1_50_app_wc.c": "one", "red_2_51_app_wc.c": "two"}
+    course.run("1-a", course.download(files), *course.roster(CLASS))
+    assert course.exported() == {}
+
+
 def test_a_line_about_namesakes_does_not_go_to_the_one_with_work(course):
     course.canvas(50, "one", listed=CLASS + "Ann Ames,3,903,s,,,,\n")
     course.decide("overrides", "Ann Ames,,excused,ill,,")
