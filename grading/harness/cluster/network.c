@@ -107,7 +107,7 @@ static void move_socket(struct cluster *c, const struct member *m,
 void cluster_delete_socket(struct cluster *c, const char *name)
 {
     struct member *m = served(c, name, "delete the socket of");
-    cluster_log(c, "delete the socket of %s", name);
+    cluster_log_fault(c, "delete the socket of %s", name);
     c->owners[m->number] = -1;
     set_links_to(c, m->number);
     char *path = cluster_path(c, "sock/%s/s", name);
@@ -122,7 +122,7 @@ void cluster_rename_socket(struct cluster *c, const char *name, const char *to)
     if (other->role != NULL)
         cluster_fail(c, "cannot give %s the name %s: that is a node's", name,
                      to);
-    cluster_log(c, "rename the socket of %s: %s", name, to);
+    cluster_log_fault(c, "rename the socket of %s: %s", name, to);
     move_socket(c, m, "s", to, "s");
     c->owners[m->number] = -1;
     c->owners[other->number] = m->number;
@@ -135,7 +135,7 @@ void cluster_hide_socket(struct cluster *c, const char *name)
     struct member *m = served(c, name, "hide the socket of");
     if (c->hidden[m->number])
         cluster_fail(c, "the socket of %s is hidden already", name);
-    cluster_log(c, "hide the socket of %s", name);
+    cluster_log_fault(c, "hide the socket of %s", name);
     c->hidden[m->number] = true;
     set_links_to(c, m->number);
     move_socket(c, m, "s", name, "hidden");
@@ -207,8 +207,8 @@ static void add_partition(struct cluster *c, const char *from, const char *to,
                           bool both_ways, enum cluster_cut how)
 {
     char *text = xasprintf("%s %s %s", from, both_ways ? "<->" : "->", to);
-    cluster_log(c, "cut %s, %s", text,
-                how == CUT_REFUSE ? "refusing" : "silent");
+    cluster_log_fault(c, "cut %s, %s", text,
+                      how == CUT_REFUSE ? "refusing" : "silent");
     cluster_each(c, from, check_cuttable, NULL);
     cluster_each(c, to, check_cuttable, NULL);
     struct partition *p = xmalloc(sizeof *p);

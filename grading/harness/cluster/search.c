@@ -42,7 +42,7 @@ static void suffer(void *cluster, enum plan_kind what, const char *name,
         m->resume_ms = clock_now_ms() + ms;
         return;
     }
-    cluster_log(c, "crash %s", name);
+    cluster_log_fault(c, "crash %s", name);
     m->returns = what == PLAN_RESTART;
     cluster_notice(c);
 }

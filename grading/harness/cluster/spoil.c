@@ -150,6 +150,8 @@ void cluster_set_disk(struct cluster *c, const char *name,
     struct member *m = cluster_member(c, name);
     cluster_allow_ahead(c, m, ALLOW_DISK, "fill or break the disk of");
     cluster_log(c, "the disk of %s %s", name, texts[state]);
+    if (state != DISK_WORKS)
+        cluster_fact(c, FACT_FAULT, 0, 0, "");
     fault_set_disk(m->faults, state);
     m->spoiled = state != DISK_WORKS;
 }
@@ -167,6 +169,8 @@ void cluster_step_clock(struct cluster *c, const char *name, int64_t step_ms)
 {
     cluster_log(c, "the wall clock of %s steps by %+lld ms", name,
                 (long long)step_ms);
+    if (cluster_starts(c, name) > 0) // before that, the step is its skew
+        cluster_fact(c, FACT_FAULT, 0, 0, "");
     fault_step_clock(clock_to_set(c, name), step_ms);
 }
 
@@ -174,7 +178,8 @@ void cluster_drift_clock(struct cluster *c, const char *name, double percent)
 {
     if (!(percent >= -100 && percent <= 100))
         cluster_fail(c, "a drift of %g %%: expected -100 to 100", percent);
-    cluster_log(c, "the wall clock of %s drifts by %+g %%", name, percent);
+    cluster_log_fault(c, "the wall clock of %s drifts by %+g %%", name,
+                      percent);
     fault_drift_clock(clock_to_set(c, name),
                       (int32_t)(percent * FAULT_SURE / 100));
 }
@@ -200,9 +205,9 @@ static void add_point(struct cluster *c, const char *name, enum crash_kind kind,
     if (count > 1)
         snprintf(passing, sizeof passing, ", passing no. %llu",
                  (unsigned long long)count);
-    cluster_log(c, "%s %s %s %s%s", holds ? "hold" : "crash", name,
-                crash_kind_text(kind), what != NULL ? what : "anything",
-                passing);
+    cluster_log_fault(c, "%s %s %s %s%s", holds ? "hold" : "crash", name,
+                      crash_kind_text(kind), what != NULL ? what : "anything",
+                      passing);
     cluster_allow_ahead(c, m, holds ? ALLOW_PAUSE : ALLOW_KILL,
                         holds ? "hold" : "crash");
     if (what != NULL && crash_is_in_call(kind))

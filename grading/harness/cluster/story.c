@@ -82,6 +82,15 @@ void cluster_log(struct cluster *c, const char *format, ...)
     va_end(args);
 }
 
+void cluster_log_fault(struct cluster *c, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    tell(c, format, args);
+    va_end(args);
+    cluster_fact(c, FACT_FAULT, 0, 0, "");
+}
+
 void cluster_describe(struct cluster *c,
                       void (*describe)(struct cluster *c, FILE *out))
 {

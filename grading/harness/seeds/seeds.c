@@ -11,6 +11,7 @@
 #include "common/runtime/json.h"
 #include "common/runtime/sim/digest.h"
 #include "grading/harness/check/block.h"
+#include "grading/harness/check/kept.h"
 #include "grading/harness/check/orphans.h"
 #include "grading/harness/check/renamed.h"
 #include "grading/harness/check/row.h"
@@ -335,6 +336,31 @@ static int run_often(struct seeds *s, const struct run_trace *trace,
     return same == times ? 0 : 1;
 }
 
+// Replays the trace, keeps the run's files whether it passes or not, and writes
+// its row. Returns the exit status.
+static int keep_replay(struct seeds *s, const struct settings *o, uint64_t seed)
+{
+    FILE *out = o->out != NULL ? fopen(o->out, "ae") : stdout;
+    if (out == NULL)
+        return 2;
+    struct trial t;
+    char *folder = NULL;
+    seeds_run(s, seed, &t, o->kept, &folder);
+    bool drawn = folder != NULL && seeds_draw(s, seed, &t, folder);
+    kept_release();
+    char *row = seeds_row_begin(s->record);
+    seeds_row_write(out, row,
+                    &(struct seed_outcome){.verdict = verdict_text(t.verdict),
+                                           .folder = folder,
+                                           .message = t.message});
+    if (out != stdout)
+        fclose(out);
+    free(row);
+    free(folder);
+    trial_release(&t);
+    return drawn ? 0 : 2;
+}
+
 static int run_trace(struct seeds *s, const struct settings *o,
                      const struct graded_test *tests, size_t count)
 {
@@ -354,6 +380,8 @@ static int run_trace(struct seeds *s, const struct settings *o,
     } else if (s->events = trace.events, s->event_count = trace.count,
                o->times > 0) {
         status = run_often(s, &trace, o->times);
+    } else if (o->kept != NULL) {
+        status = keep_replay(s, o, trace.seed);
     } else {
         struct trial t;
         seeds_run(s, trace.seed, &t, NULL, NULL);

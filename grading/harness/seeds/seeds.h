@@ -23,7 +23,8 @@
 //              or "different": the same seed twice was not the same run);
 //              wrong_answer; replays, and how many of these were the same run;
 //              folder; message
-//   SIM_KEPT   what is kept of failures goes below this folder
+//   SIM_KEPT   what is kept of failures goes below this folder; with
+//              SIM_REPLAY, the run is kept and gets a row even if it passes
 //   SIM_SHOW   "INDEX": one run of that test is kept with its page, whether it
 //              passes or not; under SEED, or in a world with FAULTS
 //   SIM_STATES=1  pages of failures have the nodes' states (states.h)

@@ -22,6 +22,7 @@ enum fact_kind {
     FACT_CUT = 6, // calls from NODE to OTHER are blocked
     FACT_HEALED = 7,
     FACT_PROGRAM = 8, // TEXT: stack_file(); OTHER: its mtime, in seconds
+    FACT_FAULT = 9,   // the step is a fault, and not a start or a repair
 };
 
 struct fact {

@@ -7,12 +7,19 @@
 // Time counts from the first event of the story. The fields of the second
 // line stand in events of calls alone; `length` is that of the whole message,
 // `text` what people are shown of it.
+//
+// With --why, the test's steps are there too, with the kind "test", and each
+// line has four more fields. `matters`: it seems relevant to the failure.
+// `fails`: the failure appears here. `poll`: the call repeats the one before.
+// `fault`: the step is a fault, or the message was lost or late, and no
+// partition explains that.
 #include "grading/harness/trace/print.h"
 
 #include <inttypes.h>
 
 #include "common/runtime/buf.h"
 #include "common/runtime/json.h"
+#include "grading/harness/trace/scene.h"
 
 enum {
     TEXT_MAX = 2000,
@@ -39,7 +46,7 @@ static void put_clock(const struct printer *p, const struct trace_event *e)
     fprintf(p->out, "}");
 }
 
-void print_json(const struct printer *p, const struct story_step *step)
+static void put_event(const struct printer *p, const struct story_step *step)
 {
     const struct trace_event *e = step->event;
     fprintf(p->out, "{\"time_ns\": %" PRId64, e->time_ns - p->first_ns);
@@ -61,5 +68,64 @@ void print_json(const struct printer *p, const struct story_step *step)
     json_put(p->out, buf_slice(&text));
     buf_release(&text);
     put_clock(p, e);
+}
+
+void print_json(const struct printer *p, const struct story_step *step)
+{
+    put_event(p, step);
     fprintf(p->out, "}\n");
+}
+
+static void put_flag(FILE *out, const char *name, bool value)
+{
+    fprintf(out, ", \"%s\": %s", name, value ? "true" : "false");
+}
+
+// Is the link from one node to another cut at item `at`?
+static bool is_cut_at(const struct scene *s, size_t at, int from, int to)
+{
+    const struct facts *facts = &s->story->facts;
+    bool cut = false;
+    for (size_t i = 0; i < facts->count && s->fact_items[i] <= at; i++) {
+        const struct fact *f = &facts->all[i];
+        if ((f->kind == FACT_CUT || f->kind == FACT_HEALED) &&
+            f->node == from && f->other == to)
+            cut = f->kind == FACT_CUT;
+    }
+    return cut;
+}
+
+static bool is_fault(const struct scene *s, size_t at)
+{
+    const struct scene_item *item = &s->items[at];
+    if (item->step != NULL) {
+        const struct trace_head *head = &item->step->event->head;
+        return scene_row(item)->is_fault &&
+               !is_cut_at(s, at, head->source, head->target);
+    }
+    const struct facts *facts = &s->story->facts;
+    for (size_t i = 0; i < facts->count; i++)
+        if (facts->all[i].kind == FACT_FAULT && s->fact_items[i] == at)
+            return true;
+    return false;
+}
+
+void print_scene_json(const struct printer *p, const struct scene *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        const struct scene_item *item = &s->items[i];
+        if (item->step != NULL) {
+            put_event(p, item->step);
+        } else {
+            fprintf(p->out, "{\"time_ns\": %" PRId64,
+                    item->time_ns - p->first_ns);
+            put_field(p->out, "kind", "test");
+            put_field(p->out, "text", item->deed);
+        }
+        put_flag(p->out, "matters", item->matters);
+        put_flag(p->out, "fails", i == s->failure);
+        put_flag(p->out, "poll", item->poll);
+        put_flag(p->out, "fault", is_fault(s, i));
+        fprintf(p->out, "}\n");
+    }
 }

@@ -30,7 +30,8 @@ static const char help[] =
     "  --method TEXT  only calls with this in \"Service.Method\"\n"
     "  --log        only what nodes logged; with --method: that, too\n"
     "  --tail N     only the last N events of what remains\n"
-    "  --json       one JSON object a line\n"
+    "  --json       one JSON object a line; with --why: all events and the\n"
+    "               test's steps, marked as relevant, faults or the failure\n"
     "  --why        before all that, what the test waited for, and what that\n"
     "               waited for in turn; and what matters most to the failure,\n"
     "               with a column for each node if there is room\n"
@@ -232,6 +233,17 @@ static void tell_why(const struct options *o, const struct story *s, FILE *out,
     scene_release(&scene);
 }
 
+static void tell_scene(const struct options *o, const struct story *s,
+                       FILE *out)
+{
+    struct scene scene;
+    struct printer p;
+    scene_init(&scene, s, o->folder);
+    printer_init(&p, out, s, scene.steps, scene.step_count);
+    print_scene_json(&p, &scene);
+    scene_release(&scene);
+}
+
 static void tell(const struct options *o, const struct story *s, FILE *out)
 {
     size_t count = 0;
@@ -334,6 +346,8 @@ int trace_program(int argc, char **argv, FILE *out, FILE *complaints)
         status = check_nodes(&o, &s, complaints) ? 0 : 2;
         if (status == 0 && o.page != NULL)
             status = write_page(&o, &s, complaints) ? 0 : 1;
+        else if (status == 0 && o.why && o.json)
+            tell_scene(&o, &s, out);
         else if (status == 0)
             tell(&o, &s, out);
     }
