@@ -16,18 +16,24 @@ in their objects, and have to be.
 
 Shipped texts are also searched for the staff's answers to exercises: for any
 ANSWER_WORDS consecutive words of one. These count even if a given page has
-them, too, since that page is where an answer would be pasted.
+them, too, since that page is where an answer would be pasted. The same goes for
+the questions of the oral check and their answers, and for SHEET_MARK.
 """
 import functools
 import os
 import re
 import subprocess
 from collections.abc import Iterable, Iterator
+from pathlib import Path
 
 LINE_LONGER_THAN = 20
 STRING_LETTERS = 8
 ANSWERS = "grading/staff/answers/"
 ANSWER_WORDS = 10
+QUESTIONS = "grading/staff/questions/"
+# In each sheet's title and each recorded run. Joined here, since this file is
+# searched too.
+SHEET_MARK = " ".join(("oral check,", "do not publish"))
 
 TOKEN = re.compile(
     r"""//(?:\\\n|[^\n])*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""",
@@ -42,6 +48,8 @@ OBJECTS = (".a", ".o", ".so")
 # What an answer quotes from shipped files: exercises, names and links.
 QUOTED = re.compile(r"(?m)^> .*|`[^`]*`|\]\([^)]*\)")
 WORD = re.compile(r"[^\W_]+")
+# An oral question's own words; its rules are quoted from an assignment.
+ORAL = re.compile(r'(?ms)^(?:suppose|why) = """(.*?)"""')
 
 
 @functools.cache
@@ -104,15 +112,25 @@ def phrases_in(text: str) -> Iterator[tuple[str, ...]]:
     return zip(*(words[skip:] for skip in range(ANSWER_WORDS)))
 
 
+def secret_texts(path: str) -> list[str]:
+    """The parts of a file that answer exercises, or belong to oral questions."""
+    if path.startswith(ANSWERS) and path.endswith(".md"):
+        return QUOTED.split(Path(path).read_text("utf-8"))
+    if path.startswith(QUESTIONS) and path.endswith(".toml"):
+        return ORAL.findall(Path(path).read_text("utf-8"))
+    return []
+
+
 def answers_among(paths: Iterable[str]) -> dict[tuple[str, ...], str]:
     """Maps each phrase of the answers among a tree's files to its page."""
-    pages = {}
-    for path in paths:
-        if path.startswith(ANSWERS) and path.endswith(".md"):
-            with open(path, encoding="utf-8") as file:
-                for own in QUOTED.split(file.read()):
-                    pages.update(dict.fromkeys(phrases_in(own), path))
-    return pages
+    return {phrase: path for path in paths for text in secret_texts(path)
+            for phrase in phrases_in(text)}
+
+
+def sheet_in(path: str, content: bytes) -> Iterator[str]:
+    """Recognizes a sheet by its title, so also in a PDF, and a recorded run."""
+    if SHEET_MARK.encode() in content:
+        yield f"{path}: a sheet or a recorded run of the oral check"
 
 
 def answers_in(path: str, text: str,

@@ -203,6 +203,9 @@ def faults(site: Path, secrets: leaks.Secrets) -> Iterator[str]:
         str(path.relative_to(site)): path.read_text("utf-8")
         for path in (*site.rglob("*.html"), *site.rglob("*.svg"))
     }
+    if secrets.answers:  # the staff's site has no secrets
+        for path in filter(Path.is_file, sorted(site.rglob("*"))):
+            yield from leaks.sheet_in(str(path.relative_to(site)), path.read_bytes())
     for page, text in sorted(texts.items()):
         for address in re.findall(
             r'(?:src|<link[^>]*href)="((?:https?:)?//[^"]*)', text
