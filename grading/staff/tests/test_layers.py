@@ -28,6 +28,7 @@ LAYERS = (
             "exports",
             "commands",
             "term",
+            "questions",
             "gradescope",
         )
     ),

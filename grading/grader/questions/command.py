@@ -1,0 +1,288 @@
+"""`grade questions`: writes the sheets of an oral check for a graded deadline.
+
+    DIR/questions/index.html            who has which questions
+                  students.html         all students' copies, to print
+                  staff.html            all copies with the answers
+                  students/NAME.html    the same, one by one
+                  staff/NAME.html
+"""
+import collections
+import functools
+import os
+import shutil
+from argparse import Namespace
+from pathlib import Path
+from urllib.parse import quote
+
+from grading.grader.base import terminal
+from grading.grader.base.errors import Fatal
+from grading.grader.base.text import plural
+from grading.grader.formats.term_settings import Term, nearest
+from grading.grader.intake.lab_releases import Lab
+from grading.grader.ledger.book import Book
+from grading.grader.ledger.class_scores import Ledger
+from grading.grader.questions import catalog, draw, functions, sheets
+from grading.grader.questions.catalog import Asked
+from grading.grader.questions.sheets import Column, Item, Sheet
+from grading.grader.records import grading_dir, results
+from grading.grader.records.results import Result
+from grading.grader.reports import markup
+from grading.grader.scoring.grades import Attempt, Grade
+from grading.grader.term import grades as term_grades
+from grading.support import workbench
+from handout import assignments, labs
+
+ROUNDS_MAX = 9
+GENERATED = ("index.html", "students.html", "staff.html", "students", "staff")
+
+
+# --- One submission ----------------------------------------------------------
+
+
+def assignment_of(result: Result) -> str:
+    """Returns 3-raft, for example. A directory may have several forms of a lab."""
+    folder = labs.LABS[int(result.lab)].folder
+    written = [*result.taken, *result.missing]
+    if any(path.startswith(f"{folder}/{labs.OPEN}/") for path in written):
+        return f"{result.lab}-{labs.OPEN}"
+    forms = filter(None, map(assignments.of_part, result.parts))
+    return f"{result.lab}-{next(forms, '')}".rstrip("-")
+
+
+@functools.cache
+def questions_of(assignment: str) -> list[Asked]:
+    return catalog.of_assignment(assignment) if assignment in assignments.NAMES else []
+
+
+def pool_of(result: Result) -> list[Asked]:
+    assignment = assignment_of(result)
+    questions = questions_of(assignment)
+    if pool := [asked for asked in questions if asked.run.part in result.parts]:
+        return pool
+    if not questions:
+        raise Fatal(f"there are no questions about lab {assignment}")
+    covered = ", ".join(sorted({asked.run.part for asked in questions}))
+    raise Fatal(
+        f"there are no questions about part {', '.join(result.parts)} of lab "
+        f"{assignment}; there are some about {covered}"
+    )
+
+
+@functools.cache
+def given_functions(assignment: str) -> set[str]:
+    """Those in the students' files that the handout has complete."""
+    number, form = assignments.NAMES[assignment]
+    return {
+        function.name
+        for path, text in Lab(number, form=form).owned.items()
+        for function in functions.defined_in(path, text.decode())
+        if "// Your code here" not in function.text
+    }
+
+
+class Work:
+    """A submission, as questions need it."""
+
+    def __init__(self, result: Result) -> None:
+        self.result = result
+        self.program = functions.Program(results.complete(result).code)
+
+    def fits(self, asked: Asked) -> bool:
+        """The handout of an earlier release may not have had the question's file."""
+        if asked.rule or asked.run.file in (*self.result.taken, *self.result.missing):
+            return True
+        return asked.question.function in self.program.by_name
+
+    def item(self, asked: Asked) -> Item:
+        function = self.program.find(asked.question.function, asked.run.file)
+        if asked.rule or function is None:
+            return Item(asked, [])
+        given = given_functions(assignment_of(self.result))
+        return Item(asked, self.program.with_helpers(function, given))
+
+
+def sheets_of(book: Book, team: list[Grade], key: bytes, number: int) -> list[Sheet]:
+    """Returns the sheets of those for whom one submission counts."""
+    result = team[0].result
+    assert result is not None
+    work, local = Work(result), book.people.local
+    people = {local.get(g.person.uid, g.person.uid): g.person for g in team}
+    drawn = draw.Draw(key, pool_of(result), work.fits).of_round([*people], number)
+    names = [person.name for person in people.values()]
+    made = []
+    for at, (who, questions) in enumerate(drawn.items(), 1):
+        person = people[who]
+        stamp = draw.digest(
+            key, who, result.hash, *(q.question.name for q in questions)
+        )
+        made.append(
+            Sheet(
+                file=result.name if len(team) == 1 else f"{result.name}@{at}",
+                student=f"{person.name} ({person.id})" if person.id else person.name,
+                team=", ".join(sorted(names)) if len(team) > 1 else "",
+                title=result.title,
+                stamp=stamp[:4],
+                items=list(map(work.item, questions)),
+                row=term_grades.unique_name(book, result),
+            )
+        )
+    return made
+
+
+# --- The class ---------------------------------------------------------------
+
+
+def teams_of(book: Book) -> list[list[Grade]]:
+    teams: dict[Attempt, list[Grade]] = collections.defaultdict(list)
+    for grade in book.grades.values():
+        if grade.counted and not why_no_sheet(grade):
+            teams[grade.counted.attempt].append(grade)
+    return list(teams.values())
+
+
+def why_no_sheet(grade: Grade) -> str:
+    if grade.result and grade.result.rejected is not None:
+        return f"the submission could not be read: {grade.result.rejected}"
+    if grade.result is None or not grade.result.taken:
+        return "there is no graded submission"
+    return ""
+
+
+def column_of(book: Book, wanted: str) -> Column | None:
+    """Without --column, it is the one manual item with "oral" in its name."""
+    if wanted and wanted not in book.manual:
+        raise Fatal(
+            f'--column: lab {book.name} has no manual item "{wanted}"'
+            + nearest(wanted, book.manual)
+        )
+    names = [wanted] if wanted else [n for n in book.manual if "oral" in n.casefold()]
+    return Column(names[0], book.manual[names[0]]) if len(names) == 1 else None
+
+
+def where_points_go(book: Book, column: Column | None, most: int) -> str:
+    path = f"{book.out}/manual.csv"
+    if column:
+        return f'enter the points in {path}, column "{column.name}"'
+    if book.manual:
+        items = ", ".join(book.manual)
+        return (
+            f"for the sheets to name a column of {path}, add --column: one of {items}"
+        )
+    if book.deadline:
+        return (
+            f"to give points, add manual = {{ oral = {most} }} to "
+            f"[{book.deadline.key}] in {book.deadline.term.path}"
+        )
+    return f"to give points, write {path} with the titles student,oral ({most}),comment"
+
+
+def remarks_on(book: Book, made: list[Sheet]) -> list[str]:
+    remarks = [
+        f"no sheet for {grade.person.name}: {why}"
+        for grade in book.grades.values()
+        if (why := why_no_sheet(grade))
+    ]
+    for sheet in made:
+        missing = [
+            item.asked.question.function
+            for item in sheet.items
+            if not item.code and not item.asked.rule
+        ]
+        if missing:
+            names = ", ".join(dict.fromkeys(missing))
+            remarks.append(f"{sheet.student}: asked without code; not found: {names}")
+    if (fewest := min(len(sheet.items) for sheet in made)) < draw.COUNT:
+        remarks.append(f"these parts have only {plural(fewest, 'question')}")
+    return remarks
+
+
+def index(title: str, made: list[Sheet], remarks: list[str]) -> bytes:
+    body = [
+        f"<h1>{markup.escaped(title)}</h1>",
+        '<p>To print: <a href="students.html">all students\' copies</a>, and '
+        '<a href="staff.html">all copies with the answers</a>.</p>',
+        *(f"<p>{markup.escaped(remark)}</p>" for remark in remarks),
+        "<table><tr><th>student</th><th>sheet</th><th>seeded bugs</th><th></th></tr>",
+    ]
+    for sheet in made:
+        link = f"{quote(sheet.file, errors='surrogateescape')}.html"
+        bugs = ", ".join(item.asked.question.id for item in sheet.items)
+        body.append(
+            f"<tr><td>{markup.name(sheet.student)}</td><td>{sheet.stamp}</td>"
+            f'<td>{bugs}</td><td><a href="students/{link}">questions</a>, '
+            f'<a href="staff/{link}">answers</a></td></tr>'
+        )
+    return sheets.document(title, [*body, "</table>"])
+
+
+def pages(title: str, made: list[Sheet], column: Column | None) -> dict[str, bytes]:
+    copies = {
+        "students": [sheets.student_copy(sheet) for sheet in made],
+        "staff": [sheets.staff_copy(sheet, column) for sheet in made],
+    }
+    files = {}
+    for whose, bodies in copies.items():
+        files[f"{whose}.html"] = sheets.document(title, bodies)
+        for sheet, body in zip(made, bodies):
+            files[f"{whose}/{sheet.file}.html"] = sheets.document(title, [body])
+    return files
+
+
+def replace(place: Path, files: dict[str, bytes]) -> None:
+    """Replaces all sheets at once, so that the two copies are never of different
+    draws. Keeps the instructor's own files. The caller holds the lock."""
+    new, old = (place.with_name(f".{place.name}.{word}") for word in ("new", "old"))
+    if old.exists() and not place.exists():  # killed between the renames below
+        old.rename(place)
+    for leftover in new, old:
+        workbench.remove(str(leftover))
+
+    def generated(directory: str, _names: list[str]) -> tuple[str, ...]:
+        return GENERATED if Path(directory) == place else ()
+
+    if place.exists():
+        shutil.copytree(place, new, symlinks=True, ignore=generated)
+    workbench.lay(files, str(new))
+    if place.exists():
+        place.rename(old)
+    new.rename(place)
+    workbench.remove(str(old))
+
+
+def directory_of(term: Term | None, args: Namespace) -> tuple[str, str]:
+    """Returns the grading directory, and the number of its lab."""
+    if term:
+        deadline = term_grades.deadline_of(term, args)
+        out, number = deadline.out, deadline.number
+    else:
+        number = Lab(args.lab).number
+        out = args.out or grading_dir.default(number)
+    if not os.path.isdir(out) or number not in results.labs(out):
+        raise Fatal(f"lab {args.name} was not graded into {out}: grade it first")
+    return out, number
+
+
+def run(term: Term | None, args: Namespace) -> int:
+    if not 1 <= args.round <= ROUNDS_MAX:
+        raise Fatal(f"--round {args.round}: expected a number from 1 to {ROUNDS_MAX}")
+    out, number = directory_of(term, args)
+    place = Path(out, "questions" if args.round == 1 else f"questions-{args.round}")
+    with grading_dir.writing(out):
+        book = Ledger(out).book(out, number).checked()
+        column = column_of(book, args.column)
+        key = grading_dir.read_key(out, None)
+        made = [
+            sheet
+            for team in teams_of(book)
+            for sheet in sheets_of(book, team, key, args.round)
+        ]
+        if not made:
+            raise Fatal(f"{out} has no submission that could be read")
+        made.sort(key=lambda sheet: (sheet.student.casefold(), sheet.file))
+        title, remarks = f"Lab {book.name}", remarks_on(book, made)
+        overview = {"index.html": index(title, made, remarks)}
+        replace(place, pages(title, made, column) | overview)
+    terminal.say(*remarks, where_points_go(book, column, made[0].most))
+    print(f"{plural(len(made), 'sheet')}: {place}/index.html")
+    unread = [g.result for g in book.grades.values() if g.result and g.result.rejected]
+    return 1 if unread else 0

@@ -1,0 +1,99 @@
+"""Draws a run for print: a table, whose rows each hold a slice of the lanes.
+
+So a long text wraps, and a page can break between any two rows.
+"""
+import string
+
+from grading.grader.questions.catalog import Row
+from grading.grader.reports.markup import escaped
+
+WIDTH = 230  # of all lanes, in pixels, as are the next ones
+LANE_MAX = 70
+HEIGHT = 18
+TIP = 6
+LEGEND = (
+    "In the diagrams, time goes down in simulated milliseconds, and only calls that "
+    "matter are shown. Solid: a request. Dashed: a reply. A cross: it does not arrive. "
+    "Bold: a fault. “Cut” is a partition, “heal” ends it, and “hold” stalls a thread."
+)
+
+
+def lanes_of(rows: list[Row]) -> dict[str, int]:
+    """Returns each node's x. Clients come first: their kind gets no calls."""
+    nodes = {node for row in rows for node in (row.source, row.target) if node}
+    servers = {row.source if row.kind == "log" else row.target for row in rows}
+    kinds = {server.rstrip(string.digits) for server in servers}
+    ordered = sorted(nodes, key=lambda n: (n.rstrip(string.digits) in kinds, n))
+    step = min(LANE_MAX, WIDTH // max(len(ordered), 1))
+    return {node: step // 2 + at * step for at, node in enumerate(ordered)}
+
+
+def arrow(begin: int, end: int, y: int, style: str, is_lost: bool = False) -> str:
+    way = 1 if end > begin else -1
+    if is_lost:
+        end -= 2 * TIP * way
+        tip = f'<path d="M{end - 3} {y - 3}l6 6m0 -6l-6 6"/>'
+    else:
+        tip = f'<path class="tip" d="M{end} {y}l{-TIP * way} -3v6z"/>'
+    return f'<path class="{style}" d="M{begin} {y}H{end}"/>{tip}'
+
+
+def marks(row: Row, lanes: dict[str, int]) -> str:
+    middle = HEIGHT // 2
+    if row.kind == "log":
+        return f'<circle class="tip" cx="{lanes[row.source]}" cy="{middle}" r="3"/>'
+    if not row.target:
+        return ""
+    caller, server = lanes[row.source], lanes[row.target]
+    halfway = (caller + server) // 2
+    if row.kind == "departure":
+        return f'<path d="M{caller} {middle}H{halfway}v6"/>'
+    if row.kind == "arrival":
+        return f'<path d="M{halfway} {middle}v-6"/>' + arrow(
+            halfway, server, middle, ""
+        )
+    if row.kind == "request":
+        return arrow(caller, server, middle, "", row.lost == "request")
+    if row.kind == "reply":
+        return arrow(server, caller, middle, "back", row.lost == "reply")
+    there = arrow(caller, server, middle - 4, "")
+    return there + arrow(server, caller, middle + 4, "back", row.lost == "reply")
+
+
+def sentence(row: Row) -> str:
+    text = escaped(row.text)
+    reply = f'<span class="reply">→ {escaped(row.reply)}</span>'
+    words = {
+        "call": f"{text} {reply}",
+        "reply": f"reply to {text} {reply}",
+        "departure": f"{text} <i>(delayed)</i>",
+        "arrival": f"the delayed {text} arrives",
+        "log": f"{escaped(row.source)}: {text}",
+        "gap": "<i>(some calls are left out)</i>",
+    }.get(row.kind, text)
+    if row.lost:
+        words += f" <i>(the {row.lost} does not arrive)</i>"
+    if row.times > 1:
+        words += f" <i>({row.times} times from here on)</i>"
+    return words
+
+
+def table(rows: list[Row]) -> str:
+    lanes = lanes_of(rows)
+    names = "".join(
+        f'<text x="{x}" y="13">{escaped(node)}</text>' for node, x in lanes.items()
+    )
+    lines = "".join(f'<span style="left:{x}px"></span>' for x in lanes.values())
+    size = f'width="{WIDTH}" height="{HEIGHT}"'
+    parts = [
+        '<table class="run"><thead><tr><th class="n">ms</th>'
+        f'<th class="lanes"><svg {size}>{names}</svg></th><th></th></tr></thead>'
+    ]
+    for row in rows:
+        style = f"{row.kind} fault" if row.fault else row.kind
+        parts.append(
+            f'<tr class="{style}"><td class="n">{row.ms:.0f}</td>'
+            f'<td class="lanes">{lines}<svg {size}>{marks(row, lanes)}</svg></td>'
+            f"<td>{sentence(row)}</td></tr>"
+        )
+    return "\n".join([*parts, "</table>"])

@@ -1,0 +1,229 @@
+"""Writes a sheet as HTML: the student's copy, and the assistant's."""
+import dataclasses
+import itertools
+import re
+from pathlib import Path
+from typing import NamedTuple
+
+from grading.grader.base.text import plural
+from grading.grader.questions import diagram
+from grading.grader.questions.catalog import Asked
+from grading.grader.questions.functions import Function
+from grading.grader.reports import markup
+from grading.grader.reports.markup import escaped
+from handout import leaks
+
+STYLE = Path(__file__).with_suffix(".css").read_text("utf-8")
+LINES_MAX = 100  # of code, for one question
+COLUMNS_MAX = 160
+CHANGE_MAX = 14  # lines of a seeded bug
+OMITTED_MAX = 12  # names of functions
+PLACE, FAULT, EFFECT = 1, 2, 2  # the points for a question's three answers
+POINTS = PLACE + FAULT + EFFECT
+
+
+class Item(NamedTuple):
+    """A question, with the student's code that it is about."""
+
+    asked: Asked
+    code: list[Function]  # the function, and then its helpers; may be empty
+
+
+class Column(NamedTuple):
+    """The item of manual.csv that gets the points."""
+
+    name: str
+    most: float
+
+
+@dataclasses.dataclass
+class Sheet:
+    file: str  # without a directory and a suffix
+    student: str
+    team: str  # all authors; "" if the student is the only one
+    title: str  # "Lab 2: ..."
+    stamp: str  # the same on both copies of one draw
+    items: list[Item]
+    row: str  # the `student` of its line in manual.csv
+
+    @property
+    def most(self) -> int:
+        return POINTS * len(self.items)
+
+
+def prose(text: str) -> str:
+    """Escapes the staff's text, in which backquotes mark code."""
+    return re.sub(r"`([^`]*)`", r"<code>\1</code>", escaped(text))
+
+
+def document(title: str, body: list[str]) -> bytes:
+    return markup.page(f"{title} ({leaks.SHEET_MARK})", body, STYLE)
+
+
+def heading(sheet: Sheet, copy: str) -> str:
+    team = f" · team: {markup.name(sheet.team)}" if sheet.team else ""
+    return (
+        f"<h1>{markup.name(sheet.student)}</h1>"
+        f'<p class="dim">{escaped(sheet.title)}{team}<br>'
+        f"Sheet {sheet.stamp}, {copy} ({leaks.SHEET_MARK})</p>"
+    )
+
+
+# --- The student's copy ------------------------------------------------------
+
+
+def listing(function: Function) -> str:
+    lines = []
+    for number, line in enumerate(function.lines[:LINES_MAX], function.line):
+        text = line if len(line) <= COLUMNS_MAX else line[:COLUMNS_MAX] + "…"
+        lines.append(f'<span class="number">{number:4} </span>{escaped(text)}')
+    if (more := len(function.lines) - LINES_MAX) > 0:
+        lines.append(
+            f'<span class="number">     and {plural(more, "line")} more</span>'
+        )
+    return "<pre>{}</pre>".format("\n".join(lines))
+
+
+def fitting(code: list[Function]) -> list[Function]:
+    """Returns the first function, and the helpers that there is room for."""
+    shown, room = code[:1], LINES_MAX - len(code[0].lines)
+    for helper in code[1:]:
+        if len(helper.lines) <= room:
+            shown.append(helper)
+            room -= len(helper.lines)
+    return shown
+
+
+def listings(code: list[Function]) -> str:
+    shown = fitting(code)
+    names = [f"{each.name:.60}" for each in code if each not in shown]
+    text = "".join(
+        f'<p class="small file">{escaped(path)}</p>{"".join(map(listing, some))}'
+        for path, some in itertools.groupby(shown, lambda function: function.path)
+    )
+    if not names:
+        return text
+    more = ", …" if len(names) > OMITTED_MAX else ""
+    omitted = escaped(", ".join(names[:OMITTED_MAX]))
+    return f'{text}<p class="small">Not printed: {omitted}{more}</p>'
+
+
+def subject(item: Item) -> str:
+    """Says what the question is about, without the code."""
+    if item.asked.rule:
+        section, _, sentence = item.asked.rule.partition(": ")
+        return (
+            f"<p>Section {escaped(section)} of the assignment says:</p>"
+            f"<blockquote>{prose(sentence)}</blockquote>"
+        )
+    name = f"<code>{escaped(item.asked.question.function)}</code>"
+    if item.code:
+        return f"<p>This question is about your {name} and what it calls.</p>"
+    return (
+        f"<p>This question is about the code that does the work of {name} in "
+        f"{escaped(item.asked.run.file)}. No function of that name was found in the "
+        "submission, so use your own files.</p>"
+    )
+
+
+def supposition(item: Item) -> str:
+    return f"<p><b>Suppose that</b> {prose(item.asked.question.suppose)}.</p>"
+
+
+def prompts(item: Item) -> list[str]:
+    first = "Which lines of your code would that change?"
+    if item.asked.rule:
+        first = "Where does your design keep this rule, and what would change there?"
+    return [
+        first,
+        "After which fault, or which two, would something go wrong? Draw the messages.",
+        "What would a client or user see?",
+    ]
+
+
+def student_copy(sheet: Sheet) -> str:
+    parts = [heading(sheet, "student's copy")]
+    for number, item in enumerate(sheet.items, 1):
+        asks = "".join(f"<li>{prompt}</li>" for prompt in prompts(item))
+        parts.append(
+            f'<section class="question"><h2>Question {number}</h2>'
+            f'<div class="ask">{subject(item)}{supposition(item)}<ol>{asks}</ol></div>'
+            f'{listings(item.code) if item.code else ""}<div class="room"></div>'
+            "</section>"
+        )
+    return '<div class="sheet">{}</div>'.format("\n".join(parts))
+
+
+# --- The assistant's copy ----------------------------------------------------
+
+
+def rubric(item: Item) -> str:
+    run = item.asked.run
+    faults = "; and then ".join(run.faults)
+    wanted = [
+        (PLACE, "points at the code, or explains why the design has no such place"),
+        (
+            FAULT,
+            f"a fault, and the order of messages. In the run: <b>{escaped(faults)}</b>",
+        ),
+        (EFFECT, f"the effect. In the run: <b>{escaped(' '.join(run.seen))}</b>"),
+    ]
+    rows = "".join(
+        f'<tr><td>{letter}.</td><td>{text}</td><td class="n">'
+        f'<span class="box"></span> of {points}</td></tr>'
+        for letter, (points, text) in zip("abc", wanted)
+    )
+    return f'<table class="rubric">{rows}</table>'
+
+
+def origin(asked: Asked) -> str:
+    """Names the seeded bug, and shows it if it is short."""
+    question, run = asked.question, asked.run
+    text = (
+        f'<p class="small">The run is of the reference solution of lab '
+        f"{question.assignment} with the seeded bug {question.id}. "
+        f"That breaks {escaped(run.rule)}</p>"
+    )
+    if len(run.change) > CHANGE_MAX:
+        return text
+    return "{}<pre>{}</pre>".format(text, escaped("\n".join(run.change)))
+
+
+def answer(number: int, item: Item) -> str:
+    return (
+        f'<section class="question answer"><h2>Question {number}</h2>'
+        f"{subject(item)}{supposition(item)}"
+        f"<p><b>Answer.</b> {prose(item.asked.question.why)}</p>{rubric(item)}"
+        f"{diagram.table(item.asked.run.rows)}{origin(item.asked)}</section>"
+    )
+
+
+def entering(sheet: Sheet, column: Column | None) -> str:
+    """Says how the sum gets into manual.csv."""
+    box = '<span class="box"></span>'
+    text = f"<p><b>Sum:</b> {box} of {sheet.most}."
+    if column and column.most != sheet.most:
+        text += f" Times {column.most:g}/{sheet.most}: {box} of {column.most:g}."
+    where = f", column <code>{escaped(column.name)}</code>" if column else ""
+    text += (
+        f" Enter it in manual.csv: row <code>{markup.name(sheet.row)}</code>{where}."
+    )
+    if sheet.team:
+        text += " A team has one value, such as the mean of its members."
+    return text + "</p>"
+
+
+def staff_copy(sheet: Sheet, column: Column | None) -> str:
+    parts = [
+        heading(sheet, "assistant's copy, with the answers"),
+        "<p>For each supposition, ask (a) where in the code, (b) after which fault, "
+        "and (c) with what effect. The run is one example: accept any other that the "
+        "fault model allows, also one with only slow messages, and any effect that "
+        "follows in the student's own design. If you have to name the fault, give "
+        "half the points of b. This copy has lines of the solution: do not show "
+        "it.</p>",
+        f'<p class="small">{diagram.LEGEND}</p>',
+        entering(sheet, column),
+        *(answer(number, item) for number, item in enumerate(sheet.items, 1)),
+    ]
+    return '<div class="sheet">{}</div>'.format("\n".join(parts))

@@ -1,0 +1,1 @@
+"""Records and checks the failing runs behind `grade questions`: README.md."""
