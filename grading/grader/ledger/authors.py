@@ -103,8 +103,13 @@ class Matcher:
     """Matches all submissions of one deadline."""
 
     def __init__(
-        self, index: Index, owners: dict[str, str], declared: dict[str, list[Person]]
+        self,
+        index: Index,
+        owners: dict[str, str],
+        declared: dict[str, list[Person]],
+        is_list_new: bool,  # it is at least as recent as all submissions
     ) -> None:
+        self.is_list_new = is_list_new
         self.index = index
         self.owners = owners  # Kept.owners, which match() updates
         self.declared = declared  # the authors in who.csv, by submission
@@ -246,13 +251,16 @@ class Matcher:
         return self.index.by_uid.get(uid)
 
     def _store(self, match: Match) -> None:
+        """A match by name is kept only once a new list has confirmed it. An older
+        list may lack a namesake who has joined, and who is the author."""
         result = match.author.result
         if not match.author.is_alone or not result.hash:
             return
-        if match.person is not None:
+        if match.person is None:
+            if self._stored_owner(match.author) is not None:
+                del self.owners[result.label]
+        elif self.is_list_new or not match.is_by_name:
             self.owners[result.label] = match.person.uid
-        elif self._stored_owner(match.author) is not None:
-            del self.owners[result.label]
 
 
 def is_coincidence(author: Author, person: Person) -> bool:

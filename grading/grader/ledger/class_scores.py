@@ -242,6 +242,7 @@ class Ledger:
             self.lists.get(place),
             self.lists.get(self.home),
             self.listed,
+            is_list_new=self.new is not None,
         )
         book = Book(lab, people, rules, deadline, out, memory=decided.load(out))
         book.is_trial = bool(download)

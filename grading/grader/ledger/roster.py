@@ -157,8 +157,10 @@ class Roster:
         own: ClassList | None,  # the deadline's list
         main: ClassList | None,  # the term's list
         listed: set[str],
+        is_list_new: bool = False,  # this command was given a list
     ) -> None:
         self.register = register
+        self.is_list_new = is_list_new
         self.kept = kept
         self.listed = listed  # the uids of the current students
         self.has_own_list = own is not None
@@ -250,7 +252,9 @@ class Roster:
     def assign(self, results: list[Result]) -> list[list[Person]]:
         """Returns the authors of each result."""
         self._check_who({result.name for result in results})
-        matcher = Matcher(self.index, self.kept.owners, self._declared)
+        matcher = Matcher(
+            self.index, self.kept.owners, self._declared, self.is_list_new
+        )
         owners = list(map(self._owners, results, matcher.match(results)))
         self._assign_unmatched(results, owners)
         for stranger in self.strangers.values():

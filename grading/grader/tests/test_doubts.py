@@ -337,6 +337,14 @@ def test_uploads_under_one_groups_name_are_withheld_if_there_are_no_others(cours
     assert course.exported() == {}
 
 
+@pytest.mark.parametrize("with_list, exported", [(True, {"Ann": "10"}), (False, {})])
+def test_a_match_by_name_lasts_only_if_a_list_came_with_it(course, with_list, exported):
+    course.run("term", "table", *course.roster(CLASS))
+    download = course.download({"7-1 - Ann Ames - Oct 20, 2020 900 AM/app_wc.c": "one"})
+    course.run("1-a", download, *course.roster(CLASS if with_list else None))
+    assert course.exported(CLASS + "Ann Ames,3,903,s,,,,\n") == exported
+
+
 def test_a_line_about_namesakes_does_not_go_to_the_one_with_work(course):
     course.canvas(50, "one", listed=CLASS + "Ann Ames,3,903,s,,,,\n")
     course.decide("overrides", "Ann Ames,,excused,ill,,")
