@@ -212,11 +212,20 @@ class Checker:
             return {}
         totals = {self._total(lines, without=[]), self._total(lines, without=suspects)}
         totals |= {self._total(lines, without=[line]) for line in suspects}
-        if len(totals) == 1:
+        if len(totals) == 1 and not self._may_need_other_total(lines):
             return {}
         return {
             line: Change(self.change_of_work(line), self.today) for line in suspects
         }
+
+    def _may_need_other_total(self, lines: list[Decision]) -> bool:
+        """Whether the last total is for these files at another lateness. It may
+        then need another value, whatever removing it would do."""
+        totals = [line for line in lines if line.sets_total]
+        if not totals or totals[-1].basis is None:
+            return False
+        is_for_these_files = totals[-1].basis.files == self.today.files
+        return is_for_these_files and bool(self.change_of_work(totals[-1]))
 
     def _total(self, lines: list[Decision], without: list[Decision]) -> float | None:
         remaining = [line for line in lines if line not in without]

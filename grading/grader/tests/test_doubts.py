@@ -116,6 +116,12 @@ def test_a_total_is_in_doubt_after_the_lateness_changes(course):
     assert "since the work was 2 days late and is on time" in course.output
 
 
+def test_a_total_for_another_lateness_is_in_doubt_even_if_it_changes_nothing(course):
+    course.moodle("two", sheet("2020-10-26 12:00"))
+    course.decide("overrides", "Ann Ames,,30,37.5 less 20 %,,")
+    assert course.exported(sheet("2020-10-26 12:00", EXTENSION)) == {}
+
+
 def test_an_upload_time_survives_an_extension(course):
     course.canvas(50, "one two", "_LATE")
     course.decide("late", "uploaded,2020-10-26 09:00,901")
