@@ -15,6 +15,9 @@
 # tests and the system's headers do not count; with LAB, only that lab does. The
 # exit status is 1 if nothing was counted, or if all tests have run (no LAB, PART
 # or T) and a group is below its limit in `limits`; otherwise it is STATUS.
+#
+# In a handout, the student's files come first in the output and in unreached.txt.
+# html/index.html has only them, and html/all/index.html has all files.
 set -eu
 
 # Shows what a command writes to standard error only if it fails.
@@ -61,8 +64,28 @@ count() {
         --output-file "$folder/lines.info" >/dev/null
 }
 
-# "file:line: source" of what no test has run, and a sum at the end.
-unreached() {
+# The files that the student hands in: those of the handout, and added ones.
+own_files() {
+    grep -qs '^submit ' MANIFEST || return 0
+    awk '$1 == "submit" { for (i = 2; i <= NF; i++) print $i }' MANIFEST
+    "$(dirname "$0")/../../make/sources" list . | awk '$1 == "new" { print $2 }'
+}
+
+# Divides the records of lines.info between own.info and given.info.
+split_own() {
+    : >"$folder/own.info"
+    : >"$folder/given.info"
+    OWN=$(own_files) FOLDER=$folder PWD=$PWD LC_ALL=C awk '
+        BEGIN {
+            count = split(ENVIRON["OWN"], paths, "\n")
+            for (i = 1; i <= count; i++) own["SF:" ENVIRON["PWD"] "/" paths[i]]
+        }
+        /^SF:/ { to = ENVIRON["FOLDER"] ($0 in own ? "/own.info" : "/given.info") }
+        !/^TN:/ { print >to }' "$folder/lines.info"
+}
+
+# "file:line: source" of what no test has run.
+unreached() { # INFO...
     PWD=$PWD LC_ALL=C awk -F '[:,]' '
         /^SF:/ {
             file = substr($0, length("SF:" ENVIRON["PWD"] "/") + 1)
@@ -71,9 +94,45 @@ unreached() {
         /^DA:/ && $3 == 0 {
             for (; at < $2; at++) getline source <file
             print file ":" at ":" source
-        }' "$folder/lines.info" >"$folder/unreached.txt"
-    echo "$(wc -l <"$folder/unreached.txt") lines that no test reaches:" \
-        "$folder/unreached.txt"
+        }' "$@"
+}
+
+# A row for each file: how many of its lines have run.
+table() { # INFO
+    PWD=$PWD LC_ALL=C awk -F '[:,]' '
+        /^SF:/ {
+            file = substr($0, length("SF:" ENVIRON["PWD"] "/") + 1)
+            lines = run = 0
+        }
+        /^DA:/ { lines++; run += $3 > 0 }
+        /^end_of_record/ && lines > 0 {
+            printf "  %5.1f%% %4d of %4d lines  %s\n", 100 * run / lines, run,
+                lines, file
+        }' "$1"
+}
+
+pages() { # INFO DIRECTORY TITLE
+    with_branches genhtml --title "make coverage${lab:+ LAB=$lab}$3" --legend \
+        --prefix "$PWD" --output-directory "$2" "$1" >/dev/null
+    echo "$2/index.html"
+}
+
+report() {
+    split_own
+    list=$folder/unreached.txt
+    unreached "$folder/own.info" "$folder/given.info" >"$list"
+    all=$folder/html
+    if [ -s "$folder/own.info" ]; then
+        echo "Your files:"
+        table "$folder/own.info"
+        pages "$folder/own.info" "$folder/html" ": your files"
+        echo "$(unreached "$folder/own.info" | wc -l) lines of yours that no test" \
+            "reaches: at the top of $list"
+        printf '\nAll files, with the given ones:\n'
+        all=$folder/html/all
+    fi
+    pages "$folder/lines.info" "$all" ""
+    echo "$(wc -l <"$list") lines that no test reaches: $list"
 }
 
 # What lcov sums up for each group; fails if one is below its limits.
@@ -111,11 +170,7 @@ draw() { # STATUS
             "${lab:+lab }${lab:-the course}, so there is nothing to draw" >&2
         return 1
     fi
-    with_branches genhtml --title "make coverage${lab:+ LAB=$lab}" --legend \
-        --prefix "$PWD" --output-directory "$folder/html" \
-        "$folder/lines.info" >/dev/null
-    echo "$folder/html/index.html"
-    unreached
+    report
     [ "$1" -eq 0 ] || echo "Tests have failed (see above): lines may be" \
         "unreached for that reason."
     sums

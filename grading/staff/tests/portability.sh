@@ -107,6 +107,31 @@ END
         ! "$top/grading/harness/coverage/draw.sh" draw build 3
 }
 
+# a.c is given, y.c was added by the student, and z.c was handed out to be written.
+test_coverage_begins_with_the_students_files() {
+    mkdir -p "$work/my lab" && cd "$work/my lab" || return 1
+    mkdir -p lab1-a/tests build/bin build/raw
+    for name in a y z; do
+        printf 'int %s(int x) {\n    if (x)\n        return 1;\n    return 0;\n}\n' \
+            "$name" >"lab1-a/$name.c"
+    done
+    echo 'int a(int), z(int); int main(void) { return a(0) + z(0); }' >lab1-a/tests/t.c
+    printf '%s\n' 'lab 1' 'submit lab1-a/z.c' 'new lab1-a' 'locked 0 lab1-a/a.c' \
+        'locked 0 lab1-a/tests/t.c' 'owned 0 lab1-a/z.c' >MANIFEST
+    clang -fprofile-instr-generate -fcoverage-mapping -o build/bin/a \
+        lab1-a/*.c lab1-a/tests/t.c || return 1
+    LLVM_PROFILE_FILE=build/raw/a.profraw build/bin/a
+    "$top/grading/harness/coverage/draw.sh" draw build 1 >said || return 1
+    cat said
+    [ "$(head -n 3 said | xargs)" = \
+        'Your files: 0.0% 0 of 5 lines lab1-a/y.c 80.0% 4 of 5 lines lab1-a/z.c' ] &&
+        grep '^6 lines of yours' said && grep '^7 lines that' said &&
+        [ "$(cut -d: -f1 build/unreached.txt | uniq | xargs)" = \
+            'lab1-a/y.c lab1-a/z.c lab1-a/a.c' ] &&
+        ls build/html/lab1-a/z.c.gcov.html build/html/all/lab1-a/a.c.gcov.html &&
+        [ ! -e build/html/lab1-a/a.c.gcov.html ]
+}
+
 # Ubuntu 22.04 has clang's libraries in another package than later systems.
 test_packages_have_the_names_of_the_system() {
     echo 'echo /nowhere' | program clang
