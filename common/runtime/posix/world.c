@@ -28,6 +28,11 @@ void world_may_stall(void)
 {
 }
 
+void world_limit_bandwidth(int64_t bytes_per_s)
+{
+    (void)bytes_per_s;
+}
+
 void world_offer(const struct world_offers *offers)
 {
     (void)offers;

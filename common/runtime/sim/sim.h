@@ -36,9 +36,10 @@ struct process {
     struct process *parent;
     struct process *next;
     bool alive;
-    bool paused; // its threads do not run
-    bool asks;   // process_interrupted, at least once
-    bool asked;  // to end in order
+    bool paused;           // its threads do not run
+    bool asks;             // process_interrupted, at least once
+    bool asked;            // to end in order
+    int64_t busy_until_ns; // receiving: see world_limit_bandwidth
     struct process_end end;
     struct sim_code code;
     int argc;
