@@ -370,6 +370,14 @@ def largest_share(points: int, chance: random.Random) -> float:
     return max(shares)
 
 
+def test_the_highest_speedups() -> None:
+    most = {groups: math.ceil(10 / groups) for groups in (2, 3, 4)}
+    assert rows(answer("partitioning", 10)) == [
+        [str(groups), str(shards), f"{10 / shards:.2f}"]
+        for groups, shards in most.items()
+    ]
+
+
 def test_the_largest_shares_of_a_ring() -> None:
     chance = random.Random(1)
     for points, percent in rows(answer("partitioning", 2)):
