@@ -23,7 +23,10 @@
 // request handlers take turns, and each proposes its entry for successive
 // instances until it is chosen. That also fills gaps and catches up, so the
 // server needs no background thread.
-enum { TAG_BYTES = sizeof(uint64_t) };
+enum {
+    TAG_BYTES = sizeof(uint64_t),
+    REQUESTED_MAX = 32, // missed instances that are fetched at the same time
+};
 // SOLUTION END
 
 struct kvd {
@@ -56,17 +59,19 @@ static bool apply_locked(struct kvd *k, struct slice entry, struct buf *reply)
         k->kv, slice_of(entry.data + TAG_BYTES, entry.size - TAG_BYTES), reply);
 }
 
-// Has Paxos learn all missed instances in the background, several at a time.
-// Learning them one by one, and only while a request waits, is too slow after
-// a long partition. Each is decided already, since a server proposes only for
-// its first unapplied instance: the empty value is never chosen.
+// Has Paxos fetch the next missed instances in the background: one round trip
+// after the other is too slow after a long partition. Each is decided already,
+// since a server proposes only for its first unapplied instance. So the empty
+// value is never chosen.
 static void request_missed_locked(struct kvd *k)
 {
     mutex_assert_held(&k->lock);
-    int64_t highest = paxos_max(k->paxos);
+    int64_t end = paxos_max(k->paxos);
+    if (end > k->next + REQUESTED_MAX)
+        end = k->next + REQUESTED_MAX;
     if (k->requested < k->next)
         k->requested = k->next;
-    for (; k->requested < highest; k->requested++)
+    for (; k->requested < end; k->requested++)
         paxos_start(k->paxos, k->requested, slice_of(NULL, 0));
 }
 
@@ -80,8 +85,8 @@ static bool commit_locked(struct kvd *k, struct slice entry,
     buf_init(&decided, PAXOS_VALUE_MAX);
     bool won = false;
     bool has_reply = false;
-    request_missed_locked(k);
     while (!won) { // ends: at the deadline, or when the peer stops
+        request_missed_locked(k);
         int64_t instance = k->next;
         mutex_unlock(&k->lock);
         int err =

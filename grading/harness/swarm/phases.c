@@ -375,12 +375,20 @@ static uint64_t nth_of_groups(const struct swarm *s, uint64_t set, int n,
 static void expect_caught_up(struct swarm *s, uint64_t returned)
 {
     int client = set_next(s->clients, 0);
+    // The promise is for a client that asks the returned server. Without
+    // refusals, it would spend most of the time waiting for the others.
+    uint32_t flags = cluster_last_flags(s->c);
+    bool is_silent = (flags & FAULT_NO_REFUSED) != 0 && returned != 0;
+    if (is_silent)
+        cluster_flags(s->c, flags & ~(uint32_t)FAULT_NO_REFUSED);
     for (int n = 0; nth_of_groups(s, returned, n, false) != 0; n++) {
         unsigned number = pin(s, client, nth_of_groups(s, returned, n, false));
         swarm_expect_answers(s);
         swarm_expect_answers(s);
         unpin_all(s, number);
     }
+    if (is_silent)
+        cluster_flags(s->c, flags);
 }
 
 // Servers may need clients of their own to free their memory.
