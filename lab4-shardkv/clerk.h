@@ -39,7 +39,8 @@ struct clerk_parts {
 };
 struct clerk_parts clerk_parts(void *clerk);
 size_t *clerk_server_of(void *clerk, const Shard__Group *group); // K1
-void clerk_ask_masters(void *clerk, int64_t deadline_ms);        // K2
+// K2. Pauses if the masters have no newer configuration.
+void clerk_ask_masters(void *clerk, int64_t deadline_ms);
 // STAFF END
 
 #endif

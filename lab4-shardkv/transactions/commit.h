@@ -39,7 +39,8 @@ struct coordinator;
 struct neighbor;
 
 enum {
-    // The timeout of one Prepare, in the ticks of its `struct neighbor`.
+    // The timeout of one Prepare, in the ticks of its `struct neighbor`. Calls
+    // that are sent together get the longest of their timeouts.
     COMMIT_ASK_TICKS = 10,
 };
 

@@ -19,7 +19,7 @@
 //  X6  Conditions are evaluated once the locks are available. If one does not
 //      hold, the subtransaction takes no lock.
 //  X14  When locks are freed, the waiting subtransactions are examined in
-//      timestamp order, repeatedly, until none can proceed.
+//      timestamp order. Afterwards, none that can proceed still waits.
 //  X16  Single operations, and transactions of one group, run as soon as they
 //      are not blocked, and never hold a lock.
 //

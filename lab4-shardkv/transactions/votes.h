@@ -13,7 +13,7 @@
 //   OK              all said YES: commit. Has the values read by all operations
 //   FAILED          a condition does not hold   } to be decided and recorded
 //   TOO_LARGE       too many bytes were read    }
-//   AGAIN           a group has not run it: abort, and retry (X4)
+//   AGAIN           a vote is WRONG_GROUP or AGAIN: abort, and retry (X4)
 //   OVER            this attempt has ended already
 // NULL: some votes are missing, and all others are YES. Of several refusals,
 // the first in `votes` counts.
