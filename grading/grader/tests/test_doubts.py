@@ -460,6 +460,14 @@ def test_a_too_late_upload_matters_if_too_late_work_has_points(course):
     assert course.exported(fresh) == {} and "may be outdated" in course.output
 
 
+def test_a_student_in_doubt_is_named_although_the_worksheet_lacks_her(course):
+    course.moodle("one", sheet("2020-10-20 12:00"))
+    course.run("term", "table", *course.roster("name\nAnn Ames\nBea Bell\n"))
+    download = course.download({"Bea Bell_8_assignsubmission_file/app_wc.c": "one"})
+    course.term.run_interrupted(Interruption(0, is_kill=True), "1-a", download)
+    assert "(not graded yet): Bea Bell" in course.run("export", "1-a", "moodle")
+
+
 def test_a_listed_upload_that_is_gone_can_be_dismissed(course):
     course.moodle("one", sheet("2020-10-20 12:00"))
     course.exported(sheet("2020-10-22 12:00"))
