@@ -135,7 +135,7 @@ def test_long_code_is_cut():
     source = "void f()\n{\n" + f"    g(); {'x' * 999}\n" * 999 + "}\nvoid g() {}"
     program = functions.Program({"a.c": source})
     text = sheets.listings(program.with_helpers(program.find("f", ""), ()))
-    assert len(text) < 30_000 and "902 lines more" in text and "printed: g" in text
+    assert len(text) < 30_000 and "902 lines more" in text and "files): g" in text
 
 
 @pytest.mark.parametrize(
