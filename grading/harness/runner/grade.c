@@ -142,20 +142,6 @@ static void run_once_and_slowly(struct run *run)
     run->time_scale /= SLOWER;
 }
 
-// A wrong answer in the repetition decides the test.
-static bool fails_again(struct run *run, struct test *test)
-{
-    struct test again = {.about = test->about,
-                         .program = test->program,
-                         .has_own_seed = true,
-                         .seed = test->seed};
-    again.about.repetitions = 1;
-    run_only(run, (struct test *[]){&again}, 1, test_jobs_run);
-    test->wrong_answer = again.wrong_answer;
-    test_release(&again);
-    return again.failed > 0;
-}
-
 // Tests of safety wait, too, and a slow machine fails them so.
 static bool has_waited(const char *message)
 {
@@ -179,22 +165,40 @@ static bool may_be_the_machine(const struct grading *g, const struct test *test)
            has_waited(test->message);
 }
 
+// `again` counts the repetitions of a failure. A wrong answer decides at once.
+static bool is_decided(const struct test *again)
+{
+    return again->wrong_answer || again->failed >= AGAIN_FAILURES ||
+           again->ended - again->failed > AGAIN_RUNS - AGAIN_FAILURES;
+}
+
 static void repeat_failures(struct run *run)
 {
-    for (size_t i = 0; i < run->test_count; i++) {
-        struct test *test = run->tests[i];
-        int failures = 0;
-        int passes = 0;
-        while (failures < AGAIN_FAILURES && !test->wrong_answer &&
-               passes <= AGAIN_RUNS - AGAIN_FAILURES) {
-            if (fails_again(run, test))
-                failures++;
-            else
-                passes++;
+    size_t count = run->test_count;
+    struct test *again = xcalloc(count, sizeof *again);
+    struct test **open = xcalloc(count, sizeof(struct test *));
+    for (size_t i = 0; i < count; i++)
+        again[i] = (struct test){.about = run->tests[i]->about,
+                                 .program = run->tests[i]->program,
+                                 .has_own_seed = true,
+                                 .seed = run->tests[i]->seed};
+    for (int round = 1; round <= AGAIN_RUNS; round++) {
+        size_t open_count = 0;
+        for (size_t i = 0; i < count; i++) {
+            again[i].about.repetitions = round;
+            if (!is_decided(&again[i]))
+                open[open_count++] = &again[i];
         }
-        if (failures < AGAIN_FAILURES && !test->wrong_answer)
-            test->failed = 0;
+        run_only(run, open, open_count, test_jobs_run);
     }
+    for (size_t i = 0; i < count; i++) {
+        run->tests[i]->wrong_answer = again[i].wrong_answer;
+        if (again[i].failed < AGAIN_FAILURES && !again[i].wrong_answer)
+            run->tests[i]->failed = 0;
+        test_release(&again[i]);
+    }
+    free(open);
+    free(again);
 }
 
 // --- Published seeds ---------------------------------------------------------
