@@ -105,7 +105,9 @@ def listings(code: list[Function]) -> str:
         return text
     more = ", …" if len(names) > OMITTED_MAX else ""
     omitted = escaped(", ".join(names[:OMITTED_MAX]))
-    return f'{text}<p class="small">Not printed (use your own files): {omitted}{more}</p>'
+    return (
+        f'{text}<p class="small">Not printed (use your own files): {omitted}{more}</p>'
+    )
 
 
 def subject(item: Item) -> str:
