@@ -151,13 +151,27 @@ class DeadlineReader:
                     others.append(ListedExtension(f"{uid} {text}", uid, doubt, end))
         return adopted, others
 
+    def is_past_due(self, uid: str, timely: datetime.datetime) -> bool:
+        """Whether a moment that a list calls timely is past our due date. The course
+        system's own due date may include the grace minutes. So a moment within them
+        counts only if it is the time of an upload."""
+        rules = self.book.rules
+        if rules.due is None:
+            return False
+        if rules.days_late(rules.due, timely):
+            return True
+        if timely.replace(second=0) <= rules.due:
+            return False
+        listed = list(map(self.clock.moment, self.uploads.times.get(uid, [])))
+        return timely in listed
+
     def implied_extensions(self) -> list[ListedExtension]:
         """If a list shows an upload with less lateness than the due date gives, the
         student had an extension."""
-        rules, implied = self.book.rules, []
+        implied = []
         for uid, texts in self.uploads.on_time.items():
             for time in filter(None, map(self.clock.moment, texts)):
-                if rules.due and rules.days_late(rules.due, time):
+                if self.is_past_due(uid, time):
                     id_, doubt = f"{uid} on time at {time}", doubts.EXTENSION_IMPLIED
                     end = time.replace(second=0)
                     implied.append(ListedExtension(id_, uid, doubt, end))

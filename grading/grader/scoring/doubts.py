@@ -204,6 +204,12 @@ class Doubts:
     def listed_for(self, team: list[str]) -> list[ListedExtension]:
         return [one for one in self.deadline.other_extensions if one.uid in team]
 
+    def is_within_grace(self, listed: ListedExtension, due: datetime.datetime) -> bool:
+        """Such evidence of an extension matters only for a late upload."""
+        if listed.doubt != EXTENSION_IMPLIED or listed.end is None:
+            return False
+        return not self.rules.days_late(due, listed.end)
+
     def about_extension(
         self, grade: Grade, now: datetime.datetime | None
     ) -> Doubt | None:
@@ -218,6 +224,8 @@ class Doubts:
             return Doubt(EXTENSION_UNKNOWN)
         limit = max(grade.due, now) if now else grade.due
         longer = [one for one in listed if one.end and one.end > limit]
+        if not any(rated.days for rated in grade.attempts):
+            longer = [one for one in longer if not self.is_within_grace(one, grade.due)]
         if not longer:
             return None
         return Doubt(longer[0].doubt, evidence=tuple(one.id for one in longer))

@@ -613,6 +613,22 @@ def test_scores_with_too_little_lateness_imply_an_extension(course, lateness):
     assert course.exported() == {"Ann": "40"}
 
 
+def test_no_lateness_within_the_grace_minutes_implies_an_extension(scratch):
+    with StoredTerm(scratch, "percent_a_day = 10\ngrace_minutes = 5") as term:
+        course, time = Course(term), "2020-10-25 04:01:00 +0000"
+        scores = (
+            f"Name,SID,Submission Time,Lateness (H:M:S)\nAnn Ames,901,{time},0:00:00"
+        )
+        first = term.download([(1, "Ann Ames", 901, time, "one two")])
+        course.run("1-a", first, *course.roster(scores))
+        assert course.exported() == {"Ann": "40"}
+        late = [(2, "Ann Ames", 901, "2020-10-26 12:00:00 +0000", "one two")]
+        course.run("1-a", term.download(late))
+        assert course.exported() == {}
+        course.decide("late", "due,2020-10-26,901")
+        assert course.exported() == {"Ann": "40"}
+
+
 def test_free_days_wait_for_an_earlier_deadline(scratch):
     with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 1") as term:
         course = Course(term)
