@@ -12,10 +12,10 @@ static const struct graded_section lab_sections[] = {
     {"I", "1.3", 2, FORM_BOTH},  // Reduce
 
     {"II", "2.1", 8, FORM_BOTH}, // A job
-    {"II", "2.2", 6, FORM_BOTH}, // Concurrency
+    {"II", "2.2", 5, FORM_BOTH}, // Concurrency
     {"II", "2.3", 6, FORM_BOTH}, // Workers join at any time
     {"II", "2.4", 8, FORM_BOTH}, // Phases, and waiting
-    {"II", "2.5", 2, FORM_BOTH}, // A worker that asks has no task
+    {"II", "2.5", 3, FORM_BOTH}, // A worker that asks has no task
     {"II", "2.6", 3, FORM_BOTH}, // Reports
     {"II", "2.7", 1, FORM_BOTH}, // Limits of messages
     {"II", "2.8", 1, FORM_BOTH}, // The end
