@@ -5,7 +5,7 @@
 #
 # Editors that know dev containers read devcontainer.json. The same steps as on
 # any Debian 12: git, make, and what grading/make/deps.list names. MARK=staff
-# installs what grading needs as well; `make grade` would do it later.
+# installs what grading needs as well; `make test-samples` would do it later.
 FROM debian:12
 
 ARG MARK=student

@@ -40,7 +40,7 @@ $(if $(filter debug release,$(VARIANT)),,$(error VARIANT=$(VARIANT) cannot be \
     installed; use debug or release))
 endif
 
-.PHONY: install uninstall install-proof deb
+.PHONY: install uninstall test-install deb
 
 COURSE_PLACE = $(foreach name,prefix bindir libdir includedir datadir mandir \
     docdir,$(name)=$(call quote,$($(name)))) grading/staff/install/place
@@ -61,5 +61,5 @@ deb:  ## build Debian packages of the course and of `linear`
 	@grading/staff/install/deb $(BUILD)/release $(BUILD)/deb
 
 ##@ maintainers
-install-proof: $(BUILD)/.deps-staff  ## test the installed course outside of this tree
+test-install: $(BUILD)/.deps-staff  ## test the installed course outside of this tree
 	@$(PYTEST) -k install.sh

@@ -1,4 +1,4 @@
-"""Times the commands that people wait for: make waits BASE=442a6d0c
+"""Times the commands that people wait for: make bench-commands BASE=442a6d0c
 
 Runs them in a fresh clone of HEAD, without ccache, and prints the median cost.
 With BASE, it alternates with that commit and adds the median ratio. ONLY
@@ -194,7 +194,7 @@ def main() -> int:
         raise Failed(f"BASE={name}: git finds no such commit here")
     lock = record.lock("build/waits.lock")
     if lock is None:
-        raise Failed("another `make waits` is running here")
+        raise Failed("another `make bench-commands` is running here")
     if not record.this_commit()[1]:
         print("warning: uncommitted changes are not measured")
     left = suites.environment(CCACHE_DISABLE="1")

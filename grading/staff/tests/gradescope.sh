@@ -1,5 +1,5 @@
 # Tests that Gradescope's autograder gives the points that grading/grade gives:
-# make gradescope-proof LAB=3-raft
+# make test-gradescope LAB=3-raft
 # shellcheck shell=bash disable=SC2154 # test_scripts.py sets the variables
 set -e
 lab=${LAB:-1}${LOG:+-$LOG}

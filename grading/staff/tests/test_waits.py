@@ -1,4 +1,4 @@
-"""Tests `make waits` on a repository whose search only prints a count."""
+"""Tests `make bench-commands` on a repository whose search only prints a count."""
 import os
 import subprocess
 import sys

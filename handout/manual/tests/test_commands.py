@@ -1,4 +1,4 @@
-"""Runs the commands of README.md, docs/ and `make help`: make manual-proof
+"""Runs the commands of README.md, docs/ and `make help`: make test-manual
 
 Each page gets a new clone, and a page for students a new handout, below a path
 with a blank and an apostrophe. One shell runs its commands in order, as

@@ -167,10 +167,10 @@ def test_students_get_only_cut_and_released_labs():
 @pytest.mark.parametrize(
     "name, absent",
     (
-        ("0", "adopt found submission"),
+        ("0", "adopt regressions submission"),
         ("1", "adopt"),
         ("3", "adopt"),
-        ("3-raft", "adopt found"),
+        ("3-raft", "adopt regressions"),
         ("4-open", "adopt"),
     ),
 )
@@ -184,7 +184,7 @@ def test_a_handouts_help_lists_only_what_works_there(name, absent, scratch):
         tree.write_tree(handout.files, {}, scratch)
     assert [
         target
-        for target in ("adopt", "found", "submission", "test")
+        for target in ("adopt", "regressions", "submission", "test")
         if f"\n  {target} " not in help_of()
     ] == absent.split()
     assert f" LAB={name} " in help_of("test")

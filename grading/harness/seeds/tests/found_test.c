@@ -1,4 +1,4 @@
-// found_test.c - saved traces and seeds of earlier releases, in make found.
+// found_test.c - make regressions, on traces and seeds of earlier releases.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
