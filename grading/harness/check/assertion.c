@@ -51,12 +51,18 @@ static bool ask_gdb(const char *constant, const char *value,
     if (program < 0)
         return false;
     char *command =
-        xasprintf("timeout 5 gdb -nx -batch -ex 'output (typeof(%s))%s' "
+        xasprintf("timeout 5 gdb -nx -batch -ex 'whatis %s' "
+                  "-ex 'output (typeof(%s))%s' "
                   "/proc/%lld/fd/%d 2>/dev/null </dev/null",
-                  constant, value, (long long)getpid(), program);
+                  constant, constant, value, (long long)getpid(), program);
     FILE *gdb = popen(command, "re");
     free(command);
-    bool found = gdb != NULL && fgets(name, NAME_BYTES, gdb) != NULL;
+    // An enum without a name is a list of limits, and none of them names a
+    // value.
+    char type[4 * NAME_BYTES];
+    bool found = gdb != NULL && fgets(type, sizeof type, gdb) != NULL &&
+                 strchr(type, '{') == NULL &&
+                 fgets(name, NAME_BYTES, gdb) != NULL;
     if (gdb != NULL)
         pclose(gdb);
     close(program);
@@ -125,16 +131,17 @@ static bool read_comparison(struct comparison *c, char *condition, char *values)
 static char *tell_comparison(const struct comparison *c)
 {
     if (strcmp(c->right, "NULL") == 0)
-        return xasprintf("%s is %s; it should %s%s", c->left,
-                         strcmp(c->sign, "==") == 0 ? "not NULL" : "NULL",
-                         strcmp(c->sign, "==") == 0 ? "be NULL" : "not be",
+        return xasprintf("%s is %s%s", c->left,
+                         strcmp(c->sign, "==") == 0
+                             ? "not NULL; expected NULL"
+                             : "NULL; expected a pointer",
                          c->more);
     const char *name = is_constant(c->right) && is_number(c->is)
                            ? find_name(c->right, c->is)
                            : NULL;
     bool equal = strcmp(c->sign, "==") == 0;
     bool literal = name != NULL || strcmp(c->right, c->wanted) == 0;
-    return xasprintf("%s is %s; it should be %s%s%s%s%s%s%s", c->left,
+    return xasprintf("%s is %s; expected %s%s%s%s%s%s%s", c->left,
                      name != NULL ? name : c->is, equal ? "" : c->sign,
                      equal ? "" : " ", c->right, literal ? "" : " (",
                      literal ? "" : c->wanted, literal ? "" : ")", c->more);
@@ -147,7 +154,7 @@ static char *tell_condition(const char *condition, const char *more)
     bool compound =
         strstr(condition, "&&") != NULL || strstr(condition, "||") != NULL;
     bool negated = !compound && condition[0] == '!';
-    return xasprintf("%s is %s; it should be %s%s", condition + negated,
+    return xasprintf("%s is %s; expected %s%s", condition + negated,
                      negated ? "true" : "false", negated ? "false" : "true",
                      more);
 }

@@ -25,6 +25,7 @@
 #include "grading/harness/check/limit.h"
 #include "grading/harness/check/orphans.h"
 #include "grading/harness/check/rule.h"
+#include "grading/harness/check/scenario.h"
 #include "grading/harness/check/setting.h"
 
 enum {
@@ -44,6 +45,7 @@ struct page {
     bool searches;       // its children run a small world
     bool checks_answers; // between unit_answers_begin and unit_answers_end
     struct crash crash;
+    struct scenario scenario;
     struct focus focus;
     struct trial_rule rule;
     char unsolved[UNSOLVED_MAX]; // "": nothing
@@ -132,6 +134,7 @@ static void enter_test(void)
         leave_interrupts_to_gdb();
     page->child = getpid();
     crash_watch(&page->crash);
+    scenario_watch(&page->scenario);
     focus_use(&page->focus);
     process_allow_debuggers(); // no effect where unit.c has sealed the result
     if (page->child != page->parent) {
@@ -234,6 +237,8 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
     remove_places(t->message);
     char *said = t->message;
     t->message = assertion_explain(said);
+    if (t->verdict == VERDICT_FAIL)
+        t->message = scenario_explain(&page->scenario, t->message);
     free(said);
 
     if (page->crash.assertion[0] != '\0' && tr_rtype(result) == CK_ERROR) {

@@ -7,6 +7,8 @@
 
 enum verdict { VERDICT_FINE, VERDICT_LATER, VERDICT_NEVER };
 
+enum { LIMIT_LOW = 2, LIMIT_HIGH = 3 };
+
 static volatile enum verdict verdict = VERDICT_NEVER; // kept for gdb
 
 static void expect(const char *message, const char *text)
@@ -18,28 +20,26 @@ static void expect(const char *message, const char *text)
 
 START_TEST(comparisons_say_what_should_be)
 {
-    expect("Assertion 'x == 3' failed: x == 2, 3 == 3",
-           "x is 2; it should be 3");
+    expect("Assertion 'x == 3' failed: x == 2, 3 == 3", "x is 2; expected 3");
     expect("Assertion 'f(a, b == c) <= LIMIT + 1' failed: f(a, b == c) == 12, "
            "LIMIT + 1 == 10",
-           "f(a, b == c) is 12; it should be <= LIMIT + 1 (10)");
+           "f(a, b == c) is 12; expected <= LIMIT + 1 (10)");
     expect("Assertion 'text == \"a, b\"' failed: text == \"x\", \"a, b\" == "
            "\"a, b\"",
-           "text is \"x\"; it should be \"a, b\"");
+           "text is \"x\"; expected \"a, b\"");
     expect("Assertion 'p != NULL' failed: p == 0",
-           "p is NULL; it should not be");
+           "p is NULL; expected a pointer");
     expect("Assertion 'p == NULL' failed: p == 0x12",
-           "p is not NULL; it should be NULL");
+           "p is not NULL; expected NULL");
 }
 END_TEST
 
 START_TEST(conditions_are_true_or_false)
 {
-    expect("Assertion 'serves(s)' failed",
-           "serves(s) is false; it should be true");
+    expect("Assertion 'serves(s)' failed", "serves(s) is false; expected true");
     expect("Assertion '!serves(s)' failed\nlast step: s1 dies",
-           "serves(s) is true; it should be false\nlast step: s1 dies");
-    expect("Assertion '!a || b' failed", "!a || b is false; it should be true");
+           "serves(s) is true; expected false\nlast step: s1 dies");
+    expect("Assertion '!a || b' failed", "!a || b is false; expected true");
 }
 END_TEST
 
@@ -56,11 +56,13 @@ START_TEST(enumerators_have_names)
 {
     static const char said[] = "Assertion 'f(x) == VERDICT_FINE' failed: "
                                "f(x) == 2, VERDICT_FINE == 0";
-    ck_assert_int_eq(verdict, 2);
-    expect(said, "f(x) is VERDICT_NEVER; it should be VERDICT_FINE");
+    ck_assert_int_eq(verdict, LIMIT_LOW);
+    expect("Assertion 'n == LIMIT_HIGH' failed: n == 2, LIMIT_HIGH == 3",
+           "n is 2; expected LIMIT_HIGH (3)");
+    expect(said, "f(x) is VERDICT_NEVER; expected VERDICT_FINE");
     expect("Assertion 'f(x) == VERDICT_FINE' failed: f(x) == 7, "
            "VERDICT_FINE == 0",
-           "f(x) is 7; it should be VERDICT_FINE (0)");
+           "f(x) is 7; expected VERDICT_FINE (0)");
 }
 END_TEST
 

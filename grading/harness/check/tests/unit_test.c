@@ -488,7 +488,7 @@ START_TEST(places_of_calls_are_left_out)
 {
     struct outcome o = run_main(run_graded_victims, "PART", "place");
     assert_said(&o, "!is_there(");
-    assert_said(&o, " || is_there(\"a (b\") is false; it should be true");
+    assert_said(&o, " || is_there(\"a (b\") is false; expected true");
     ck_assert_ptr_null(strstr(o.output, "cluster_here"));
 }
 END_TEST
@@ -614,7 +614,7 @@ START_TEST(graded_tests_of_both_kinds_run)
     struct outcome o = run_main(run_graded_victims, "T", "eight");
     ck_assert_str_eq(o.result, "0 1\n");
     assert_said(&o, "unit_test.c:");
-    assert_said(&o, "*number is 8; it should be 7");
+    assert_said(&o, "*number is 8; expected 7");
 }
 END_TEST
 

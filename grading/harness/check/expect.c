@@ -1,0 +1,148 @@
+#include "grading/harness/check/expect.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/alloc.h"
+#include "common/runtime/err.h"
+#include "common/runtime/words.h"
+#include "grading/harness/check/unit.h"
+
+enum {
+    TEXTS = 16,
+    TEXT_BYTES = 512,
+    SHOWN_BYTES = 96, // of a longer value, only the beginning is shown
+};
+
+// --- Values as text --------------------------------------------------------
+
+const char *unit_text(const char *format, ...)
+{
+    static _Thread_local char texts[TEXTS][TEXT_BYTES];
+    static _Thread_local unsigned next;
+    char *text = texts[next++ % TEXTS];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, TEXT_BYTES, format, arguments);
+    va_end(arguments);
+    return text;
+}
+
+const char *unit_bool(bool value)
+{
+    return value ? "true" : "false";
+}
+
+const char *unit_number(const char *words, __int128 number)
+{
+    if (number < 0)
+        return unit_text("%s%lld", words, (long long)number);
+    return unit_text("%s%llu", words, (unsigned long long)number);
+}
+
+const char *unit_quoted(struct slice bytes)
+{
+    if (bytes.data == NULL && bytes.size > 0)
+        return "NULL";
+    bool is_cut = bytes.size > SHOWN_BYTES;
+    size_t size = is_cut ? SHOWN_BYTES / 8 : bytes.size;
+    char *shown = words_fit(slice_of(bytes.data, size), TEXT_BYTES, true);
+    const char *text = unit_text("\"%s\"%s", shown, is_cut ? "..." : "");
+    free(shown);
+    return text;
+}
+
+const char *unit_bytes(struct slice bytes)
+{
+    return unit_text("%s (%zu byte%s)", unit_quoted(bytes), bytes.size,
+                     bytes.size == 1 ? "" : "s");
+}
+
+const char *unit_wanted_bytes(struct slice got, struct slice want)
+{
+    if (want.size <= SHOWN_BYTES || got.data == NULL)
+        return unit_quoted(want);
+    size_t same = 0;
+    while (same < got.size && same < want.size &&
+           got.data[same] == want.data[same])
+        same++;
+    return unit_text("%s, which differs from offset %zu on", unit_bytes(want),
+                     same);
+}
+
+bool unit_same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+bool unit_has_part(const char *text, const char *part)
+{
+    return text != NULL && strstr(text, part) != NULL;
+}
+
+const char *unit_string(const char *text)
+{
+    return text == NULL ? "absent" : unit_bytes(slice_text(text));
+}
+
+const char *unit_wanted_string(const char *got, const char *want)
+{
+    if (want == NULL)
+        return "absent";
+    return unit_wanted_bytes(slice_text(got != NULL ? got : ""),
+                             slice_text(want));
+}
+
+const char *unit_enum(int value, const int *values, const char *names)
+{
+    for (; *names != '\0'; values++) {
+        size_t size = strcspn(names, ", ");
+        if (*values == value)
+            return unit_text("%.*s", (int)size, names);
+        names += size + strspn(names + size, ", ");
+    }
+    return unit_number("", value);
+}
+
+const char *unit_proto_enum(const ProtobufCEnumDescriptor *type, int value)
+{
+    const ProtobufCEnumValue *known =
+        protobuf_c_enum_descriptor_get_value(type, value);
+    return known != NULL ? known->name : unit_number("", value);
+}
+
+const char *unit_err(int err)
+{
+    return UNIT_ENUM(err, ERR_OK, ERR_NOT_FOUND, ERR_EXISTS, ERR_DENIED,
+                     ERR_FULL, ERR_LIMIT, ERR_TIMEOUT, ERR_BUSY, ERR_PROTO,
+                     ERR_CLOSED, ERR_IO);
+}
+
+// --- Failures --------------------------------------------------------------
+
+void unit_fail_value(const char *file, int line, const char *got,
+                     const char *want, const char *subject, ...)
+{
+    char what[TEXT_BYTES];
+    va_list arguments;
+    va_start(arguments, subject);
+    vsnprintf(what, sizeof what, subject, arguments);
+    va_end(arguments);
+    unit_fail_at(file, line,
+                 xasprintf("%s is %s; expected %s", what, got, want));
+}
+
+void unit_check_noted(const char *file, int line, unsigned calls_before,
+                      bool holds, const char *want)
+{
+    if (unit_calls() == calls_before || unit_last_result()[0] == '\0')
+        unit_fail_at(file, line,
+                     xstrdup("a mistake in the test: its helper must name the "
+                             "call and its result (unit_call, unit_result)"));
+    if (!holds)
+        unit_fail_value(file, line, unit_last_result(), want, "%s",
+                        unit_last_call());
+    _mark_point(file, line);
+}

@@ -1,0 +1,70 @@
+// scenario.h - the last calls of a unit test's scenario, for its failure.
+//
+// A value is often wrong because of an earlier call. So a test's helpers note
+// their calls of the code under test, and a failure lists the last ones:
+//
+//     unit_call("job_tick(at %d ms)", ms);
+//     return unit_truth(job_tick(job, now_ms));
+//
+// The notes are in memory that the test's process shares with its parent, so
+// they survive a crash. Any thread may write them, and they call nothing of the
+// runtime. Outside of a test nothing is noted.
+#ifndef GRADING_CHECK_SCENARIO_H
+#define GRADING_CHECK_SCENARIO_H
+
+#include <stdbool.h>
+
+#define UNIT_PRINTF(at) __attribute__((format(printf, at, (at) + 1)))
+
+// Begins a scenario, such as "3 servers", and forgets the calls before it.
+void unit_scenario(const char *format, ...) UNIT_PRINTF(1);
+
+// Forgets the calls, and notes none until the next scenario. For a long random
+// run, whose last calls say nothing.
+void unit_scenario_mute(void);
+
+// Notes a call with its arguments, before it is made.
+void unit_call(const char *format, ...) UNIT_PRINTF(1);
+// What the last call has returned. unit_truth returns its argument.
+void unit_result(const char *format, ...) UNIT_PRINTF(1);
+bool unit_truth(bool result);
+// Adds something that the last call has changed: "role = RAFT_LEADER".
+void unit_effect(const char *format, ...) UNIT_PRINTF(1);
+
+// Notes many calls as one, such as "10 times views_tick". Until unit_calls_end,
+// each call replaces the one before it, so a failure shows the last one too.
+void unit_calls_begin(const char *format, ...) UNIT_PRINTF(1);
+void unit_calls_end(void);
+
+// The last call and its result, borrowed until the next call is noted; and a
+// number that grows with each note.
+const char *unit_last_call(void);
+const char *unit_last_result(void);
+unsigned unit_calls(void);
+
+// --- For the code that runs tests ------------------------------------------
+
+enum {
+    SCENARIO_CALLS = 32, // that are kept
+    SCENARIO_TEXT = 160,
+};
+
+struct scenario {
+    char title[SCENARIO_TEXT]; // "": none
+    unsigned count;            // of all calls, where repetitions count once
+    struct scenario_call {
+        char text[SCENARIO_TEXT];
+        char result[SCENARIO_TEXT];
+        char effects[SCENARIO_TEXT];
+        unsigned repetitions; // further calls that were just the same
+    } calls[SCENARIO_CALLS];  // a ring
+};
+
+// Called in the test's process. From now on, notes go to `shared`.
+void scenario_watch(struct scenario *shared);
+
+// Returns `message`, followed by as many of the last calls as fit in a dozen
+// lines. Takes ownership of `message`; the result is owned.
+char *scenario_explain(const struct scenario *s, char *message);
+
+#endif

@@ -1,0 +1,216 @@
+// expect_test.c - failures show values, and the calls that led to them.
+#include <signal.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "grading/harness/check/expect.h"
+#include "grading/harness/check/trial.h"
+#include "grading/harness/check/unit.h"
+
+enum light { LIGHT_RED = 4, LIGHT_GREEN };
+
+// Runs `scenario` as a test, which must fail with this message; NULL: pass.
+static void expect_message(void (*scenario)(void *), const char *message)
+{
+    const struct graded_test test = {.part = "x", .name = "x", .run = scenario};
+    const struct trial_options options = {.suite = "x",
+                                          .fork = true,
+                                          .limit_s = UNIT_LIMIT_S,
+                                          .own_fds = {-1, -1}};
+    struct trial trial;
+    trial_run(&test, &options, &trial);
+    ck_assert_pstr_eq(trial.verdict == VERDICT_PASS ? NULL : trial.message,
+                      message);
+    trial_release(&trial);
+}
+
+// --- Values ----------------------------------------------------------------
+
+static const char *light_name(int light)
+{
+    return UNIT_ENUM(light, LIGHT_RED, LIGHT_GREEN);
+}
+
+static void all_hold(void *arg)
+{
+    (void)arg;
+    int calls = 0;
+    expect_eq(++calls, 1, "calls");
+    expect_ne(UINT64_MAX, -1, "the largest number");
+    expect_le(calls, 1, "calls");
+    expect_ge(calls, 1, "calls");
+    expect_lt(-1, 0U, "a negative number");
+    expect_gt(calls, 0, "calls");
+    expect_text(NULL, NULL, "no text");
+    expect_part("abc", "b", "a text");
+    expect_bool(2, true, "a flag");
+}
+
+static void too_many(void *arg)
+{
+    (void)arg;
+    expect_lt(UINT64_MAX, UINT64_MAX, "size(%d)", 7);
+}
+
+static void other_bytes(void *arg)
+{
+    (void)arg;
+    expect_bytes(slice_of("a\0", 2), slice_text("a"), "value");
+}
+
+static void other_long_bytes(void *arg)
+{
+    (void)arg;
+    char got[200], wanted[200];
+    memset(got, 'a', sizeof got);
+    memset(wanted, 'a', sizeof wanted);
+    got[150] = 'b';
+    expect_bytes(slice_of(got, 200), slice_of(wanted, 200), "value");
+}
+
+static void no_text(void *arg)
+{
+    (void)arg;
+    expect_text(NULL, "", "value");
+}
+
+static void other_enumerator(void *arg)
+{
+    (void)arg;
+    expect_enum(light_name, LIGHT_GREEN, LIGHT_RED, "light");
+}
+
+static void no_enumerator(void *arg)
+{
+    (void)arg;
+    expect_enum(light_name, 0, LIGHT_RED, "light");
+}
+
+START_TEST(values_are_shown)
+{
+    expect_message(all_hold, NULL);
+    expect_message(too_many, "size(7) is 18446744073709551615; expected less "
+                             "than 18446744073709551615");
+    expect_message(other_bytes,
+                   "value is \"a\\x00\" (2 bytes); expected \"a\"");
+    expect_message(
+        other_long_bytes,
+        "value is \"aaaaaaaaaaaa\"... (200 bytes); expected "
+        "\"aaaaaaaaaaaa\"... (200 bytes), which differs from offset 150 on");
+    expect_message(no_text, "value is absent; expected \"\"");
+    expect_message(other_enumerator,
+                   "light is LIGHT_GREEN; expected LIGHT_RED");
+    expect_message(no_enumerator, "light is 0; expected LIGHT_RED");
+}
+END_TEST
+
+// --- Calls -----------------------------------------------------------------
+
+static bool tick(int ms)
+{
+    unit_call("tick(%d)", ms);
+    return unit_truth(ms > 100);
+}
+
+static bool silent_helper(void)
+{
+    return true;
+}
+
+static void early_tick(void *arg)
+{
+    (void)arg;
+    tick(1);
+    unit_scenario("a job");
+    for (int i = 0; i < 3; i++)
+        tick(2);
+    unit_calls_begin("many ticks");
+    tick(3);
+    tick(4);
+    unit_calls_end();
+    unit_effect("idle %d", 1);
+    expect_true(tick(101));
+    expect_true(tick(100));
+}
+
+static void within_many(void *arg)
+{
+    (void)arg;
+    unit_calls_begin("many ticks");
+    for (int ms = 0; ms < 200; ms++)
+        expect_false(tick(ms));
+}
+
+static void long_scenario(void *arg)
+{
+    (void)arg;
+    for (int ms = 0; ms < 200; ms++)
+        expect_false(tick(ms));
+}
+
+static void muted(void *arg)
+{
+    (void)arg;
+    tick(1);
+    unit_scenario_mute();
+    expect_eq(tick(2), 1, "ticks");
+}
+
+static void killed(void *arg)
+{
+    (void)arg;
+    unit_call("tick(1)");
+    raise(SIGKILL);
+}
+
+static void names_no_call(void *arg)
+{
+    (void)arg;
+    tick(101);
+    expect_true(silent_helper());
+}
+
+START_TEST(calls_are_listed)
+{
+    expect_message(early_tick, "tick(100) is false; expected true\n"
+                               "the calls (a job):\n"
+                               "  tick(2) -> false (3 times)\n"
+                               "  many ticks; now idle 1\n"
+                               "  tick(101) -> true\n"
+                               "  tick(100) -> false");
+    expect_message(within_many,
+                   "tick(101) is true; expected false\n"
+                   "the calls:\n  many ticks\n  tick(101) -> true");
+    expect_message(long_scenario,
+                   "tick(101) is true; expected false\nthe last calls:\n"
+                   "  tick(90) -> false\n  tick(91) -> false\n"
+                   "  tick(92) -> false\n  tick(93) -> false\n"
+                   "  tick(94) -> false\n  tick(95) -> false\n"
+                   "  tick(96) -> false\n  tick(97) -> false\n"
+                   "  tick(98) -> false\n  tick(99) -> false\n"
+                   "  tick(100) -> false\n  tick(101) -> true");
+    expect_message(muted, "ticks is 0; expected 1");
+    expect_message(killed, "Received signal 9 (Killed)\nthe calls:\n  tick(1)");
+}
+END_TEST
+
+START_TEST(a_helper_must_name_its_call)
+{
+    expect_message(
+        names_no_call,
+        "a mistake in the test: its helper must name the call and its result "
+        "(unit_call, unit_result)\nthe calls:\n  tick(101) -> true");
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    const struct unit_test tests[] = {
+        {"check", "a failure shows both values", values_are_shown, 0},
+        {"check", "a failure lists the last calls", calls_are_listed, 0},
+        {"check", "a helper's truth value alone never passes",
+         a_helper_must_name_its_call, 0},
+    };
+    return unit_main(argc, argv, "expect", tests,
+                     sizeof tests / sizeof tests[0]);
+}
