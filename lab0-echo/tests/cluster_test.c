@@ -4,6 +4,7 @@
 
 #include "common/rpc/faults.h"
 #include "grading/cluster.h"
+#include "grading/harness/check/expect.h"
 #include "lab0-echo/tests/lab0.h"
 
 enum {
@@ -31,27 +32,28 @@ static const Echo__ClerkSaid *say_until_ok(struct cluster *c,
 #define expect_total(c, name, wanted)                                          \
     cluster_expect_eq(c, status_of(c, name).total, wanted, "Says run by " name)
 
-static const char *outcome_name(Echo__ClerkSaid__Outcome outcome)
+static const char *outcome_name(int outcome)
 {
-    const ProtobufCEnumValue *value = protobuf_c_enum_descriptor_get_value(
-        &echo__clerk_said__outcome__descriptor, (int)outcome);
-    return value != NULL ? value->name : "an invalid outcome";
+    return unit_proto_enum(&echo__clerk_said__outcome__descriptor, outcome);
+}
+
+static const char *state_name(int state)
+{
+    return UNIT_ENUM(state, CLIENT_IDLE, CLIENT_RUNNING, CLIENT_OK,
+                     CLIENT_UNKNOWN);
 }
 
 static void expect_outcome(const Echo__ClerkSaid *said,
                            Echo__ClerkSaid__Outcome wanted)
 {
-    ck_assert_msg(said->outcome == wanted, "Say of %s: expected %s; got %s",
-                  last_client, outcome_name(wanted),
-                  outcome_name(said->outcome));
+    expect_enum(outcome_name, said->outcome, wanted,
+                "the outcome of the Say of %s", last_client);
 }
 
 static void expect_ok(const Echo__ClerkSaid *said, const char *text)
 {
     expect_outcome(said, ECHO__CLERK_SAID__OUTCOME__OK);
-    ck_assert_msg(strcmp(said->text, text) == 0,
-                  "Say of %s: expected the text '%s'; got '%s'", last_client,
-                  text, said->text);
+    expect_text(said->text, text, "the text from the Say of %s", last_client);
 }
 
 static void expect_refused(const Echo__ClerkSaid *said)
@@ -212,8 +214,8 @@ static void a_held_reply_comes_after_its_release(struct cluster *c)
                "s1 comes to the point where the test holds it");
     expect_total(c, "s1", 1); // it has run
     expect_ok(say(c, "c2", "passes", LONG_MS), "passes");
-    ck_assert_msg(client_result(c, "c1", NULL) == CLIENT_RUNNING,
-                  "the Say of c1 ended before s1 replied");
+    expect_enum(state_name, client_result(c, "c1", NULL), CLIENT_RUNNING,
+                "before s1 replies, the Say of c1");
     cluster_release(c, "s1");
     expect_ok(end_say(c, "c1"), "held");
 }
@@ -316,8 +318,8 @@ static void a_dead_client_leaves_it_unknown(struct cluster *c)
     eventually(c, cluster_is_held(c, "s1"), SOON,
                "s1 comes to the point where the test holds it");
     cluster_kill(c, "c1");
-    ck_assert_msg(client_wait(c, "c1", SOON) == CLIENT_UNKNOWN,
-                  "c1 was killed, but the outcome of its Say is not unknown");
+    expect_enum(state_name, client_wait(c, "c1", SOON), CLIENT_UNKNOWN,
+                "after c1 was killed, its Say");
     cluster_release(c, "s1");
     eventually(c, status_of(c, "s1").total == 1, SOON,
                "s1 has executed one request");

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "lab1-mapreduce/apps.h"
 #include "lab1-mapreduce/tests/points.h"
@@ -21,7 +22,8 @@ static void print_pair(struct emitter *e, struct slice key, struct slice value)
                      (int)key.size, (const char *)key.data, (int)value.size,
                      (const char *)value.data);
     p->size += (size_t)n;
-    ck_assert_uint_lt(p->size, sizeof p->text);
+    expect_lt(p->size, sizeof p->text, "the size of what %s emits",
+              unit_last_call());
 }
 
 static struct printer printer;
@@ -36,6 +38,7 @@ static const char *map_at(const struct mr_app *app, const char *arg,
         ck_assert_msg(why == NULL, "%s", why);
     }
     struct map_input in = {file, offset, text, state};
+    unit_call("%s_map(%s)", app->name, unit_bytes(text));
     app->map(&in, &printer.emitter);
     if (app->stop != NULL)
         app->stop(state);
@@ -61,7 +64,8 @@ static bool next_word(struct values *values, struct slice *value)
     struct word_values *v = (struct word_values *)values;
     v->rest += strspn(v->rest, " ");
     size_t size = strcspn(v->rest, " ");
-    ck_assert_uint_lt(v->used + size + 1, sizeof v->bytes);
+    expect_lt(v->used + size + 1, sizeof v->bytes,
+              "the size of the values that %s reads", unit_last_call());
     *value = slice_of(memcpy(v->bytes + v->used, v->rest, size), size);
     v->used += size;
     v->bytes[v->used++] = '7';
@@ -74,9 +78,14 @@ static const char *reduce(const struct mr_app *app, const char *key,
 {
     printer = (struct printer){.emitter.emit = print_pair};
     struct word_values v = {.values = {next_word}, .rest = words};
+    unit_call("%s_reduce(key \"%s\", values %s)", app->name, key, words);
     app->reduce(slice_text(key), &v.values, &printer.emitter);
     return printer.text;
 }
+
+#define expect_pairs(pairs, wanted)                                            \
+    expect_text(pairs, wanted, "the output of %s, as key=value,",              \
+                unit_last_call())
 
 // --- wc --------------------------------------------------------------------
 
@@ -88,52 +97,53 @@ static void expect_a_long_word(void)
     memset(text, 'x', SIZE);
     const char *pairs = map(&app_wc, text);
     size_t size = strspn(pairs, "x");
-    ck_assert_msg(size == SIZE && strcmp(pairs + size, "=1 ") == 0,
-                  "a word of %d letters is emitted with %zu letters, and then "
-                  "'%.20s'",
-                  SIZE, size, pairs + size);
+    ck_assert_msg(
+        size == SIZE && strcmp(pairs + size, "=1 ") == 0,
+        "wc_map emits a word of %d letters with %zu letters, and then "
+        "'%.20s'",
+        SIZE, size, pairs + size);
 }
 
 START_TEST(words_are_maximal_runs)
 {
-    ck_assert_str_eq(map(&app_wc, "In the"), "In=1 the=1 ");
-    ck_assert_str_eq(map(&app_wc, "  don't  "), "don=1 t=1 ");
-    ck_assert_str_eq(map(&app_wc, "a1b-c_d"), "a=1 b=1 c=1 d=1 ");
-    ck_assert_str_eq(map(&app_wc, "the\nthe\tThe"), "the=1 the=1 The=1 ");
-    ck_assert_str_eq(map(&app_wc, "@[`{AZaz"), "AZaz=1 ");
+    expect_pairs(map(&app_wc, "In the"), "In=1 the=1 ");
+    expect_pairs(map(&app_wc, "  don't  "), "don=1 t=1 ");
+    expect_pairs(map(&app_wc, "a1b-c_d"), "a=1 b=1 c=1 d=1 ");
+    expect_pairs(map(&app_wc, "the\nthe\tThe"), "the=1 the=1 The=1 ");
+    expect_pairs(map(&app_wc, "@[`{AZaz"), "AZaz=1 ");
     struct slice piece = slice_of("to be", 4); // other bytes follow a slice
-    ck_assert_str_eq(map_at(&app_wc, NULL, "f", 0, piece), "to=1 b=1 ");
+    expect_pairs(map_at(&app_wc, NULL, "f", 0, piece), "to=1 b=1 ");
     expect_a_long_word();
 }
 END_TEST
 
 START_TEST(high_bytes_are_letters)
 {
-    ck_assert_str_eq(map(&app_wc, "K\xc3\xb6nig \x80\xff"),
-                     "K\xc3\xb6nig=1 \x80\xff=1 ");
-    ck_assert_str_eq(map(&app_wc, "\x7f\x7f"), "");
+    expect_pairs(map(&app_wc, "K\xc3\xb6nig \x80\xff"),
+                 "K\xc3\xb6nig=1 \x80\xff=1 ");
+    expect_pairs(map(&app_wc, "\x7f\x7f"), "");
 }
 END_TEST
 
 START_TEST(nothing_has_no_words)
 {
-    ck_assert_str_eq(map(&app_wc, ""), "");
-    ck_assert_str_eq(map(&app_wc, "\n 12 34\n"), "");
+    expect_pairs(map(&app_wc, ""), "");
+    expect_pairs(map(&app_wc, "\n 12 34\n"), "");
     struct slice nul = slice_of("a\0b", 3);
-    ck_assert_str_eq(map_at(&app_wc, NULL, "f", 0, nul), "a=1 b=1 ");
+    expect_pairs(map_at(&app_wc, NULL, "f", 0, nul), "a=1 b=1 ");
 }
 END_TEST
 
 START_TEST(counts_are_added)
 {
-    ck_assert_str_eq(reduce(&app_wc, "the", "1"), "the=1 ");
-    ck_assert_str_eq(reduce(&app_wc, "the", "1 1 1"), "the=3 ");
-    ck_assert_str_eq(reduce(&app_wc, "the", "99 1 4000000000 4000000000"),
-                     "the=8000000100 ");
+    expect_pairs(reduce(&app_wc, "the", "1"), "the=1 ");
+    expect_pairs(reduce(&app_wc, "the", "1 1 1"), "the=3 ");
+    expect_pairs(reduce(&app_wc, "the", "99 1 4000000000 4000000000"),
+                 "the=8000000100 ");
     // A value may be such a sum itself.
-    ck_assert_str_eq(reduce(&app_wc, "the", "8000000100 1"), "the=8000000101 ");
-    ck_assert_str_eq(reduce(&app_wc, "the", "18446744073709551614 1"),
-                     "the=18446744073709551615 ");
+    expect_pairs(reduce(&app_wc, "the", "8000000100 1"), "the=8000000101 ");
+    expect_pairs(reduce(&app_wc, "the", "18446744073709551614 1"),
+                 "the=18446744073709551615 ");
 }
 END_TEST
 
@@ -141,9 +151,9 @@ END_TEST
 
 START_TEST(index_lists_each_file_once)
 {
-    ck_assert_str_eq(map(&app_index, "a b\na"), "a=f b=f a=f ");
-    ck_assert_str_eq(map(&app_index, "end"), "end=f ");
-    ck_assert_str_eq(reduce(&app_index, "a", "g f g g f e"), "a=e f g ");
+    expect_pairs(map(&app_index, "a b\na"), "a=f b=f a=f ");
+    expect_pairs(map(&app_index, "end"), "end=f ");
+    expect_pairs(reduce(&app_index, "a", "g f g g f e"), "a=e f g ");
 }
 END_TEST
 
@@ -153,7 +163,8 @@ START_TEST(odd_names_stay_one_word)
     buf_init(&out, 100);
     app_print_name(&out, slice_text("a b\n\\\x7f\xc3"));
     buf_append(&out, "", 1);
-    ck_assert_str_eq((const char *)out.data, "a\\x20b\\x0a\\x5c\\x7f\xc3");
+    expect_text((const char *)out.data, "a\\x20b\\x0a\\x5c\\x7f\xc3",
+                "the output of app_print_name");
     buf_release(&out);
 }
 END_TEST
@@ -164,9 +175,9 @@ START_TEST(grep_finds_lines_and_where)
 {
     const char *found =
         map_at(&app_grep, "b+", "f", 1000, slice_text("abba\ncc\nb"));
-    ck_assert_str_eq(found, "f:000000001000=abba f:000000001008=b ");
-    ck_assert_str_eq(map_at(&app_grep, "^$", "f", 0, slice_text("a\n\nb\n")),
-                     "f:000000000002= ");
+    expect_pairs(found, "f:000000001000=abba f:000000001008=b ");
+    expect_pairs(map_at(&app_grep, "^$", "f", 0, slice_text("a\n\nb\n")),
+                 "f:000000000002= ");
 }
 END_TEST
 
@@ -174,7 +185,8 @@ START_TEST(grep_matches_binary_lines)
 {
     struct slice text = slice_of("x\0yes\nno\n", 9);
     map_at(&app_grep, "y", "f", 0, text);
-    ck_assert_uint_eq(printer.size, strlen("f:000000000000=x") + 1);
+    expect_eq(printer.size, strlen("f:000000000000=x") + 1,
+              "the size of what grep_map emits");
 }
 END_TEST
 
@@ -183,13 +195,15 @@ START_TEST(arguments_are_checked)
     ck_assert_ptr_null(app_check(&app_wc, NULL));
     ck_assert_ptr_null(app_check(&app_grep, "a|b"));
     char *why = app_check(&app_wc, "what");
-    ck_assert_str_eq(why, "application wc takes no --arg");
+    expect_text(why, "application wc takes no --arg",
+                "the message of app_check");
     free(why);
     why = app_check(&app_grep, NULL);
-    ck_assert_str_eq(why, "application grep needs --arg PATTERN");
+    expect_text(why, "application grep needs --arg PATTERN",
+                "the message of app_check");
     free(why);
     why = app_check(&app_grep, "a(");
-    ck_assert_ptr_nonnull(strstr(why, "not a regular expression"));
+    expect_part(why, "not a regular expression", "the message of app_check");
     free(why);
 }
 END_TEST

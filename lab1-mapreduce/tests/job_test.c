@@ -5,6 +5,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/random.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
 #include "lab1-mapreduce/job.h"
@@ -20,41 +21,52 @@ static int64_t now_ms;
 
 static void begin_job(uint32_t maps, uint32_t reduces)
 {
+    unit_scenario("a job with %u map and %u reduce tasks", maps, reduces);
     job = job_new(maps, reduces);
     now_ms = BEGIN_MS;
+}
+
+static int age_ms(void)
+{
+    return (int)(now_ms - BEGIN_MS);
+}
+
+static const char *shown_work(struct assignment work)
+{
+    return unit_text("%s %u attempt %u",
+                     work.kind == TASK_MAP ? "map" : "reduce", work.task,
+                     work.attempt);
+}
+
+static const char *shown_order(int order)
+{
+    return UNIT_ENUM(order, JOB_WORK, JOB_WAIT, JOB_EXIT);
+}
+
+static const char *answer_text(struct job_answer answer)
+{
+    return answer.order == JOB_WORK ? shown_work(answer.work)
+                                    : shown_order((int)answer.order);
 }
 
 // Each question to the job is followed by a check of its invariants.
 static struct job_answer ask(const char *worker)
 {
+    unit_call("job_request(%s, at %d ms)", worker, age_ms());
     struct job_answer answer = job_request(job, worker, now_ms);
+    unit_result("%s", answer_text(answer));
     job_check(job);
     return answer;
-}
-
-// Owned.
-static char *answer_text(struct job_answer answer)
-{
-    if (answer.order != JOB_WORK)
-        return xstrdup(answer.order == JOB_WAIT ? "JOB_WAIT" : "JOB_EXIT");
-    return xasprintf("%s task %u, attempt %u",
-                     answer.work.kind == TASK_MAP ? "map" : "reduce",
-                     answer.work.task, answer.work.attempt);
 }
 
 // The worker asks for a task, and must get this answer.
 static void expect_answer(int line, const char *worker,
                           struct job_answer wanted)
 {
-    char *got = answer_text(ask(worker));
-    char *right = answer_text(wanted);
+    const char *got = answer_text(ask(worker));
+    const char *right = answer_text(wanted);
     if (strcmp(got, right) != 0)
-        unit_fail_at(__FILE__, line,
-                     xasprintf("%d ms after the job has begun, worker %s asks "
-                               "for a task, and gets: %s; it should get: %s",
-                               (int)(now_ms - BEGIN_MS), worker, got, right));
-    free(got);
-    free(right);
+        unit_fail_value(__FILE__, line, got, right, "%s", unit_last_call());
 }
 
 static struct assignment expect_work_at(int line, const char *worker,
@@ -72,6 +84,8 @@ static struct assignment expect_work_at(int line, const char *worker,
 
 static void done(const char *worker, struct assignment work)
 {
+    unit_call("job_report(%s, %s, done, at %d ms)", worker, shown_work(work),
+              age_ms());
     job_report(job, worker, &work, NULL, now_ms);
     job_check(job);
 }
@@ -79,6 +93,8 @@ static void done(const char *worker, struct assignment work)
 static void failed_by(const char *worker, struct assignment work,
                       const char *why)
 {
+    unit_call("job_report(%s, %s, failure \"%s\", at %d ms)", worker,
+              shown_work(work), why, age_ms());
     job_report(job, worker, &work, why, now_ms);
     job_check(job);
 }
@@ -90,14 +106,17 @@ static void failed(const char *worker, struct assignment work)
 
 static bool heard(const char *worker, struct assignment work)
 {
-    bool wanted = job_heartbeat(job, worker, &work, now_ms);
+    unit_call("job_heartbeat(%s, %s, at %d ms)", worker, shown_work(work),
+              age_ms());
+    bool wanted = unit_truth(job_heartbeat(job, worker, &work, now_ms));
     job_check(job);
     return wanted;
 }
 
 static bool tick(void)
 {
-    bool any = job_tick(job, now_ms);
+    unit_call("job_tick(at %d ms)", age_ms());
+    bool any = unit_truth(job_tick(job, now_ms));
     job_check(job);
     return any;
 }
@@ -106,11 +125,15 @@ static bool tick(void)
 static void pass(int64_t ms, const char *worker, struct assignment work)
 {
     int64_t until_ms = now_ms + ms;
+    unit_calls_begin(
+        "every 100 ms until %d ms: job_heartbeat(%s, %s), job_tick",
+        age_ms() + (int)ms, worker, shown_work(work));
     while (now_ms < until_ms) {
         now_ms += 100;
         heard(worker, work);
         tick();
     }
+    unit_calls_end();
 }
 
 // The same for "ann" and "bob".
@@ -118,30 +141,37 @@ static void pass_both(int64_t ms, struct assignment of_ann,
                       struct assignment of_bob)
 {
     int64_t until_ms = now_ms + ms;
+    unit_calls_begin("every 100 ms until %d ms: job_heartbeat(ann, %s), "
+                     "job_heartbeat(bob, %s), job_tick",
+                     age_ms() + (int)ms, shown_work(of_ann),
+                     shown_work(of_bob));
     while (now_ms < until_ms) {
         now_ms += 100;
         heard("ann", of_ann);
         heard("bob", of_bob);
         tick();
     }
+    unit_calls_end();
 }
 
 static void do_task(const char *worker)
 {
     struct job_answer answer = ask(worker);
-    ck_assert_int_eq(answer.order, JOB_WORK);
+    expect_enum(shown_order, answer.order, JOB_WORK, "%s", unit_last_call());
     done(worker, answer.work);
 }
 
 // So many others ask for work, a millisecond after each other.
 static void ask_as_others(int count)
 {
+    unit_calls_begin("job_request of %d other workers, 1 ms apart", count);
     for (int i = 0; i < count; i++) {
         char name[16];
         snprintf(name, sizeof name, "w%d", i);
         now_ms++;
         ask(name);
     }
+    unit_calls_end();
 }
 
 // --- II: handing out -------------------------------------------------------
@@ -153,7 +183,9 @@ static void expect_large_job_done(void)
     begin_job(MAPS, REDUCES);
     for (int i = 0; i < MAPS + REDUCES; i++) {
         struct job_answer answer = job_request(job, "ann", now_ms);
-        ck_assert_int_eq(answer.order, JOB_WORK);
+        expect_enum(shown_order, answer.order, JOB_WORK,
+                    "job_request(ann) after %d of %d + %d tasks", i, MAPS,
+                    REDUCES);
         job_report(job, "ann", &answer.work, NULL, now_ms);
     }
     ck_assert(job_is_over(job));
@@ -175,12 +207,12 @@ START_TEST(tasks_are_given_out_until_all_are_done)
     ck_assert_ptr_null(job_failure(job));
     expect_order("ann", JOB_EXIT);
     struct job_status status = job_status(job);
-    ck_assert_uint_eq(status.maps, 2);
-    ck_assert_uint_eq(status.reduces, 1);
-    ck_assert_uint_eq(status.maps_done, 2);
-    ck_assert_uint_eq(status.reduces_done, 1);
-    ck_assert_uint_eq(status.attempts, 3);
-    ck_assert_uint_eq(status.reexecutions, 0);
+    expect_eq(status.maps, 2, "job_status(job).maps");
+    expect_eq(status.reduces, 1, "job_status(job).reduces");
+    expect_eq(status.maps_done, 2, "job_status(job).maps_done");
+    expect_eq(status.reduces_done, 1, "job_status(job).reduces_done");
+    expect_eq(status.attempts, 3, "job_status(job).attempts");
+    expect_eq(status.reexecutions, 0, "job_status(job).reexecutions");
     job_free(job);
     expect_large_job_done();
 }
@@ -243,9 +275,11 @@ static void expect_forgotten_worker_to_be_dismissed(void)
     struct assignment r0 = expect_work("old", TASK_REDUCE, 0, 1);
     done("old", r0);
     ask_as_others(JOB_WORKERS_MAX);
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 0);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 0,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     done("old", r0); // it repeats its report
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 1,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     job_free(job);
 }
 
@@ -259,7 +293,8 @@ static void expect_waiting_worker_to_be_dismissed(void)
     done("ann", last);
     expect_order("ann", JOB_EXIT);
     now_ms += JOB_LEAVE_MS - 1;
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 1,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     job_free(job);
 }
 
@@ -267,12 +302,14 @@ static void expect_dismissed_worker_to_stay_so(void)
 {
     begin_job(2, 1);
     do_task("ann");
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 1,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     do_task("ann");
     do_task("ann");
     expect_order("ann", JOB_EXIT);
     done("ann", (struct assignment){TASK_REDUCE, 0, 1}); // arrives late
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 0);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 0,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     job_free(job);
 }
 
@@ -285,15 +322,19 @@ START_TEST(each_worker_is_told_to_exit)
     expect_order("cid", JOB_WAIT);
     now_ms += JOB_LEAVE_MS / 2; // since bob has asked
     done("bob", r0);
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 2);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 2,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     expect_order("bob", JOB_EXIT);
     now_ms += JOB_LEAVE_MS / 2 - 1;
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 1,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     now_ms += 1; // cid is dead, it seems
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 0);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 0,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     for (int i = 0; i < 2; i++) { // its first answer may have been lost
         expect_order("new", JOB_EXIT);
-        ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 0);
+        expect_eq(job_workers_to_dismiss(job, now_ms), 0,
+                  "job_workers_to_dismiss(at %d ms)", age_ms());
     }
     job_free(job);
     expect_forgotten_worker_to_be_dismissed();
@@ -315,7 +356,7 @@ static void expect_silence_is_no_failure(void)
     for (int i = 0; i < 2 * JOB_FAILURES_MAX; i++) {
         expect_work("ann", TASK_MAP, 0, attempt++);
         now_ms += JOB_SILENT_MS;
-        ck_assert(tick());
+        expect_true(tick());
     }
     ck_assert(!job_is_over(job));
     failed("bob", expect_work("bob", TASK_MAP, 0, attempt));
@@ -345,17 +386,17 @@ START_TEST(task_of_a_silent_worker_goes_to_another)
     expect_work("ann", TASK_MAP, 0, 1);
     expect_order("bob", JOB_WAIT);
     now_ms += JOB_SILENT_MS - 1;
-    ck_assert(!tick());
+    expect_false(tick());
     expect_order("bob", JOB_WAIT);
     now_ms += 1;
-    ck_assert(tick());
+    expect_true(tick());
     struct assignment again = expect_work("bob", TASK_MAP, 0, 2);
     done("bob", again);
     ck_assert_uint_eq(job_status(job).reexecutions, 1);
     ck_assert_uint_eq(job_status(job).maps_done, 1);
     expect_work("bob", TASK_REDUCE, 0, 1);
     now_ms += 100 * JOB_SILENT_MS; // all workers are dead
-    ck_assert(tick());
+    expect_true(tick());
     again = expect_work("new", TASK_REDUCE, 0, 2);
     done("new", again);
     ck_assert(job_is_over(job));
@@ -370,10 +411,10 @@ static void expect_nothing_wanted_of_a_failed_job(void)
     begin_job(2, 1);
     struct assignment m0 = expect_work("bob", TASK_MAP, 0, 1);
     for (uint32_t i = 1; i <= JOB_FAILURES_MAX; i++) {
-        ck_assert(heard("bob", m0));
+        expect_true(heard("bob", m0));
         failed("ann", expect_work("ann", TASK_MAP, 1, i));
     }
-    ck_assert(!heard("bob", m0));
+    expect_false(heard("bob", m0));
     job_free(job);
 }
 
@@ -384,7 +425,7 @@ static void expect_heartbeats_to_count_as_messages(void)
     begin_job(1, 1);
     struct assignment m0 = expect_work("ann", TASK_MAP, 0, 1);
     ask_as_others(JOB_WORKERS_MAX - 1);
-    ck_assert(heard("ann", m0));
+    expect_true(heard("ann", m0));
     expect_order("new", JOB_WAIT);
     ck_assert_uint_eq(job_status(job).live, 1);
     job_free(job);
@@ -399,16 +440,20 @@ static void expect_last_heartbeats_to_count(void)
     pass(2 * JOB_LEAVE_MS, "ann", slow);
     done("bob", expect_work("bob", TASK_REDUCE, 0, 2));
     expect_order("bob", JOB_EXIT);
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 1,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     now_ms += JOB_LEAVE_MS - 1;
-    ck_assert(!heard("ann", slow)); // so it learns that the job is over
+    expect_false(heard("ann", slow)); // so it learns that the job is over
     now_ms += JOB_LEAVE_MS - 1;
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 1,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     done("ann", slow);
     now_ms += JOB_LEAVE_MS - 1;
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 1,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     expect_order("ann", JOB_EXIT);
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 0);
+    expect_eq(job_workers_to_dismiss(job, now_ms), 0,
+              "job_workers_to_dismiss(at %d ms)", age_ms());
     job_free(job);
 }
 
@@ -416,10 +461,10 @@ static void expect_unknown_attempts_not_wanted(void)
 {
     begin_job(2, 1);
     expect_work("ann", TASK_MAP, 0, 1);
-    ck_assert(!heard("ann", (struct assignment){TASK_MAP, 0, 0}));
-    ck_assert(!heard("ann", (struct assignment){TASK_MAP, 0, 2}));
-    ck_assert(!heard("ann", (struct assignment){TASK_MAP, 1, 1}));
-    ck_assert(!heard("ann", (struct assignment){TASK_REDUCE, 0, 1}));
+    expect_false(heard("ann", (struct assignment){TASK_MAP, 0, 0}));
+    expect_false(heard("ann", (struct assignment){TASK_MAP, 0, 2}));
+    expect_false(heard("ann", (struct assignment){TASK_MAP, 1, 1}));
+    expect_false(heard("ann", (struct assignment){TASK_REDUCE, 0, 1}));
     job_free(job);
 }
 
@@ -429,13 +474,14 @@ START_TEST(worker_that_is_heard_keeps_its_task)
     struct assignment m0 = expect_work("ann", TASK_MAP, 0, 1);
     for (int i = 0; i < 20; i++) {
         now_ms += JOB_SILENT_MS - 1;
-        ck_assert(heard("ann", m0));
-        ck_assert(!heard("ann", (struct assignment){TASK_MAP, UINT32_MAX, 1}));
-        ck_assert(!tick());
+        expect_true(heard("ann", m0));
+        expect_false(
+            heard("ann", (struct assignment){TASK_MAP, UINT32_MAX, 1}));
+        expect_false(tick());
     }
     ck_assert_uint_eq(job_status(job).live, 1);
     now_ms += JOB_SILENT_MS;
-    ck_assert(tick()); // and no longer than that
+    expect_true(tick()); // and no longer than that
     ck_assert_uint_eq(job_status(job).live, 0);
     job_free(job);
     expect_nothing_wanted_of_a_failed_job();
@@ -455,7 +501,7 @@ static void expect_kinds_told_apart(void)
     now_ms += JOB_SILENT_MS;
     heard("ann", m0); // late
     done("ann", m0);  // again
-    ck_assert(tick());
+    expect_true(tick());
     ck_assert_uint_eq(job_status(job).live, 0);
     job_free(job);
 }
@@ -468,9 +514,9 @@ static void expect_a_heartbeat_to_make_known(void)
     done("old", r0);
     ask_as_others(JOB_WORKERS_MAX);
     heard("old", r0);
-    ck_assert_msg(job_workers_to_dismiss(job, now_ms) == 1,
-                  "a worker that was forgotten sends a heartbeat, and does not "
-                  "count among the workers to dismiss");
+    expect_eq(
+        job_workers_to_dismiss(job, now_ms), 1,
+        "after the heartbeat of a forgotten worker, job_workers_to_dismiss");
     job_free(job);
 }
 
@@ -540,12 +586,12 @@ START_TEST(late_report_counts_and_harms_nobody)
     struct assignment old = expect_work("ann", TASK_MAP, 0, 1);
     now_ms += JOB_SILENT_MS;
     tick();
-    ck_assert(heard("ann", old)); // it may still be the first to finish
+    expect_true(heard("ann", old)); // it may still be the first to finish
     struct assignment new = expect_work("bob", TASK_MAP, 0, 2);
     done("ann", old); // it was only slow, and first
     ck_assert_uint_eq(job_status(job).maps_done, 1);
     ck_assert_uint_eq(job_status(job).live, 0);
-    ck_assert(!heard("bob", new)); // bob can stop
+    expect_false(heard("bob", new)); // bob can stop
     done("bob", new);
     done("ann", old);
     ck_assert_uint_eq(job_status(job).maps_done, 1);
@@ -554,9 +600,9 @@ START_TEST(late_report_counts_and_harms_nobody)
     ck_assert_uint_eq(job_status(job).reduces_done, 0);
     done("ann", old); // it has other work by now, and keeps that
     ck_assert_uint_eq(job_status(job).live, 1);
-    ck_assert(heard("ann", r0));
+    expect_true(heard("ann", r0));
     done("ann", r0);
-    ck_assert(!heard("ann", r0)); // the job is over
+    expect_false(heard("ann", r0)); // the job is over
     job_free(job);
     expect_success_from_any_worker();
 }
@@ -582,11 +628,11 @@ static void expect_copy_continues(void)
     pass(JOB_SILENT_MS - 100, "bob", copy);
     now_ms += 100;
     heard("bob", copy);
-    ck_assert(tick()); // gives up ann's attempt, though the task still runs
+    expect_true(tick()); // gives up ann's attempt, though the task still runs
     ck_assert_uint_eq(job_status(job).live, 1);
     ck_assert_uint_eq(job_status(job).reexecutions, 0);
     expect_order("cid", JOB_WAIT);
-    ck_assert(heard("bob", copy));
+    expect_true(heard("bob", copy));
     pass(JOB_BACKUP_MS - JOB_SILENT_MS, "bob", copy);
     expect_work("cid", TASK_MAP, 0, 3);
     ck_assert_uint_eq(job_status(job).backups, 2);
@@ -601,7 +647,7 @@ static void expect_both_to_be_given_up(void)
 {
     begin_with_copy();
     now_ms += JOB_SILENT_MS;
-    ck_assert(tick());
+    expect_true(tick());
     ck_assert_uint_eq(job_status(job).live, 0);
     expect_work("cid", TASK_MAP, 0, 3);
     ck_assert_uint_eq(job_status(job).reexecutions, 1);
@@ -672,7 +718,7 @@ START_TEST(backup_goes_to_an_idle_worker)
     expect_order("cid", JOB_WAIT); // two are enough
     done("bob", copy);
     ck_assert_uint_eq(job_status(job).live, 0);
-    ck_assert(!heard("ann", slow));
+    expect_false(heard("ann", slow));
     ck_assert_uint_eq(job_status(job).backups, 1);
     ck_assert_uint_eq(job_status(job).reexecutions, 0);
     job_free(job);
@@ -950,11 +996,12 @@ START_TEST(task_that_always_fails_ends_the_job)
         failed_by("ann", expect_work("ann", TASK_MAP, 1, i), "no memory");
     failed("ann", expect_work("ann", TASK_MAP, 1, JOB_FAILURES_MAX));
     ck_assert(job_is_over(job));
-    ck_assert_ptr_nonnull(strstr(job_failure(job), "map task 1 "));
-    ck_assert_ptr_nonnull(strstr(job_failure(job), "ann: disk full"));
+    expect_part(job_failure(job), "map task 1 ", "job_failure");
+    expect_part(job_failure(job), "ann: disk full", "job_failure");
     ck_assert_uint_eq(job_status(job).live, 0);
     expect_order("ann", JOB_EXIT);
-    ck_assert_uint_eq(job_workers_to_dismiss(job, now_ms), 1); // "bob"
+    expect_eq(job_workers_to_dismiss(job, now_ms), 1,
+              "job_workers_to_dismiss(at %d ms)", age_ms()); // "bob"
     done("bob", (struct assignment){TASK_MAP, 0, 1});
     ck_assert_uint_eq(job_status(job).maps_done, 0);
     job_free(job);
@@ -962,7 +1009,7 @@ START_TEST(task_that_always_fails_ends_the_job)
     begin_job(0, 3);
     for (uint32_t i = 1; i <= JOB_FAILURES_MAX; i++)
         failed("bob", expect_work("bob", TASK_REDUCE, 0, i));
-    ck_assert_ptr_nonnull(strstr(job_failure(job), "reduce task 0 "));
+    expect_part(job_failure(job), "reduce task 0 ", "job_failure");
     job_free(job);
 }
 END_TEST
@@ -1091,19 +1138,26 @@ START_TEST(any_order_of_events_keeps_the_invariants)
         ck_assert(job_is_over(job));
         struct job_status s = job_status(job);
         if (job_failure(job) == NULL) {
-            ck_assert_uint_eq(s.maps_done, maps);
-            ck_assert_uint_eq(s.reduces_done, reduces);
+            expect_eq(s.maps_done, maps, "job_status(job).maps_done");
+            expect_eq(s.reduces_done, reduces, "job_status(job).reduces_done");
             // Each task has a first attempt; the others are new ones or copies.
-            ck_assert_uint_eq(s.attempts,
-                              maps + reduces + s.reexecutions + s.backups);
+            expect_eq(s.attempts, maps + reduces + s.reexecutions + s.backups,
+                      "job_status(job).attempts");
         }
-        ck_assert_uint_eq(s.live, 0);
+        expect_eq(s.live, 0, "job_status(job).live");
         reexecutions += s.reexecutions;
         backups += s.backups;
         job_free(job);
     }
-    ck_assert_uint_gt(reexecutions, 100); // or nothing was tried here
-    ck_assert_uint_gt(backups, 10);
+    expect_gt(
+        reexecutions, 100,
+        "the sum of job_status(job).reexecutions over 300 random jobs"); // or
+                                                                         // nothing
+                                                                         // was
+                                                                         // tried
+                                                                         // here
+    expect_gt(backups, 10,
+              "the sum of job_status(job).backups over 300 random jobs");
 }
 END_TEST
 
@@ -1112,8 +1166,9 @@ START_TEST(names_of_earlier_releases_work)
 {
     begin_job(1, 1);
     struct assignment m0 = expect_work("ann", TASK_MAP, 0, 1);
-    ck_assert(job_heard(job, "ann", &m0, now_ms));
-    ck_assert_uint_eq(job_untold(job, now_ms), 1);
+    expect_bool(job_heard(job, "ann", &m0, now_ms), true, "job_heard(ann, %s)",
+                shown_work(m0));
+    expect_eq(job_untold(job, now_ms), 1, "job_untold");
     job_free(job);
 }
 END_TEST

@@ -9,6 +9,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/setting.h"
 #include "lab2-pbservice/clerk.h"
@@ -38,6 +39,7 @@ static void view_get(Pb__ViewService_Service *service,
 {
     mutex_lock(&lock);
     questions++;
+    unit_call("  it asks the view service");
     mutex_unlock(&lock);
     struct view view = {1, node_name_of("s1"), node_name_of("")};
     Pb__View answer;
@@ -52,11 +54,27 @@ static void view_ping(Pb__ViewService_Service *service,
     ck_abort_msg("a clerk is not a server: it must not ping");
 }
 
+static const char *reply_text(char letter)
+{
+    if (letter == 'w')
+        return "WRONG_SERVER";
+    if (letter == 'e')
+        return "SESSION_EXPIRED";
+    return letter == 'x' ? "it runs, and the reply is lost" : "OK";
+}
+
+static void note_attempt(const Kv__Operation *op, const char *reply)
+{
+    unit_call("  it sends client ..%04x, sequence %d -> %s",
+              (unsigned)op->client & 0xffff, (int)op->sequence, reply);
+}
+
 static Kv__Answer *serve(void *owner, const Kv__Operation *op,
                          int64_t deadline_ms)
 {
     mutex_lock(&lock);
     if (op->kind == KV__KIND__PUT) {
+        note_attempt(op, "no reply");
         put_client = op->client;
         put_sequence = op->sequence;
         mutex_unlock(&lock);
@@ -67,6 +85,7 @@ static Kv__Answer *serve(void *owner, const Kv__Operation *op,
     client = op->client;
     sequence = op->sequence;
     runs += next == 'x' || next == '\0';
+    note_attempt(op, reply_text(next));
     mutex_unlock(&lock);
     if (next == 'x')
         return NULL;
@@ -127,17 +146,22 @@ static bool append(const char *next)
     script = next;
     runs = 0;
     mutex_unlock(&lock);
+    unit_call("clerk_run(Append)");
     Kv__Answer *answer = clerk_kind.run(
         clerk, &op, clock_now_ms() + setting_stretched_ms(SOON_MS), &attempts);
     kv__answer__free_unpacked(answer, NULL);
     return answer != NULL;
 }
 
+#define expect_answer(next)                                                    \
+    ck_assert_msg(append(next), "clerk_run(Append) is NULL; expected an "      \
+                                "answer")
+
 // After a timeout or a refusal, the clerk must fetch the current view.
 static void expect_question(const char *next)
 {
     int before = questions;
-    ck_assert(append(next));
+    expect_answer(next);
     ck_assert_msg(questions > before,
                   "the primary %s, but the clerk does not ask the view service "
                   "for the current view",
@@ -164,8 +188,11 @@ static void expect_next_number(void)
     op.kind = KV__KIND__PUT;
     uint32_t attempts = 0;
     int64_t deadline_ms = clock_now_ms() + BRIEF_MS;
-    ck_assert_ptr_null(clerk_kind.run(clerk, &op, deadline_ms, &attempts));
-    ck_assert(append(""));
+    unit_call("clerk_run(Put)");
+    ck_assert_msg(clerk_kind.run(clerk, &op, deadline_ms, &attempts) == NULL,
+                  "clerk_run(Put) returns an answer; expected NULL, since no "
+                  "server has replied");
+    expect_answer("");
     mutex_lock(&lock);
     ck_assert_msg(client != put_client || sequence != put_sequence,
                   "a Put has no answer at its deadline, and the next operation "
@@ -178,14 +205,14 @@ static void expect_next_number(void)
 static void an_operation_that_may_have_run_is_not_started_again(void *arg)
 {
     begin();
-    ck_assert(append(""));
+    expect_answer("");
     expect_no_new_start("xe", "then its session has expired");
     expect_no_new_start("xwe", "the next server refuses it, and then its "
                                "session has expired");
 
-    ck_assert(append("")); // a new operation is not affected
+    expect_answer(""); // a new operation is not affected
     uint64_t before = client;
-    ck_assert(append("we")); // no attempt has run yet
+    expect_answer("we"); // no attempt has run yet
     ck_assert_msg(runs == 1, "the clerk's Append ran %d times at s1", runs);
     ck_assert_msg(client != before && sequence == 1,
                   "after SESSION_EXPIRED, the clerk starts no new session");

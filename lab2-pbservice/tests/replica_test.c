@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "lab2-pbservice/replica.h"
 #include "lab2-pbservice/tests/points.h"
@@ -16,15 +17,78 @@ static struct view view(uint64_t number, const char *primary,
     return (struct view){number, node_name_of(primary), node_name_of(backup)};
 }
 
+static const char *shown_state(int state)
+{
+    return UNIT_ENUM(state, IDLE, BACKUP_EMPTY, BACKUP, PRIMARY_SYNCING,
+                     PRIMARY);
+}
+
+#define expect_state(wanted)                                                   \
+    expect_enum(shown_state, s2.state, wanted, "s2.state")
+#define expect_other_state(wrong)                                              \
+    ck_assert_msg(s2.state != (wrong),                                         \
+                  "s2.state is %s; expected another state",                    \
+                  shown_state(wrong))
+
+static void note_changes(const struct replica *before)
+{
+    if (s2.state != before->state)
+        unit_effect("state %s", shown_state((int)s2.state));
+    if (s2.ping != before->ping)
+        unit_effect("ping %d", (int)s2.ping);
+    if (s2.applied != before->applied)
+        unit_effect("applied %d", (int)s2.applied);
+    if (s2.alone != before->alone)
+        unit_effect("alone %s", unit_bool(s2.alone));
+}
+
 static bool adopt(uint64_t number, const char *primary, const char *backup,
                   bool acknowledged)
 {
+    const struct replica before = s2;
     struct view v = view(number, primary, backup);
-    return replica_adopt_view(&s2, &v, acknowledged);
+    unit_call("replica_adopt_view({%d, \"%s\", \"%s\"}, %sacknowledged)",
+              (int)number, primary, backup, acknowledged ? "" : "not ");
+    bool has_changed = unit_truth(replica_adopt_view(&s2, &v, acknowledged));
+    note_changes(&before);
+    return has_changed;
+}
+
+// Calls one of the functions that take a number and return nothing.
+#define REPORT(function, number) report(function, #function, number)
+static void report(void (*function)(struct replica *, uint64_t),
+                   const char *name, uint64_t number)
+{
+    const struct replica before = s2;
+    unit_call("%s(%d)", name, (int)number);
+    function(&s2, number);
+    note_changes(&before);
+}
+
+static enum replica_verdict noted(enum replica_verdict verdict)
+{
+    unit_result("%s", UNIT_ENUM(verdict, REPLICA_APPLY, REPLICA_APPLIED,
+                                REPLICA_WAIT, REPLICA_STALE));
+    return verdict;
+}
+
+static enum replica_verdict check_forward(uint64_t in_view, const char *sender,
+                                          uint64_t number)
+{
+    unit_call("replica_check_forward(view %d, from %s, number %d)",
+              (int)in_view, sender, (int)number);
+    return noted(replica_check_forward(&s2, in_view, sender, number));
+}
+
+static enum replica_verdict check_transfer(uint64_t in_view, const char *sender)
+{
+    unit_call("replica_check_transfer(view %d, from %s)", (int)in_view, sender);
+    return noted(replica_check_transfer(&s2, in_view, sender));
 }
 
 static void begin(void)
 {
+    unit_scenario("at the server s2");
     replica_init(&s2, "s2");
 }
 
@@ -32,18 +96,18 @@ static void begin(void)
 static void begin_as_backup(void)
 {
     begin();
-    ck_assert(adopt(2, "s1", "s2", true));
-    ck_assert_int_eq(replica_check_transfer(&s2, 2, "s1"), REPLICA_APPLY);
-    replica_installed(&s2, 7);
-    ck_assert_int_eq(s2.state, BACKUP);
+    expect_true(adopt(2, "s1", "s2", true));
+    expect_result(check_transfer(2, "s1"), REPLICA_APPLY);
+    REPORT(replica_installed, 7);
+    expect_state(BACKUP);
 }
 
 // s2 is primary of view 1, which is acknowledged, without a backup.
 static void begin_as_primary(void)
 {
     begin();
-    ck_assert(adopt(1, "s2", "", false));
-    ck_assert(adopt(1, "s2", "", true));
+    expect_true(adopt(1, "s2", "", false));
+    expect_true(adopt(1, "s2", "", true));
     ck_assert(replica_serves(&s2));
 }
 
@@ -52,16 +116,16 @@ static void begin_as_primary(void)
 static void the_first_primary_serves(void *arg)
 {
     begin();
-    ck_assert_int_eq(s2.state, IDLE);
+    expect_state(IDLE);
     ck_assert_uint_eq(s2.ping, 0);
-    ck_assert(adopt(1, "s2", "", false));
+    expect_true(adopt(1, "s2", "", false));
     ck_assert_uint_eq(s2.ping, 1);
     adopt(1, "s2", "", false); // the reply to an earlier ping
     ck_assert(!replica_serves(&s2));
-    ck_assert(adopt(1, "s2", "", true));
+    expect_true(adopt(1, "s2", "", true));
     ck_assert(replica_serves(&s2));
     ck_assert(s2.alone);
-    ck_assert(!adopt(1, "s2", "", true)); // nothing has changed
+    expect_false(adopt(1, "s2", "", true)); // nothing has changed
     ck_assert(replica_serves(&s2));
 }
 
@@ -69,13 +133,13 @@ static void a_restarted_primary_does_not_serve(void *arg)
 {
     begin();
     adopt(1, "s2", "", true); // it acknowledged the view before a restart
-    ck_assert_int_ne(s2.state, PRIMARY);
+    expect_other_state(PRIMARY);
     ck_assert(!replica_serves(&s2));
     ck_assert_uint_eq(s2.ping, 0);
     begin();
     adopt(5, "s2", "s3", false);
-    ck_assert_int_ne(s2.state, PRIMARY);
-    ck_assert_int_ne(s2.state, PRIMARY_SYNCING);
+    expect_other_state(PRIMARY);
+    expect_other_state(PRIMARY_SYNCING);
     ck_assert_uint_eq(s2.ping, 0);
     adopt(5, "s2", "s3", true);
     ck_assert(!replica_serves(&s2));
@@ -84,8 +148,8 @@ static void a_restarted_primary_does_not_serve(void *arg)
 static void a_backup_with_the_data_becomes_primary(void *arg)
 {
     begin_as_backup();
-    ck_assert(adopt(3, "s2", "", false));
-    ck_assert_int_eq(s2.state, PRIMARY);
+    expect_true(adopt(3, "s2", "", false));
+    expect_state(PRIMARY);
     ck_assert_uint_eq(s2.ping, 3);
     ck_assert_uint_eq(s2.applied, 7);
     ck_assert(!replica_serves(&s2));
@@ -97,9 +161,9 @@ static void a_backup_without_the_data_never_serves(void *arg)
 {
     begin();
     adopt(2, "s1", "s2", true);
-    ck_assert_int_eq(s2.state, BACKUP_EMPTY);
+    expect_state(BACKUP_EMPTY);
     adopt(3, "s2", "", false);
-    ck_assert_int_ne(s2.state, PRIMARY);
+    expect_other_state(PRIMARY);
     adopt(3, "s2", "", true);
     ck_assert(!replica_serves(&s2));
 }
@@ -108,26 +172,26 @@ static void a_server_that_missed_a_view_never_becomes_primary(void *arg)
 {
     begin_as_backup();
     adopt(4, "s2", "s3", false); // it does not know view 3
-    ck_assert_int_ne(s2.state, PRIMARY_SYNCING);
+    expect_other_state(PRIMARY_SYNCING);
     begin_as_primary();
     adopt(3, "s2", "s3", false); // it does not know view 2
-    ck_assert_int_ne(s2.state, PRIMARY_SYNCING);
+    expect_other_state(PRIMARY_SYNCING);
     ck_assert_uint_eq(s2.ping, 0);
 }
 
 static void a_view_is_acknowledged_when_its_backup_is_up_to_date(void *arg)
 {
     begin_as_primary();
-    ck_assert(adopt(2, "s2", "s3", false));
-    ck_assert_int_eq(s2.state, PRIMARY_SYNCING);
+    expect_true(adopt(2, "s2", "s3", false));
+    expect_state(PRIMARY_SYNCING);
     ck_assert_uint_eq(s2.ping, 1);
     ck_assert(!replica_serves(&s2));
-    replica_backup_synced(&s2, 1); // results of an earlier view
-    replica_backup_silent(&s2, 1);
-    replica_go_alone(&s2, 1);
-    ck_assert_int_eq(s2.state, PRIMARY_SYNCING);
+    REPORT(replica_backup_synced, 1); // results of an earlier view
+    REPORT(replica_backup_silent, 1);
+    REPORT(replica_go_alone, 1);
+    expect_state(PRIMARY_SYNCING);
     ck_assert_uint_eq(s2.ping, 1);
-    replica_backup_synced(&s2, 2);
+    REPORT(replica_backup_synced, 2);
     ck_assert_uint_eq(s2.ping, 2);
     ck_assert(!replica_serves(&s2));
     adopt(2, "s2", "s3", true);
@@ -136,7 +200,7 @@ static void a_view_is_acknowledged_when_its_backup_is_up_to_date(void *arg)
 
     begin(); // a new backup does not wait for the data to ping
     adopt(2, "s1", "s2", false);
-    ck_assert_int_eq(s2.state, BACKUP_EMPTY);
+    expect_state(BACKUP_EMPTY);
     ck_assert_uint_eq(s2.ping, 2);
 }
 
@@ -145,13 +209,13 @@ static void expect_to_go_alone(void)
 {
     begin_as_primary();
     adopt(2, "s2", "s3", false);
-    replica_go_alone(&s2, 2);
+    REPORT(replica_go_alone, 2);
     adopt(2, "s2", "s3", true);
     ck_assert(replica_serves(&s2));
     ck_assert(s2.alone);
     adopt(3, "s2", "s4", false); // a new view, a new try
-    ck_assert_int_eq(s2.state, PRIMARY_SYNCING);
-    replica_backup_synced(&s2, 3);
+    expect_state(PRIMARY_SYNCING);
+    REPORT(replica_backup_synced, 3);
     ck_assert(!s2.alone);
 }
 
@@ -159,9 +223,9 @@ static void an_unreachable_backup_can_be_replaced(void *arg)
 {
     begin_as_primary();
     adopt(2, "s2", "s3", false);
-    replica_backup_silent(&s2, 2);
-    replica_backup_silent(&s2, 1); // the result of an earlier view
-    ck_assert_uint_eq(s2.ping, 2); // so the view service may change the view
+    REPORT(replica_backup_silent, 2);
+    REPORT(replica_backup_silent, 1); // the result of an earlier view
+    ck_assert_uint_eq(s2.ping, 2);    // so the view service may change the view
     adopt(2, "s2", "s3", true);
     ck_assert(!replica_serves(&s2)); // s3 does not have the data
     adopt(3, "s2", "", false);
@@ -173,30 +237,30 @@ static void an_unreachable_backup_can_be_replaced(void *arg)
 static void expect_old_views_ignored(void)
 {
     begin_as_backup();
-    ck_assert(!adopt(1, "s2", "", true));
-    ck_assert(!adopt(0, "", "", false));
-    ck_assert_int_eq(s2.state, BACKUP);
+    expect_false(adopt(1, "s2", "", true));
+    expect_false(adopt(0, "", "", false));
+    expect_state(BACKUP);
 }
 
 static void a_demoted_server_counts_as_empty(void *arg)
 {
     begin_as_primary();
-    ck_assert(adopt(2, "s1", "s2", true));
-    ck_assert_int_eq(s2.state, BACKUP_EMPTY);
+    expect_true(adopt(2, "s1", "s2", true));
+    expect_state(BACKUP_EMPTY);
     begin_as_backup();
-    ck_assert(adopt(3, "s1", "s3", true));
-    ck_assert_int_eq(s2.state, IDLE);
+    expect_true(adopt(3, "s1", "s3", true));
+    expect_state(IDLE);
     ck_assert_uint_eq(s2.ping, 3); // it would count as restarted with 0
     adopt(4, "s1", "s2", true);
-    ck_assert_int_eq(s2.state, BACKUP_EMPTY);
-    ck_assert_int_eq(replica_check_forward(&s2, 4, "s1", 7), REPLICA_WAIT);
-    replica_installed(&s2, 6); // s1 never learned that s2 had batch 7
-    ck_assert_int_eq(replica_check_forward(&s2, 4, "s1", 7), REPLICA_APPLY);
+    expect_state(BACKUP_EMPTY);
+    expect_result(check_forward(4, "s1", 7), REPLICA_WAIT);
+    REPORT(replica_installed, 6); // s1 never learned that s2 had batch 7
+    expect_result(check_forward(4, "s1", 7), REPLICA_APPLY);
 
     begin_as_backup();
     adopt(4, "s1", "s2", false); // it has missed view 3, in which s1 was alone
-    ck_assert_int_eq(s2.state, BACKUP_EMPTY);
-    ck_assert_int_eq(replica_check_transfer(&s2, 4, "s1"), REPLICA_APPLY);
+    expect_state(BACKUP_EMPTY);
+    expect_result(check_transfer(4, "s1"), REPLICA_APPLY);
 }
 
 // --- Consent ---------------------------------------------------------------
@@ -204,58 +268,59 @@ static void a_demoted_server_counts_as_empty(void *arg)
 static void a_backup_applies_batches_in_order(void *arg)
 {
     begin_as_backup();
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 8), REPLICA_APPLY);
+    expect_result(check_forward(2, "s1", 8), REPLICA_APPLY);
+    unit_call("the server applies batch 8, and raises `applied`");
     s2.applied++;
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 8), REPLICA_APPLIED);
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 3), REPLICA_APPLIED);
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 10), REPLICA_WAIT);
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 9), REPLICA_APPLY);
+    expect_result(check_forward(2, "s1", 8), REPLICA_APPLIED);
+    expect_result(check_forward(2, "s1", 3), REPLICA_APPLIED);
+    expect_result(check_forward(2, "s1", 10), REPLICA_WAIT);
+    expect_result(check_forward(2, "s1", 9), REPLICA_APPLY);
 }
 
 static void forwards_of_an_old_view_are_refused(void *arg)
 {
     begin_as_backup();
-    ck_assert_int_eq(replica_check_forward(&s2, 1, "s1", 8), REPLICA_STALE);
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s3", 8), REPLICA_STALE);
-    ck_assert_int_eq(replica_check_forward(&s2, 3, "s1", 8), REPLICA_WAIT);
+    expect_result(check_forward(1, "s1", 8), REPLICA_STALE);
+    expect_result(check_forward(2, "s3", 8), REPLICA_STALE);
+    expect_result(check_forward(3, "s1", 8), REPLICA_WAIT);
     adopt(3, "s2", "s1", false); // it is primary now
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 8), REPLICA_STALE);
-    ck_assert_int_eq(replica_check_forward(&s2, 3, "s1", 8), REPLICA_STALE);
+    expect_result(check_forward(2, "s1", 8), REPLICA_STALE);
+    expect_result(check_forward(3, "s1", 8), REPLICA_STALE);
     expect_old_views_ignored();
 }
 
 static void forwards_wait_for_the_state_transfer(void *arg)
 {
     begin();
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 1), REPLICA_WAIT);
+    expect_result(check_forward(2, "s1", 1), REPLICA_WAIT);
     adopt(2, "s1", "s2", true);
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 1), REPLICA_WAIT);
-    replica_installed(&s2, 0);
-    ck_assert_int_eq(replica_check_forward(&s2, 2, "s1", 1), REPLICA_APPLY);
+    expect_result(check_forward(2, "s1", 1), REPLICA_WAIT);
+    REPORT(replica_installed, 0);
+    expect_result(check_forward(2, "s1", 1), REPLICA_APPLY);
 }
 
 static void a_state_transfer_counts_once(void *arg)
 {
     begin_as_backup();
-    ck_assert_int_eq(replica_check_transfer(&s2, 2, "s1"), REPLICA_APPLIED);
-    ck_assert_int_eq(replica_check_transfer(&s2, 1, "s1"), REPLICA_STALE);
-    ck_assert_int_eq(replica_check_transfer(&s2, 2, "s3"), REPLICA_STALE);
-    ck_assert_int_eq(replica_check_transfer(&s2, 3, "s1"), REPLICA_WAIT);
+    expect_result(check_transfer(2, "s1"), REPLICA_APPLIED);
+    expect_result(check_transfer(1, "s1"), REPLICA_STALE);
+    expect_result(check_transfer(2, "s3"), REPLICA_STALE);
+    expect_result(check_transfer(3, "s1"), REPLICA_WAIT);
     adopt(3, "s1", "", false);
-    ck_assert_int_eq(replica_check_transfer(&s2, 2, "s1"), REPLICA_STALE);
-    ck_assert_int_eq(replica_check_transfer(&s2, 3, "s1"), REPLICA_STALE);
+    expect_result(check_transfer(2, "s1"), REPLICA_STALE);
+    expect_result(check_transfer(3, "s1"), REPLICA_STALE);
 }
 
 static void a_superseded_primary_serves_no_client(void *arg)
 {
     begin_as_primary();
     adopt(2, "s2", "s3", false);
-    replica_backup_synced(&s2, 2);
+    REPORT(replica_backup_synced, 2);
     adopt(2, "s2", "s3", true);
-    replica_superseded(&s2, 1); // a late reply about an earlier view
+    REPORT(replica_superseded, 1); // a late reply about an earlier view
     ck_assert(replica_serves(&s2));
-    replica_superseded(&s2, 2);
-    replica_superseded(&s2, 1);
+    REPORT(replica_superseded, 2);
+    REPORT(replica_superseded, 1);
     ck_assert(!replica_serves(&s2));
     adopt(2, "s2", "s3", true);
     ck_assert(!replica_serves(&s2));
@@ -263,7 +328,7 @@ static void a_superseded_primary_serves_no_client(void *arg)
     adopt(3, "s2", "", true);
     ck_assert(replica_serves(&s2));
     adopt(4, "s2", "s3", false);
-    replica_superseded(&s2, 4); // during the state transfer
+    REPORT(replica_superseded, 4); // during the state transfer
     ck_assert(!replica_is_primary(&s2));
 }
 

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "common/kv/sessions.h"
+#include "common/runtime/alloc.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "lab2-pbservice/tests/points.h"
 
@@ -13,81 +15,115 @@ enum {
 
 static struct sessions *table;
 
+static void begin(void)
+{
+    unit_scenario("with a new table");
+    table = sessions_new();
+}
+
+static enum sessions_verdict find_answer(uint64_t client, uint64_t sequence,
+                                         struct slice *answer)
+{
+    unit_call("sessions_find(client %d, sequence %d)", (int)client,
+              (int)sequence);
+    enum sessions_verdict verdict =
+        sessions_find(table, client, sequence, answer);
+    unit_result("%s", UNIT_ENUM(verdict, SESSIONS_NEW, SESSIONS_RETRY,
+                                SESSIONS_OLD, SESSIONS_EXPIRED));
+    return verdict;
+}
+
 static enum sessions_verdict find(uint64_t client, uint64_t sequence)
 {
     struct slice answer;
-    return sessions_find(table, client, sequence, &answer);
+    return find_answer(client, sequence, &answer);
+}
+
+static void record(uint64_t client, uint64_t sequence, struct slice answer)
+{
+    unit_call("sessions_record(client %d, sequence %d, %zu bytes)", (int)client,
+              (int)sequence, answer.size);
+    sessions_record(table, client, sequence, answer);
+}
+
+static void close_session(uint64_t client, uint64_t sequence)
+{
+    unit_call("sessions_close(client %d, sequence %d)", (int)client,
+              (int)sequence);
+    sessions_close(table, client, sequence);
 }
 
 // Runs the client's operations 1 to `last`.
 static void run(uint64_t client, uint64_t last, const char *answer)
 {
     for (uint64_t i = 1; i <= last; i++) {
-        ck_assert_int_eq(find(client, i), SESSIONS_NEW);
-        sessions_record(table, client, i, slice_text(answer));
+        expect_result(find(client, i), SESSIONS_NEW);
+        record(client, i, slice_text(answer));
     }
 }
 
 static void a_retry_gets_the_recorded_answer(void *arg)
 {
-    table = sessions_new();
+    begin();
     run(ANN, 2, "ann's");
     run(BOB, 1, "bob's");
     struct slice answer = slice_text("");
-    ck_assert_int_eq(sessions_find(table, ANN, 2, &answer), SESSIONS_RETRY);
-    ck_assert(slice_equal(answer, slice_text("ann's")));
-    ck_assert_int_eq(sessions_find(table, BOB, 1, &answer), SESSIONS_RETRY);
-    ck_assert(slice_equal(answer, slice_text("bob's")));
-    sessions_record(table, BOB, 2, slice_text("bob's next"));
-    ck_assert_int_eq(sessions_find(table, BOB, 2, &answer), SESSIONS_RETRY);
-    ck_assert(slice_equal(answer, slice_text("bob's next")));
+    expect_result(find_answer(ANN, 2, &answer), SESSIONS_RETRY);
+    expect_bytes(answer, slice_text("ann's"), "the answer of %s",
+                 unit_last_call());
+    expect_result(find_answer(BOB, 1, &answer), SESSIONS_RETRY);
+    expect_bytes(answer, slice_text("bob's"), "the answer of %s",
+                 unit_last_call());
+    record(BOB, 2, slice_text("bob's next"));
+    expect_result(find_answer(BOB, 2, &answer), SESSIONS_RETRY);
+    expect_bytes(answer, slice_text("bob's next"), "the answer of %s",
+                 unit_last_call());
     sessions_free(table);
 }
 
 static void only_the_next_operation_runs(void *arg)
 {
-    table = sessions_new();
-    ck_assert_int_eq(find(ANN, 2), SESSIONS_EXPIRED);
-    ck_assert_int_eq(find(0, 1), SESSIONS_EXPIRED); // malformed
+    begin();
+    expect_result(find(ANN, 2), SESSIONS_EXPIRED);
+    expect_result(find(0, 1), SESSIONS_EXPIRED); // malformed
     run(ANN, 3, "");
-    ck_assert_int_eq(find(ANN, 0), SESSIONS_EXPIRED);
-    ck_assert_int_eq(find(ANN, 1), SESSIONS_OLD);
-    ck_assert_int_eq(find(ANN, 2), SESSIONS_OLD);
-    ck_assert_int_eq(find(ANN, 5), SESSIONS_EXPIRED); // 4 is missing
-    ck_assert_int_eq(find(ANN, 4), SESSIONS_NEW);
+    expect_result(find(ANN, 0), SESSIONS_EXPIRED);
+    expect_result(find(ANN, 1), SESSIONS_OLD);
+    expect_result(find(ANN, 2), SESSIONS_OLD);
+    expect_result(find(ANN, 5), SESSIONS_EXPIRED); // 4 is missing
+    expect_result(find(ANN, 4), SESSIONS_NEW);
     sessions_free(table);
 }
 
 static void a_closed_session_stays_closed(void *arg)
 {
-    table = sessions_new();
+    begin();
     run(ANN, 1, "answer");
-    sessions_close(table, ANN, 1); // ignored: number 1 is already used
-    ck_assert_int_eq(find(ANN, 1), SESSIONS_RETRY);
-    sessions_close(table, ANN, 2);
-    ck_assert_int_eq(find(ANN, 1), SESSIONS_OLD); // it must not run again
-    ck_assert_int_eq(find(ANN, 3), SESSIONS_EXPIRED);
+    close_session(ANN, 1); // ignored: number 1 is already used
+    expect_result(find(ANN, 1), SESSIONS_RETRY);
+    close_session(ANN, 2);
+    expect_result(find(ANN, 1), SESSIONS_OLD); // it must not run again
+    expect_result(find(ANN, 3), SESSIONS_EXPIRED);
     ck_assert_uint_eq(sessions_bytes(table), 0);
-    sessions_close(table, BOB, 1); // an unknown session
+    close_session(BOB, 1); // an unknown session
     ck_assert_uint_eq(sessions_count(table), 1);
     sessions_free(table);
 }
 
 static void expect_oldest_session_removed(void)
 {
-    table = sessions_new();
+    begin();
     for (uint64_t client = 1; client <= SESSIONS_MAX; client++)
         run(client, 1, "");
-    sessions_record(table, 1, 2, slice_text("")); // now client 2 is the oldest
+    record(1, 2, slice_text("")); // now client 2 is the oldest
     run(SESSIONS_MAX + 1, 1, "");
     ck_assert_uint_eq(sessions_count(table), SESSIONS_MAX);
-    ck_assert_int_eq(find(1, 2), SESSIONS_RETRY);
-    ck_assert_int_eq(find(2, 2), SESSIONS_EXPIRED);
+    expect_result(find(1, 2), SESSIONS_RETRY);
+    expect_result(find(2, 2), SESSIONS_EXPIRED);
     enum { SIZE = SESSIONS_BYTES_MAX / 4 }; // both limits at once
-    char *large = calloc(1, SIZE);
-    ck_assert_ptr_nonnull(large);
+    char *large = xcalloc(1, SIZE);
     for (uint64_t i = 2; i <= 6; i++)
-        sessions_record(table, SESSIONS_MAX + i, 1, slice_of(large, SIZE));
+        record(SESSIONS_MAX + i, 1, slice_of(large, SIZE));
     free(large);
     ck_assert_uint_eq(sessions_count(table), SESSIONS_MAX);
     ck_assert_uint_le(sessions_bytes(table), SESSIONS_BYTES_MAX);
@@ -98,25 +134,26 @@ static void expect_oldest_session_removed(void)
 static void expect_oldest_answers_removed(void)
 {
     enum { SIZE = SESSIONS_BYTES_MAX / 4 };
-    char *large = calloc(1, SIZE);
-    ck_assert_ptr_nonnull(large);
-    table = sessions_new();
+    char *large = xcalloc(1, SIZE);
+    begin();
+    unit_scenario("client %d has an empty answer, clients 1 to 6 a quarter of "
+                  "SESSIONS_BYTES_MAX each",
+                  ANN);
     run(ANN, 1, "");
     for (uint64_t client = 1; client <= 6; client++) {
-        sessions_record(table, client, 1, slice_of(large, SIZE));
+        record(client, 1, slice_of(large, SIZE));
         if (client >= 4) // four answers just fit
-            ck_assert_int_eq(find(client - 3, 1), SESSIONS_RETRY);
+            expect_result(find(client - 3, 1), SESSIONS_RETRY);
     }
     free(large);
     ck_assert_uint_le(sessions_bytes(table), SESSIONS_BYTES_MAX);
-    ck_assert_msg(find(ANN, 1) == SESSIONS_RETRY,
-                  "an empty answer was removed, although that frees no memory");
-    ck_assert_int_eq(find(1, 1), SESSIONS_EXPIRED); // it ran: it is not NEW
-    ck_assert_int_eq(find(1, 2), SESSIONS_NEW);
-    ck_assert_int_eq(find(4, 1), SESSIONS_RETRY); // there is room for this one
-    ck_assert_int_eq(find(6, 1), SESSIONS_RETRY);
-    sessions_record(table, 1, 2, slice_text("small")); // still open
-    ck_assert_int_eq(find(1, 2), SESSIONS_RETRY);
+    expect_result(find(ANN, 1), SESSIONS_RETRY); // removing it frees no memory
+    expect_result(find(1, 1), SESSIONS_EXPIRED); // it ran: it is not NEW
+    expect_result(find(1, 2), SESSIONS_NEW);
+    expect_result(find(4, 1), SESSIONS_RETRY); // there is room for this one
+    expect_result(find(6, 1), SESSIONS_RETRY);
+    record(1, 2, slice_text("small")); // still open
+    expect_result(find(1, 2), SESSIONS_RETRY);
     sessions_free(table);
 }
 
@@ -124,12 +161,11 @@ static void expect_oldest_answers_removed(void)
 static void expect_several_answers_removed(void)
 {
     enum { SMALL = SESSIONS_BYTES_MAX / 16, LARGE = 4 * SMALL };
-    char *bytes = calloc(1, LARGE);
-    ck_assert_ptr_nonnull(bytes);
-    table = sessions_new();
+    char *bytes = xcalloc(1, LARGE);
+    begin();
     for (uint64_t client = 1; client <= 16; client++)
-        sessions_record(table, client, 1, slice_of(bytes, SMALL));
-    sessions_record(table, 17, 1, slice_of(bytes, LARGE));
+        record(client, 1, slice_of(bytes, SMALL));
+    record(17, 1, slice_of(bytes, LARGE));
     free(bytes);
     ck_assert_uint_le(sessions_bytes(table), SESSIONS_BYTES_MAX);
     sessions_free(table);

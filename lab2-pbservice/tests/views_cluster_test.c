@@ -94,8 +94,11 @@ static void the_second_server_is_backup(struct cluster *c)
     ping(c, "k1", 0);
     ping(c, "k1", 1);
     // The reply has the view that this ping begins.
-    ck_assert_msg(is_view(ping(c, "k2", 0), 2, "k1", "k2"),
-                  "k2 pings, and does not get view 2, which names it backup");
+    struct seen got = ping(c, "k2", 0);
+    ck_assert_msg(is_view(got, 2, "k1", "k2"),
+                  "the reply to the Ping of k2 is view %u (primary '%s', "
+                  "backup '%s'); expected view 2 (primary 'k1', backup 'k2')",
+                  (unsigned)got.number, got.primary, got.backup);
     expect(c, 2, "k1", "k2");
 }
 

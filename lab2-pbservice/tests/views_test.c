@@ -6,6 +6,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/random.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
 #include "lab2-pbservice/tests/points.h"
@@ -16,9 +17,22 @@ static struct view before; // the view after the last ping or tick
 
 static void begin(void)
 {
+    unit_scenario("at a new view service");
     views_free(views); // an earlier scenario's
     views = views_new();
     before = views_current(views);
+}
+
+static const char *shown_view(const struct view *v)
+{
+    return unit_text("view %u (primary '%s', backup '%s')", (unsigned)v->number,
+                     v->primary.text, v->backup.text);
+}
+
+static void expect_change(bool holds, const struct view *now, const char *rule)
+{
+    ck_assert_msg(holds, "%s changes %s to %s; expected %s", unit_last_call(),
+                  shown_view(&before), shown_view(now), rule);
 }
 
 // What must hold after each ping and tick: V1, V2, V4 and V5 of views.h.
@@ -29,19 +43,25 @@ static void check_rules(bool was_acknowledged)
         node_name_equal(&now.primary, &before.primary) &&
         node_name_equal(&now.backup, &before.backup)) {
         ck_assert_msg(views_acknowledged(views) || !was_acknowledged,
-                      "view %u was acknowledged, and no longer is",
-                      (unsigned)now.number);
+                      "after %s, views_acknowledged is false; expected true, "
+                      "since view %u was acknowledged before",
+                      unit_last_call(), (unsigned)now.number);
         return;
     }
-    ck_assert_uint_eq(now.number, before.number + 1);
-    ck_assert(!node_name_is_none(&now.primary));
-    ck_assert_str_ne(now.primary.text, now.backup.text);
+    unit_effect("%s", shown_view(&now));
+    expect_change(now.number == before.number + 1, &now, "the next number");
+    expect_change(!node_name_is_none(&now.primary), &now, "a primary");
+    expect_change(strcmp(now.primary.text, now.backup.text) != 0, &now,
+                  "two different servers");
     if (before.number > 0) {
-        ck_assert(node_name_equal(&now.primary, &before.primary) ||
-                  node_name_equal(&now.primary, &before.backup));
-        ck_assert(!node_name_equal(&now.primary, &before.primary) ||
-                  !node_name_equal(&now.backup, &before.backup));
-        ck_assert(was_acknowledged || !views_acknowledged(views));
+        expect_change(node_name_equal(&now.primary, &before.primary) ||
+                          node_name_equal(&now.primary, &before.backup),
+                      &now, "a primary that was a member of the old view");
+        expect_change(!node_name_equal(&now.primary, &before.primary) ||
+                          !node_name_equal(&now.backup, &before.backup),
+                      &now, "a new number only with other members");
+        expect_change(was_acknowledged || !views_acknowledged(views), &now,
+                      "views_acknowledged to be false for the new view");
     }
     before = now;
 }
@@ -49,6 +69,7 @@ static void check_rules(bool was_acknowledged)
 static void ping(const char *name, uint64_t number)
 {
     bool acknowledged = views_acknowledged(views);
+    unit_call("views_ping(\"%s\", %u)", name, (unsigned)number);
     views_ping(views, name, number);
     check_rules(acknowledged);
 }
@@ -56,6 +77,7 @@ static void ping(const char *name, uint64_t number)
 static void tick(void)
 {
     bool acknowledged = views_acknowledged(views);
+    unit_call("views_tick()");
     views_tick(views);
     check_rules(acknowledged);
 }
@@ -66,12 +88,10 @@ static void expect_at(int line, uint64_t number, const char *primary,
     struct view now = views_current(views);
     if (now.number != number || strcmp(now.primary.text, primary) != 0 ||
         strcmp(now.backup.text, backup) != 0)
-        unit_fail_at(__FILE__, line,
-                     xasprintf("expected view %u (primary '%s', backup '%s'); "
-                               "got view %u (primary '%s', backup '%s')",
-                               (unsigned)number, primary, backup,
-                               (unsigned)now.number, now.primary.text,
-                               now.backup.text));
+        unit_fail_value(__FILE__, line, shown_view(&now),
+                        unit_text("view %u (primary '%s', backup '%s')",
+                                  (unsigned)number, primary, backup),
+                        "views_current");
 }
 #define expect(...) expect_at(__LINE__, __VA_ARGS__)
 
@@ -82,11 +102,20 @@ struct pings {
 };
 static void pass(int ticks, const struct pings *who_pings)
 {
+    const char *round = "views_tick()";
+    for (const struct pings *p = who_pings; p->name != NULL; p++)
+        round = unit_text("%s, views_ping(\"%s\", %u)", round, p->name,
+                          (unsigned)p->number);
+    const uint64_t number = before.number;
+    unit_calls_begin("%d times: %s", ticks, round);
     for (int i = 0; i < ticks; i++) {
         tick();
         for (const struct pings *p = who_pings; p->name != NULL; p++)
             ping(p->name, p->number);
     }
+    unit_calls_end();
+    if (before.number != number)
+        unit_effect("%s", shown_view(&before));
 }
 #define PASS(ticks, ...) pass(ticks, (struct pings[]){__VA_ARGS__, {NULL, 0}})
 
@@ -278,7 +307,7 @@ static void a_silent_primary_without_a_backup_stays(void *arg)
     expect(1, "s1", "");
     struct views_server s;
     ck_assert(views_server(views, 0, &s));
-    ck_assert_int_eq(s.missed, VIEWS_DEAD_TICKS);
+    expect_eq(s.missed, VIEWS_DEAD_TICKS, "`missed` of s1 (views_server)");
     ping("s2", 0);
     expect(1, "s1", ""); // s1 may be dead: who would send the data?
     ping("s1", 1);
@@ -340,7 +369,8 @@ static void a_restarted_idle_server_is_listed_once(void *arg)
     ping("s3", 0);
     struct views_server s;
     ck_assert(views_server(views, 2, &s));
-    ck_assert_msg(!s.empty, "s3 is not in the view, so it is not empty");
+    expect_bool(s.empty, false,
+                "`empty` of s3 (views_server), which is not in the view,");
     ck_assert(!views_server(views, 3, &s));
     PASS(VIEWS_DEAD_TICKS, {"s1", 2}, {"s3", 2});
     expect(3, "s1", "s3");
@@ -360,7 +390,15 @@ static void an_empty_server_never_becomes_primary(void *arg)
         ping("s3", number);
     }
     struct view now = views_current(views);
-    ck_assert_str_eq(now.primary.text, "s1");
+    expect_text(now.primary.text, "s1", "the primary of views_current");
+}
+
+static void expect_idle_s3(const struct view *now)
+{
+    ck_assert_msg(
+        strcmp(now->primary.text, "s3") != 0,
+        "views_current is %s; expected another primary, since s3 was idle",
+        shown_view(now));
 }
 
 static void an_idle_server_never_becomes_primary(void *arg)
@@ -368,10 +406,10 @@ static void an_idle_server_never_becomes_primary(void *arg)
     begin_with_three();
     PASS(10 * VIEWS_DEAD_TICKS, {"s3", 2});
     struct view now = views_current(views);
-    ck_assert_str_ne(now.primary.text, "s3");
+    expect_idle_s3(&now);
     PASS(10 * VIEWS_DEAD_TICKS, {"s3", 0});
     now = views_current(views);
-    ck_assert_str_ne(now.primary.text, "s3");
+    expect_idle_s3(&now);
 }
 
 // --- The acknowledgement ---------------------------------------------------
@@ -447,10 +485,12 @@ static void an_empty_primary_cannot_acknowledge_a_view(void *arg)
 static void ping_as_others(int count)
 {
     char name[NODE_NAME_MAX + 1];
+    unit_calls_begin("views_ping with 0 of %d other servers, x0 first", count);
     for (int i = 0; i < count; i++) {
         snprintf(name, sizeof name, "x%d", i);
         ping(name, 0);
     }
+    unit_calls_end();
 }
 
 // Pings of servers that it knows count, though there is no room for others.
@@ -546,8 +586,11 @@ static void step(struct random *r, struct life *lives)
     if (now.number == old.number || old.number == 0)
         return;
     for (int i = 0; i < SERVERS; i++) // V3
-        ck_assert(lives[i].empty != old.number ||
-                  strcmp(lives[i].name, now.primary.text) != 0);
+        ck_assert_msg(lives[i].empty != old.number ||
+                          strcmp(lives[i].name, now.primary.text) != 0,
+                      "views_current is %s; expected another primary, since %s "
+                      "has restarted in %s",
+                      shown_view(&now), lives[i].name, shown_view(&old));
 }
 
 static void the_rules_hold_for_random_pings(void *arg)
@@ -565,7 +608,8 @@ static void the_rules_hold_for_random_pings(void *arg)
             step(&r, lives);
         views_seen += views_current(views).number;
     }
-    ck_assert_uint_gt(views_seen, 3 * RUNS); // enough views
+    expect_gt(views_seen, 3 * RUNS, "the number of views in %d random runs",
+              RUNS); // enough views
 }
 
 // --- The registry ----------------------------------------------------------

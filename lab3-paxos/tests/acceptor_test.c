@@ -1,65 +1,77 @@
 // The core of an acceptor, and ballots.
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/acceptor.h"
 #include "lab3-paxos/paxos.h"
+#include "lab3-paxos/tests/ballots.h"
 #include "lab3-paxos/tests/points.h"
 
 static struct acceptor a;
 
 static void begin(void)
 {
+    unit_scenario("at a new acceptor; ballots are ROUND.PEER");
     acceptor_init(&a);
 }
 
-// Round r of peer k.
-static uint64_t ballot(uint64_t r, unsigned k)
+static const char *shown_verdict(int verdict)
 {
-    return r * PAXOS_PEERS_MAX + k;
+    return unit_proto_enum(&px__verdict__descriptor, verdict);
 }
 
-static const char *verdict_text(Px__Verdict verdict)
+static Px__Vote noted(Px__Vote vote)
 {
-    static const char *const names[] = {"OK", "REJECTED", "DECIDED",
-                                        "FORGOTTEN"};
-    return verdict >= PX__VERDICT__OK && verdict <= PX__VERDICT__FORGOTTEN
-               ? names[verdict]
-               : "invalid";
+    unit_result("%s, promised %s, accepted %s, value %s",
+                shown_verdict((int)vote.verdict), shown_ballot(vote.promised),
+                shown_ballot(vote.accepted),
+                unit_quoted(slice_of(vote.value.data, vote.value.len)));
+    return vote;
 }
 
-static char text[300]; // of the last vote
-
-// Is this the verdict, with this ballot (`promised` or `accepted`) and value?
-static bool is(Px__Vote vote, Px__Verdict verdict, uint64_t of,
-               const char *value)
+// The vote must have this verdict, ballot (`promised` or `accepted`) and value.
+static void expect_vote_at(int line, Px__Vote vote, Px__Verdict verdict,
+                           uint64_t of, const char *value)
 {
-    snprintf(text, sizeof text,
-             "%s, promised %" PRIu64 ".%u, accepted %" PRIu64
-             ".%u, value \"%.*s\"",
-             verdict_text(vote.verdict), ballot_round(vote.promised),
-             ballot_peer(vote.promised), ballot_round(vote.accepted),
-             ballot_peer(vote.accepted), (int)vote.value.len,
-             vote.value.len > 0 ? (const char *)vote.value.data : "");
-    return vote.verdict == verdict &&
-           (verdict == PX__VERDICT__REJECTED ? vote.promised : vote.accepted) ==
-               of &&
-           slice_equal(slice_of(vote.value.data, vote.value.len),
-                       slice_text(value));
+    bool is_refusal = verdict == PX__VERDICT__REJECTED;
+    if (vote.verdict != verdict ||
+        (is_refusal ? vote.promised : vote.accepted) != of ||
+        !slice_equal(slice_of(vote.value.data, vote.value.len),
+                     slice_text(value)))
+        unit_fail_value(__FILE__, line, unit_last_result(),
+                        unit_text("%s, %s %s, value \"%s\"",
+                                  shown_verdict((int)verdict),
+                                  is_refusal ? "promised" : "accepted",
+                                  shown_ballot(of), value),
+                        "%s", unit_last_call());
 }
 
-#define EXPECT_VOTE(vote, ...)                                                 \
-    ck_assert_msg(is(vote, __VA_ARGS__), "%s is %s, and not %s", #vote, text,  \
-                  #__VA_ARGS__)
+#define EXPECT_VOTE(...) expect_vote_at(__LINE__, __VA_ARGS__)
 #define OK PX__VERDICT__OK
 #define REJECTED PX__VERDICT__REJECTED
 #define DECIDED PX__VERDICT__DECIDED
 
+static Px__Vote prepare(uint64_t b)
+{
+    unit_call("acceptor_prepare(%s)", shown_ballot(b));
+    return noted(acceptor_prepare(&a, b));
+}
+
 static Px__Vote accept(uint64_t b, const char *value)
 {
-    return acceptor_accept(&a, b, slice_text(value));
+    unit_call("acceptor_accept(%s, \"%s\")", shown_ballot(b), value);
+    return noted(acceptor_accept(&a, b, slice_text(value)));
+}
+
+static bool decide(const char *value)
+{
+    unit_call("acceptor_decide(\"%s\")", value);
+    return unit_truth(acceptor_decide(&a, slice_text(value)));
+}
+
+static bool is_valid(uint64_t b)
+{
+    unit_call("ballot_is_valid(%s)", shown_ballot(b));
+    return unit_truth(ballot_is_valid(b));
 }
 
 // --- Ballots ---------------------------------------------------------------
@@ -71,18 +83,24 @@ static void ballots_are_unique_and_increase(void *arg)
         for (unsigned i = 0; i < 300; i++) {
             unsigned other = (k + i) % PAXOS_PEERS_MAX;
             uint64_t b = ballot_above(seen, k);
-            ck_assert_uint_gt(b, seen);
-            ck_assert_uint_eq(ballot_peer(b), k);
-            ck_assert(ballot_is_valid(b));
-            ck_assert_uint_eq(ballot_round(b), ballot_round(seen) + 1);
-            ck_assert_uint_ne(b, ballot_above(seen, k ^ 1));
+            unit_call("ballot_above(%s, peer %u)", shown_ballot(seen), k);
+            unit_result("%s", shown_ballot(b));
+            expect_ballot_above(b, seen, "%s", unit_last_call());
+            expect_eq(ballot_peer(b), k, "the peer of %s", unit_last_call());
+            expect_true(is_valid(b));
+            expect_eq(ballot_round(b), ballot_round(seen) + 1,
+                      "the round of ballot_above(%s, peer %u)",
+                      shown_ballot(seen), k);
+            ck_assert_msg(b != ballot_above(seen, k ^ 1),
+                          "ballot_above(%s) is %s for both peer %u and peer %u",
+                          shown_ballot(seen), shown_ballot(b), k, k ^ 1);
             seen = ballot(ballot_round(b), other);
         }
     }
-    ck_assert(!ballot_is_valid(BALLOT_NONE));
-    ck_assert(ballot_is_valid(ballot(BALLOT_ROUND_MAX, 0)));
-    ck_assert(!ballot_is_valid(ballot(BALLOT_ROUND_MAX + 1, 0)));
-    ck_assert(!ballot_is_valid(UINT64_MAX));
+    expect_false(is_valid(BALLOT_NONE));
+    expect_true(is_valid(ballot(BALLOT_ROUND_MAX, 0)));
+    expect_false(is_valid(ballot(BALLOT_ROUND_MAX + 1, 0)));
+    expect_false(is_valid(UINT64_MAX));
 }
 
 // --- Acceptors -------------------------------------------------------------
@@ -90,23 +108,26 @@ static void ballots_are_unique_and_increase(void *arg)
 static void promises_never_fall(void *arg)
 {
     begin();
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(5, 1)), OK, 0, "");
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(5, 0)), REJECTED, ballot(5, 1), "");
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(5, 1)), REJECTED, ballot(5, 1),
+    EXPECT_VOTE(prepare(ballot(5, 1)), OK, 0, "");
+    EXPECT_VOTE(prepare(ballot(5, 0)), REJECTED, ballot(5, 1), "");
+    EXPECT_VOTE(prepare(ballot(5, 1)), REJECTED, ballot(5, 1),
                 ""); // a ballot is promised once
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(5, 2)), OK, 0, "");
-    ck_assert_uint_eq(a.promised, ballot(5, 2));
+    EXPECT_VOTE(prepare(ballot(5, 2)), OK, 0, "");
+    expect_ballot(a.promised, ballot(5, 2), "the acceptor's `promised`");
     acceptor_release(&a);
 
     begin();
-    acceptor_prepare(&a, ballot(5, 1));
+    prepare(ballot(5, 1));
     EXPECT_VOTE(accept(ballot(4, 7), "low"), REJECTED, ballot(5, 1), "");
-    ck_assert_uint_eq(a.accepted, BALLOT_NONE);
-    ck_assert_int_eq(accept(ballot(5, 1), "a").verdict, OK);
-    ck_assert_int_eq(accept(ballot(7, 0), "b").verdict, OK); // without Prepare
-    ck_assert_int_eq(accept(ballot(7, 0), "b").verdict, OK); // twice
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(6, 0)), REJECTED, ballot(7, 0), "");
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(8, 0)), OK, ballot(7, 0), "b");
+    expect_ballot(a.accepted, BALLOT_NONE, "the acceptor's `accepted`");
+    expect_enum(shown_verdict, accept(ballot(5, 1), "a").verdict, OK, "%s",
+                unit_last_call());
+    expect_enum(shown_verdict, accept(ballot(7, 0), "b").verdict, OK, "%s",
+                unit_last_call()); // without Prepare
+    expect_enum(shown_verdict, accept(ballot(7, 0), "b").verdict, OK, "%s",
+                unit_last_call()); // twice
+    EXPECT_VOTE(prepare(ballot(6, 0)), REJECTED, ballot(7, 0), "");
+    EXPECT_VOTE(prepare(ballot(8, 0)), OK, ballot(7, 0), "b");
     EXPECT_VOTE(accept(ballot(7, 0), "b"), REJECTED, ballot(8, 0), "");
     acceptor_release(&a);
 }
@@ -116,11 +137,11 @@ static void a_promise_carries_the_last_accepted_value(void *arg)
     begin();
     accept(ballot(1, 0), "a long value, to be replaced");
     accept(ballot(2, 0), "");
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(3, 0)), OK, ballot(2, 0), "");
+    EXPECT_VOTE(prepare(ballot(3, 0)), OK, ballot(2, 0), "");
     accept(ballot(3, 0), "c");
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(4, 0)), OK, ballot(3, 0), "c");
+    EXPECT_VOTE(prepare(ballot(4, 0)), OK, ballot(3, 0), "c");
     accept(ballot(4, 0), "c"); // the same value, with a higher ballot
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(5, 0)), OK, ballot(4, 0), "c");
+    EXPECT_VOTE(prepare(ballot(5, 0)), OK, ballot(4, 0), "c");
     acceptor_release(&a);
 }
 
@@ -128,20 +149,20 @@ static void a_decided_value_never_changes(void *arg)
 {
     begin();
     accept(ballot(1, 0), "a");
-    acceptor_prepare(&a, ballot(2, 1));
-    ck_assert(acceptor_decide(&a, slice_text("b")));
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(2, 0)), DECIDED, 0, "b"); // too low
+    prepare(ballot(2, 1));
+    expect_true(decide("b"));
+    EXPECT_VOTE(prepare(ballot(2, 0)), DECIDED, 0, "b"); // too low
     EXPECT_VOTE(accept(ballot(2, 0), "c"), DECIDED, 0, "b");
-    ck_assert(acceptor_decide(&a, slice_text("b"))); // again
-    ck_assert(!acceptor_decide(&a, slice_text("c")));
-    ck_assert(!acceptor_decide(&a, slice_text("")));
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(9, 0)), DECIDED, 0, "b");
+    expect_true(decide("b")); // again
+    expect_false(decide("c"));
+    expect_false(decide(""));
+    EXPECT_VOTE(prepare(ballot(9, 0)), DECIDED, 0, "b");
     EXPECT_VOTE(accept(ballot(9, 0), "c"), DECIDED, 0, "b");
     EXPECT_VOTE(accept(ballot(1, 0), "a"), DECIDED, 0, "b");
     acceptor_release(&a);
     begin(); // an acceptor without any earlier message
-    ck_assert(acceptor_decide(&a, slice_text("")));
-    EXPECT_VOTE(acceptor_prepare(&a, ballot(1, 0)), DECIDED, 0, "");
+    expect_true(decide(""));
+    EXPECT_VOTE(prepare(ballot(1, 0)), DECIDED, 0, "");
     acceptor_release(&a);
 }
 

@@ -1,9 +1,9 @@
 #include "lab3-paxos/tests/counter.h"
 
-#include <check.h>
 #include <string.h>
 
 #include "common/runtime/random.h"
+#include "grading/harness/check/expect.h"
 
 enum {
     DIGESTED = 1000, // bytes of an operation, at most
@@ -26,7 +26,8 @@ bool counter_apply(void *counter, struct slice operation, struct buf *reply)
 uint64_t counter_number(const struct buf *reply)
 {
     uint64_t number;
-    ck_assert_uint_eq(reply->size, sizeof number);
+    expect_eq(reply->size, sizeof number,
+              "the size of the reply from rsm_submit");
     memcpy(&number, reply->data, sizeof number);
     return number;
 }

@@ -7,6 +7,7 @@
 
 #include "common/rpc/faults.h"
 #include "common/runtime/clock.h"
+#include "grading/harness/check/expect.h"
 #include "lab3-paxos/paxos.h"
 #include "lab3-paxos/tests/peers.h"
 #include "lab3-paxos/tests/points.h"
@@ -19,6 +20,11 @@ enum {
 };
 
 // --- Who proposes ----------------------------------------------------------
+
+static const char *fate_name(int fate)
+{
+    return UNIT_ENUM(fate, FATE_PENDING, FATE_DECIDED, FATE_FORGOTTEN);
+}
 
 static void one_proposes_all_learn(struct cluster *c)
 {
@@ -161,8 +167,8 @@ static void expect_a_wait_to_go_on(struct cluster *c, struct peers *p)
                                              .delay_max_ticks = 3});
     peers_start(p, "s2", 7, "another");
     int64_t begun_ms = clock_now_ms();
-    ck_assert_msg(peers_wait(p, "s2", 8, WHILE / 2) == FATE_PENDING,
-                  "Wait at s2 for the unstarted instance 8 is not PENDING");
+    expect_enum(fate_name, peers_wait(p, "s2", 8, WHILE / 2), FATE_PENDING,
+                "paxos_wait at s2 for the unstarted instance 8");
     if (clock_now_ms() - begun_ms < (WHILE / 2 - 1) * cluster_tick_ms())
         cluster_fail(c, "s2 waits for instance 8 and learns the value of "
                         "instance 7: paxos_wait returns before its deadline");
@@ -181,13 +187,13 @@ static void propose_waits_for_the_decision(struct cluster *c)
     peers_decide(p, "s3", 1, "d", SOON); // both at the same peer
 
     uint64_t before = cluster_sent(c, "s2", NULL, NULL).calls;
-    ck_assert_msg(peers_wait(p, "s2", 2, 4) == FATE_PENDING,
-                  "Wait at s2 for the unstarted instance 2 is not PENDING");
+    expect_enum(fate_name, peers_wait(p, "s2", 2, 4), FATE_PENDING,
+                "paxos_wait at s2 for the unstarted instance 2");
     cluster_expect_eq(c, cluster_sent(c, "s2", NULL, NULL).calls - before, 0,
                       "calls of s2 during a Wait");
     peers_start(p, "s1", 2, "e");
-    ck_assert_msg(peers_wait(p, "s2", 2, SOON) == FATE_DECIDED,
-                  "s1 started instance 2, but Wait at s2 is not DECIDED");
+    expect_enum(fate_name, peers_wait(p, "s2", 2, SOON), FATE_DECIDED,
+                "after s1 has started instance 2, paxos_wait at s2");
     expect_others_to_take_over(c, p, 3);
     expect_a_wait_to_go_on(c, p);
     peers_begin_wait(p, "s2", 9, 100 * SOON); // until s2 is stopped

@@ -7,29 +7,60 @@
 #include <string.h>
 
 #include "common/runtime/random.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
 #include "lab3-paxos/acceptor.h"
 #include "lab3-paxos/paxos.h"
 #include "lab3-paxos/proposer.h"
+#include "lab3-paxos/tests/ballots.h"
 #include "lab3-paxos/tests/points.h"
 
 static struct proposer p;
 
+static void begin_round(void)
+{
+    unit_call("proposer_begin(peer 0)");
+    proposer_begin(&p, 0);
+    unit_effect("ballot %s", shown_ballot(p.ballot));
+}
+
 static void begin(unsigned peers, uint64_t seen)
 {
+    unit_scenario("%u peers, own value \"own\", seen %s", peers,
+                  shown_ballot(seen));
     proposer_init(&p, peers, slice_text("own"), seen);
-    proposer_begin(&p, 0);
+    begin_round();
 }
 
-static uint64_t ballot(uint64_t r, unsigned k)
+static const char *shown_state(int state)
 {
-    return r * PAXOS_PEERS_MAX + k;
+    return UNIT_ENUM(state, PROPOSER_PHASE_1, PROPOSER_PHASE_2,
+                     PROPOSER_DECIDED, PROPOSER_FAILED);
 }
 
-static enum proposer_state on_vote(unsigned peer, Px__Vote vote)
+static const char *shown_vote(const Px__Vote *vote)
 {
-    return proposer_on_vote(&p, peer, &vote);
+    if (vote == NULL)
+        return "NULL";
+    const char *text =
+        unit_proto_enum(&px__verdict__descriptor, (int)vote->verdict);
+    if (vote->promised != BALLOT_NONE)
+        text = unit_text("%s, promised %s", text, shown_ballot(vote->promised));
+    if (vote->accepted != BALLOT_NONE)
+        text = unit_text("%s, accepted %s", text, shown_ballot(vote->accepted));
+    if (vote->accepted == BALLOT_NONE && vote->verdict != PX__VERDICT__DECIDED)
+        return text;
+    return unit_text("%s, value %s", text,
+                     unit_quoted(slice_of(vote->value.data, vote->value.len)));
+}
+
+static enum proposer_state on_vote(unsigned peer, const Px__Vote *vote)
+{
+    unit_call("proposer_on_vote(peer %u, %s)", peer, shown_vote(vote));
+    enum proposer_state state = proposer_on_vote(&p, peer, vote);
+    unit_result("%s", shown_state((int)state));
+    return state;
 }
 
 // OK to a Prepare; `accepted`: the ballot of `value`, if there is one.
@@ -39,7 +70,7 @@ static enum proposer_state promise(unsigned peer, uint64_t accepted,
     Px__Vote vote = PX__VOTE__INIT;
     vote.accepted = accepted;
     vote.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
-    return on_vote(peer, vote);
+    return on_vote(peer, &vote);
 }
 
 // OK, without a value.
@@ -53,12 +84,12 @@ static enum proposer_state rejected(unsigned peer, uint64_t promised)
     Px__Vote vote = PX__VOTE__INIT;
     vote.verdict = PX__VERDICT__REJECTED;
     vote.promised = promised;
-    return on_vote(peer, vote);
+    return on_vote(peer, &vote);
 }
 
 static enum proposer_state silent(unsigned peer)
 {
-    return proposer_on_vote(&p, peer, NULL);
+    return on_vote(peer, NULL);
 }
 
 static enum proposer_state knows(unsigned peer, const char *value)
@@ -66,13 +97,11 @@ static enum proposer_state knows(unsigned peer, const char *value)
     Px__Vote vote = PX__VOTE__INIT;
     vote.verdict = PX__VERDICT__DECIDED;
     vote.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
-    return on_vote(peer, vote);
+    return on_vote(peer, &vote);
 }
 
-static bool proposes(const char *value)
-{
-    return slice_equal(proposer_value(&p), slice_text(value));
-}
+#define expect_value(value)                                                    \
+    expect_bytes(proposer_value(&p), slice_text(value), "proposer_value")
 
 // --- Tests -----------------------------------------------------------------
 
@@ -83,24 +112,26 @@ static void expect_new_rounds_without_votes(void)
     promise(1, ballot(2, 3), "old");
     silent(2);
     silent(3);
-    ck_assert_int_eq(silent(4), PROPOSER_FAILED);
+    expect_result(silent(4), PROPOSER_FAILED);
     uint64_t before = p.ballot;
-    proposer_begin(&p, 0);
-    ck_assert_uint_gt(p.ballot, before); // a ballot is used in one round only
+    begin_round();
+    expect_ballot_above(
+        p.ballot, before,
+        "after proposer_begin, `ballot`"); // a ballot is used in one round only
     yes(0);
-    ck_assert_int_eq(yes(2), PROPOSER_PHASE_1);
-    ck_assert_int_eq(yes(3), PROPOSER_PHASE_2);
-    ck_assert(proposes("own")); // peer 1 has not promised in this round
+    expect_result(yes(2), PROPOSER_PHASE_1);
+    expect_result(yes(3), PROPOSER_PHASE_2);
+    expect_value("own"); // peer 1 has not promised in this round
     yes(0);
     yes(2);
     silent(1);
     silent(3);
     silent(4);
-    proposer_begin(&p, 0);
+    begin_round();
     yes(1);
     yes(3);
-    ck_assert_int_eq(yes(4), PROPOSER_PHASE_2);
-    ck_assert_int_eq(yes(1), PROPOSER_PHASE_2);
+    expect_result(yes(4), PROPOSER_PHASE_2);
+    expect_result(yes(1), PROPOSER_PHASE_2);
     proposer_release(&p);
 }
 
@@ -109,24 +140,24 @@ static void a_quorum_is_a_majority_of_all_peers(void *arg)
     for (unsigned n = 1; n <= 7; n++) {
         begin(n, 0);
         for (unsigned k = 0; k < n / 2; k++)
-            ck_assert_int_eq(yes(k), PROPOSER_PHASE_1);
-        ck_assert_int_eq(yes(n - 1), PROPOSER_PHASE_2);
-        ck_assert(proposes("own"));
+            expect_result(yes(k), PROPOSER_PHASE_1);
+        expect_result(yes(n - 1), PROPOSER_PHASE_2);
+        expect_value("own");
         for (unsigned k = 0; k < n / 2; k++)
-            ck_assert_int_eq(yes(k), PROPOSER_PHASE_2);
-        ck_assert_int_eq(yes(n - 1), PROPOSER_DECIDED);
-        ck_assert(proposes("own"));
+            expect_result(yes(k), PROPOSER_PHASE_2);
+        expect_result(yes(n - 1), PROPOSER_DECIDED);
+        expect_value("own");
         ck_assert(!p.was_decided);
         proposer_release(&p);
     }
 
     begin(5, 0); // and each peer counts once
     for (unsigned i = 0; i < 5; i++)
-        ck_assert_int_eq(yes(1), PROPOSER_PHASE_1);
+        expect_result(yes(1), PROPOSER_PHASE_1);
     yes(2);
-    ck_assert_int_eq(yes(3), PROPOSER_PHASE_2);
+    expect_result(yes(3), PROPOSER_PHASE_2);
     for (unsigned i = 0; i < 5; i++)
-        ck_assert_int_eq(yes(1), PROPOSER_PHASE_2);
+        expect_result(yes(1), PROPOSER_PHASE_2);
     proposer_release(&p);
     expect_new_rounds_without_votes();
 }
@@ -137,11 +168,8 @@ static void expect_failure_at_the_first_chance(unsigned peers)
     begin(peers, 0);
     unsigned spare = peers - (peers / 2 + 1); // may be missing
     for (unsigned k = 0; k < spare; k++)
-        ck_assert_int_eq(silent(k), PROPOSER_PHASE_1);
-    ck_assert_msg(silent(spare) == PROPOSER_FAILED,
-                  "%u of %u peers do not vote: no quorum is possible, and the "
-                  "state is not PROPOSER_FAILED",
-                  spare + 1, peers);
+        expect_result(silent(k), PROPOSER_PHASE_1);
+    expect_result(silent(spare), PROPOSER_FAILED);
     proposer_release(&p);
 }
 
@@ -152,31 +180,35 @@ static void a_round_fails_when_no_quorum_is_possible(void *arg)
     begin(5, 0);
     yes(0);
     rejected(1, ballot(7, 1));
-    ck_assert_int_eq(silent(2), PROPOSER_PHASE_1);
-    ck_assert_int_eq(silent(3), PROPOSER_FAILED);
-    ck_assert_uint_eq(p.seen, ballot(7, 1));
-    proposer_begin(&p, 0);
-    ck_assert_uint_gt(p.ballot, ballot(7, 1));
+    expect_result(silent(2), PROPOSER_PHASE_1);
+    expect_result(silent(3), PROPOSER_FAILED);
+    expect_ballot(p.seen, ballot(7, 1), "after proposer_on_vote, `seen`");
+    begin_round();
+    expect_ballot_above(p.ballot, ballot(7, 1),
+                        "after proposer_begin, `ballot`");
     silent(3); // this does not count in phase 2
     silent(4);
     for (unsigned k = 0; k < 3; k++)
         yes(k);
     yes(0);
     rejected(1, ballot(20, 1));
-    ck_assert_int_eq(rejected(2, ballot(9, 2)), PROPOSER_PHASE_2);
-    ck_assert_int_eq(rejected(3, ballot(30, 3)), PROPOSER_FAILED);
-    proposer_begin(&p, 0);
-    ck_assert_uint_gt(p.ballot, ballot(30, 3));
+    expect_result(rejected(2, ballot(9, 2)), PROPOSER_PHASE_2);
+    expect_result(rejected(3, ballot(30, 3)), PROPOSER_FAILED);
+    begin_round();
+    expect_ballot_above(p.ballot, ballot(30, 3),
+                        "after proposer_begin, `ballot`");
     Px__Vote forgotten = PX__VOTE__INIT;
     forgotten.verdict = PX__VERDICT__FORGOTTEN;
-    ck_assert_int_eq(on_vote(2, forgotten), PROPOSER_FAILED);
+    expect_result(on_vote(2, &forgotten), PROPOSER_FAILED);
     proposer_release(&p);
 
     begin(3, 0);
     rejected(1, ballot(30, 1));
-    ck_assert_int_eq(rejected(2, ballot(9, 2)), PROPOSER_FAILED);
-    proposer_begin(&p, 0);
-    ck_assert_uint_gt(p.ballot, ballot(30, 1)); // the highest, not the last
+    expect_result(rejected(2, ballot(9, 2)), PROPOSER_FAILED);
+    begin_round();
+    expect_ballot_above(
+        p.ballot, ballot(30, 1),
+        "after proposer_begin, `ballot`"); // the highest, not the last
     proposer_release(&p);
 }
 
@@ -186,8 +218,9 @@ static void expect_choice(const uint64_t of[3], const char *const values[3],
     begin(5, ballot(50, 0));
     for (unsigned k = 0; k < 3; k++)
         promise(k, of[k], values[k]);
-    ck_assert_int_eq(p.state, PROPOSER_PHASE_2);
-    ck_assert(proposes(choice));
+    expect_enum(shown_state, p.state, PROPOSER_PHASE_2,
+                "after proposer_on_vote, `state`");
+    expect_value(choice);
     proposer_release(&p);
 }
 
@@ -196,15 +229,15 @@ static void expect_decision_is_adopted(void)
 {
     begin(5, ballot(3, 0));
     promise(0, ballot(2, 1), "other");
-    ck_assert_int_eq(knows(3, "known"), PROPOSER_DECIDED);
-    ck_assert(proposes("known"));
+    expect_result(knows(3, "known"), PROPOSER_DECIDED);
+    expect_value("known");
     ck_assert(p.was_decided);
     proposer_release(&p);
     begin(3, 0);
     yes(0);
     yes(1);
-    ck_assert_int_eq(knows(2, ""), PROPOSER_DECIDED);
-    ck_assert(proposes("")); // and not its own
+    expect_result(knows(2, ""), PROPOSER_DECIDED);
+    expect_value(""); // and not its own
     proposer_release(&p);
 }
 
@@ -264,9 +297,13 @@ static void check_decided(struct slice value)
              (const char *)value.data);
     if (decided[0] == '\0')
         strcpy(decided, text);
-    ck_assert_str_eq(text, decided);
+    expect_text(text, decided,
+                "after one proposer has decided, proposer_value of another "
+                "that reaches PROPOSER_DECIDED");
     ck_assert_msg(text[0] == 'v' && text[1] - '0' < PEERS,
-                  "'%s' was decided, and no peer has proposed it", text);
+                  "proposer_value is %s at PROPOSER_DECIDED; expected a value "
+                  "that a peer has proposed, \"v0\" to \"v4\"",
+                  unit_bytes(value));
 }
 
 static struct request request_of(const struct proposer *from)
@@ -339,7 +376,9 @@ static void step(struct random *r, unsigned k)
         struct slice value = proposer_value(&peer->proposer);
         check_decided(value);
         if (random_below(r, 2) == 0) // else it crashes before it learns
-            ck_assert(acceptor_decide(&peer->acceptor, value));
+            expect_bool(acceptor_decide(&peer->acceptor, value), true,
+                        "acceptor_decide(%s), with the only decided value,",
+                        unit_quoted(value));
     }
 }
 
@@ -375,7 +414,10 @@ static void no_schedule_decides_two_values(void *arg)
         unit_step("schedule %u of %d", i + 1, SCHEDULES);
         some += run_schedule(random_mix(seed, i));
     }
-    ck_assert_uint_gt(some, SCHEDULES / 2); // most schedules decide something
+    expect_gt(some, SCHEDULES / 2,
+              "the number of schedules in which proposer_on_vote reaches "
+              "PROPOSER_DECIDED, of %d,",
+              SCHEDULES); // most schedules decide something
 }
 
 // --- The registry ----------------------------------------------------------

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "grading/harness/check/expect.h"
 #include "grading/nemesis.h"
 #include "lab3-paxos/raft/tests/points.h"
 #include "lab3-paxos/tests/raft_servers.h"
@@ -99,8 +100,8 @@ static void a_server_that_was_cut_off_catches_up(struct cluster *c)
     for (int i = 0; i < MANY; i++)
         kv_append(c, "c1", "a", "x");
     uint64_t index = raft_view(c, v.leader).commit_index;
-    ck_assert_msg(!has_committed(c, follower, index),
-                  "%s has committed entries although it is cut off", follower);
+    expect_lt(raft_view(c, follower).commit_index, index,
+              "commit_index of %s, which is cut off,", follower);
     cluster_heal(c);
     eventually(c, has_committed(c, follower, index), SOON,
                "%s has committed entry %" PRIu64, follower, index);

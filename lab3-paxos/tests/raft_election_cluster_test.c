@@ -39,9 +39,11 @@ static void one_leader_is_elected(struct cluster *c)
     never(c, !is_led_by(c, "s1", v.leader, v.term), WHILE,
           "s1 no longer follows %s, the leader of term %" PRIu64, v.leader,
           v.term);
-    ck_assert_msg(is_led_by(c, "s5", v.leader, v.term),
-                  "s5 does not follow %s, the leader of term %" PRIu64,
-                  v.leader, v.term);
+    struct raft_view last = raft_view(c, "s5");
+    ck_assert_msg(last.term == v.term && strcmp(last.leader, v.leader) == 0,
+                  "the leader at s5 is '%s' in term %" PRIu64
+                  "; expected '%s' in term %" PRIu64,
+                  last.leader, last.term, v.leader, v.term);
     cluster_kill(c, v.leader); // a fixed leader is not an elected one
     await_leader(c, NULL);
 }

@@ -10,6 +10,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/thread.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/rsm.h"
@@ -85,7 +86,9 @@ static int submit(struct replica *r, const char *operation, int64_t timeout_ms,
     if (err == ERR_OK)
         *number = counter_number(&reply);
     else
-        ck_assert_uint_eq(reply.size, err == ERR_NOT_FOUND ? 8 : 0);
+        expect_eq(reply.size, err == ERR_NOT_FOUND ? 8 : 0,
+                  "after rsm_submit has returned %s, the size of its reply",
+                  unit_err(err));
     buf_release(&reply);
     return err;
 }
@@ -123,7 +126,10 @@ static uint64_t run(struct replica *r, const char *operation)
 
 static void expect_number(struct replica *r, uint64_t number)
 {
-    ck_assert_uint_eq(run(r, "add"), number);
+    expect_eq(run(r, "add"), number,
+              "the reply of rsm_submit at %s, which counts the operations "
+              "applied before it,",
+              node_name(r->node));
 }
 
 static void copy_counter(void *counter, void *out)
@@ -152,8 +158,11 @@ static void expect_equal_states(uint64_t count)
 {
     for (size_t i = 0; i < REPLICAS; i++) {
         expect_count(&replicas[i], count);
-        ck_assert_uint_eq(counter_of(&replicas[i]).digest,
-                          counter_of(&replicas[0]).digest);
+        ck_assert_msg(counter_of(&replicas[i]).digest ==
+                          counter_of(&replicas[0]).digest,
+                      "s%zu and s1 have applied %" PRIu64
+                      " operations each, but other ones or in another order%s",
+                      i + 1, count, states());
     }
 }
 
@@ -195,15 +204,19 @@ static void expect_outcomes(uint64_t count)
     struct buf reply;
     buf_init(&reply, GROUP_COMMIT_REPLY_MAX);
     int64_t deadline_ms = clock_now_ms() + SOON_MS;
-    ck_assert_int_eq(
+    expect_enum(
+        unit_err,
         rsm_submit(replicas[0].rsm, slice_of(bytes, size), deadline_ms, &reply),
-        ERR_LIMIT);
-    ck_assert_int_eq(rsm_submit(replicas[0].rsm, slice_of(bytes, 1 << 16),
-                                deadline_ms, &reply),
-                     ERR_OK);
+        ERR_LIMIT, "rsm_submit of %zu bytes", size);
+    expect_enum(unit_err,
+                rsm_submit(replicas[0].rsm, slice_of(bytes, 1 << 16),
+                           deadline_ms, &reply),
+                ERR_OK, "rsm_submit of %d bytes", 1 << 16);
     uint64_t number;
-    ck_assert_int_eq(submit(&replicas[1], "duplicate", SOON_MS, &number),
-                     ERR_NOT_FOUND);
+    expect_enum(unit_err, submit(&replicas[1], "duplicate", SOON_MS, &number),
+                ERR_NOT_FOUND,
+                "rsm_submit of an operation that the state machine takes for a "
+                "duplicate");
     expect_equal_states(count + 2);
     buf_release(&reply);
     free(bytes);
@@ -225,14 +238,21 @@ static void operations_run_once_in_one_order(void *arg)
     unsigned seen[THREADS * EACH] = {0};
     for (size_t i = 0; i < THREADS; i++)
         for (size_t k = 0; k < EACH; k++) {
-            ck_assert_uint_lt(workers[i].numbers[k], THREADS * EACH);
+            expect_lt(workers[i].numbers[k], THREADS * EACH,
+                      "the reply of rsm_submit, which counts the operations "
+                      "applied before it,");
             seen[workers[i].numbers[k]]++;
             // A thread's own operations keep their order.
-            ck_assert(k == 0 ||
-                      workers[i].numbers[k] > workers[i].numbers[k - 1]);
+            if (k > 0)
+                expect_gt(workers[i].numbers[k], workers[i].numbers[k - 1],
+                          "the place in the log that a thread's next "
+                          "rsm_submit reports");
         }
     for (size_t i = 0; i < THREADS * EACH; i++)
-        ck_assert_uint_eq(seen[i], 1);
+        expect_eq(seen[i], 1,
+                  "the number of rsm_submit calls that got the reply of "
+                  "operation %zu",
+                  i);
     expect_equal_states(THREADS * EACH);
     expect_outcomes(THREADS * EACH);
     end();
@@ -243,14 +263,21 @@ static void threads_share_slots(void *arg)
     begin();
     run_workers(false);
     struct rsm_status status = rsm_status(replicas[0].rsm);
-    ck_assert_uint_eq(status.applied, THREADS * EACH);
-    ck_assert_int_lt(4 * status.next, 3 * THREADS * EACH);
-    ck_assert_uint_eq(status.waiting, 0);
+    expect_eq(status.applied, THREADS * EACH,
+              "after all threads have their replies, rsm_status().applied");
+    expect_lt(
+        status.next, 3 * THREADS * EACH / 4,
+        "the number of slots for %d operations of %d threads (rsm_submit)",
+        THREADS * EACH, THREADS);
+    expect_eq(status.waiting, 0,
+              "after all threads have their replies, rsm_status().waiting");
 
     rsm_limit_batch(replicas[0].rsm, 2);
     run_workers(false);
-    ck_assert_int_ge(2 * (rsm_status(replicas[0].rsm).next - status.next),
-                     THREADS * EACH);
+    expect_ge(rsm_status(replicas[0].rsm).next - status.next,
+              THREADS * EACH / 2,
+              "after rsm_limit_batch(2), the number of slots for %d operations",
+              THREADS * EACH);
     expect_equal_states(2 * THREADS * EACH);
     end();
 }
@@ -277,16 +304,23 @@ static void a_gap_is_filled(void *arg)
     expect_a_gap_to_be_tried_again();
     begin();
     const struct engine *log = &replicas[1].log;
-    ck_assert_int_eq(
+    expect_enum(
+        unit_err,
         log->propose(log->self, 1, slice_text(""), clock_now_ms() + SOON_MS),
-        ERR_OK);
+        ERR_OK, "the log's propose for slot 1");
     for (size_t i = 0; i < REPLICAS; i++) {
         int64_t deadline_ms = clock_now_ms() + SOON_MS;
         while (rsm_status(replicas[i].rsm).next < 2 &&
                clock_now_ms() < deadline_ms)
             clock_sleep_ms(1);
-        ck_assert_int_eq(rsm_status(replicas[i].rsm).next, 2);
-        ck_assert_uint_eq(rsm_status(replicas[i].rsm).no_ops, 2);
+        expect_eq(rsm_status(replicas[i].rsm).next, 2,
+                  "with slot 1 decided and a gap at slot 0, rsm_status().next "
+                  "at s%zu",
+                  i + 1);
+        expect_eq(rsm_status(replicas[i].rsm).no_ops, 2,
+                  "with slot 1 decided and a gap at slot 0, "
+                  "rsm_status().no_ops at s%zu",
+                  i + 1);
     }
     expect_number(&replicas[2], 0);
     expect_equal_states(1);
@@ -303,10 +337,13 @@ static void without_a_quorum_the_deadline_ends_the_wait(void *arg)
     stop_replica(&replicas[2]);
     int64_t begun_ms = clock_now_ms();
     uint64_t number;
-    ck_assert_int_eq(submit(&replicas[0], "add", BRIEF_MS, &number),
-                     ERR_TIMEOUT);
-    ck_assert_int_ge(clock_now_ms() - begun_ms, BRIEF_MS);
-    ck_assert_uint_eq(counter_of(&replicas[0]).count, 2);
+    expect_enum(unit_err, submit(&replicas[0], "add", BRIEF_MS, &number),
+                ERR_TIMEOUT, "without a quorum, rsm_submit");
+    expect_ge(clock_now_ms() - begun_ms, BRIEF_MS,
+              "the time in ms until rsm_submit returns ERR_TIMEOUT");
+    expect_eq(
+        counter_of(&replicas[0]).count, 2,
+        "after rsm_submit has timed out, the number of applied operations");
     ck_assert_uint_eq(rsm_status(replicas[0].rsm).waiting, 0);
     end();
 }
@@ -341,7 +378,8 @@ static void a_stop_ends_all_waits(void *arg)
     rsm_stop(replicas[0].rsm);
     for (size_t i = 0; i < 4; i++) {
         thread_join(threads[i]);
-        ck_assert_int_eq(errs[i], ERR_CLOSED);
+        expect_enum(unit_err, errs[i], ERR_CLOSED,
+                    "after the replica has stopped, a waiting rsm_submit");
     }
     rpc_server_stop(replicas[0].server);
     rsm_free(replicas[0].rsm);

@@ -7,6 +7,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
+#include "grading/harness/check/expect.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/rsm.h"
 #include "lab3-paxos/tests/counter.h"
@@ -130,7 +131,10 @@ static void await_done(struct replica *r, int64_t slots)
     int64_t deadline_ms = clock_now_ms() + SOON_MS;
     while (!slow_is_done(slots) && clock_now_ms() < deadline_ms)
         clock_sleep_ms(1);
-    ck_assert_int_ge(rsm_status(r->rsm).next, slots);
+    expect_ge(rsm_status(r->rsm).next, slots,
+              "%d ms after another replica has started a slot and crashed, "
+              "rsm_status().next",
+              SOON_MS);
     ck_assert_msg(slow_is_done(slots),
                   "a replica has applied a slot, and does not call done");
 }
@@ -257,7 +261,8 @@ void expect_one_proposer_until_the_deadline(void)
     int err = rsm_submit(r.rsm, slice_text("add"), begun_ms + WAIT_MS, &reply);
     int64_t took_ms = clock_now_ms() - begun_ms;
     buf_release(&reply);
-    ck_assert_int_eq(err, ERR_TIMEOUT);
+    expect_enum(unit_err, err, ERR_TIMEOUT,
+                "with a log that decides nothing, rsm_submit");
     stop_slow_replica(&r);
     ck_assert_msg(took_ms < LATE_MS || stuck.until_ms - begun_ms < LATE_MS,
                   "rsm_submit had a deadline after %d ms, and returned after "

@@ -12,6 +12,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/setting.h"
 #include "lab3-paxos/clerk.h"
@@ -49,6 +50,21 @@ static struct mock {
 static struct node *me;
 static void *clerk;
 
+static const char *reply_text(char letter)
+{
+    if (letter == 'e')
+        return "SESSION_EXPIRED";
+    return letter == 'x' ? "it runs, and the reply is lost" : "OK";
+}
+
+static void note_attempt(const struct mock *to, const Kv__Operation *op,
+                         const char *reply)
+{
+    unit_call("  to s%d: client ..%04x, sequence %d -> %s",
+              (int)(to - mocks) + 1, (unsigned)op->client & 0xffff,
+              (int)op->sequence, reply);
+}
+
 // 'x' runs the operation, and its reply is lost; 'e' answers SESSION_EXPIRED.
 // After the end of the script all operations run and are answered. A Put never
 // gets a reply.
@@ -57,6 +73,7 @@ static Kv__Answer *serve(void *mock, const Kv__Operation *op,
 {
     mutex_lock(&lock);
     if (op->kind == KV__KIND__PUT) {
+        note_attempt(mock, op, "no reply");
         put = *op;
         mutex_unlock(&lock);
         return NULL;
@@ -66,6 +83,7 @@ static Kv__Answer *serve(void *mock, const Kv__Operation *op,
     char next = *script;
     script += next != '\0';
     appends += op->kind == KV__KIND__APPEND && next != 'e';
+    note_attempt(mock, op, reply_text(next));
     mutex_unlock(&lock);
     if (next == 'x')
         return NULL;
@@ -109,6 +127,7 @@ static bool append(const char *steps)
     mutex_lock(&lock);
     script = steps;
     mutex_unlock(&lock);
+    unit_call("clerk_run(Append)");
     Kv__Operation op = KV__OPERATION__INIT;
     op.kind = KV__KIND__APPEND;
     uint32_t attempts;
@@ -118,22 +137,31 @@ static bool append(const char *steps)
     return answer != NULL;
 }
 
+#define expect_answer(steps)                                                   \
+    ck_assert_msg(append(steps),                                               \
+                  "clerk_run(Append) is NULL; expected an answer")
+
 static void an_operation_that_may_have_run_is_not_restarted(void *arg)
 {
     begin();
-    ck_assert(append(""));
+    expect_answer("");
     ck_assert_msg(appends == 1, "%d Appends have run; expected 1", appends);
-    ck_assert(!append("xe")); // it has run at s1, and s2 cannot know
+    ck_assert_msg(!append("xe"),
+                  "clerk_run(Append) returns an answer; expected NULL, since "
+                  "it has run at s1, and s2 cannot know");
     ck_assert_msg(appends == 2, "%d Appends have run; expected 2", appends);
-    ck_assert(append("e")); // nothing has run: it starts again
+    expect_answer("e"); // nothing has run: it starts again
     ck_assert_msg(appends == 3, "%d Appends have run; expected 3", appends);
 
     Kv__Operation lost = KV__OPERATION__INIT;
     lost.kind = KV__KIND__PUT;
     uint32_t attempts;
-    ck_assert_ptr_null(
-        clerk_kind.run(clerk, &lost, clock_now_ms() + BRIEF_MS, &attempts));
-    ck_assert(append(""));
+    unit_call("clerk_run(Put)");
+    ck_assert_msg(clerk_kind.run(clerk, &lost, clock_now_ms() + BRIEF_MS,
+                                 &attempts) == NULL,
+                  "clerk_run(Put) returns an answer; expected NULL, since no "
+                  "server has replied");
+    expect_answer("");
     ck_assert_msg(!is_reused, "the number of a Put that has timed out, and may "
                               "have run, is used again");
     end();
@@ -142,26 +170,28 @@ static void an_operation_that_may_have_run_is_not_restarted(void *arg)
 static void a_clerk_stays_with_the_server_that_answers(void *arg)
 {
     begin();
-    ck_assert(append(""));
-    ck_assert(append(""));
+    expect_answer("");
+    expect_answer("");
     ck_assert_msg(mocks[0].calls == 2, "s1 got %d calls, not 2",
                   mocks[0].calls);
-    ck_assert(append("x")); // s1 gives no answer, and s2 does
-    ck_assert(append(""));
+    expect_answer("x"); // s1 gives no answer, and s2 does
+    expect_answer("");
     ck_assert_msg(mocks[0].calls == 3, "s1 got %d calls, not 3",
                   mocks[0].calls);
     ck_assert_msg(mocks[1].calls == 2, "s2 got %d calls, not 2",
                   mocks[1].calls);
     int64_t begun_ms = clock_now_ms();
-    ck_assert(append("xxxxxxxx")); // a pause after each full cycle
-    ck_assert_int_ge(clock_now_ms() - begun_ms, 4L * TICK_MS);
+    expect_answer("xxxxxxxx"); // a pause after each full cycle
+    expect_ge(
+        clock_now_ms() - begun_ms, 4L * TICK_MS,
+        "the time in ms that clerk_run takes for 4 rounds without a reply");
     end();
 }
 
 // --- Real servers, and late requests ---------------------------------------
 
 // Sends one request to one server, as a clerk would. Returns the previous
-// value, or "-" if the server does not answer.
+// value, or NULL if the server does not answer.
 static const char *call(const char *to, Kv__Kind kind, uint64_t client,
                         uint64_t sequence, const char *value)
 {
@@ -173,16 +203,22 @@ static const char *call(const char *to, Kv__Kind kind, uint64_t client,
     op.sequence = sequence;
     op.key = (ProtobufCBinaryData){1, (uint8_t *)"a"};
     op.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
+    unit_call("%s at %s (client %d, sequence %d, value \"%s\")",
+              unit_proto_enum(&kv__kind__descriptor, (int)kind), to,
+              (int)client, (int)sequence, value);
     Kv__Answer *answer = kv_call(
         &caller, to, &op, clock_now_ms() + setting_stretched_ms(SOON_MS), NULL);
     if (answer == NULL)
-        return "-";
+        return NULL;
     snprintf(found, sizeof found, "%.*s", (int)answer->value.len,
              answer->value.len > 0 ? (char *)answer->value.data : "");
     kv__answer__free_unpacked(answer, NULL);
+    unit_result("\"%s\"", found);
     return found;
 }
 
+#define expect_found(call, value)                                              \
+    expect_text(call, value, "the value in the answer to %s", unit_last_call())
 #define APPEND KV__KIND__APPEND
 #define CLOSE KV__KIND__CLOSE
 
@@ -191,7 +227,8 @@ static void send_late(const char *to, uint64_t sequence, const char *value)
 {
     const char *found = call(to, APPEND, 7, sequence, value);
     if (!form_is_open())
-        ck_assert_str_eq(found, "-");
+        expect_text(found, NULL, "the answer to the old duplicate %s",
+                    unit_last_call());
 }
 
 static void late_duplicates_do_not_run(void *arg)
@@ -204,16 +241,16 @@ static void late_duplicates_do_not_run(void *arg)
     for (size_t i = 0; i < 3; i++)
         ck_assert_int_eq(kvd_start(nodes[i], &spec, &servers[i]), ERR_OK);
 
-    ck_assert_str_eq(call("s1", APPEND, 7, 1, "1"), "");
-    ck_assert_str_eq(call("s2", APPEND, 7, 1, "1"), ""); // a retry
-    ck_assert_str_eq(call("s3", APPEND, 7, 2, "2"), "1");
+    expect_found(call("s1", APPEND, 7, 1, "1"), "");
+    expect_found(call("s2", APPEND, 7, 1, "1"), ""); // a retry
+    expect_found(call("s3", APPEND, 7, 2, "2"), "1");
     send_late("s1", 1, "1");
     call("s2", CLOSE, 7, 3, "");
     send_late("s3", 2, "2");
-    ck_assert_str_eq(call("s1", APPEND, 8, 1, "3"), "12");
+    expect_found(call("s1", APPEND, 8, 1, "3"), "12");
     call("s2", CLOSE, 8, 2, "");
     call("s3", APPEND, 8, 1, "3"); // its session is closed
-    ck_assert_str_eq(call("s1", KV__KIND__GET, 0, 0, ""), "123");
+    expect_found(call("s1", KV__KIND__GET, 0, 0, ""), "123");
 
     for (size_t i = 0; i < 3; i++)
         node_cancel(nodes[i]);

@@ -4,8 +4,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/expect.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/unit.h"
 
 enum {
@@ -77,17 +80,28 @@ START_TEST(refusals_are_explained)
     };
     char *script = xasprintf("%sadmin join 1=a1 >/dev/null\n", cluster);
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
-        char *more = xasprintf("%sadmin %s 2>&1 | grep -c '%s'\n", script,
-                               calls[i][0], calls[i][1]);
+        char *more =
+            xasprintf("%s(admin %s) >said-%zu 2>&1\n", script, calls[i][0], i);
         free(script);
         script = more;
     }
     char *all = xasprintf("%sadmin leave 2", script);
     shell_begin("lab4");
-    ck_assert_int_eq(shell_run(all), FAILED);
-    char *out = shell_read("stdout", NULL);
-    ck_assert_str_eq(out, "1\n1\n1\n1\n1\n1\n");
-    free(out);
+    unit_rule("1.3", "An invalid request is refused, and its status says why.");
+    int status = shell_run(all);
+    char *complaint = shell_read("stderr", NULL);
+    ck_assert_msg(access("said-0", F_OK) == 0,
+                  "the script ends before its first refusal: %s", complaint);
+    free(complaint);
+    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+        char *said = shell_read(unit_text("said-%zu", i), NULL);
+        expect_part(said, calls[i][1],
+                    "after `admin join 1=a1`, the output of `admin %s`, which "
+                    "shows the status from master_apply,",
+                    calls[i][0]);
+        free(said);
+    }
+    expect_eq(status, FAILED, "the exit status of `admin leave 2`");
     free(all);
     free(script);
 }

@@ -284,36 +284,62 @@ static void try_all(struct results *r, size_t groups, size_t shards)
 
 // --- Examples --------------------------------------------------------------
 
+// Balances `owners` in place, and returns the input.
+static struct input balance_example(uint64_t *owners, size_t shards,
+                                    const uint64_t *gids, size_t groups)
+{
+    struct input in = {.shards = shards, .groups = groups};
+    memcpy(in.owners, owners, shards * sizeof *owners);
+    for (size_t i = 0; i < groups; i++)
+        in.gids[i] = gids[i];
+    balance(owners, shards, gids, groups);
+    return in;
+}
+
+static void expect_share(const struct input *in, const uint64_t *after,
+                         uint64_t gid, size_t wanted)
+{
+    size_t n = count(after, in->shards, gid);
+    if (n != wanted)
+        show_and_fail(in, after,
+                      xasprintf("the number of shards with the owner %" PRIu64
+                                " is %zu; expected %zu",
+                                gid, n, wanted));
+}
+
 static void without_groups_no_shard_has_an_owner(void *arg)
 {
     uint64_t owners[] = {5, 0, 5, 6};
-    balance(owners, 4, NULL, 0);
-    ck_assert_uint_eq(count(owners, 4, 0), 4);
+    struct input in = balance_example(owners, 4, NULL, 0);
+    expect_share(&in, owners, 0, 4);
     const uint64_t gids[] = {9};
-    balance(owners, 4, gids, 1);
-    ck_assert_uint_eq(count(owners, 4, 9), 4);
+    in = balance_example(owners, 4, gids, 1);
+    expect_share(&in, owners, 9, 4);
 }
 
 static void more_groups_than_shards(void *arg)
 {
     const uint64_t gids[] = {50, 40, 30, 20, 10};
     uint64_t owners[] = {30, 30, 0};
-    balance(owners, 3, gids, 5);
-    ck_assert(is_balanced(owners, 3, gids, 5));
-    ck_assert_uint_eq(count(owners, 3, 30), 1);
-    uint64_t before[3];
-    memcpy(before, owners, sizeof before);
-    balance(owners, 3, gids, 5);
-    ck_assert_uint_eq(moves(before, owners, 3), 0);
+    struct input in = balance_example(owners, 3, gids, 5);
+    expect_balanced(&in, owners);
+    expect_share(&in, owners, 30, 1);
+    in = balance_example(owners, 3, gids, 5);
+    expect_moves(&in, owners, 0);
 }
 
 // Shards move to the group that joins, or from the group that leaves.
-static void expect_one_side(const uint64_t *before, const uint64_t *after,
+static void expect_one_side(const struct input *in, const uint64_t *after,
                             uint64_t gid, bool joins)
 {
     for (size_t s = 0; s < SHARDS; s++)
-        if (before[s] != after[s])
-            ck_assert_uint_eq(joins ? after[s] : before[s], gid);
+        if (in->owners[s] != after[s] &&
+            (joins ? after[s] : in->owners[s]) != gid)
+            ck_abort_msg(
+                "group %" PRIu64
+                " %s, and balance() moves shard %zu from group %" PRIu64
+                " to group %" PRIu64 " without need",
+                gid, joins ? "joins" : "leaves", s, in->owners[s], after[s]);
 }
 
 // Groups join one by one, and leave again.
@@ -322,27 +348,23 @@ static void try_one_by_one(void)
     uint64_t gids[] = {900, 3, UINT64_MAX, 77, 4, 1, 512, 33, 2, 6, 1000, 34};
     enum { COUNT = sizeof gids / sizeof gids[0] };
     uint64_t owners[SHARDS] = {0};
-    uint64_t before[SHARDS];
     balance(owners, SHARDS, gids, 1);
     for (size_t n = 2; n <= COUNT; n++) {
-        memcpy(before, owners, sizeof before);
-        balance(owners, SHARDS, gids, n);
-        expect_one_side(before, owners, gids[n - 1], true);
-        ck_assert(is_balanced(owners, SHARDS, gids, n));
+        struct input in = balance_example(owners, SHARDS, gids, n);
+        expect_one_side(&in, owners, gids[n - 1], true);
+        expect_balanced(&in, owners);
     }
     for (size_t n = COUNT - 1; n >= 1; n--) {
-        memcpy(before, owners, sizeof before);
-        balance(owners, SHARDS, gids, n);
-        expect_one_side(before, owners, gids[n], false);
-        ck_assert(is_balanced(owners, SHARDS, gids, n));
+        struct input in = balance_example(owners, SHARDS, gids, n);
+        expect_one_side(&in, owners, gids[n], false);
+        expect_balanced(&in, owners);
     }
 }
 
 // B3 in three ways.
 static void as_few_shards_move_as_possible(void *arg)
 {
-    struct results *r = malloc(sizeof *r);
-    ck_assert_ptr_nonnull(r);
+    struct results *r = xmalloc(sizeof *r);
     for (size_t groups = 1; groups <= FEW_GROUPS; groups++)
         for (size_t shards = 1; shards <= FEW_SHARDS; shards++)
             try_all(r, groups, shards);

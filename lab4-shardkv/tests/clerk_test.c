@@ -10,6 +10,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/setting.h"
 #include "lab4-shardkv/clerk.h"
@@ -52,6 +53,7 @@ serve_master(void *owner, const Shard__MasterOperation *op, int64_t deadline_ms)
 {
     mutex_lock(&lock);
     queries++;
+    unit_call("  it asks the masters");
     Shard__MasterAnswer *answer = NULL;
     if (config != NULL) {
         answer = xcalloc(1, sizeof *answer);
@@ -62,6 +64,15 @@ serve_master(void *owner, const Shard__MasterOperation *op, int64_t deadline_ms)
     if (answer == NULL)
         clock_sleep_until_ms(deadline_ms);
     return answer;
+}
+
+static const char *reply_text(char letter)
+{
+    if (letter == 'w')
+        return "WRONG_GROUP";
+    if (letter == 'e')
+        return "SESSION_EXPIRED";
+    return letter == 'x' ? "lost" : "OK";
 }
 
 // A letter of the script for each call, whichever server gets it: 'w' answers
@@ -77,6 +88,9 @@ static Kv__Answer *serve_group(void *name, const Kv__Operation *op,
     size_t called = strlen(calls);
     if (called + 1 < CALLS_MAX)
         calls[called] = ((const char *)name)[1];
+    unit_call("  to %s: client ..%04x, sequence %d -> %s", (const char *)name,
+              (unsigned)op->client & 0xffff, (int)op->sequence,
+              reply_text(next));
     session = op->client;
     sequence = op->sequence;
     appends += op->kind == KV__KIND__APPEND && next != 'w' && next != 'e';
@@ -187,6 +201,8 @@ static bool run(Kv__Kind kind, int64_t timeout_ms)
     op.key = (ProtobufCBinaryData){1, &key};
     op.kind = kind;
     uint32_t attempts = 0;
+    unit_call("the clerk runs %s, through try()",
+              kind == KV__KIND__GET ? "a Get" : "an Append");
     int64_t deadline_ms = clock_now_ms() + setting_stretched_ms(timeout_ms);
     Kv__Answer *answer = clerk_kind.run(clerk, &op, deadline_ms, &attempts);
     kv__answer__free_unpacked(answer, NULL);
@@ -200,10 +216,7 @@ static char *story_of(const char *letters)
 {
     char *text = xstrdup("the replies are");
     for (; *letters != '\0'; letters++) {
-        char *more = xasprintf("%s %s,", text,
-                               *letters == 'w'   ? "WRONG_GROUP"
-                               : *letters == 'e' ? "SESSION_EXPIRED"
-                                                 : "lost");
+        char *more = xasprintf("%s %s,", text, reply_text(*letters));
         free(text);
         text = more;
     }
@@ -288,11 +301,14 @@ static void no_retry_after_a_lost_session(void *arg)
     set_config(1, CONFIG_SHARDS, 'a');
     expect_append("", "1", 1, true);
     expect_append("xe", "12", 0, false);
-    ck_assert_int_eq(appends, 2);
+    expect_eq(appends, 2,
+              "the number of Appends that the clerk's calls have run");
     expect_append("", "2", 0, true); // the next operation
-    ck_assert_int_eq(appends, 3);
+    expect_eq(appends, 3,
+              "the number of Appends that the clerk's calls have run");
     expect_append("xwe", "233", 1, false);
-    ck_assert_int_eq(appends, 4);
+    expect_eq(appends, 4,
+              "the number of Appends that the clerk's calls have run");
     expect_append("xxxxxx", "3123123", 2, true); // all fail, and all again
     expect_append("x", "31", 0, true); // the last of the list is not all
     end();
@@ -312,7 +328,8 @@ static void a_refused_operation_gets_a_new_session(void *arg)
     ck_assert_msg(session == before && sequence == 2,
                   "a refused operation was repeated under another number");
     expect_append("we", "111", 1, true);
-    ck_assert_int_eq(appends, 3);
+    expect_eq(appends, 3,
+              "the number of Appends that the clerk's calls have run");
     ck_assert_msg(session != before && sequence == 1,
                   "the operation was repeated in the session that has expired");
     expect_a_server_for_each_group();
@@ -341,15 +358,18 @@ static bool get(int64_t timeout_ms)
     return run(KV__KIND__GET, timeout_ms);
 }
 
+#define expect_get()                                                           \
+    ck_assert_msg(get(SOON_MS), "the clerk's Get is NULL; expected an answer")
+
 // The masters have answered once, and are gone. The group is not ready yet.
 static void absent_masters_delay_no_clerk(void *arg)
 {
     begin();
     set_config(1, CONFIG_SHARDS, 'a');
-    ck_assert(get(SOON_MS));
+    expect_get();
     set_config(0, 0, '-');
     play("ww");
-    ck_assert(get(SOON_MS));
+    expect_get();
     end();
 }
 
@@ -365,13 +385,15 @@ static void invalid_configurations_are_not_polled_quickly(void *arg)
     int64_t begun_ms = clock_now_ms();
     int tries = 0;
     do {
-        ck_assert(!get(ticks * TICK_MS));
+        ck_assert_msg(!get(ticks * TICK_MS),
+                      "the clerk's Get has an answer; expected NULL");
         tries++;
     } while (count_queries() < 2 && tries < 10);
     int64_t took_ms = clock_now_ms() - begun_ms;
     end(); // no more Queries from now on
-    ck_assert_int_ge(queries, 2);
-    ck_assert_int_le(queries, took_ms / setting_tick_ms(TICK_MS) + 2 * tries);
+    expect_ge(queries, 2, "the number of the clerk's Queries");
+    expect_le(queries, took_ms / setting_tick_ms(TICK_MS) + 2 * tries,
+              "the number of the clerk's Queries");
 }
 
 // One master was started with another number of shards than the others.
@@ -379,13 +401,13 @@ static void the_number_of_shards_never_changes(void *arg)
 {
     begin();
     set_config(1, CONFIG_SHARDS, 'a');
-    ck_assert(get(SOON_MS));
+    expect_get();
     set_config(2, 1, 'b');
     play("ww");
-    ck_assert(get(SOON_MS));
+    expect_get();
     set_config(2, 2 * CONFIG_SHARDS, 'b');
     play("ww");
-    ck_assert(get(SOON_MS));
+    expect_get();
     end();
 }
 

@@ -1,11 +1,13 @@
 // The core of a shard master: operations in, answers out. There is no log: the
 // tests decide what is applied, and in which order. One test for each of the
 // rules C1 to C6 of master.h.
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/kv/sessions.h"
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
 #include "lab4-shardkv/config.h"
@@ -21,12 +23,12 @@ enum {
 static struct master *master;
 static Shard__MasterAnswer *answer; // to the last operation
 static uint64_t sequence;           // of the client ME
-static Shard__MasterOperation last; // that was applied; its lists may be gone
 
 // A new master, for each part of a test.
 static void begin(void)
 {
     master_free(master);
+    unit_scenario("at a new master with %d shards", SHARDS);
     master = master_new(SHARDS);
     sequence = 0;
 }
@@ -54,6 +56,48 @@ static Shard__MasterOperation operation(Shard__MasterKind kind)
     return op;
 }
 
+static const char *shown_group(const Shard__Group *group)
+{
+    if (group->n_servers != 3)
+        return unit_text("%" PRIu64 " with %zu servers", group->gid,
+                         group->n_servers);
+    return unit_text("%" PRIu64 "=%s,%s,%s", group->gid, group->servers[0],
+                     group->servers[1], group->servers[2]);
+}
+
+static const char *shown_operation(const Shard__MasterOperation *op)
+{
+    const char *text = master_kind_name(op->kind);
+    if (op->kind == SHARD__MASTER_KIND__QUERY)
+        return op->number == CONFIG_NEWEST
+                   ? "QUERY of the newest"
+                   : unit_text("QUERY %" PRIu64, op->number);
+    if (op->kind == SHARD__MASTER_KIND__MOVE)
+        text = unit_text("MOVE shard %u to", op->shard);
+    for (size_t i = 0; i < op->n_groups; i++)
+        text = unit_text("%s %s", text, shown_group(op->groups[i]));
+    for (size_t i = 0; i < op->n_gids; i++)
+        text = unit_text("%s %" PRIu64, text, op->gids[i]);
+    return unit_text("%s; client %d, sequence %d", text, (int)op->client,
+                     (int)op->sequence);
+}
+
+static Shard__MasterAnswer *noted_apply(const Shard__MasterOperation *op)
+{
+    unit_call("master_apply(%s)", shown_operation(op));
+    Shard__MasterAnswer *got = master_apply(master, op);
+    if (got == NULL)
+        unit_result("NULL");
+    else if (got->config == NULL)
+        unit_result("%s", master_status_name(got->status));
+    else
+        unit_result("%s, configuration %" PRIu64,
+                    master_status_name(got->status), got->config->number);
+    return got;
+}
+
+#define expect_no_answer(op) expect_result(noted_apply(op), NULL)
+
 // The groups of a request are freed after it: a configuration needs copies.
 static void expect_copies(const Shard__MasterOperation *op)
 {
@@ -71,9 +115,10 @@ static Shard__MasterStatus apply(const Shard__MasterOperation *op)
 {
     if (answer != NULL)
         shard__master_answer__free_unpacked(answer, NULL);
-    last = *op;
-    answer = master_apply(master, op);
-    ck_assert_msg(answer != NULL, "master_apply returns NULL, and no answer");
+
+    answer = noted_apply(op);
+    ck_assert_msg(answer != NULL, "%s is NULL; expected an answer",
+                  unit_last_call());
     ck_assert_msg(answer->status == SHARD__MASTER_STATUS__OK ||
                       answer->config == NULL,
                   "the answer %s has a configuration, and must have none",
@@ -137,16 +182,15 @@ static Shard__MasterStatus move(uint32_t shard, uint64_t gid)
     return apply(&op);
 }
 
+static const char *shown_status(int status)
+{
+    return master_status_name((Shard__MasterStatus)status);
+}
+
 // The request must be answered with this status.
 #define expect(status, request)                                                \
-    do {                                                                       \
-        Shard__MasterStatus got_ = request;                                    \
-        ck_assert_msg(                                                         \
-            got_ == SHARD__MASTER_STATUS__##status,                            \
-            "%s, which is %s, number %d of client %d: %s, and not " #status,   \
-            #request, master_kind_name(last.kind), (int)last.sequence,         \
-            (int)last.client, master_status_name(got_));                       \
-    } while (0)
+    expect_enum(shown_status, request, SHARD__MASTER_STATUS__##status, "%s",   \
+                unit_last_call())
 
 // The configuration in the last answer, which was OK.
 static const Shard__Config *result_at(int line)
@@ -177,12 +221,11 @@ static void expect_newest_at(int line, uint64_t number, size_t groups)
 {
     const Shard__Config *newest = query_at(line, CONFIG_NEWEST);
     if (newest->number != number || newest->n_groups != groups)
-        unit_fail_at(
-            __FILE__, line,
-            xasprintf("configuration %d of %zu groups is the newest, and "
-                      "not configuration %d of %zu",
-                      (int)newest->number, newest->n_groups, (int)number,
-                      groups));
+        unit_fail_at(__FILE__, line,
+                     xasprintf("the newest configuration is %d, with %zu "
+                               "groups; expected %d, with %zu",
+                               (int)newest->number, newest->n_groups,
+                               (int)number, groups));
 }
 
 #define expect_newest(number, groups) expect_newest_at(__LINE__, number, groups)
@@ -201,15 +244,16 @@ static void expect_share_at(int line, uint64_t gid, size_t wanted)
     if (has != wanted)
         unit_fail_at(
             __FILE__, line,
-            xasprintf("group %llu (0: unassigned) has %zu shards, and not "
-                      "%zu",
-                      (unsigned long long)gid, has, wanted));
+            xasprintf("the number of shards of group %" PRIu64
+                      " is %zu; expected %zu. master_apply has returned %s",
+                      gid, has, wanted, config_text(answer->config)));
 }
 
 // Of the configuration in the last answer.
 #define expect_share(gid, wanted) expect_share_at(__LINE__, gid, wanted)
 #define expect_number(wanted)                                                  \
-    expect_count("the number of the configuration", wanted, result()->number)
+    expect_eq(result()->number, wanted,                                        \
+              "the number of the configuration in the answer of master_apply")
 
 // --- C1: configurations ----------------------------------------------------
 
@@ -225,13 +269,17 @@ static void expect_configuration_0(void)
 static void expect_shards(size_t count)
 {
     master_free(master);
+    unit_scenario("at a new master with %zu shards", count);
     master = master_new(count);
     sequence = 0;
     expect(OK, join_two(1, 2));
     const Shard__Config *config = query(1);
-    expect_count("shards of a configuration", count, config->n_owners);
-    expect_count("shards of groups 1 and 2", count,
-                 shards_of(config, 1) + shards_of(config, 2));
+    expect_eq(config->n_owners, count,
+              "the number of shards of a configuration in the answer of "
+              "master_apply");
+    expect_eq(
+        shards_of(config, 1) + shards_of(config, 2), count,
+        "the number of shards of groups 1 and 2 in the answer of master_apply");
 }
 
 static void expect_next_numbers(void)
@@ -242,11 +290,16 @@ static void expect_next_numbers(void)
     expect_share(500, SHARDS);
     expect(OK, join_two(UINT64_MAX, 3));
     expect_number(2);
-    expect_count("the gid of the first group", 3, result()->groups[0]->gid);
-    expect_count("the gid of the second", 500, result()->groups[1]->gid);
-    expect_count("the gid of the last", UINT64_MAX, result()->groups[2]->gid);
+    expect_eq(result()->groups[0]->gid, 3,
+              "the gid of the first group in the answer of master_apply");
+    expect_eq(result()->groups[1]->gid, 500,
+              "the gid of the second in the answer of master_apply");
+    expect_eq(result()->groups[2]->gid, UINT64_MAX,
+              "the gid of the last in the answer of master_apply");
     char *servers = config_servers(config_group(result(), 3));
-    ck_assert_str_eq(servers, "3-1,3-2,3-3");
+    expect_text(
+        servers, "3-1,3-2,3-3",
+        "the list of the group's servers in the answer of master_apply");
     free(servers);
     expect(OK, leave_two(500, 3));
     expect_number(3);
@@ -269,7 +322,8 @@ static void expect_old_configurations_to_stay(void)
     for (uint64_t i = 0; i <= 2 * MANY; i++) {
         char *then = config_text(seen[i]);
         char *now = config_text(query(i));
-        ck_assert_str_eq(now, then);
+        expect_text(now, then, "configuration %d, after later changes,",
+                    (int)i);
         free(then);
         free(now);
         config_free(seen[i]);
@@ -310,7 +364,9 @@ static void expect_a_group_may_rejoin(void)
     expect(OK, join_group(group));
     expect_share(1, SHARDS / 2);
     char *servers = config_servers(config_group(result(), 1));
-    ck_assert_str_eq(servers, "elsewhere,1-2,1-3");
+    expect_text(
+        servers, "elsewhere,1-2,1-3",
+        "the list of the group's servers in the answer of master_apply");
     free(servers);
 }
 
@@ -350,9 +406,9 @@ static void expect_two_groups_to_leave_at_once(void)
     expect(OK, leave_two(3, 4));
     for (uint32_t s = 2; s < SHARDS; s++)
         ck_assert_msg(result()->owners[s] == owners[s],
-                      "groups 3 and 4 leave together, and shard %u of group %d "
-                      "moves without need",
-                      s, (int)owners[s]);
+                      "groups 3 and 4 leave together, and shard %u moves from "
+                      "group %d to group %d without need",
+                      s, (int)owners[s], (int)result()->owners[s]);
 }
 
 static void all_groups_join_or_none(void *arg)
@@ -390,8 +446,10 @@ static void a_move_moves_one_shard(void *arg)
     move(SHARDS - 1, 2);
     const Shard__Config *config = query(CONFIG_NEWEST);
     expect_share(2, 2);
-    expect_count("the owner of shard 3", 2, config->owners[3]);
-    expect_count("the owner of the last shard", 2, config->owners[SHARDS - 1]);
+    expect_eq(config->owners[3], 2,
+              "the owner of shard 3 in the answer of master_apply");
+    expect_eq(config->owners[SHARDS - 1], 2,
+              "the owner of the last shard in the answer of master_apply");
 }
 
 // --- C4: requests that change nothing --------------------------------------
@@ -490,8 +548,7 @@ static void invalid_requests_change_nothing(void *arg)
 {
     begin();
     Shard__MasterOperation op = operation((Shard__MasterKind)99);
-    ck_assert_msg(master_apply(master, &op) == NULL,
-                  "an operation of an unknown kind gets an answer");
+    expect_no_answer(&op);
     expect_newest(0, 0);
     expect_bad_groups_are_refused();
     expect_unknown_groups_are_refused();
@@ -516,12 +573,6 @@ static void a_query_beyond_the_newest_gets_the_newest(void *arg)
 }
 
 // --- C6: at most once ------------------------------------------------------
-
-static void expect_no_answer(const Shard__MasterOperation *old)
-{
-    ck_assert_msg(master_apply(master, old) == NULL,
-                  "an old duplicate is answered, and its client waits no more");
-}
 
 static void expect_only_the_next_number_runs(void)
 {
@@ -568,14 +619,16 @@ static void expect_few_sessions(void)
     begin();
     for (int i = 0; i < 10; i++)
         expect(NO_GROUP, leave(7));
-    expect_count("sessions of one client", 1, master_sessions(master));
+    expect_eq(master_sessions(master), 1,
+              "the number of sessions of one client (master_sessions)");
     for (uint64_t client = 1; client <= SESSIONS_MAX + 100; client++) {
         Shard__MasterOperation op = operation(SHARD__MASTER_KIND__LEAVE);
         op.client = ME + client;
         op.sequence = 1;
         expect(NO_GROUP, apply(&op));
     }
-    expect_count("sessions", SESSIONS_MAX, master_sessions(master));
+    expect_eq(master_sessions(master), SESSIONS_MAX,
+              "the number of sessions (master_sessions)");
 }
 
 static void a_retry_gets_the_same_answer(void *arg)

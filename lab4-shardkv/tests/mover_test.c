@@ -7,6 +7,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/master_service.h"
@@ -77,8 +78,10 @@ static void a_refused_configuration_is_not_polled_quickly(void *arg)
     node_close(a1);
     node_close(m1);
     mutex_destroy(&lock);
-    ck_assert_int_ge(before, 2);
-    ck_assert_int_le(more, took_ms / TICK_MS);
+    expect_ge(before, 2,
+              "the number of the mover's Queries for configuration 2");
+    expect_le(more, took_ms / TICK_MS,
+              "the number of the mover's Queries in %d ms", (int)took_ms);
 }
 
 static const struct graded_test tests[] = {

@@ -60,8 +60,10 @@ static void configurations_survive_a_restart(struct cluster *c)
     struct owners after = newest(c);
     cluster_expect_eq(c, after.number, before.number,
                       "the newest configuration after the masters restart");
-    ck_assert_msg(memcmp(after.gids, before.gids, sizeof after.gids) == 0,
-                  "shards have other owners after the masters restart");
+    for (size_t s = 0; s < sizeof after.gids / sizeof after.gids[0]; s++)
+        cluster_expect_eq(c, after.gids[s], before.gids[s],
+                          "the owner of shard %zu after the masters restart",
+                          s);
     leave(c, "a");
     await_settled(c, "b");
 }

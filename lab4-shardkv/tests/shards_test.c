@@ -9,6 +9,7 @@
 #include "common/kv/store.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/random.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
 #include "lab4-shardkv/config.h"
@@ -27,6 +28,7 @@ static struct shards *groups[GROUPS + 1]; // by gid
 
 static void begin(void)
 {
+    unit_scenario("owners are a gid for each shard, 0 for none");
     groups[1] = shards_new(1);
     groups[2] = shards_new(2);
     groups[3] = shards_new(3);
@@ -59,7 +61,8 @@ static Shard__Config *config(uint64_t number, const char *owners)
         group->servers[group->n_servers++] = xasprintf("g%d", (int)gid);
         c->groups[c->n_groups++] = group;
     }
-    ck_assert(config_is_sound(c));
+    ck_assert_msg(config_is_sound(c), "the test has invalid owners: %s",
+                  owners);
     return c;
 }
 
@@ -74,7 +77,9 @@ static bool shares(const Shard__Config *kept, const Shard__Config *lent)
 static bool adopt(uint64_t gid, uint64_t number, const char *owners)
 {
     Shard__Config *next = config(number, owners);
-    bool is_adopted = shards_reconfigure(groups[gid], next);
+    unit_call("shards_reconfigure(group %d, configuration %d, owners %s)",
+              (int)gid, (int)number, owners);
+    bool is_adopted = unit_truth(shards_reconfigure(groups[gid], next));
     const Shard__Config *current = shards_current(groups[gid]);
     ck_assert_msg(current == NULL || !shares(current, next),
                   "shards_reconfigure keeps the configuration that it was "
@@ -83,16 +88,17 @@ static bool adopt(uint64_t gid, uint64_t number, const char *owners)
     return is_adopted;
 }
 
+static void fail_last_call(int line, const char *wanted)
+{
+    unit_fail_value(__FILE__, line, unit_last_result(), wanted, "%s",
+                    unit_last_call());
+}
+
 static void expect_adoption(int line, uint64_t gid, uint64_t number,
                             const char *owners, bool wanted)
 {
     if (adopt(gid, number, owners) != wanted)
-        unit_fail_at(__FILE__, line,
-                     xasprintf("group %d %s configuration %d, whose shards "
-                               "have the owners %s",
-                               (int)gid,
-                               wanted ? "must adopt" : "must not adopt",
-                               (int)number, owners));
+        fail_last_call(line, unit_bool(wanted));
 }
 
 #define expect_adopted(gid, number, owners)                                    \
@@ -102,8 +108,12 @@ static void expect_adoption(int line, uint64_t gid, uint64_t number,
 
 static void all_adopt_at(int line, uint64_t number, const char *owners)
 {
+    unit_calls_begin(
+        "shards_reconfigure(each group, configuration %d, owners %s)",
+        (int)number, owners);
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
         expect_adoption(line, gid, number, owners, true);
+    unit_calls_end();
 }
 
 #define all_adopt(number, owners) all_adopt_at(__LINE__, number, owners)
@@ -160,13 +170,31 @@ static Kv__Operation operation(Kv__Kind kind, size_t shard, const char *value,
     return op;
 }
 
+static bool noted_client(uint64_t gid, const Kv__Operation *op,
+                         Kv__Answer *answer)
+{
+    const char *kind = unit_proto_enum(&kv__kind__descriptor, (int)op->kind);
+    struct slice key = slice_of(op->key.data, op->key.len);
+    const char *where =
+        key.size == 0
+            ? "of an empty key"
+            : unit_text("in shard %zu", (size_t)config_shard_of(key, SHARDS));
+    if (op->kind == KV__KIND__GET)
+        unit_call("shards_client(group %d, GET %s)", (int)gid, where);
+    else
+        unit_call("shards_client(group %d, %s %s %s, client %d, sequence %d)",
+                  (int)gid, kind,
+                  unit_quoted(slice_of(op->value.data, op->value.len)), where,
+                  (int)op->client, (int)op->sequence);
+    return unit_truth(shards_client(groups[gid], op, answer));
+}
+
 // The answer is valid until the next operation.
 static Kv__Answer ask(uint64_t gid, Kv__Operation op)
 {
     Kv__Answer answer;
-    ck_assert_msg(shards_client(groups[gid], &op, &answer),
-                  "shards_client returns false, as for an old duplicate, and "
-                  "must return an answer");
+    expect_true(noted_client(gid, &op, &answer));
+    unit_result("%s", kv_status_name(answer.status));
     return answer;
 }
 
@@ -177,14 +205,15 @@ static Kv__Status append(uint64_t gid, size_t shard, const char *value,
         .status;
 }
 
+static const char *shown_status(int status)
+{
+    return kv_status_name((Kv__Status)status);
+}
+
 // The operation must be answered with this status.
 #define expect(status, operation)                                              \
-    do {                                                                       \
-        Kv__Status got_ = operation;                                           \
-        ck_assert_msg(got_ == KV__STATUS__##status,                            \
-                      "%s: %s, and not " #status, #operation,                  \
-                      kv_status_name(got_));                                   \
-    } while (0)
+    expect_enum(shown_status, operation, KV__STATUS__##status, "%s",           \
+                unit_last_call())
 
 // A Get at this group must be answered with this status.
 static Kv__Answer expect_get(int line, uint64_t gid, size_t shard,
@@ -192,11 +221,7 @@ static Kv__Answer expect_get(int line, uint64_t gid, size_t shard,
 {
     Kv__Answer answer = ask(gid, operation(KV__KIND__GET, shard, "", 0, 0));
     if (answer.status != status)
-        unit_fail_at(__FILE__, line,
-                     xasprintf("group %d answers a Get of shard %zu with %s, "
-                               "and not with %s",
-                               (int)gid, shard, kv_status_name(answer.status),
-                               kv_status_name(status)));
+        fail_last_call(line, kv_status_name(status));
     return answer;
 }
 
@@ -205,13 +230,11 @@ static void expect_value_at(int line, uint64_t gid, size_t shard,
 {
     Kv__Answer answer = expect_get(
         line, gid, shard, value == NULL ? KV__STATUS__NO_KEY : KV__STATUS__OK);
-    if (value != NULL && (answer.value.len != strlen(value) ||
-                          memcmp(answer.value.data, value, strlen(value)) != 0))
-        unit_fail_at(__FILE__, line,
-                     xasprintf("shard %zu has '%.*s' at group %d, and not '%s'",
-                               shard, (int)answer.value.len,
-                               (const char *)answer.value.data, (int)gid,
-                               value));
+    struct slice got = slice_of(answer.value.data, answer.value.len);
+    if (value != NULL && !slice_equal(got, slice_text(value)))
+        unit_fail_value(__FILE__, line, unit_bytes(got),
+                        unit_wanted_bytes(got, slice_text(value)),
+                        "the value from %s", unit_last_call());
 }
 
 // The value of the shard's key; NULL: there must be none.
@@ -234,7 +257,8 @@ struct tasks {
 static void note(void *arg, const struct shards_task *task)
 {
     struct tasks *tasks = arg;
-    ck_assert_uint_lt(tasks->count, TASKS_MAX);
+    expect_lt(tasks->count, TASKS_MAX,
+              "the number of tasks from shards_each_task");
     tasks->of[tasks->count++] = *task;
 }
 
@@ -262,7 +286,9 @@ static struct shards_task incoming(uint64_t gid, size_t shard)
     for (size_t i = 0; i < tasks.count; i++)
         if (!tasks.of[i].is_delete && tasks.of[i].id.shard == shard)
             return tasks.of[i];
-    ck_abort_msg("shard %zu is not incoming at group %d", shard, (int)gid);
+    ck_abort_msg("shards_each_task(group %d) has no task for shard %zu; "
+                 "expected one that fetches it",
+                 (int)gid, shard);
 }
 
 static size_t bytes_of(const Kv__State *piece)
@@ -276,21 +302,28 @@ static size_t bytes_of(const Kv__State *piece)
     return sum;
 }
 
+static const char *shown_id(struct frozen_id id)
+{
+    return unit_text("shard %u of configuration %d", id.shard, (int)id.number);
+}
+
+static const char *shown_verdict(enum shards_verdict verdict)
+{
+    return UNIT_ENUM(verdict, SHARDS_OK, SHARDS_NOT_YET, SHARDS_DELETED);
+}
+
 // Asks a donor for a piece, which must be answered with this verdict.
 static Kv__State fetch(int line, uint64_t donor, struct frozen_id id,
                        uint64_t from, enum shards_verdict wanted, bool *last)
 {
-    static const char *const names[] = {"OK", "NOT_YET", "DELETED"};
+    unit_call("shards_fetch(group %d, %s, from item %d)", (int)donor,
+              shown_id(id), (int)from);
     Kv__State piece = KV__STATE__INIT;
     enum shards_verdict got =
         shards_fetch(groups[donor], id, from, &piece, last);
+    unit_result("%s", shown_verdict(got));
     if (got != wanted)
-        unit_fail_at(
-            __FILE__, line,
-            xasprintf("group %d answers a Fetch of shard %u, frozen by "
-                      "configuration %d, with %s, and not with %s",
-                      (int)donor, id.shard, (int)id.number, names[got],
-                      names[wanted]));
+        fail_last_call(line, shown_verdict(wanted));
     return piece;
 }
 
@@ -301,13 +334,12 @@ static Kv__State fetch(int line, uint64_t donor, struct frozen_id id,
 static void install(int line, uint64_t gid, struct frozen_id id, uint64_t from,
                     const Kv__State *piece, bool last, bool wanted)
 {
-    if (shards_install(groups[gid], id, from, piece, last) != wanted)
-        unit_fail_at(
-            __FILE__, line,
-            xasprintf("shards_install returns %s for a piece of shard %u, "
-                      "frozen by configuration %d, from item %d on",
-                      wanted ? "false" : "true", id.shard, (int)id.number,
-                      (int)from));
+    unit_call("shards_install(group %d, %s, from item %d, %zu items%s)",
+              (int)gid, shown_id(id), (int)from,
+              piece->n_pairs + piece->n_sessions, last ? ", last" : "");
+    if (unit_truth(shards_install(groups[gid], id, from, piece, last)) !=
+        wanted)
+        fail_last_call(line, unit_bool(wanted));
 }
 
 #define expect_installed(gid, id, from, piece, last)                           \
@@ -324,9 +356,11 @@ static bool fetch_one_at(int line, uint64_t gid, size_t shard)
         fetch(line, task.donor->gid, task.id, task.from, SHARDS_OK, &last);
     if (piece.n_pairs + piece.n_sessions > 1 &&
         bytes_of(&piece) > FROZEN_PIECE_BYTES)
-        unit_fail_at(__FILE__, line,
-                     xasprintf("a piece has %zu bytes, and more than one item",
-                               bytes_of(&piece)));
+        unit_fail_at(
+            __FILE__, line,
+            xasprintf("a piece from shards_fetch has %zu bytes; expected at "
+                      "most FROZEN_PIECE_BYTES, or one item",
+                      bytes_of(&piece)));
     install(line, gid, task.id, task.from, &piece, last, true);
     return last;
 }
@@ -342,14 +376,26 @@ static int fetch_all_at(int line, uint64_t gid, size_t shard)
 #define fetch_one(gid, shard) fetch_one_at(__LINE__, gid, shard)
 #define fetch_all(gid, shard) fetch_all_at(__LINE__, gid, shard)
 
+static void delete_at(uint64_t gid, struct frozen_id id)
+{
+    unit_call("shards_delete(group %d, %s)", (int)gid, shown_id(id));
+    shards_delete(groups[gid], id);
+}
+
+static void confirm_at(uint64_t gid, struct frozen_id id)
+{
+    unit_call("shards_confirm_delete(group %d, %s)", (int)gid, shown_id(id));
+    shards_confirm_delete(groups[gid], id);
+}
+
 // All donors of a group delete what has arrived there, and confirm it.
 static void delete_moved(uint64_t gid)
 {
     struct tasks deletes = deletes_of(gid);
     for (size_t i = 0; i < deletes.count; i++) {
         uint64_t donor = deletes.of[i].donor->gid; // `donor` is borrowed
-        shards_delete(groups[donor], deletes.of[i].id);
-        shards_confirm_delete(groups[gid], deletes.of[i].id);
+        delete_at(donor, deletes.of[i].id);
+        confirm_at(gid, deletes.of[i].id);
     }
 }
 
@@ -393,7 +439,8 @@ static void configurations_are_adopted_one_by_one(void *arg)
     expect_adopted(1, 1, "1111");
     expect_not_adopted(1, 1, "2222"); // another replica was first
     expect_not_adopted(1, 3, "2222");
-    expect_count("the number of the configuration", 1, number_of(1));
+    expect_eq(number_of(1), 1,
+              "the number of the configuration (shards_current)");
     expect(OK, append(1, 0, "a", ANN, 1));
     expect_not_adopted(1, 2, "11111"); // the number of shards never changes
     expect_not_adopted(1, 2, "111");
@@ -409,7 +456,7 @@ static void expect_nothing_before_configuration_1(void)
 {
     begin();
     ck_assert_msg(shards_current(groups[1]) == NULL,
-                  "a group has a configuration before it has adopted one");
+                  "shards_current of a new group is not NULL");
     expect_all_arrived(1);
     for (size_t shard = 0; shard < SHARDS; shard++)
         expect_refused(1, shard);
@@ -418,8 +465,8 @@ static void expect_nothing_before_configuration_1(void)
     expect_refused(2, 0);
     expect_refused(1, 2); // unassigned
     expect_value(2, 3, NULL);
-    expect_count("tasks of groups 1 and 2", 0,
-                 tasks_of(1).count + tasks_of(2).count);
+    expect_eq(tasks_of(1).count + tasks_of(2).count, 0,
+              "the number of tasks of groups 1 and 2 (shards_each_task)");
     end();
 }
 
@@ -464,7 +511,9 @@ static void refused_operations_leave_no_trace(void *arg)
     // Both groups refuse it, and neither records its number.
     expect(WRONG_GROUP, append(1, 0, "a", ANN, 1));
     expect(WRONG_GROUP, append(2, 0, "a", ANN, 1));
-    expect_count("operations that group 1 has served", 0, counts_of(1).served);
+    expect_eq(
+        counts_of(1).served, 0,
+        "the number of operations that group 1 has served (shards_count)");
     fetch_all(2, 0);
     expect_value(2, 0, NULL);
     expect(OK, append(2, 0, "a", ANN, 1));
@@ -475,9 +524,7 @@ static void refused_operations_leave_no_trace(void *arg)
     expect(WRONG_GROUP, ask(1, close).status);
     expect(OK, append(2, 0, "b", ANN, 2));
     expect_value(2, 0, "ab");
-    ck_assert_msg(counts_of(2).served >= 4,
-                  "group 2 has served more than four operations, and counts %d",
-                  (int)counts_of(2).served);
+    expect_ge(counts_of(2).served, 4, "`served` of group 2 (shards_count)");
     end();
 }
 
@@ -495,13 +542,20 @@ static void expect_a_donor_with_a_large_gid(void)
         next->groups[1]->gid = large;
         for (size_t i = 0; i < SHARDS; i++)
             next->owners[i] = next->owners[i] == 3 ? large : 1;
-        ck_assert(shards_reconfigure(groups[1], next));
-        ck_assert(shards_reconfigure(groups[3], next));
+        expect_bool(shards_reconfigure(groups[1], next), true,
+                    "shards_reconfigure(configuration %d, with the gids 1 and "
+                    "2^63 + 1)",
+                    (int)number);
+        expect_bool(shards_reconfigure(groups[3], next), true,
+                    "shards_reconfigure(configuration %d, with the gids 1 and "
+                    "2^63 + 1)",
+                    (int)number);
         config_free(next);
     }
     expect_value(3, 1, NULL);
     expect_refused(3, 0);
-    expect_count("the gid of the donor", large, incoming(1, 0).donor->gid);
+    expect_eq(incoming(1, 0).donor->gid, large,
+              "the gid of the donor (shards_each_task)");
     expect_fetch(OK, 3, incoming(1, 0).id);
     end();
 }
@@ -560,10 +614,13 @@ static void expect_a_large_shard_in_pieces(void)
     expect_refused(2, 0); // a part of a shard is not served
     int pieces = 1 + fetch_all(2, 0);
     ck_assert_msg(pieces >= 4 && pieces <= 8,
-                  "4 MB came in %d pieces, and should come in 4 to 8", pieces);
+                  "shards_fetch sends 4 MB in %d pieces; expected 4 to 8",
+                  pieces);
     expect_value(2, 0, "xxxxxxxxxxxxxxxxxxxx");
-    expect_count("keys of the shard", 41, describe(2, 0).keys);
-    expect_count("sessions of the shard", 21, describe(2, 0).sessions);
+    expect_eq(describe(2, 0).keys, 41,
+              "the number of keys of the shard (shards_describe)");
+    expect_eq(describe(2, 0).sessions, 21,
+              "the number of sessions of the shard (shards_describe)");
     end();
 }
 
@@ -578,7 +635,9 @@ static void expect_malformed_pieces_to_be_refused(void)
     all_adopt(2, "2111");
     fetch_one(2, 0);
     struct shards_task task = incoming(2, 0);
-    ck_assert_msg(task.from > 0, "a piece is installed, and no item is here");
+    expect_gt(
+        task.from, 0,
+        "after a piece is installed, `from` of the task (shards_each_task)");
     Kv__Session session = KV__SESSION__INIT;
     Kv__Session *sessions[] = {&session};
     Kv__State malformed = KV__STATE__INIT;
@@ -586,10 +645,12 @@ static void expect_malformed_pieces_to_be_refused(void)
     malformed.n_sessions = 1;
     expect_not_installed(2, task.id, task.from, &malformed, true);
     expect_refused(2, 0);
-    expect_count("items that are here after a malformed piece", 0,
-                 incoming(2, 0).from);
+    expect_eq(incoming(2, 0).from, 0,
+              "the number of items that are here after a malformed piece "
+              "(shards_each_task)");
     fetch_all(2, 0);
-    expect_count("keys of the shard", 25, describe(2, 0).keys);
+    expect_eq(describe(2, 0).keys, 25,
+              "the number of keys of the shard (shards_describe)");
     end();
 }
 
@@ -650,15 +711,18 @@ static void each_piece_is_installed_once(void *arg)
     expect_not_installed(2, task.id, 1, &piece, last);
     expect_installed(2, task.id, 0, &piece, last);
     expect_not_installed(2, task.id, 0, &piece, last); // again
-    expect_count("items that group 2 has of the shard",
-                 piece.n_pairs + piece.n_sessions, incoming(2, 0).from);
+    expect_eq(
+        incoming(2, 0).from, piece.n_pairs + piece.n_sessions,
+        "the number of items that group 2 has of the shard (shards_each_task)");
     fetch_all(2, 0);
     expect(OK, append(2, 0, "new", ANN, 1));
     expect_not_installed(2, task.id, 0, &piece, last); // late
     expect_value(2, 0, "new");
-    expect_count("keys of the shard", 26, describe(2, 0).keys);
-    expect_count("deletions that group 2 has to request", 1,
-                 deletes_of(2).count);
+    expect_eq(describe(2, 0).keys, 26,
+              "the number of keys of the shard (shards_describe)");
+    expect_eq(deletes_of(2).count, 1,
+              "the number of deletions that group 2 has to request "
+              "(shards_each_task)");
     end();
     expect_each_piece_to_be_checked();
     expect_an_empty_piece_once();
@@ -686,10 +750,11 @@ static void expect_dropped_answers_to_stay_dropped(void)
     expect(SESSION_EXPIRED, append(2, 0, "x", 100, 1));
     Kv__Answer last =
         ask(2, operation(KV__KIND__APPEND, 0, "x", 100 + CLIENTS - 1, 1));
-    expect_count("bytes in the answer to a retry", SIZE + CLIENTS - 1,
-                 last.value.len);
-    expect_count("bytes of the value", SIZE + CLIENTS,
-                 ask(2, operation(KV__KIND__GET, 0, "", 0, 0)).value.len);
+    expect_eq(last.value.len, SIZE + CLIENTS - 1,
+              "the number of bytes in the answer to a retry (shards_client)");
+    expect_eq(ask(2, operation(KV__KIND__GET, 0, "", 0, 0)).value.len,
+              SIZE + CLIENTS,
+              "the number of bytes of the value (shards_client)");
     end();
 }
 
@@ -706,13 +771,14 @@ static void sessions_move_with_their_shard(void *arg)
     Kv__Operation again = operation(KV__KIND__APPEND, 0, "b", ANN, 2);
     Kv__Answer answer = ask(2, again);
     expect(OK, answer.status);
-    ck_assert_msg(answer.found && answer.value.len == 1,
-                  "a retry at the receiver gets another answer than at the "
-                  "donor");
+    expect_bool(answer.found, true, "`found` in the answer to the retry %s",
+                unit_last_call());
+    expect_eq(answer.value.len, 1,
+              "the size of the value in the answer to the retry %s",
+              unit_last_call());
     expect_value(2, 0, "ab");
     again.sequence = 1; // an older duplicate
-    ck_assert_msg(!shards_client(groups[2], &again, &answer),
-                  "an old duplicate is answered, and its client waits no more");
+    expect_false(noted_client(2, &again, &answer));
     expect(OK, append(2, 0, "c", ANN, 3));
     // The sessions of other shards did not move.
     expect(OK, append(1, 1, "y", ANN, 2));
@@ -773,13 +839,14 @@ static void expect_all_snapshots_to_go(void)
     if (!shards_all_arrived(groups[1])) // it may have reused its snapshot
         fetch_all(1, 2);
     struct shards_task task = deletes_of(2).of[0];
-    shards_delete(groups[1], task.id); // the snapshot of configuration 2
-    fetch_all(2, 0);                   // that of configuration 4
+    delete_at(1, task.id); // the snapshot of configuration 2
+    fetch_all(2, 0);       // that of configuration 4
     fetch_all(3, 3);
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
         delete_moved(gid);
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
-        expect_count("frozen shards of a group", 0, counts_of(gid).frozen);
+        expect_eq(counts_of(gid).frozen, 0,
+                  "the number of frozen shards of a group (shards_count)");
     end();
 }
 
@@ -809,8 +876,8 @@ static void expect_one_deletion(size_t chosen)
     all_adopt(4, "2211");
     fetch_all(2, 0);
     for (int i = 0; i < 2; i++) { // two servers of group 2 request it
-        shards_delete(groups[1], ids[chosen]);
-        shards_confirm_delete(groups[2], ids[chosen]);
+        delete_at(1, ids[chosen]);
+        confirm_at(2, ids[chosen]);
     }
     for (size_t i = 0; i < 3; i++) {
         if (i == chosen)
@@ -833,27 +900,35 @@ static void a_frozen_shard_is_kept_until_it_arrived(void *arg)
     all_adopt(1, "1111");
     fill(1, 0, 15, 100 * 1000);
     all_adopt(2, "2111");
-    expect_count("frozen shards of the donor", 1, counts_of(1).frozen);
-    ck_assert_msg(counts_of(1).frozen_bytes > 15 * 100 * 1000,
-                  "the donor has frozen a shard without its values");
+    expect_eq(counts_of(1).frozen, 1,
+              "the number of frozen shards of the donor (shards_count)");
+    expect_gt(counts_of(1).frozen_bytes, 15 * 100 * 1000,
+              "frozen_bytes of the donor (shards_count)");
     fetch_one(2, 0);
-    expect_count("deletions to request while a piece is missing", 0,
-                 deletes_of(2).count);
+    expect_eq(deletes_of(2).count, 0,
+              "the number of deletions to request while a piece is missing "
+              "(shards_each_task)");
     fetch_all(2, 0);
-    expect_count("pending deletions", 1, counts_of(2).pending_deletes);
-    expect_count("frozen shards of the donor", 1, counts_of(1).frozen);
+    expect_eq(counts_of(2).pending_deletes, 1,
+              "the number of pending deletions (shards_count)");
+    expect_eq(counts_of(1).frozen, 1,
+              "the number of frozen shards of the donor (shards_count)");
     struct shards_task task = deletes_of(2).of[0];
-    expect_count("the gid of the donor", 1, task.donor->gid);
+    expect_eq(task.donor->gid, 1, "the gid of the donor (shards_each_task)");
     struct frozen_id id = task.id;
-    shards_delete(groups[1], id);
-    expect_count("frozen shards of the donor", 0, counts_of(1).frozen);
-    expect_count("their bytes", 0, counts_of(1).frozen_bytes);
-    expect_count("pending deletions, before the confirmation", 1,
-                 counts_of(2).pending_deletes);
-    shards_delete(groups[1], id); // another server requests it as well
-    shards_confirm_delete(groups[2], id);
-    shards_confirm_delete(groups[2], id);
-    expect_count("tasks after the confirmation", 0, tasks_of(2).count);
+    delete_at(1, id);
+    expect_eq(counts_of(1).frozen, 0,
+              "the number of frozen shards of the donor (shards_count)");
+    expect_eq(counts_of(1).frozen_bytes, 0,
+              "the number of frozen bytes (shards_count)");
+    expect_eq(counts_of(2).pending_deletes, 1,
+              "the number of pending deletions, before the confirmation "
+              "(shards_count)");
+    delete_at(1, id); // another server requests it as well
+    confirm_at(2, id);
+    confirm_at(2, id);
+    expect_eq(tasks_of(2).count, 0,
+              "the number of tasks after the confirmation (shards_each_task)");
     end();
     for (size_t chosen = 0; chosen < 3; chosen++)
         expect_one_deletion(chosen);
@@ -880,7 +955,8 @@ static void expect_a_shard_to_return(void)
     // The old snapshot is still there, unchanged.
     struct frozen_id old = {2, 0};
     Kv__State piece = expect_fetch(OK, 1, old);
-    expect_count("bytes of the old value", 1, piece.pairs[0]->value.len);
+    expect_eq(piece.pairs[0]->value.len, 1,
+              "the number of bytes of the old value (shards_fetch)");
     expect(OK, append(1, 0, "c", ANN, 3));
     expect_value(1, 0, "abc");
     end();
@@ -920,18 +996,20 @@ static void unassigned_shards_stay_frozen(void *arg)
     all_adopt(2, "0022");
     all_adopt(3, "0000");
     expect_refused(1, 0);
-    expect_count("tasks of groups 1 and 2", 0,
-                 tasks_of(1).count + tasks_of(2).count);
+    expect_eq(tasks_of(1).count + tasks_of(2).count, 0,
+              "the number of tasks of groups 1 and 2 (shards_each_task)");
     all_adopt(4, "1333");
     if (!shards_all_arrived(groups[1])) // it may have reused its snapshot
         fetch_all(1, 0);
     expect_value(1, 0, "a");
     expect(OK, append(1, 0, "!", ANN, 2));
     struct shards_task task = incoming(3, 1);
-    expect_count("the gid of the donor, which has left", 1, task.donor->gid);
-    ck_assert_str_eq(task.donor->servers[0], "g1");
-    expect_count("the configuration that took the shard away", 2,
-                 task.id.number);
+    expect_eq(task.donor->gid, 1,
+              "the gid of the donor, which has left (shards_each_task)");
+    expect_text(task.donor->servers[0], "g1",
+                "the donor's server (shards_each_task)");
+    expect_eq(task.id.number, 2,
+              "the configuration that took the shard away (shards_each_task)");
     for (size_t shard = 1; shard < SHARDS; shard++)
         fetch_all(3, shard);
     expect_value(3, 1, "b");
@@ -1006,9 +1084,9 @@ static void any_task(struct random *r, uint64_t gid)
         tasks.of[first ? 0 : random_below(r, tasks.count)];
     struct shards *donor = groups[task.donor->gid];
     if (task.is_delete) {
-        shards_delete(donor, task.id);
+        delete_at(task.donor->gid, task.id);
         if (random_below(r, 2) == 0)
-            shards_confirm_delete(groups[gid], task.id);
+            confirm_at(gid, task.id);
         return;
     }
     Kv__State piece;
@@ -1065,8 +1143,9 @@ static void random_steps_lose_nothing(void *arg)
             expect_value(gid, shard, m->values[shard]);
     }
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
-        expect_count("the number of a group's last configuration", CONFIGS,
-                     number_of(gid));
+        expect_eq(
+            number_of(gid), CONFIGS,
+            "the number of a group's last configuration (shards_current)");
     end();
     free(m);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/rule.h"
 #include "grading/recorder.h"
 #include "grading/workload.h"
@@ -313,9 +314,12 @@ static void keep_value(const struct customer *who, const Txn__Found *found,
                        char text[VALUE_SIZE])
 {
     unit_answers_begin();
-    ck_assert_msg(found->found && found->value.len < VALUE_SIZE,
-                  "%s read an account that is missing or that no client wrote",
-                  who->name);
+    ck_assert_msg(
+        found->found && found->value.len < VALUE_SIZE,
+        "an account that %s read is %s; expected a value that a client wrote",
+        who->name,
+        found->found ? unit_bytes(slice_of(found->value.data, found->value.len))
+                     : "absent");
     unit_answers_end();
     memcpy(text, found->value.data, found->value.len);
     text[found->value.len] = '\0';
@@ -471,8 +475,11 @@ static void open_accounts(struct bank *b, struct customer *auditor)
     const Txn__Answer *answer = returned(b, auditor);
     ck_assert_msg(
         answer != NULL && answer->status == TXN__STATUS__OK,
-        "the transaction of %s that opens the accounts does not commit",
-        auditor->name);
+        "the transaction of %s that opens the accounts gets %s; expected OK",
+        auditor->name,
+        answer != NULL
+            ? unit_proto_enum(&txn__status__descriptor, (int)answer->status)
+            : "no answer");
 }
 
 struct bank *bank_open(struct cluster *c, const char *clients,

@@ -205,9 +205,10 @@ static void a_deadlock_is_broken(struct cluster *c)
     const Txn__Answer *read =
         RUN(c, "k3", OK, {key_in(1), NULL, NULL}, {key_in(2), NULL, NULL});
     unit_answers_begin();
-    ck_assert_msg(read->found[0]->value.data[0] ==
-                      read->found[1]->value.data[0],
-                  "k3 read one value of k1's transaction and one of k2's");
+    ck_assert_msg(
+        read->found[0]->value.data[0] == read->found[1]->value.data[0],
+        "k3 read '%c' and '%c': one value of k1's transaction and one of k2's",
+        read->found[0]->value.data[0], read->found[1]->value.data[0]);
     unit_answers_end();
 }
 

@@ -1,7 +1,12 @@
 // Lab 5a: clocks, on random runs whose true order is known from their graph.
 #include "lab5-causal/clocks.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
 #include "common/runtime/random.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
 #include "lab5-causal/tests/points.h"
@@ -45,6 +50,49 @@ static bool draw(int run)
     return run < RUNS;
 }
 
+static const char *shown_vector(const struct vector *v)
+{
+    char text[SERVERS_MAX * sizeof " 18446744073709551615"];
+    int size = 0;
+    for (int n = 0; n < SERVERS_MAX; n++)
+        size += sprintf(text + size, " %" PRIu64, v->at[n]);
+    return unit_text("[%s]", text + 1);
+}
+
+static const char *shown_hybrid(struct hybrid h)
+{
+    return unit_text("{ms %" PRId64 ", count %" PRIu64 "}", h.ms, h.count);
+}
+
+static void expect_merged(const struct vector *v, int i)
+{
+    const struct event *e = &events[i];
+    if (memcmp(&v[i], &e->counted, sizeof v[i]) == 0)
+        return;
+    struct vector got = v[i], wanted = e->counted;
+    got.at[e->node]--; // the event itself was counted after the merge
+    wanted.at[e->node]--;
+    unit_fail_value(__FILE__, __LINE__, shown_vector(&got),
+                    shown_vector(&wanted), "`into` after vector_merge(%s, %s)",
+                    shown_vector(&v[e->last]), shown_vector(&v[e->heard]));
+}
+
+// `v` has the vectors of the events up to i.
+static void expect_to_cover_its_past(const struct vector *v, int i)
+{
+    const struct event *e = &events[i];
+    for (int k = 1; k <= i; k++) {
+        bool is_before = e->past >> k & 1;
+        if (vector_covers(&v[i], &v[k]) == is_before)
+            continue;
+        for (int j = 1; j <= i;
+             j++) // a wrong vector is not vector_covers's fault
+            expect_merged(v, j);
+        expect_bool(!is_before, is_before, "vector_covers(%s, %s)",
+                    shown_vector(&v[i]), shown_vector(&v[k]));
+    }
+}
+
 static void logical(void *unused)
 {
     for (int run = 0; draw(run); run++) {
@@ -53,21 +101,27 @@ static void logical(void *unused)
         for (int i = 1; i < EVENTS; i++) {
             const struct event *e = &events[i];
             l[i] = lamport_next(l[e->last], l[e->heard]);
-            ck_assert_uint_gt(l[i], l[e->last]);
-            ck_assert_uint_gt(l[i], l[e->heard]);
-            ck_assert(l[i] - 1 == l[e->last] || l[i] - 1 == l[e->heard]);
+            uint64_t later =
+                l[e->last] > l[e->heard] ? l[e->last] : l[e->heard];
+            expect_eq(l[i], later + 1,
+                      "lamport_next(last %" PRIu64 ", heard %" PRIu64 ")",
+                      l[e->last], l[e->heard]);
             v[i] = v[e->last];
             vector_merge(&v[i], &v[e->heard]);
             v[i].at[e->node]++;
-            uint64_t covered = 0;
-            for (int k = 1; k <= i; k++)
-                covered |= (uint64_t)vector_covers(&v[i], &v[k]) << k;
-            ck_assert_msg(covered == e->past,
-                          "the vector of event %d covers other events than "
-                          "happened before it",
-                          i);
+            expect_to_cover_its_past(v, i);
         }
     }
+}
+
+static void note_stamps(const struct vector *const *stamps,
+                        const struct vector *limit)
+{
+    unit_call("cut_latest(limit %s)", shown_vector(limit));
+    for (int n = 0; n < SERVERS_MAX; n++)
+        if (limit->at[n] > 0)
+            unit_call("  the last stamp of node %d is %s", n,
+                      shown_vector(&stamps[n][limit->at[n] - 1]));
 }
 
 static void cuts(void *unused)
@@ -88,8 +142,12 @@ static void cuts(void *unused)
             latest.at[e->node] += (e->past & ~within) == 0;
         }
         struct vector cut = cut_latest(stamps, limit);
-        for (int n = 0; n < SERVERS_MAX; n++)
-            ck_assert_uint_eq(cut.at[n], latest.at[n]);
+        if (memcmp(&cut, &latest, sizeof cut) != 0) {
+            note_stamps(stamps, &limit);
+            unit_fail_value(__FILE__, __LINE__, shown_vector(&cut),
+                            shown_vector(&latest), "cut_latest(limit %s)",
+                            shown_vector(&limit));
+        }
     }
 }
 
@@ -108,8 +166,11 @@ static void hybrids(void *unused)
                     h[k].count >= least.count)
                     least.count = h[k].count + 1;
             h[i] = hybrid_next(h[e->last], h[e->heard], e->wall_ms);
-            ck_assert_int_eq(h[i].ms, least.ms);
-            ck_assert_uint_eq(h[i].count, least.count);
+            ck_assert_msg(h[i].ms == least.ms && h[i].count == least.count,
+                          "hybrid_next(last %s, heard %s, wall_ms %" PRId64
+                          ") is %s; expected %s",
+                          shown_hybrid(h[e->last]), shown_hybrid(h[e->heard]),
+                          e->wall_ms, shown_hybrid(h[i]), shown_hybrid(least));
         }
     }
 }
@@ -121,18 +182,22 @@ static void offsets(void *unused)
         int offset = below(2000) - 1000;
         int count = 1 + below(8);
         int fastest_out = 100, fastest_back = 100;
+        unit_scenario("the true offset is %d", offset);
+        unit_call("offset_bounds(%d probes)", count);
         for (int i = 0; i < count; i++) {
             int out = below(100);
             int back = below(30);
             int t = 1000 * i + below(50);
             probes[i] = (struct probe){1000 * i - out, 1000 * i + offset,
                                        t + offset, t + back};
+            unit_call("  sent %d, received %d, replied %d, answered %d",
+                      1000 * i - out, 1000 * i + offset, t + offset, t + back);
             fastest_out = out < fastest_out ? out : fastest_out;
             fastest_back = back < fastest_back ? back : fastest_back;
         }
         struct interval bounds = offset_bounds(probes, (size_t)count);
-        ck_assert_int_eq(bounds.least, offset - fastest_back);
-        ck_assert_int_eq(bounds.most, offset + fastest_out);
+        expect_eq(bounds.least, offset - fastest_back, "offset_bounds().least");
+        expect_eq(bounds.most, offset + fastest_out, "offset_bounds().most");
     }
 }
 

@@ -20,23 +20,23 @@ static Raft__VoteRequest vote_request(unsigned candidate, uint64_t term,
     return request;
 }
 
-// Whether server `to` grants this RequestVote.
-static bool votes(unsigned to, unsigned candidate, uint64_t term,
-                  uint64_t last_index, uint64_t last_term)
+// The reply of server `to` to this RequestVote.
+static Raft__VoteReply vote(unsigned to, unsigned candidate, uint64_t term,
+                            uint64_t last_index, uint64_t last_term)
 {
     Raft__VoteRequest request =
         vote_request(candidate, term, last_index, last_term);
-    return election_on_request(raft(to), &request, now_ms).vote_granted;
+    return noted_election_on_request(raft(to), &request, now_ms);
 }
 
-// Whether server `to` grants this pre-vote.
-static bool promises(unsigned to, unsigned candidate, uint64_t term,
-                     uint64_t last_index, uint64_t last_term)
+// Its reply to this pre-vote.
+static Raft__VoteReply pre_vote(unsigned to, unsigned candidate, uint64_t term,
+                                uint64_t last_index, uint64_t last_term)
 {
     Raft__VoteRequest request =
         vote_request(candidate, term, last_index, last_term);
     request.pre_vote = true;
-    return election_on_request(raft(to), &request, now_ms).vote_granted;
+    return noted_election_on_request(raft(to), &request, now_ms);
 }
 
 // Does a follower's timeout begin a pre-vote? Only the tests of section 1.5
@@ -65,34 +65,35 @@ static void send_pre_vote(unsigned from, unsigned to)
 static void a_majority_elects_a_leader(void *arg)
 {
     servers_begin(5, 1);
-    ck_assert(!elect(0, "1"));
+    expect_not_elected(0, "1");
     uint64_t term = has_pre_votes() ? 1 : raft(0)->current_term + 1;
-    ck_assert(elect(0, "13"));
-    ck_assert_uint_eq(raft(0)->current_term, term);
-    ck_assert_int_eq(raft(0)->leader, 0);
+    expect_elected(0, "13");
+    expect_state(0, current_term, term);
+    expect_server(0, leader, 0);
     send_all(0, 2); // C3, and all others learn of it
-    ck_assert_int_eq(raft(2)->leader, 0);
-    ck_assert_uint_eq(raft(2)->current_term, term);
+    expect_server(2, leader, 0);
+    expect_state(2, current_term, term);
     servers_end();
 }
 
 static void a_single_server_elects_itself(void *arg)
 {
     servers_begin(1, 1);
-    ck_assert(elect(0, ""));
-    ck_assert_uint_eq(raft(0)->current_term, 1);
+    expect_elected(0, "");
+    expect_state(0, current_term, 1);
     servers_end();
 }
 
 static void a_server_votes_once_in_a_term(void *arg)
 {
     servers_begin(3, 1);
-    ck_assert(votes(0, 1, 5, 0, 0));
-    ck_assert(votes(0, 1, 5, 0, 0));  // the answer was lost
-    ck_assert(!votes(0, 2, 5, 0, 0)); // V2
-    ck_assert(!votes(0, 1, 4, 9, 4)); // V1
-    ck_assert(!promises(0, 1, 4, 9, 4));
-    ck_assert(votes(0, 2, 6, 0, 0));
+    expect_reply(vote(0, 1, 5, 0, 0), vote_granted, true);
+    expect_reply(vote(0, 1, 5, 0, 0), vote_granted,
+                 true); // the answer was lost
+    expect_reply(vote(0, 2, 5, 0, 0), vote_granted, false); // V2
+    expect_reply(vote(0, 1, 4, 9, 4), vote_granted, false); // V1
+    expect_reply(pre_vote(0, 1, 4, 9, 4), vote_granted, false);
+    expect_reply(vote(0, 2, 6, 0, 0), vote_granted, true);
     servers_end();
 }
 
@@ -102,43 +103,48 @@ static void granting_a_vote_resets_the_election_timeout(void *arg)
     load(0, "1 1");
     int64_t before = raft(0)->election_ms;
     pass(2 * ELECTION_TICKS);
-    ck_assert(!votes(0, 1, 5, 1, 1)); // a refusal
-    ck_assert_int_eq(raft(0)->election_ms, before);
-    ck_assert(promises(0, 2, 5, 2, 1)); // 1.5
-    ck_assert_int_eq(raft(0)->election_ms, before);
-    ck_assert_int_eq(raft(0)->voted_for, NO_SERVER); // E1
-    ck_assert(votes(0, 2, 5, 2, 1));
-    ck_assert_int_ge(raft(0)->election_ms, now_ms + TIMEOUT_MS); // F2
-    ck_assert(promises(0, 1, 5, 2, 1)); // E2: a pre-vote is not a vote
+    expect_reply(vote(0, 1, 5, 1, 1), vote_granted, false); // a refusal
+    expect_state(0, election_ms, before);
+    expect_reply(pre_vote(0, 2, 5, 2, 1), vote_granted, true); // 1.5
+    expect_state(0, election_ms, before);
+    expect_server(0, voted_for, NO_SERVER); // E1
+    expect_reply(vote(0, 2, 5, 2, 1), vote_granted, true);
+    expect_ge(raft(0)->election_ms, now_ms + TIMEOUT_MS,
+              "at %d ms, election_ms of server 0", (int)now_ms); // F2
+    expect_reply(pre_vote(0, 1, 5, 2, 1), vote_granted,
+                 true); // E2: a pre-vote is not a vote
     before = raft(0)->election_ms;
     pass(2 * ELECTION_TICKS);
-    ck_assert(!votes(0, 1, 5, 2, 1)); // it has voted for server 2
-    ck_assert_int_eq(raft(0)->election_ms, before);
+    expect_reply(vote(0, 1, 5, 2, 1), vote_granted,
+                 false); // it has voted for server 2
+    expect_state(0, election_ms, before);
 
     Raft__AppendRequest heartbeat = RAFT__APPEND_REQUEST__INIT;
     heartbeat.term = 5;
     heartbeat.leader_id = 2;
-    replication_on_request(raft(0), &heartbeat, now_ms);
-    ck_assert(!votes(0, 1, 5, 2, 1)); // V2: its vote stays,
-    ck_assert(!elect(0, ""));
-    ck_assert(!votes(0, 1, 5, 2, 1)); // even during its own pre-vote
-    if (has_pre_votes())              // else it has left term 5
-        ck_assert(votes(0, 2, 5, 2, 1));
+    noted_replication_on_request(raft(0), &heartbeat, now_ms);
+    expect_reply(vote(0, 1, 5, 2, 1), vote_granted,
+                 false); // V2: its vote stays,
+    expect_not_elected(0, "");
+    expect_reply(vote(0, 1, 5, 2, 1), vote_granted,
+                 false); // even during its own pre-vote
+    if (has_pre_votes()) // else it has left term 5
+        expect_reply(vote(0, 2, 5, 2, 1), vote_granted, true);
     servers_end();
 }
 
 static void late_votes_do_not_count(void *arg)
 {
     servers_begin(3, 1);
-    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+    noted_raft_tick(raft(0), pass(2 * ELECTION_TICKS));
     struct raft_request late;
-    ck_assert(raft_next(raft(0), 1, now_ms, &late)); // a pre-vote
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &late)); // a pre-vote
     ProtobufCMessage *reply = server_answer(1, &late);
     send_one(0, 2);
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
-    raft_on_reply(raft(0), 1, &late, reply, now_ms);
+    expect_role(0, RAFT_CANDIDATE);
+    noted_raft_on_reply(raft(0), 1, &late, reply, now_ms);
     raft_request_release(&late);
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
+    expect_role(0, RAFT_CANDIDATE);
     free(reply);
     servers_end();
 }
@@ -146,23 +152,23 @@ static void late_votes_do_not_count(void *arg)
 static void expect_each_server_to_count_once(void)
 {
     servers_begin(5, 1);
-    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+    noted_raft_tick(raft(0), pass(2 * ELECTION_TICKS));
     Raft__VoteRequest request = vote_request(0, 0, 0, 0);
     request.pre_vote = true;
     Raft__VoteReply yes = RAFT__VOTE_REPLY__INIT;
     yes.vote_granted = true;
     for (int i = 0; i < 2 && has_pre_votes(); i++)
-        election_on_reply(raft(0), 1, &request, &yes, now_ms);
-    ck_assert_int_eq(raft(0)->role, role_after_timeout());
+        noted_election_on_reply(raft(0), 1, &request, &yes, now_ms);
+    expect_role(0, role_after_timeout());
     send_pre_vote(0, 2);
     request.pre_vote = false;
     request.term = yes.term = 1;
     for (int i = 0; i < 2; i++)
-        election_on_reply(raft(0), 1, &request, &yes, now_ms);
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
-    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+        noted_election_on_reply(raft(0), 1, &request, &yes, now_ms);
+    expect_role(0, RAFT_CANDIDATE);
+    noted_raft_tick(raft(0), pass(2 * ELECTION_TICKS));
     send_one(0, 2); // one pre-vote; server 1's vote does not count
-    ck_assert_int_eq(raft(0)->role, role_after_timeout());
+    expect_role(0, role_after_timeout());
     servers_end();
 }
 
@@ -172,18 +178,20 @@ static void a_split_vote_has_a_second_round(void *arg)
     servers_begin(3, 1);
     pass(2 * ELECTION_TICKS);
     for (unsigned i = 0; i < 2; i++) {
-        raft_tick(raft(i), now_ms);
+        noted_raft_tick(raft(i), now_ms);
         if (has_pre_votes()) {
             pass(ELECTION_TICKS + 1);
             send_one(i, 2); // server 2 grants both pre-votes
         }
-        ck_assert_int_eq(raft(i)->role, RAFT_CANDIDATE);
-        ck_assert_int_ge(raft(i)->election_ms, now_ms + TIMEOUT_MS); // C1
+        expect_role(i, RAFT_CANDIDATE);
+        expect_ge(raft(i)->election_ms, now_ms + TIMEOUT_MS,
+                  "at %d ms, election_ms of server %u", (int)now_ms, i); // C1
     }
-    ck_assert(!votes(0, 1, 1, 0, 0));
-    ck_assert(!votes(1, 0, 1, 0, 0));
-    ck_assert(promises(0, 1, 1, 0, 0)); // E2: a candidate has no leader
-    raft_tick(raft(0), pass(2 * ELECTION_TICKS)); // C4
+    expect_reply(vote(0, 1, 1, 0, 0), vote_granted, false);
+    expect_reply(vote(1, 0, 1, 0, 0), vote_granted, false);
+    expect_reply(pre_vote(0, 1, 1, 0, 0), vote_granted,
+                 true); // E2: a candidate has no leader
+    noted_raft_tick(raft(0), pass(2 * ELECTION_TICKS)); // C4
     // A vote of the first round arrives now. It counts neither in the pre-vote
     // nor in the second round.
     Raft__VoteRequest first = RAFT__VOTE_REQUEST__INIT;
@@ -191,21 +199,21 @@ static void a_split_vote_has_a_second_round(void *arg)
     Raft__VoteReply late = RAFT__VOTE_REPLY__INIT;
     late.term = 1;
     late.vote_granted = true;
-    election_on_reply(raft(0), 1, &first, &late, now_ms);
-    ck_assert_int_eq(raft(0)->role, role_after_timeout());
+    noted_election_on_reply(raft(0), 1, &first, &late, now_ms);
+    expect_role(0, role_after_timeout());
     send_pre_vote(0, 2);
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
-    election_on_reply(raft(0), 1, &first, &late, now_ms);
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
+    expect_role(0, RAFT_CANDIDATE);
+    noted_election_on_reply(raft(0), 1, &first, &late, now_ms);
+    expect_role(0, RAFT_CANDIDATE);
     while (raft(0)->role != RAFT_LEADER && send_one(0, 2))
         continue;
-    ck_assert_int_eq(raft(0)->role, RAFT_LEADER);
-    ck_assert_uint_eq(raft(0)->current_term, 2);
+    expect_role(0, RAFT_LEADER);
+    expect_state(0, current_term, 2);
     // A vote that arrives after the election must not start the term again.
     first.term = 2;
     late.term = 2;
-    election_on_reply(raft(0), 1, &first, &late, now_ms);
-    ck_assert_str_eq(log_text(0), "2-");
+    noted_election_on_reply(raft(0), 1, &first, &late, now_ms);
+    expect_log(0, "2-");
     servers_end();
     expect_each_server_to_count_once();
     if (has_pre_votes())
@@ -218,42 +226,44 @@ static void a_candidate_follows_the_leader_of_its_term(void *arg)
 {
     servers_begin(3, 1);
     pass(2 * ELECTION_TICKS);
-    raft_tick(raft(1), now_ms);
+    noted_raft_tick(raft(1), now_ms);
     send_pre_vote(1, 2);
-    ck_assert_int_eq(raft(1)->role, RAFT_CANDIDATE);
+    expect_role(1, RAFT_CANDIDATE);
     Raft__AppendRequest heartbeat = RAFT__APPEND_REQUEST__INIT;
     heartbeat.term = 1;
-    replication_on_request(raft(1), &heartbeat, now_ms);
-    ck_assert_int_eq(raft(1)->role, RAFT_FOLLOWER); // C3
-    ck_assert_int_eq(raft(1)->leader, 0);
+    noted_replication_on_request(raft(1), &heartbeat, now_ms);
+    expect_role(1, RAFT_FOLLOWER); // C3
+    expect_server(1, leader, 0);
 
-    raft_tick(raft(1), pass(2 * ELECTION_TICKS));
-    ck_assert_int_eq(raft(1)->role, role_after_timeout());
+    noted_raft_tick(raft(1), pass(2 * ELECTION_TICKS));
+    expect_role(1, role_after_timeout());
     heartbeat.term = has_pre_votes() ? 1 : 2;
     heartbeat.prev_log_index = 7; // which server 1 does not have
     heartbeat.prev_log_term = 1;
-    replication_on_request(raft(1), &heartbeat, now_ms);
-    ck_assert_int_eq(raft(1)->role, RAFT_FOLLOWER);
-    ck_assert_int_ge(raft(1)->election_ms, now_ms + TIMEOUT_MS); // F2
+    noted_replication_on_request(raft(1), &heartbeat, now_ms);
+    expect_role(1, RAFT_FOLLOWER);
+    expect_ge(raft(1)->election_ms, now_ms + TIMEOUT_MS,
+              "at %d ms, election_ms of server 1", (int)now_ms); // F2
     servers_end();
 }
 
 static void vote_and_restart(uint64_t term)
 {
-    ck_assert(votes(0, 1, term, 0, 0));
+    expect_reply(vote(0, 1, term, 0, 0), vote_granted, true);
     expect_reply_waits(raft(0), "its vote");
     server_save(0); // D1: only now may it answer
     server_crash(0);
     server_restart(0);
-    ck_assert(!votes(0, 2, term, 0, 0));
-    ck_assert(votes(0, 1, term, 0, 0));
+    expect_reply(vote(0, 2, term, 0, 0), vote_granted, false);
+    expect_reply(vote(0, 1, term, 0, 0), vote_granted, true);
 }
 
 static void a_vote_survives_a_crash(void *arg)
 {
     servers_begin(3, 1);
     vote_and_restart(5);
-    adopt_term(raft(0), 6, now_ms); // it learns of the term, and votes later
+    noted_adopt_term(raft(0), 6,
+                     now_ms); // it learns of the term, and votes later
     expect_reply_waits(raft(0), "the new term");
     server_save(0);
     vote_and_restart(6);
@@ -263,21 +273,22 @@ static void a_vote_survives_a_crash(void *arg)
 static void a_candidate_saves_its_vote_before_it_requests_votes(void *arg)
 {
     servers_begin(3, 1);
-    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+    noted_raft_tick(raft(0), pass(2 * ELECTION_TICKS));
     struct raft_request request;
     if (has_pre_votes()) {
-        ck_assert(raft_next(raft(0), 2, now_ms, &request));
+        expect_true(noted_raft_next(raft(0), 2, now_ms, &request));
         expect_may_send(raft(0), &request);
         deliver(0, 2, &request);
     }
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
-    ck_assert(raft_next(raft(0), 1, now_ms, &request));
+    expect_role(0, RAFT_CANDIDATE);
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &request));
     ck_assert_msg(raft(0)->durable.saved < request.after,
                   "server 0 may ask for votes before its own vote is on its "
                   "disk (D2 in durable.h)");
     server_save(0);
     expect_may_send(raft(0), &request);
-    ck_assert_int_eq(servers[0].disk.voted_for, 0);
+    expect_enum(shown_server, servers[0].disk.voted_for, 0,
+                "voted_for on the disk of server 0");
     servers_end();
 }
 
@@ -286,82 +297,87 @@ static void a_candidate_needs_an_up_to_date_log(void *arg)
     servers_begin(3, 1);
     load(0, "1 1");
     load(1, "1 1");
-    ck_assert(!promises(1, 2, 7, 1, 1));
-    ck_assert(!votes(1, 2, 7, 1, 1));   // shorter, same term
-    ck_assert(!votes(1, 2, 8, 100, 0)); // an earlier last term
-    ck_assert(promises(1, 2, 9, 2, 1));
-    ck_assert(votes(1, 2, 9, 2, 1));  // equal
-    ck_assert(votes(1, 2, 10, 3, 1)); // longer
-    ck_assert(votes(1, 2, 11, 1, 2)); // shorter, with a later term
-    ck_assert(!elect(2, "01"));
+    expect_reply(pre_vote(1, 2, 7, 1, 1), vote_granted, false);
+    expect_reply(vote(1, 2, 7, 1, 1), vote_granted,
+                 false); // shorter, same term
+    expect_reply(vote(1, 2, 8, 100, 0), vote_granted,
+                 false); // an earlier last term
+    expect_reply(pre_vote(1, 2, 9, 2, 1), vote_granted, true);
+    expect_reply(vote(1, 2, 9, 2, 1), vote_granted, true);  // equal
+    expect_reply(vote(1, 2, 10, 3, 1), vote_granted, true); // longer
+    expect_reply(vote(1, 2, 11, 1, 2), vote_granted,
+                 true); // shorter, with a later term
+    expect_not_elected(2, "01");
     servers_end();
 }
 
 static void a_server_that_was_cut_off_does_not_depose_the_leader(void *arg)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     send_all(0, 2); // its log is as up to date as those of the others
     for (int i = 0; i < 5; i++)
-        ck_assert(!elect(2, "")); // E1: its term stays as it is
-    ck_assert_uint_eq(raft(2)->current_term, 1);
+        expect_not_elected(2, ""); // E1: its term stays as it is
+    expect_state(2, current_term, 1);
     pass(2 * ELECTION_TICKS);
     send_all(0, 1);
-    raft_tick(raft(2), raft(2)->election_ms);
+    noted_raft_tick(raft(2), raft(2)->election_ms);
     while (send_one(2, 1) || send_one(2, 0)) // E2: both refuse the pre-vote
         continue;
-    ck_assert_int_eq(raft(2)->role, RAFT_PRE_CANDIDATE);
-    ck_assert_int_eq(raft(2)->leader, NO_SERVER);
-    ck_assert_int_eq(raft(0)->role, RAFT_LEADER);
+    expect_role(2, RAFT_PRE_CANDIDATE);
+    expect_server(2, leader, NO_SERVER);
+    expect_role(0, RAFT_LEADER);
     send_all(0, 2);
-    ck_assert_int_eq(raft(2)->role, RAFT_FOLLOWER);
+    expect_role(2, RAFT_FOLLOWER);
     pass(ELECTION_TICKS); // the leader has now been silent too long
-    ck_assert(promises(1, 2, 1, 1, 1));
+    expect_reply(pre_vote(1, 2, 1, 1, 1), vote_granted, true);
     servers_end();
 }
 
 static void expect_half_to_be_no_majority(void)
 {
     servers_begin(4, 1);
-    raft_tick(raft(0), pass(2 * ELECTION_TICKS));
+    noted_raft_tick(raft(0), pass(2 * ELECTION_TICKS));
     send_pre_vote(0, 1);
-    ck_assert_int_eq(raft(0)->role, role_after_timeout());
+    expect_role(0, role_after_timeout());
     send_pre_vote(0, 2);
     send_one(0, 1);
-    ck_assert_int_eq(raft(0)->role, RAFT_CANDIDATE);
+    expect_role(0, RAFT_CANDIDATE);
     send_one(0, 2);
-    ck_assert_int_eq(raft(0)->role, RAFT_LEADER);
+    expect_role(0, RAFT_LEADER);
     for (int i = 0; i < 2 && raft(0)->role == RAFT_LEADER; i++) {
         pass(2 * ELECTION_TICKS);
         send_all(0, 1);
-        raft_tick(raft(0), now_ms);
+        noted_raft_tick(raft(0), now_ms);
     }
-    ck_assert_int_eq(raft(0)->role, RAFT_FOLLOWER);
+    expect_role(0, RAFT_FOLLOWER);
     servers_end();
 }
 
 static void a_leader_without_a_majority_resigns(void *arg)
 {
     servers_begin(5, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     for (int i = 0; i < 5; i++) { // two followers are enough
         pass(ELECTION_TICKS);
         send_all(0, 1);
         send_all(0, 2);
-        raft_tick(raft(0), now_ms);
-        ck_assert_int_eq(raft(0)->role, RAFT_LEADER);
-        ck_assert_int_gt(raft(0)->election_ms, now_ms);
+        noted_raft_tick(raft(0), now_ms);
+        expect_role(0, RAFT_LEADER);
+        expect_gt(raft(0)->election_ms, now_ms,
+                  "at %d ms, election_ms of server 0", (int)now_ms);
     }
     // Two rounds, since a reply may have arrived after its last quorum check.
     for (int i = 0; i < 2 && raft(0)->role == RAFT_LEADER; i++) {
         pass(2 * ELECTION_TICKS);
         send_all(0, 1);
-        raft_tick(raft(0), now_ms);
+        noted_raft_tick(raft(0), now_ms);
     }
-    ck_assert_int_eq(raft(0)->role, RAFT_FOLLOWER); // E3
-    ck_assert_int_eq(raft(0)->leader, NO_SERVER);
-    ck_assert(!votes(0, 1, 1, 9, 1)); // V2: it has voted for itself
+    expect_role(0, RAFT_FOLLOWER); // E3
+    expect_server(0, leader, NO_SERVER);
+    expect_reply(vote(0, 1, 1, 9, 1), vote_granted,
+                 false); // V2: it has voted for itself
     servers_end();
     expect_half_to_be_no_majority();
 }
@@ -369,50 +385,51 @@ static void a_leader_without_a_majority_resigns(void *arg)
 // Server 1, in term 4, refuses its vote to server 2, which has an earlier term.
 static void expect_a_candidate_to_learn_it(void)
 {
-    raft_tick(raft(2), pass(2 * ELECTION_TICKS));
-    ck_assert_int_eq(raft(2)->role, role_after_timeout());
+    noted_raft_tick(raft(2), pass(2 * ELECTION_TICKS));
+    expect_role(2, role_after_timeout());
     send_one(2, 1);
-    ck_assert_int_eq(raft(2)->role, RAFT_FOLLOWER);
-    ck_assert_uint_eq(raft(2)->current_term, 4);
+    expect_role(2, RAFT_FOLLOWER);
+    expect_state(2, current_term, 4);
 }
 
 // The leader no longer needs this vote, but the term in the refusal counts.
 static void expect_a_late_refusal_to_count(void)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "1"));
+    expect_elected(0, "1");
     Raft__VoteRequest request = RAFT__VOTE_REQUEST__INIT;
     request.term = 1;
     Raft__VoteReply refusal = RAFT__VOTE_REPLY__INIT;
     refusal.term = 2;
-    election_on_reply(raft(0), 2, &request, &refusal, now_ms);
-    ck_assert_msg(raft(0)->role == RAFT_FOLLOWER && raft(0)->current_term == 2,
-                  "the leader of term 1 gets a late RequestVote reply with "
-                  "term 2, but does not become a follower in that term");
+    noted_election_on_reply(raft(0), 2, &request, &refusal, now_ms);
+    expect_role(0, RAFT_FOLLOWER);
+    expect_state(0, current_term, 2);
     servers_end();
 }
 
 static void a_leader_that_sees_a_higher_term_steps_down(void *arg)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
-    ck_assert(elect(1, "2"));
-    ck_assert_int_eq(raft(0)->role, RAFT_LEADER); // it does not know yet
+    expect_elected(0, "12");
+    expect_elected(1, "2");
+    expect_role(0, RAFT_LEADER); // it does not know yet
     pass(ELECTION_TICKS);
     send_one(0, 2);
-    ck_assert_int_eq(raft(0)->role, RAFT_FOLLOWER); // S2, in a reply
-    ck_assert_uint_eq(raft(0)->current_term, 2);
-    ck_assert_int_ge(raft(0)->election_ms, now_ms + TIMEOUT_MS);
+    expect_role(0, RAFT_FOLLOWER); // S2, in a reply
+    expect_state(0, current_term, 2);
+    expect_ge(raft(0)->election_ms, now_ms + TIMEOUT_MS,
+              "at %d ms, election_ms of server 0", (int)now_ms);
     // A request's higher term counts too, and the reply carries it.
-    Raft__VoteRequest vote = RAFT__VOTE_REQUEST__INIT;
-    vote.term = 3;
-    ck_assert_uint_eq(election_on_request(raft(1), &vote, now_ms).term, 3);
-    ck_assert_int_eq(raft(1)->role, RAFT_FOLLOWER);
-    ck_assert_int_eq(raft(1)->leader, NO_SERVER);
+    Raft__VoteRequest request = RAFT__VOTE_REQUEST__INIT;
+    request.term = 3;
+    expect_eq(noted_election_on_request(raft(1), &request, now_ms).term, 3,
+              "`term` from %s", unit_last_call());
+    expect_role(1, RAFT_FOLLOWER);
+    expect_server(1, leader, NO_SERVER);
     Raft__AppendRequest heartbeat = RAFT__APPEND_REQUEST__INIT;
     heartbeat.term = 4;
-    ck_assert_uint_eq(replication_on_request(raft(1), &heartbeat, now_ms).term,
-                      4);
+    expect_eq(noted_replication_on_request(raft(1), &heartbeat, now_ms).term, 4,
+              "`term` from %s", unit_last_call());
     expect_a_candidate_to_learn_it();
     servers_end();
     expect_a_late_refusal_to_count();

@@ -279,6 +279,7 @@ void faulty_begin(unsigned how_many, uint64_t seed)
     memset(calls, 0, sizeof calls);
     memset(writes, 0, sizeof writes);
     servers_begin(count, seed);
+    unit_scenario_mute();
     began_ms = now_ms;
 }
 

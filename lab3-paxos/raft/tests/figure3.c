@@ -151,7 +151,9 @@ static void check_completeness(unsigned i)
 static void check_leader(unsigned i, uint64_t digest)
 {
     const struct raft *r = &servers[i].raft;
-    ck_assert_msg(r->current_term < TERM_MAX, "elections do not end");
+    ck_assert_msg(r->current_term < TERM_MAX,
+                  "elections do not end: server %u has reached term %d", i,
+                  TERM_MAX);
     int *leader = &leader_of[r->current_term];
     ck_assert_msg(*leader == 0 || *leader == (int)i + 1,
                   "Election Safety: servers %d and %u both lead term %d",
@@ -279,9 +281,14 @@ void figure3_run(uint64_t seed)
     uint64_t before = highest;
     for (int i = 0; i < CALM_MS; i++)
         step(false);
-    ck_assert_msg(highest > before, "nothing commits after the faults end");
+    ck_assert_msg(
+        highest > before,
+        "%d ms after the last fault, the highest commit_index is still %d",
+        CALM_MS, (int)highest);
     for (unsigned i = 0; i < count; i++) // all have caught up
-        ck_assert_msg(lives[i].applied > before, "server %u never catches up",
-                      i);
+        ck_assert_msg(lives[i].applied > before,
+                      "%d ms after the last fault, server %u has applied %d "
+                      "entries; expected more than %d",
+                      CALM_MS, i, (int)lives[i].applied, (int)before);
     faulty_end();
 }

@@ -15,10 +15,16 @@ static void the_five_properties_hold(void *arg)
     uint64_t seed = random_seed();
     for (unsigned i = 0; i < RUNS; i++)
         figure3_run(seed + i);
-    ck_assert_uint_gt(had.leaders, LEADERS);
-    ck_assert_uint_gt(had.conflicts, RUNS);
-    ck_assert_uint_gt(had.installed, RUNS);
-    ck_assert_uint_gt(had.reads, READS);
+    expect_gt(had.leaders, LEADERS,
+              "the number of elected leaders in %d random runs", RUNS);
+    expect_gt(had.conflicts, RUNS,
+              "the number of entries that conflict with earlier ones in %d "
+              "random runs",
+              RUNS);
+    expect_gt(had.installed, RUNS,
+              "the number of installed snapshots in %d random runs", RUNS);
+    expect_gt(had.reads, READS,
+              "the number of confirmed reads in %d random runs", RUNS);
 }
 
 // --- The registry ----------------------------------------------------------

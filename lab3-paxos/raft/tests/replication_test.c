@@ -20,16 +20,17 @@ static void heartbeat(unsigned from, unsigned to)
 static void three_servers_commit(unsigned count)
 {
     servers_begin(count, 1);
-    ck_assert(elect(0, "12"));
-    ck_assert_uint_eq(propose(0, 'a'), 2);
-    ck_assert_uint_eq(propose(1, 'b'), 0); // L2: not the leader
+    expect_elected(0, "12");
+    expect_eq(propose(0, 'a'), 2, "replication_propose at server 0");
+    expect_eq(propose(1, 'b'), 0,
+              "replication_propose at server 1"); // L2: not the leader
     send_all(0, 1);
-    ck_assert_uint_eq(raft(0)->commit_index, 0);
+    expect_state(0, commit_index, 0);
     send_all(0, 3);
-    ck_assert_uint_eq(raft(0)->commit_index, 2); // L4
-    ck_assert_uint_eq(raft(1)->commit_index, 0);
+    expect_state(0, commit_index, 2); // L4
+    expect_state(1, commit_index, 0);
     heartbeat(0, 1);
-    ck_assert_uint_eq(raft(1)->commit_index, 2); // A5
+    expect_state(1, commit_index, 2); // A5
     servers_end();
 }
 
@@ -43,34 +44,36 @@ static void a_majority_commits(void *arg)
 static void expect_commit_without_the_leaders_disk(void)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     send_all(0, 2);
-    replication_propose(raft(0), slice_text("a"));
+    noted_replication_propose(raft(0), slice_text("a"));
     for (unsigned i = 1; i < 3; i++) {
         struct raft_request request;
-        ck_assert(raft_next(raft(0), i, now_ms, &request));
+        expect_true(noted_raft_next(raft(0), i, now_ms, &request));
         deliver(0, i, &request);
     }
-    ck_assert_msg(raft(0)->commit_index == 2,
-                  "both followers have entry 2, and the leader does not commit "
-                  "it before its own disk has it");
+    expect_eq(raft(0)->commit_index, 2,
+              "with entry 2 at both followers, and not yet on the leader's "
+              "disk, commit_index");
     servers_end();
 }
 
 static void the_leader_counts_itself_only_for_durable_entries(void *arg)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
-    ck_assert_uint_eq(replication_propose(raft(0), slice_text("a")), 2);
+    expect_eq(noted_replication_propose(raft(0), slice_text("a")), 2,
+              "replication_propose at server 0");
     struct raft_request request;
-    ck_assert(raft_next(raft(0), 1, now_ms, &request)); // before its disk
+    expect_true(
+        noted_raft_next(raft(0), 1, now_ms, &request)); // before its disk
     expect_may_send(raft(0), &request);
     deliver(0, 1, &request);
-    ck_assert_uint_eq(raft(0)->commit_index, 1);
+    expect_state(0, commit_index, 1);
     server_save(0);
-    ck_assert_uint_eq(raft(0)->commit_index, 2); // D3
+    expect_state(0, commit_index, 2); // D3
     servers_end();
     expect_commit_without_the_leaders_disk();
 }
@@ -87,14 +90,14 @@ static void figure_7_all_logs_become_the_leaders(void *arg)
     for (unsigned i = 0; i < 7; i++)
         load(i, logs[i]);
     raft(0)->current_term = 7;
-    ck_assert(elect(0, "1256")); // not by servers with a longer log
-    ck_assert_uint_eq(raft(0)->current_term, 8);
+    expect_elected(0, "1256"); // not by servers with a longer log
+    expect_state(0, current_term, 8);
     for (unsigned i = 1; i < 7; i++) {
         for (int k = 0; k < 6 && strcmp(log_text(i), log_text(0)) != 0; k++)
             send_one(0, i);
-        ck_assert_str_eq(log_text(i), log_text(0));
+        expect_log(i, log_text(0));
     }
-    ck_assert_uint_eq(raft(0)->commit_index, 11);
+    expect_state(0, commit_index, 11);
     servers_end();
 }
 
@@ -116,29 +119,30 @@ static void begin_figure_8(void)
         load(i, i < 2 ? "1 2" : "1"); // (a): S1 and S2 have entry 2
     }
     servers[0].is_up = false;
-    ck_assert(elect(4, "23")); // (b): S5 is elected for term 3
-    ck_assert_uint_eq(raft(4)->current_term, 3);
+    expect_elected(4, "23"); // (b): S5 is elected for term 3
+    expect_state(4, current_term, 3);
     servers[4].is_up = false;
     come_back(0);
-    ck_assert(elect(0, "12")); // (c): S1 is elected again,
+    expect_elected(0, "12"); // (c): S1 is elected again,
     while (strcmp(log_text(2), "1a") == 0 && send_some(0, 2, 1))
         continue; // and replicates entry 2
-    ck_assert_str_eq(log_text(2), "1a 2b");
+    expect_log(2, "1a 2b");
 }
 
 static void figure_8_an_old_entry_is_not_committed_by_counting(void *arg)
 {
     begin_figure_8();
     send_all(0, 1);
-    ck_assert_str_eq(log_text(1), log_text(0));
-    ck_assert_uint_eq(raft(0)->commit_index, 0); // L4, although three have it
+    expect_log(1, log_text(0));
+    expect_state(0, commit_index, 0); // L4, although three have it
     servers[0].is_up = false;
     come_back(4);
-    ck_assert(elect(4, "23")); // (d)
+    expect_elected(4, "23"); // (d)
     send_all(4, 1);
     send_all(4, 2);
-    ck_assert_str_eq(log_text(1), log_text(4));
-    ck_assert_ptr_null(strstr(log_text(1), "2b"));
+    expect_log(1, log_text(4));
+    ck_assert_msg(strstr(log_text(1), "2b") == NULL,
+                  LOG_OF " is \"%s\"; expected no 2b in it", 1U, log_text(1));
     servers_end();
 }
 
@@ -147,26 +151,26 @@ static void figure_8_an_entry_of_its_own_term_commits_the_old_one(void *arg)
     begin_figure_8();
     send_all(0, 1); // with the no-op of its term
     send_all(0, 2);
-    ck_assert_uint_eq(raft(0)->commit_index, 3); // (e)
+    expect_state(0, commit_index, 3); // (e)
     servers[0].is_up = false;
     come_back(4);
-    ck_assert(!elect(4, "123"));
-    ck_assert(elect(1, "23"));
-    ck_assert_ptr_nonnull(strstr(log_text(1), "1a 2b"));
+    expect_not_elected(4, "123");
+    expect_elected(1, "23");
+    expect_part(log_text(1), "1a 2b", LOG_OF, 1U);
     send_all(1, 4); // A3: "2b" replaces an entry of a later term
-    ck_assert_str_eq(log_text(4), log_text(1));
+    expect_log(4, log_text(1));
     servers_end();
 }
 
 static void late_and_repeated_requests_change_nothing(void *arg)
 {
     servers_begin(5, 1); // no majority has the entries: any could be deleted
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     propose(0, 'a');
     propose(0, 'b');
     propose(0, 'c');
     send_all(0, 1);
-    ck_assert_str_eq(log_text(1), "1- 1a 1b 1c");
+    expect_log(1, "1- 1a 1b 1c");
     propose(0, 'd');
     Raft__Entry *entries[3];
     for (uint64_t i = 0; i < 3; i++)
@@ -177,34 +181,36 @@ static void late_and_repeated_requests_change_nothing(void *arg)
     late.prev_log_term = 1;
     late.entries = entries; // b, from before there was c
     late.n_entries = 1;
-    ck_assert(replication_on_request(raft(1), &late, now_ms).success);
-    ck_assert_str_eq(log_text(1), "1- 1a 1b 1c"); // A3: no conflict
+    expect_reply(noted_replication_on_request(raft(1), &late, now_ms), success,
+                 true);
+    expect_log(1, "1- 1a 1b 1c"); // A3: no conflict
     late.n_entries = 3;
-    ck_assert(replication_on_request(raft(1), &late, now_ms).success);
-    ck_assert_str_eq(log_text(1), "1- 1a 1b 1c 1d"); // A4: only d is new
+    expect_reply(noted_replication_on_request(raft(1), &late, now_ms), success,
+                 true);
+    expect_log(1, "1- 1a 1b 1c 1d"); // A4: only d is new
     servers_end();
 }
 
 static void a_deposed_leader_changes_nothing(void *arg)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     propose(0, 'a');
     struct raft_request request;
-    ck_assert(raft_next(raft(0), 1, now_ms, &request));
-    ck_assert(elect(1, "2"));
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &request));
+    expect_elected(1, "2");
     int64_t election_ms = raft(1)->election_ms;
     const Raft__AppendReply reply =
-        replication_on_request(raft(1), &request.append, now_ms);
-    ck_assert(!reply.success); // A1
-    ck_assert_uint_eq(reply.term, 2);
-    ck_assert_int_eq(raft(1)->role, RAFT_LEADER);
-    ck_assert_int_eq(raft(1)->election_ms, election_ms);
-    ck_assert_str_eq(log_text(1), "1- 2-");
-    raft_on_reply(raft(0), 1, &request, &reply.base, now_ms);
+        noted_replication_on_request(raft(1), &request.append, now_ms);
+    expect_reply(reply, success, false); // A1
+    expect_eq(reply.term, 2, "`term` from %s", unit_last_call());
+    expect_role(1, RAFT_LEADER);
+    expect_state(1, election_ms, election_ms);
+    expect_log(1, "1- 2-");
+    noted_raft_on_reply(raft(0), 1, &request, &reply.base, now_ms);
     raft_request_release(&request);
-    ck_assert_int_eq(raft(0)->role, RAFT_FOLLOWER); // S2
+    expect_role(0, RAFT_FOLLOWER); // S2
     servers_end();
 }
 
@@ -214,33 +220,35 @@ static void a_follower_commits_only_matching_entries(void *arg)
     servers_begin(5, 1);
     for (unsigned i = 0; i < 5; i++)
         load(i, i == 4 ? "1 2 2 2" : "1 3");
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     send_all(0, 2);
-    ck_assert_uint_eq(raft(0)->commit_index, 3);
+    expect_state(0, commit_index, 3);
     Raft__AppendRequest heartbeat = RAFT__APPEND_REQUEST__INIT;
     heartbeat.term = raft(0)->current_term;
     heartbeat.prev_log_index = 1;
     heartbeat.prev_log_term = 1;
     heartbeat.leader_commit = 3;
-    ck_assert(replication_on_request(raft(4), &heartbeat, now_ms).success);
-    ck_assert_uint_eq(raft(4)->commit_index, 1); // A5
+    expect_reply(noted_replication_on_request(raft(4), &heartbeat, now_ms),
+                 success, true);
+    expect_state(4, commit_index, 1); // A5
     heartbeat.prev_log_index = 2;
     heartbeat.prev_log_term = 3;
-    ck_assert(!replication_on_request(raft(4), &heartbeat, now_ms).success);
-    ck_assert_uint_eq(raft(4)->commit_index, 1); // A2
+    expect_reply(noted_replication_on_request(raft(4), &heartbeat, now_ms),
+                 success, false);
+    expect_state(4, commit_index, 1); // A2
     send_all(0, 4);
-    ck_assert_str_eq(log_text(4), log_text(0));
-    ck_assert_uint_eq(raft(4)->commit_index, 3);
+    expect_log(4, log_text(0));
+    expect_state(4, commit_index, 3);
     propose(0, 'x');
     send_all(0, 1);
     send_all(0, 2);
     heartbeat.prev_log_index = 0; // as from a leader that knows no match_index
     heartbeat.prev_log_term = 0;
     heartbeat.leader_commit = 4;
-    ck_assert(replication_on_request(raft(4), &heartbeat, now_ms).success);
-    ck_assert_msg(raft(4)->commit_index == 3,
-                  "a heartbeat lowers commit_index");
+    expect_reply(noted_replication_on_request(raft(4), &heartbeat, now_ms),
+                 success, true);
+    expect_state(4, commit_index, 3);
     servers_end();
 }
 
@@ -256,24 +264,28 @@ static void a_request_has_a_limited_size(void *arg)
 {
     static const unsigned char zeros[APPEND_BYTES + 1];
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     for (int i = 0; i <= APPEND_ENTRIES; i++)
         propose(0, 'a');
     for (int i = 0; i < 3; i++) // a request begins with the second one
-        replication_propose(raft(0), slice_of(zeros, APPEND_BYTES / 2 + 1));
+        noted_replication_propose(raft(0),
+                                  slice_of(zeros, APPEND_BYTES / 2 + 1));
     uint64_t last =
-        replication_propose(raft(0), slice_of(zeros, APPEND_BYTES + 1));
+        noted_replication_propose(raft(0), slice_of(zeros, APPEND_BYTES + 1));
     server_save(0);
     for (int i = 0; i < 10 && raft(0)->progress[1].match_index < last; i++) {
         struct raft_request request;
-        ck_assert(raft_next(raft(0), 1, now_ms, &request));
-        ck_assert_uint_le(request.append.n_entries, APPEND_ENTRIES);
-        ck_assert(request.append.n_entries == 1 ||
-                  bytes_of(&request.append) <= APPEND_BYTES);
+        expect_true(noted_raft_next(raft(0), 1, now_ms, &request));
+        expect_le(request.append.n_entries, APPEND_ENTRIES,
+                  "n_entries from replication_next");
+        if (request.append.n_entries != 1)
+            expect_le(bytes_of(&request.append), APPEND_BYTES,
+                      "the size of the %zu commands from replication_next",
+                      request.append.n_entries);
         deliver(0, 1, &request);
     }
-    ck_assert_uint_eq(raft(0)->progress[1].match_index, last);
+    expect_state(0, progress[1].match_index, last);
     servers_end();
 }
 
@@ -281,17 +293,17 @@ static void a_request_has_a_limited_size(void *arg)
 static void expect_lost_entries_again(void)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     propose(0, 'a');
     struct raft_request lost;
-    ck_assert(raft_next(raft(0), 1, now_ms, &lost));
-    ck_assert_uint_eq(lost.append.n_entries, 1);
-    raft_on_reply(raft(0), 1, &lost, NULL, now_ms);
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &lost));
+    expect_eq(lost.append.n_entries, 1, "n_entries from replication_next");
+    noted_raft_on_reply(raft(0), 1, &lost, NULL, now_ms);
     raft_request_release(&lost);
     for (int i = 0; i < 5; i++)
         heartbeat(0, 1);
-    ck_assert_str_eq(log_text(1), log_text(0));
+    expect_log(1, log_text(0));
     servers_end();
 }
 
@@ -299,21 +311,23 @@ static void expect_lost_entries_again(void)
 static void expect_no_entry_twice(void)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     struct raft_request first, second;
-    ck_assert(raft_next(raft(0), 1, now_ms, &first));
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &first));
     uint64_t sent = first.append.prev_log_index + first.append.n_entries;
-    ck_assert_uint_eq(sent, 1);
+    expect_eq(sent, 1,
+              "the last index in the first request from replication_next");
     pass(HEARTBEAT_TICKS);
-    ck_assert(raft_next(raft(0), 1, now_ms, &second)); // a heartbeat
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &second)); // a heartbeat
     ck_assert_msg(second.append.n_entries == 0 ||
                       second.append.prev_log_index >= sent,
-                  "entry 1 is sent again before the first request is answered");
+                  "replication_next sends entry 1 again before the first "
+                  "request is answered");
     deliver(0, 1, &first);
     deliver(0, 1, &second);
-    ck_assert_str_eq(log_text(1), log_text(0));
-    ck_assert_msg(raft(0)->progress[1].match_index == 1,
-                  "the late answer to a heartbeat lowers match_index");
+    expect_log(1, log_text(0));
+    expect_eq(raft(0)->progress[1].match_index, 1,
+              "after the late reply to a heartbeat, match_index");
     servers_end();
 }
 
@@ -322,22 +336,24 @@ static void expect_no_entry_twice(void)
 static void expect_heartbeat_to_free_no_request(void)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     struct raft_request slow, next;
-    ck_assert(raft_next(raft(0), 1, now_ms, &slow));
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &slow));
     for (int i = 0; i < 2; i++) {
         pass(HEARTBEAT_TICKS);
-        ck_assert(raft_next(raft(0), 1, now_ms, &next));
+        expect_true(noted_raft_next(raft(0), 1, now_ms, &next));
         ck_assert_msg(next.append.n_entries == 0,
-                      "entry 1 is sent again after the answer to a heartbeat");
+                      "replication_next sends entry 1 again after the answer "
+                      "to a heartbeat");
         deliver(0, 1, &next);
     }
-    ck_assert(raft_next(raft(0), 1, pass(HEARTBEAT_TICKS), &next));
-    raft_on_reply(raft(0), 1, &next, NULL, now_ms);
+    expect_true(noted_raft_next(raft(0), 1, pass(HEARTBEAT_TICKS), &next));
+    noted_raft_on_reply(raft(0), 1, &next, NULL, now_ms);
     raft_request_release(&next);
-    ck_assert(raft_next(raft(0), 1, pass(HEARTBEAT_TICKS), &next));
-    ck_assert_msg(next.append.n_entries == 0,
-                  "entry 1 is sent again after a heartbeat was lost");
+    expect_true(noted_raft_next(raft(0), 1, pass(HEARTBEAT_TICKS), &next));
+    ck_assert_msg(
+        next.append.n_entries == 0,
+        "replication_next sends entry 1 again after a heartbeat was lost");
     deliver(0, 1, &next);
     deliver(0, 1, &slow);
     servers_end();
@@ -346,15 +362,17 @@ static void expect_heartbeat_to_free_no_request(void)
 static void expect_few_requests_in_flight(void)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     struct raft_request sent[APPENDS_IN_FLIGHT + 1];
     size_t count = 0;
     for (size_t i = 0; i <= APPENDS_IN_FLIGHT; i++) {
         propose(0, 'a');
-        count += raft_next(raft(0), 1, now_ms, &sent[count]);
+        count += noted_raft_next(raft(0), 1, now_ms, &sent[count]);
     }
-    ck_assert_uint_le(count, APPENDS_IN_FLIGHT);
+    expect_le(
+        count, APPENDS_IN_FLIGHT,
+        "the number of requests that replication_next sends without a reply");
     for (size_t i = 0; i < count; i++)
         deliver(0, 1, &sent[i]);
     servers_end();
@@ -368,28 +386,29 @@ static void only_acknowledged_entries_count_as_replicated(void *arg)
     expect_heartbeat_to_free_no_request();
     expect_few_requests_in_flight();
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     propose(0, 'a');
     struct raft_request first, second;
-    ck_assert(raft_next(raft(0), 1, now_ms, &first));
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &first));
     propose(0, 'b');
-    bool is_sent = raft_next(raft(0), 1, now_ms, &second);
+    bool is_sent = noted_raft_next(raft(0), 1, now_ms, &second);
     deliver(0, 1, &first);
-    ck_assert_str_eq(log_text(1), "1- 1a");
-    ck_assert_uint_eq(raft(0)->commit_index, 2); // L4: "a", and not "b"
+    expect_log(1, "1- 1a");
+    expect_state(0, commit_index, 2); // L4: "a", and not "b"
     if (is_sent)
         deliver(0, 1, &second);
     send_all(0, 1);
-    ck_assert_uint_eq(raft(0)->commit_index, 3);
+    expect_state(0, commit_index, 3);
     propose(0, 'c');
-    ck_assert(raft_next(raft(0), 1, now_ms, &first));
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &first));
     Raft__AppendReply refusal = RAFT__APPEND_REPLY__INIT;
     refusal.term = 1;
     refusal.retry_index = 1; // from before it had "a"
-    replication_on_reply(raft(0), 1, &first.append, &refusal);
+    noted_replication_on_reply(raft(0), 1, &first.append, &refusal);
     raft_request_release(&first);
-    ck_assert_uint_gt(raft(0)->progress[1].next_index, 3);
+    expect_gt(raft(0)->progress[1].next_index, 3,
+              "progress[1].next_index of server 0");
     servers_end();
 }
 
@@ -397,20 +416,24 @@ static void only_acknowledged_entries_count_as_replicated(void *arg)
 static void requests_may_overtake_each_other(void *arg)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     struct raft_request sent[APPENDS_IN_FLIGHT + 1];
     size_t count = 0;
     for (size_t i = 0; i <= APPENDS_IN_FLIGHT; i++) {
         propose(0, (char)('a' + i));
-        count += raft_next(raft(0), 1, now_ms, &sent[count]);
+        count += noted_raft_next(raft(0), 1, now_ms, &sent[count]);
     }
-    ck_assert_uint_ge(count, 1);
-    ck_assert_uint_le(count, APPENDS_IN_FLIGHT);
+    expect_ge(
+        count, 1,
+        "the number of requests that replication_next sends without a reply");
+    expect_le(
+        count, APPENDS_IN_FLIGHT,
+        "the number of requests that replication_next sends without a reply");
     while (count-- > 0) // the last one arrives first
         deliver(0, 1, &sent[count]);
     send_all(0, 1);
-    ck_assert_str_eq(log_text(1), log_text(0));
+    expect_log(1, log_text(0));
     servers_end();
 }
 
@@ -420,35 +443,41 @@ static void a_read_waits_for_an_entry_of_the_leaders_term(void *arg)
 {
     servers_begin(3, 1);
     struct raft_read read;
-    ck_assert(!read_begin(raft(0), &read));
-    ck_assert(elect(0, "12"));
-    ck_assert(!read_begin(raft(0), &read)); // Q1
+    expect_bool(read_begin(raft(0), &read), false, "read_begin at server 0");
+    expect_elected(0, "12");
+    expect_bool(read_begin(raft(0), &read), false,
+                "read_begin at server 0"); // Q1
     send_all(0, 1);
-    ck_assert(read_begin(raft(0), &read));
-    ck_assert_uint_eq(read.index, 1); // Q2
+    expect_bool(read_begin(raft(0), &read), true, "read_begin at server 0");
+    expect_eq(read.index, 1, "the index from read_begin"); // Q2
     servers_end();
 }
 
 static void a_read_needs_a_majority_that_answers_after_it_began(void *arg)
 {
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     send_all(0, 1);
     propose(0, 'a');
     struct raft_request earlier;
-    ck_assert(raft_next(raft(0), 1, now_ms, &earlier));
+    expect_true(noted_raft_next(raft(0), 1, now_ms, &earlier));
     struct raft_read read;
-    ck_assert(read_begin(raft(0), &read));
+    expect_bool(read_begin(raft(0), &read), true, "read_begin at server 0");
     deliver(0, 1, &earlier);
-    ck_assert_int_eq(read_check(raft(0), &read), READ_WAITS); // Q3
+    expect_enum(shown_read, read_check(raft(0), &read), READ_WAITS,
+                "read_check at server 0"); // Q3
     send_all(0, 1); // at once: a read does not wait for the next heartbeat
-    ck_assert_int_eq(read_check(raft(0), &read), READ_CONFIRMED);
-    ck_assert(elect(1, "2"));
-    ck_assert(read_begin(raft(0), &read)); // it does not know of its successor
-    ck_assert_int_eq(read_check(raft(0), &read), READ_WAITS);
+    expect_enum(shown_read, read_check(raft(0), &read), READ_CONFIRMED,
+                "read_check at server 0");
+    expect_elected(1, "2");
+    expect_bool(read_begin(raft(0), &read), true,
+                "read_begin at server 0"); // it does not know of its successor
+    expect_enum(shown_read, read_check(raft(0), &read), READ_WAITS,
+                "read_check at server 0");
     pass(ELECTION_TICKS);
     send_one(0, 2);
-    ck_assert_int_eq(read_check(raft(0), &read), READ_FAILED);
+    expect_enum(shown_read, read_check(raft(0), &read), READ_FAILED,
+                "read_check at server 0");
     servers_end();
 }
 

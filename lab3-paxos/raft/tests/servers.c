@@ -36,6 +36,7 @@ int64_t pass(int ticks)
 
 void servers_begin(unsigned how_many, uint64_t seed)
 {
+    unit_scenario("%u servers", how_many);
     count = how_many;
     seeds = seed;
     requests = 0;
@@ -110,49 +111,62 @@ void server_save(unsigned i)
     while (durable_has_next(r)) {
         struct write w = write_begin(i);
         write_put(i, &w, UINT64_MAX);
-        durable_done(r, &w.unsaved);
+        noted_durable_done(r, &w.unsaved);
         write_release(&w);
     }
 }
 
 void server_crash(unsigned i)
 {
-    ck_assert(servers[i].is_up);
+    ck_assert_msg(servers[i].is_up, "the test crashes server %u twice", i);
+    unit_call("server %u crashes", i);
     raft_release(&servers[i].raft);
     start(i); // it stays empty until server_restart
     servers[i].is_up = false;
 }
 
+static void expect_down(unsigned i)
+{
+    ck_assert_msg(!servers[i].is_up, "the test has not crashed server %u", i);
+}
+
 void server_restart(unsigned i)
 {
-    ck_assert(!servers[i].is_up);
+    expect_down(i);
     raft_release(&servers[i].raft);
     start(i);
     struct raft *r = &servers[i].raft;
     const struct image *disk = &servers[i].disk;
     const struct raft_log *log = &disk->log;
-    ck_assert(durable_load_vote(r, disk->current_term, disk->voted_for));
+    expect_bool(noted_durable_load_vote(r, disk->current_term, disk->voted_for),
+                true, "durable_load_vote(term %d, voted_for %s), as saved,",
+                (int)disk->current_term, shown_server(disk->voted_for));
     durable_load_new_disk(r, disk->new_disk);
     if (log->snapshot != NULL)
-        ck_assert(durable_load_snapshot(r, log->snapshot_index,
-                                        log->snapshot->message.term,
-                                        entry_command(log->snapshot)));
+        expect_bool(noted_durable_load_snapshot(r, log->snapshot_index,
+                                                log->snapshot->message.term,
+                                                entry_command(log->snapshot)),
+                    true, "durable_load_snapshot(index %d), as saved,",
+                    (int)log->snapshot_index);
     for (uint64_t k = log->snapshot_index + 1; k <= raft_log_last_index(log);
          k++)
-        ck_assert(durable_load_entry(r, k, raft_log_term(log, k),
-                                     entry_command(raft_log_at(log, k))));
-    ck_assert(!durable_has_next(r));
-    ck_assert_msg(r->durable.saved_index == raft_log_last_index(log) &&
-                      r->durable.saved_snapshot == log->snapshot_index,
-                  "server %u has restarted, but some loaded state does not "
-                  "count as saved",
-                  i);
+        expect_bool(
+            noted_durable_load_entry(r, k, raft_log_term(log, k),
+                                     entry_command(raft_log_at(log, k))),
+            true, "durable_load_entry(index %d, term %d), as saved,", (int)k,
+            (int)raft_log_term(log, k));
+    expect_bool(durable_has_next(r), false,
+                "after server %u has loaded its disk, durable_has_next", i);
+    expect_eq(r->durable.saved_index, raft_log_last_index(log),
+              "after server %u has loaded its disk, saved_index", i);
+    expect_eq(r->durable.saved_snapshot, log->snapshot_index,
+              "after server %u has loaded its disk, saved_snapshot", i);
 }
 
 void server_lose_disk(unsigned i)
 {
     static uint64_t disks;
-    ck_assert(!servers[i].is_up);
+    expect_down(i);
     raft_log_release(&servers[i].disk.log);
     servers[i].disk =
         (struct image){.voted_for = NO_SERVER, .new_disk = ++disks};
@@ -163,7 +177,7 @@ struct image server_copy_disk(unsigned i)
 {
     const struct image *disk = &servers[i].disk;
     struct image copy = *disk;
-    ck_assert_ptr_null(disk->log.snapshot);
+    ck_assert_msg(disk->log.snapshot == NULL, "the test copies a snapshot");
     raft_log_init(&copy.log);
     copy_entries(&copy.log, &disk->log, 1, raft_log_last_index(&disk->log));
     return copy;
@@ -171,7 +185,7 @@ struct image server_copy_disk(unsigned i)
 
 void server_put_disk(unsigned i, const struct image *copy)
 {
-    ck_assert(!servers[i].is_up);
+    expect_down(i);
     raft_log_release(&servers[i].disk.log);
     servers[i].disk = *copy;
     servers[i].was_damaged = true;
@@ -192,7 +206,8 @@ ProtobufCMessage *server_answer(unsigned to, const struct raft_request *request)
 {
     struct raft *r = &servers[to].raft;
     if (request->call == RAFT_REQUEST_VOTE) {
-        Raft__VoteReply reply = election_on_request(r, &request->vote, now_ms);
+        Raft__VoteReply reply =
+            noted_election_on_request(r, &request->vote, now_ms);
         expect_own_term(to, "RequestVote", reply.term);
         return xmemdup(&reply, sizeof reply);
     }
@@ -204,12 +219,12 @@ ProtobufCMessage *server_answer(unsigned to, const struct raft_request *request)
                       "to the leader's match_index for it",
                       to);
         Raft__AppendReply reply =
-            replication_on_request(r, &request->append, now_ms);
+            noted_replication_on_request(r, &request->append, now_ms);
         expect_own_term(to, "AppendEntries", reply.term);
         return xmemdup(&reply, sizeof reply);
     }
     Raft__SnapshotReply reply =
-        snapshot_on_request(r, &request->snapshot, now_ms);
+        noted_snapshot_on_request(r, &request->snapshot, now_ms);
     expect_own_term(to, "InstallSnapshot", reply.term);
     return xmemdup(&reply, sizeof reply);
 }
@@ -217,7 +232,7 @@ ProtobufCMessage *server_answer(unsigned to, const struct raft_request *request)
 void deliver(unsigned from, unsigned to, struct raft_request *request)
 {
     ProtobufCMessage *reply = server_answer(to, request);
-    raft_on_reply(&servers[from].raft, to, request, reply, now_ms);
+    noted_raft_on_reply(&servers[from].raft, to, request, reply, now_ms);
     raft_request_release(request);
     free(reply);
 }
@@ -243,10 +258,12 @@ bool send_some(unsigned from, unsigned to, size_t entries)
 {
     struct raft *r = &servers[from].raft;
     struct raft_request request;
-    if (!raft_next(r, to, now_ms, &request))
+    if (!raft_next(r, to, now_ms, &request)) // the receiver notes the request
         return false;
-    ck_assert_msg(++requests < REQUESTS_MAX, "server %u never stops sending",
-                  from);
+    ck_assert_msg(
+        ++requests < REQUESTS_MAX,
+        "server %u has sent %d requests, and raft_next has still more", from,
+        REQUESTS_MAX);
     server_save(from);
     expect_may_send(r, &request);
     size_t all = request.append.n_entries;
@@ -258,7 +275,7 @@ bool send_some(unsigned from, unsigned to, size_t entries)
         reply = server_answer(to, &request);
         server_save(to); // D1
     }
-    raft_on_reply(r, to, &request, reply, now_ms);
+    noted_raft_on_reply(r, to, &request, reply, now_ms);
     if (cuts)
         request.append.n_entries = all;
     raft_request_release(&request);
@@ -288,7 +305,7 @@ static bool is_candidate(unsigned i)
 static void stand(unsigned i, const char *voters)
 {
     now_ms += 2 * TIMEOUT_MS + 1; // every election timeout expires
-    raft_tick(&servers[i].raft, now_ms);
+    noted_raft_tick(&servers[i].raft, now_ms);
     server_save(i);
     for (int votes = 0; votes < 2; votes++) // the pre-vote, then the votes
         for (const char *v = voters; *v != '\0' && is_candidate(i); v++)
@@ -310,7 +327,7 @@ bool elect(unsigned i, const char *voters)
 uint64_t propose(unsigned i, char letter)
 {
     uint64_t index =
-        replication_propose(&servers[i].raft, slice_of(&letter, 1));
+        noted_replication_propose(&servers[i].raft, slice_of(&letter, 1));
     server_save(i);
     return index;
 }
@@ -318,6 +335,7 @@ uint64_t propose(unsigned i, char letter)
 void load(unsigned i, const char *terms)
 {
     struct raft *r = &servers[i].raft;
+    unit_call("server %u starts with entries of the terms %s", i, terms);
     for (char *rest = (char *)terms; *rest != '\0';) {
         uint64_t term = strtoul(rest, &rest, 10);
         char letter = (char)('a' + raft_log_last_index(&r->log));

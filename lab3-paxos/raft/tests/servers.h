@@ -12,6 +12,7 @@
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/raft/durable.h"
 #include "lab3-paxos/raft/raft.h"
+#include "lab3-paxos/raft/tests/noted.h"
 #include "lab3-paxos/raft/tests/points.h"
 
 enum {
@@ -100,5 +101,34 @@ void load(unsigned i, const char *terms);
 // The log of server `i` as a text: each entry's term and command. A no-op is
 // "-", a snapshot's entries are missing: "1- 1a 2- 2b".
 const char *log_text(unsigned i);
+
+// --- Assertions ------------------------------------------------------------
+
+#define expect_log(i, wanted)                                                  \
+    expect_text(log_text(i), wanted, LOG_OF, (unsigned)(i))
+#define LOG_OF "the log of server %u (terms and commands; - is a no-op)"
+
+// A variable of server `i`: a number, its role, or the number of a server.
+#define expect_state(i, field, wanted)                                         \
+    expect_eq(servers[i].raft.field, wanted, #field " of server %u",           \
+              (unsigned)(i))
+#define expect_role(i, wanted)                                                 \
+    expect_enum(shown_role, servers[i].raft.role, wanted,                      \
+                "the role of server %u", (unsigned)(i))
+#define expect_server(i, field, wanted)                                        \
+    expect_enum(shown_server, servers[i].raft.field, wanted,                   \
+                #field " of server %u", (unsigned)(i))
+
+// Runs `elect`, which must make the server the leader, or must not.
+#define expect_elected(i, voters)                                              \
+    ck_assert_msg(elect(i, voters), AFTER_ELECTION "; expected RAFT_LEADER",   \
+                  (unsigned)(i), voters,                                       \
+                  shown_role((int)servers[i].raft.role))
+#define expect_not_elected(i, voters)                                          \
+    ck_assert_msg(!elect(i, voters), AFTER_ELECTION "; expected no leader",    \
+                  (unsigned)(i), voters,                                       \
+                  shown_role((int)servers[i].raft.role))
+#define AFTER_ELECTION                                                         \
+    "after server %u has timed out and asked the servers {%s}, its role is %s"
 
 #endif

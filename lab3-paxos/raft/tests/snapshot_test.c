@@ -26,24 +26,24 @@ static void begin(void)
     for (size_t i = 0; i < STATE_SIZE; i++)
         state[i] = (unsigned char)(i % 251);
     servers_begin(3, 1);
-    ck_assert(elect(0, "12"));
+    expect_elected(0, "12");
     propose(0, 'a');
     propose(0, 'b');
     propose(0, 'c');
     send_all(0, 1);
-    ck_assert_uint_eq(raft(0)->commit_index, 4);
-    snapshot_take(raft(0), 3, slice_of(state, STATE_SIZE));
+    expect_state(0, commit_index, 4);
+    noted_snapshot_take(raft(0), 3, slice_of(state, STATE_SIZE));
     server_save(0);
-    ck_assert_str_eq(log_text(0), "1c");
+    expect_log(0, "1c");
 }
 
 static void expect_snapshot(unsigned i, uint64_t index)
 {
     const struct raft_log *log = &raft(i)->log;
-    ck_assert_uint_eq(log->snapshot_index, index);
-    ck_assert(
-        slice_equal(entry_command(log->snapshot), slice_of(state, STATE_SIZE)));
-    ck_assert_uint_ge(raft(i)->commit_index, index);
+    expect_state(i, log.snapshot_index, index);
+    expect_bytes(entry_command(log->snapshot), slice_of(state, STATE_SIZE),
+                 "the snapshot of server %u", i);
+    expect_ge(raft(i)->commit_index, index, "commit_index of server %u", i);
 }
 
 static void a_server_that_is_behind_gets_the_snapshot(void *arg)
@@ -51,12 +51,12 @@ static void a_server_that_is_behind_gets_the_snapshot(void *arg)
     begin();
     send_all(0, 2);
     expect_snapshot(2, 3);
-    ck_assert_str_eq(log_text(2), "1c");
-    ck_assert_uint_eq(raft(0)->progress[2].match_index, 4);
+    expect_log(2, "1c");
+    expect_state(0, progress[2].match_index, 4);
     server_crash(2);
     server_restart(2);
     expect_snapshot(2, 3);
-    ck_assert_str_eq(log_text(2), "1c");
+    expect_log(2, "1c");
     servers_end();
 }
 
@@ -66,19 +66,20 @@ static void a_snapshot_survives_a_crash(void *arg)
     server_crash(0);
     server_restart(0);
     expect_snapshot(0, 3);
-    ck_assert_str_eq(log_text(0), "1c");
-    ck_assert_uint_eq(raft(0)->durable.saved_snapshot, 3);
+    expect_log(0, "1c");
+    expect_state(0, durable.saved_snapshot, 3);
     struct slice other = slice_text("other"); // as on a damaged disk
-    ck_assert(!durable_load_snapshot(raft(0), 3, 1, other));
-    ck_assert(!durable_load_snapshot(raft(0), 4, 0, other));
-    ck_assert(!durable_load_snapshot(raft(0), 4, 2, other));
-    ck_assert(!durable_load_entry(raft(0), 3, 1, other));
-    snapshot_take(raft(0), 3, other); // ignored: not newer
-    snapshot_take(raft(0), 2, other);
+    expect_false(noted_durable_load_snapshot(raft(0), 3, 1, other));
+    expect_false(noted_durable_load_snapshot(raft(0), 4, 0, other));
+    expect_false(noted_durable_load_snapshot(raft(0), 4, 2, other));
+    expect_false(noted_durable_load_entry(raft(0), 3, 1, other));
+    noted_snapshot_take(raft(0), 3, other); // ignored: not newer
+    noted_snapshot_take(raft(0), 2, other);
     expect_snapshot(0, 3);
-    ck_assert(!durable_has_next(raft(0)));
-    ck_assert(elect(0, "12")); // its log is as long as before
-    ck_assert_str_eq(log_text(0), "1c 2-");
+    expect_bool(durable_has_next(raft(0)), false,
+                "durable_has_next at server 0");
+    expect_elected(0, "12"); // its log is as long as before
+    expect_log(0, "1c 2-");
     servers_end();
 }
 
@@ -98,12 +99,15 @@ static void expect_match_index(uint64_t before, uint64_t after)
     Raft__SnapshotReply reply = RAFT__SNAPSHOT_REPLY__INIT;
     reply.installed = true;
     unsigned users = p->snapshot->users;
-    snapshot_on_reply(raft(0), 2, &request, &reply);
-    ck_assert_ptr_null(p->snapshot);
-    ck_assert_msg(raft(0)->log.snapshot->users == users - 1,
-                  "an installed snapshot is not released by entry_drop");
-    ck_assert_uint_eq(p->match_index, after);
-    ck_assert_uint_eq(p->next_index, after + 1);
+    noted_snapshot_on_reply(raft(0), 2, &request, &reply);
+    ck_assert_msg(p->snapshot == NULL,
+                  "after snapshot_on_reply with `installed`, "
+                  "progress[2].snapshot is not NULL");
+    expect_eq(raft(0)->log.snapshot->users, users - 1,
+              "after snapshot_on_reply with `installed`, the number of the "
+              "snapshot's users (entry_drop)");
+    expect_eq(p->match_index, after, "progress[2].match_index of server 0");
+    expect_eq(p->next_index, after + 1, "progress[2].next_index of server 0");
     servers_end();
 }
 
@@ -112,17 +116,18 @@ static void expect_lost_pieces_again(void)
     begin();
     while (send_one(0, 2) && raft(0)->progress[2].offset == 0)
         continue;
-    ck_assert_uint_eq(raft(0)->progress[2].offset, SNAPSHOT_PIECE);
+    expect_state(0, progress[2].offset, SNAPSHOT_PIECE);
     struct raft_request piece;
-    ck_assert(raft_next(raft(0), 2, now_ms, &piece));
-    ck_assert_int_eq(piece.call, RAFT_INSTALL_SNAPSHOT);
+    expect_true(noted_raft_next(raft(0), 2, now_ms, &piece));
+    expect_enum(shown_call, piece.call, RAFT_INSTALL_SNAPSHOT,
+                "the request from %s", unit_last_call());
     free(server_answer(2, &piece)); // the answer is lost
-    raft_on_reply(raft(0), 2, &piece, NULL, now_ms);
+    noted_raft_on_reply(raft(0), 2, &piece, NULL, now_ms);
     raft_request_release(&piece);
-    ck_assert_uint_eq(raft(0)->progress[2].offset, SNAPSHOT_PIECE); // the same
+    expect_state(0, progress[2].offset, SNAPSHOT_PIECE); // the same
     pass(1);
     send_one(0, 2);
-    ck_assert_uint_eq(raft(0)->progress[2].offset, 2UL * SNAPSHOT_PIECE);
+    expect_state(0, progress[2].offset, 2UL * SNAPSHOT_PIECE);
     server_crash(2); // and loses the pieces
     server_restart(2);
     send_all(0, 2);
@@ -138,19 +143,24 @@ static void expect_one_piece_again(unsigned number, bool arrives)
     unit_step("%spiece %u of %d is lost", arrives ? "the reply to " : "",
               number + 1, PIECES);
     for (unsigned i = 0; i < number; i++)
-        ck_assert(send_one(0, 2));
+        ck_assert_msg(
+            send_one(0, 2),
+            "raft_next(to 2) is false; expected piece %u from snapshot_next",
+            i + 1);
     struct raft_request piece;
-    ck_assert(raft_next(raft(0), 2, now_ms, &piece));
-    ck_assert_int_eq(piece.call, RAFT_INSTALL_SNAPSHOT);
+    expect_true(noted_raft_next(raft(0), 2, now_ms, &piece));
+    expect_enum(shown_call, piece.call, RAFT_INSTALL_SNAPSHOT,
+                "the request from %s", unit_last_call());
     if (arrives)
         free(server_answer(2, &piece));
-    raft_on_reply(raft(0), 2, &piece, NULL, now_ms);
+    noted_raft_on_reply(raft(0), 2, &piece, NULL, now_ms);
     raft_request_release(&piece);
     const struct progress *p = &raft(0)->progress[2];
     ck_assert_msg(
         p->snapshot != NULL && p->match_index == 0,
         "the leader ends a transfer, or raises match_index, without an answer");
-    ck_assert_uint_eq(p->offset, (uint64_t)number * SNAPSHOT_PIECE);
+    expect_eq(p->offset, (uint64_t)number * SNAPSHOT_PIECE,
+              "progress[2].offset of server 0");
     pass(1);
     send_all(0, 2);
     expect_snapshot(2, 3);
@@ -164,13 +174,16 @@ static void a_snapshot_reply_confirms_only_earlier_reads(void *arg)
     begin();
     struct raft_read first, second;
     struct raft_request piece;
-    ck_assert(read_begin(raft(0), &first));
-    ck_assert(raft_next(raft(0), 2, now_ms, &piece));
-    ck_assert_int_eq(piece.call, RAFT_INSTALL_SNAPSHOT);
-    ck_assert(read_begin(raft(0), &second));
+    expect_bool(read_begin(raft(0), &first), true, "read_begin at server 0");
+    expect_true(noted_raft_next(raft(0), 2, now_ms, &piece));
+    expect_enum(shown_call, piece.call, RAFT_INSTALL_SNAPSHOT,
+                "the request from %s", unit_last_call());
+    expect_bool(read_begin(raft(0), &second), true, "read_begin at server 0");
     deliver(0, 2, &piece);
-    ck_assert_int_eq(read_check(raft(0), &first), READ_CONFIRMED);
-    ck_assert_int_eq(read_check(raft(0), &second), READ_WAITS);
+    expect_enum(shown_read, read_check(raft(0), &first), READ_CONFIRMED,
+                "read_check at server 0");
+    expect_enum(shown_read, read_check(raft(0), &second), READ_WAITS,
+                "read_check at server 0");
     servers_end();
 }
 
@@ -179,7 +192,7 @@ static void a_newer_snapshot_does_not_disturb_a_transfer(void *arg)
     begin();
     while (send_one(0, 2) && raft(0)->progress[2].offset == 0)
         continue;
-    snapshot_take(raft(0), 4, slice_text("newer"));
+    noted_snapshot_take(raft(0), 4, slice_text("newer"));
     server_save(0);
     send_one(0, 2);
     send_one(0, 2);
@@ -189,7 +202,7 @@ static void a_newer_snapshot_does_not_disturb_a_transfer(void *arg)
                   "match_index is %d; the leader has a newer snapshot by now",
                   (int)raft(0)->progress[2].match_index);
     send_all(0, 2);
-    ck_assert_uint_eq(raft(2)->log.snapshot_index, 4);
+    expect_state(2, log.snapshot_index, 4);
     servers_end();
 }
 
@@ -200,9 +213,13 @@ static void a_deposed_leader_ends_its_transfers(void *arg)
     const struct entry *snapshot = raft(0)->log.snapshot;
     unsigned users = snapshot->users;
     send_one(0, 2);
-    ck_assert_uint_gt(snapshot->users, users);
-    adopt_term(raft(0), raft(0)->current_term + 1, now_ms);
-    ck_assert_uint_eq(snapshot->users, users);
+    expect_gt(snapshot->users, users,
+              "the number of users of the leader's snapshot (entry_hold, "
+              "entry_drop)");
+    noted_adopt_term(raft(0), raft(0)->current_term + 1, now_ms);
+    expect_eq(snapshot->users, users,
+              "the number of users of the leader's snapshot (entry_hold, "
+              "entry_drop)");
     servers_end();
 }
 
@@ -215,11 +232,11 @@ static void expect_pieces_of_one_leader(void)
     pass(HEARTBEAT_TICKS);
     send_all(0, 1);
     state[0]++; // the same state, written in another order
-    snapshot_take(raft(1), 3, slice_of(state, STATE_SIZE));
-    ck_assert(elect(1, "02"));
+    noted_snapshot_take(raft(1), 3, slice_of(state, STATE_SIZE));
+    expect_elected(1, "02");
     send_all(1, 2);
     expect_snapshot(2, 3); // I2
-    ck_assert_str_eq(log_text(2), log_text(1));
+    expect_log(2, log_text(1));
     servers_end();
 }
 
@@ -242,20 +259,22 @@ static void expect_all_to_be_written_again(void)
     servers_begin(3, 1);
     load(0, "1 1");
     replication_begin(raft(0), now_ms);
-    replication_propose(raft(0), slice_text("x"));
+    noted_replication_propose(raft(0), slice_text("x"));
     struct write w = write_begin(0);
     write_put(0, &w, UINT64_MAX);
     const Raft__SnapshotRequest request = small_snapshot(5);
-    snapshot_on_request(raft(0), &request, now_ms);
-    durable_done(raft(0), &w.unsaved);
+    noted_snapshot_on_request(raft(0), &request, now_ms);
+    noted_durable_done(raft(0), &w.unsaved);
     write_release(&w);
-    ck_assert_uint_le(raft(0)->durable.saved_index, 3);
-    ck_assert(durable_has_next(raft(0)));
+    expect_le(raft(0)->durable.saved_index, 3,
+              "durable.saved_index of server 0");
+    expect_bool(durable_has_next(raft(0)), true,
+                "durable_has_next at server 0");
     server_save(0);
     server_crash(0);
     server_restart(0);
-    ck_assert_str_eq(log_text(0), "");
-    ck_assert_uint_eq(raft(0)->log.snapshot_index, 3);
+    expect_log(0, "");
+    expect_state(0, log.snapshot_index, 3);
     servers_end();
 }
 
@@ -266,13 +285,15 @@ static void expect_pieces_of_one_snapshot(void)
     servers_begin(3, 1);
     Raft__SnapshotRequest request = small_snapshot(1);
     request.done = false;
-    ck_assert(!snapshot_on_request(raft(1), &request, now_ms).installed);
+    expect_reply(noted_snapshot_on_request(raft(1), &request, now_ms),
+                 installed, false);
     request.last_included_index = 6;
     request.data.data = (uint8_t *)"later";
     request.done = true;
-    ck_assert(snapshot_on_request(raft(1), &request, now_ms).installed);
-    ck_assert(
-        slice_equal(entry_command(raft(1)->log.snapshot), slice_text("later")));
+    expect_reply(noted_snapshot_on_request(raft(1), &request, now_ms),
+                 installed, true);
+    expect_bytes(entry_command(raft(1)->log.snapshot), slice_text("later"),
+                 "after snapshot_on_request, the snapshot");
     servers_end();
 }
 
@@ -299,15 +320,16 @@ static void a_matching_log_keeps_its_entries_after_a_snapshot(void *arg)
     load(1, "1 1 1 1 3");
     const Raft__SnapshotRequest request = small_snapshot(2);
     for (unsigned i = 0; i < 2; i++) {
-        adopt_term(raft(i), request.term, now_ms);
+        noted_adopt_term(raft(i), request.term, now_ms);
         server_save(i); // so the log alone changes now
-        ck_assert(snapshot_on_request(raft(i), &request, now_ms).installed);
-        ck_assert_str_eq(log_text(i), i == 0 ? "2d 3e" : ""); // I6, I7
+        expect_reply(noted_snapshot_on_request(raft(i), &request, now_ms),
+                     installed, true);
+        expect_log(i, i == 0 ? "2d 3e" : ""); // I6, I7
         server_save(i);
         server_crash(i);
         server_restart(i);
-        ck_assert_str_eq(log_text(i), i == 0 ? "2d 3e" : "");
-        ck_assert_uint_eq(raft(i)->commit_index, 3);
+        expect_log(i, i == 0 ? "2d 3e" : "");
+        expect_state(i, commit_index, 3);
     }
     servers_end();
     expect_all_to_be_written_again();
@@ -319,29 +341,31 @@ static void a_snapshot_that_is_not_needed_changes_nothing(void *arg)
     pass(HEARTBEAT_TICKS);
     send_all(0, 1); // it learns what is committed
     Raft__SnapshotRequest request = small_snapshot(1);
-    Raft__SnapshotReply reply = snapshot_on_request(raft(1), &request, now_ms);
-    ck_assert(reply.installed);
-    ck_assert_uint_eq(reply.term, request.term);
-    ck_assert_int_eq(raft(1)->leader, 2); // C3
+    Raft__SnapshotReply reply =
+        noted_snapshot_on_request(raft(1), &request, now_ms);
+    expect_reply(reply, installed, true);
+    expect_eq(reply.term, request.term, "`term` from %s", unit_last_call());
+    expect_server(1, leader, 2); // C3
     request.done = false;
-    ck_assert(snapshot_on_request(raft(1), &request, now_ms).installed);
-    ck_assert_str_eq(log_text(1), "1- 1a 1b 1c");
-    ck_assert_uint_eq(raft(1)->commit_index, 4);
+    expect_reply(noted_snapshot_on_request(raft(1), &request, now_ms),
+                 installed, true);
+    expect_log(1, "1- 1a 1b 1c");
+    expect_state(1, commit_index, 4);
     request.term = 8; // I1
     request.leader_id = 0;
     int64_t election_ms = raft(1)->election_ms;
-    reply = snapshot_on_request(raft(1), &request, pass(2 * ELECTION_TICKS));
-    ck_assert(!reply.installed);
-    ck_assert_uint_eq(reply.term, 9); // so its sender resigns
-    ck_assert_msg(raft(1)->leader == 2 && raft(1)->election_ms == election_ms,
-                  "a server follows a leader of an earlier term that sends a "
-                  "piece of a snapshot");
+    reply =
+        noted_snapshot_on_request(raft(1), &request, pass(2 * ELECTION_TICKS));
+    expect_reply(reply, installed, false);
+    expect_eq(reply.term, 9, "`term` from %s",
+              unit_last_call()); // so its sender resigns
+    expect_server(1, leader, 2);
+    expect_state(1, election_ms, election_ms);
     request.last_included_index = 6; // more than it has committed
     request.done = true;
-    ck_assert(!snapshot_on_request(raft(1), &request, now_ms).installed);
-    ck_assert_msg(
-        raft(1)->log.snapshot_index == 0,
-        "a server installs the snapshot of a leader of an earlier term");
+    expect_reply(noted_snapshot_on_request(raft(1), &request, now_ms),
+                 installed, false);
+    expect_state(1, log.snapshot_index, 0);
     servers_end();
 }
 
@@ -355,7 +379,7 @@ static void expect_entries_after_snapshot(const char *terms)
     load(0, "1 1 1 2");
     load(1, terms);
     raft(1)->commit_index = 3;
-    snapshot_take(raft(1), 3, slice_text("state"));
+    noted_snapshot_take(raft(1), 3, slice_text("state"));
     Raft__Entry *entries[4];
     for (uint64_t i = 0; i < 4; i++)
         entries[i] = &raft_log_at(&raft(0)->log, i + 1)->message;
@@ -366,8 +390,9 @@ static void expect_entries_after_snapshot(const char *terms)
         request.prev_log_term = raft_log_term(&raft(0)->log, i);
         request.entries = entries + i;
         request.n_entries = 4 - i;
-        ck_assert(replication_on_request(raft(1), &request, now_ms).success);
-        ck_assert_str_eq(log_text(1), "2d");
+        expect_reply(noted_replication_on_request(raft(1), &request, now_ms),
+                     success, true);
+        expect_log(1, "2d");
     }
     servers_end();
 }

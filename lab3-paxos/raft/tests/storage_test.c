@@ -22,19 +22,22 @@ static int try_start(const char *owner)
     const struct raft_spec spec = {1, 0, 10, 1};
     raft_init(&raft, &spec, 0);
     char *path = xasprintf("%s/disk", getenv("TMPDIR"));
+    unit_call("storage_open(owner \"%s\"), which calls durable_load_*", owner);
     int err = storage_open(path, owner, &raft, &storage);
+    unit_result("%s", unit_err(err));
     free(path);
     return err;
 }
 
 static void start(void)
 {
-    ck_assert_int_eq(try_start("s1 (of s1)"), ERR_OK);
+    expect_enum(unit_err, try_start("s1 (of s1)"), ERR_OK, "storage_open");
 }
 
 static void save(void)
 {
     while (durable_has_next(&raft)) {
+        unit_call("the server saves what durable_next returns");
         storage_begin(storage, &raft);
         ck_assert_int_eq(storage_write(storage), ERR_OK);
         storage_end(storage, &raft);
@@ -57,16 +60,19 @@ static void restart(void)
 // A single server is its own majority: its term rises by 1.
 static void lead(void)
 {
-    raft_tick(&raft, raft.election_ms);
-    ck_assert_int_eq(raft.role, RAFT_LEADER);
+    noted_raft_tick(&raft, raft.election_ms);
+    expect_enum(shown_role, raft.role, RAFT_LEADER,
+                "the role of the only server");
 }
 
 static void expect_entry(uint64_t index, uint64_t term, const char *command)
 {
     const struct entry *e = raft_log_at(&raft.log, index);
-    ck_assert_ptr_nonnull(e);
-    ck_assert_uint_eq(e->message.term, term);
-    ck_assert(slice_equal(entry_command(e), slice_text(command)));
+    ck_assert_msg(e != NULL, "the log has no entry %d; expected one of term %d",
+                  (int)index, (int)term);
+    expect_eq(e->message.term, term, "the term of entry %d", (int)index);
+    expect_bytes(entry_command(e), slice_text(command),
+                 "the command of entry %d", (int)index);
 }
 
 // Invalid disk records are refused. The server is in term 5, and its last entry
@@ -75,19 +81,20 @@ static void expect_checked_records(void)
 {
     struct slice none = slice_of(NULL, 0);
     uint64_t next = raft_log_last_index(&raft.log) + 1;
-    ck_assert(!durable_load_vote(&raft, 4, 0)); // the term falls
-    ck_assert(!durable_load_vote(&raft, 5, 1)); // there is one server
-    ck_assert(!durable_load_vote(&raft, 5, NO_SERVER - 1));
-    ck_assert(!durable_load_entry(&raft, next + 1, 5, none)); // a gap
-    ck_assert(!durable_load_entry(&raft, next, 6, none));
-    ck_assert(!durable_load_entry(&raft, next, 1, none));
-    ck_assert(!durable_load_entry(&raft, 1, 0, none));
+    expect_false(noted_durable_load_vote(&raft, 4, 0)); // the term falls
+    expect_false(noted_durable_load_vote(&raft, 5, 1)); // there is one server
+    expect_false(noted_durable_load_vote(&raft, 5, NO_SERVER - 1));
+    expect_false(noted_durable_load_entry(&raft, next + 1, 5, none)); // a gap
+    expect_false(noted_durable_load_entry(&raft, next, 6, none));
+    expect_false(noted_durable_load_entry(&raft, next, 1, none));
+    expect_false(noted_durable_load_entry(&raft, 1, 0, none));
     // An entry replaces those that follow it, whatever its term.
-    ck_assert(durable_load_entry(&raft, 2, 1, none));
+    expect_true(noted_durable_load_entry(&raft, 2, 1, none));
     ck_assert_uint_eq(raft_log_last_index(&raft.log), 2);
     ck_assert_uint_eq(raft.durable.saved_index, 2);
-    ck_assert(durable_load_vote(&raft, 6, NO_SERVER)); // no vote in this term
-    ck_assert_int_eq(raft.voted_for, NO_SERVER);
+    expect_true(
+        noted_durable_load_vote(&raft, 6, NO_SERVER)); // no vote in this term
+    expect_enum(shown_server, raft.voted_for, NO_SERVER, "raft.voted_for");
 }
 
 static void a_restarted_server_has_its_vote_and_its_log(void *arg)
@@ -95,13 +102,13 @@ static void a_restarted_server_has_its_vote_and_its_log(void *arg)
     start();
     lead();
     save(); // the vote; then entries alone
-    replication_propose(&raft, slice_text("a"));
-    replication_propose(&raft, slice_text("b"));
+    noted_replication_propose(&raft, slice_text("a"));
+    noted_replication_propose(&raft, slice_text("b"));
     save();
-    replication_propose(&raft, slice_text("not durable"));
+    noted_replication_propose(&raft, slice_text("not durable"));
     restart();
     ck_assert_uint_eq(raft.current_term, 1);
-    ck_assert_int_eq(raft.voted_for, 0);
+    expect_enum(shown_server, raft.voted_for, 0, "raft.voted_for");
     ck_assert_uint_eq(raft_log_last_index(&raft.log), 3);
     expect_entry(1, 1, "");
     expect_entry(3, 1, "b");
@@ -109,14 +116,14 @@ static void a_restarted_server_has_its_vote_and_its_log(void *arg)
     lead();
     save();
     ck_assert_uint_eq(raft.commit_index, 4);
-    adopt_term(&raft, 5, 0);
+    noted_adopt_term(&raft, 5, 0);
     save();
     raft.voted_for = 0; // in a term that the disk has already
     durable_vote_changed(&raft);
     save();
     restart();
     ck_assert_uint_eq(raft.current_term, 5);
-    ck_assert_int_eq(raft.voted_for, 0);
+    expect_enum(shown_server, raft.voted_for, 0, "raft.voted_for");
     ck_assert_uint_eq(raft.durable.saved_index, 4);
     ck_assert_uint_eq(raft.durable.changed_index, 5);
     expect_checked_records();
@@ -135,7 +142,8 @@ static void receive(uint64_t term, uint64_t previous, const char *commands[2])
     request.prev_log_term = raft_log_term(&raft.log, previous);
     request.entries = (Raft__Entry **)entries;
     request.n_entries = 2;
-    ck_assert(replication_on_request(&raft, &request, 0).success);
+    expect_reply(noted_replication_on_request(&raft, &request, 0), success,
+                 true);
     expect_reply_waits(&raft, "the new entries");
     for (int i = 0; i < 2; i++)
         entry_drop(entries[i]);
@@ -157,8 +165,8 @@ static void entries_that_were_replaced_stay_replaced(void *arg)
     expect_entry(2, 5, "e");
     expect_entry(3, 5, "f");
     receive(6, 2, (const char *[]){"g", "h"}); // replaces the last saved entry
-    ck_assert_msg(raft.durable.saved_index == 2,
-                  "entry 3 was replaced, and still counts as saved");
+    expect_eq(raft.durable.saved_index, 2,
+              "after entry 3 was replaced, saved_index");
     stop();
 }
 
@@ -169,38 +177,42 @@ static void a_snapshot_makes_the_file_small(void *arg)
     start();
     lead();
     for (int i = 0; i < 20; i++)
-        replication_propose(&raft, slice_of(state, SNAPSHOT_PIECE));
-    replication_propose(&raft, slice_text("after"));
+        noted_replication_propose(&raft, slice_of(state, SNAPSHOT_PIECE));
+    noted_replication_propose(&raft, slice_text("after"));
     save();
     uint64_t bytes = storage_bytes(storage);
-    snapshot_take(&raft, 21, slice_of(state, sizeof state));
+    noted_snapshot_take(&raft, 21, slice_of(state, sizeof state));
     save();
     ck_assert_uint_lt(storage_bytes(storage), bytes / 9);
     restart();
     ck_assert_uint_eq(raft.log.snapshot_index, 21);
     ck_assert_uint_eq(raft.commit_index, 21);
-    ck_assert(slice_equal(entry_command(raft.log.snapshot),
-                          slice_of(state, sizeof state)));
+    expect_bytes(entry_command(raft.log.snapshot),
+                 slice_of(state, sizeof state),
+                 "after a restart, the snapshot");
     expect_entry(22, 1, "after");
-    snapshot_take(&raft, 21, slice_text("older"));
+    noted_snapshot_take(&raft, 21, slice_text("older"));
     ck_assert(!durable_has_next(&raft));
     stop();
 }
 
 static void a_disk_of_another_list_of_servers_is_refused(void *arg)
 {
-    ck_assert_int_eq(try_start(""), ERR_OK); // as earlier releases did
+    expect_enum(unit_err, try_start(""), ERR_OK,
+                "storage_open"); // as earlier releases did
     lead();
     save();
     restart();
     lead();
     save();
-    snapshot_take(&raft, 1, slice_text("state")); // rewrites the file
+    noted_snapshot_take(&raft, 1, slice_text("state")); // rewrites the file
     save();
     stop();
-    ck_assert_int_eq(try_start("s2 (of s1,s2)"), ERR_PROTO);
+    expect_enum(unit_err, try_start("s2 (of s1,s2)"), ERR_PROTO,
+                "storage_open");
     raft_release(&raft);
-    ck_assert_int_eq(try_start("s1 (of s1,s2)"), ERR_PROTO);
+    expect_enum(unit_err, try_start("s1 (of s1,s2)"), ERR_PROTO,
+                "storage_open");
     raft_release(&raft);
     start();
     stop();
@@ -218,7 +230,7 @@ static void expect_refusal(const char *what, const char *then)
 {
     said[0] = '\0';
     self_get()->on_log = note_line;
-    ck_assert_int_eq(try_start("s1 (of s1)"), ERR_PROTO);
+    expect_enum(unit_err, try_start("s1 (of s1)"), ERR_PROTO, "storage_open");
     self_get()->on_log = NULL;
     raft_release(&raft);
     ck_assert_msg(strstr(said, what) != NULL && strstr(said, then) != NULL,
@@ -255,7 +267,7 @@ static void two_servers_cannot_share_a_directory(void *arg)
     start();
     struct storage *first = storage;
     struct raft first_raft = raft;
-    ck_assert_int_eq(try_start("s1 (of s1)"), ERR_BUSY);
+    expect_enum(unit_err, try_start("s1 (of s1)"), ERR_BUSY, "storage_open");
     raft_release(&raft);
     raft = first_raft;
     storage = first;

@@ -7,6 +7,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/setting.h"
 #include "lab4-shardkv/clerk.h"
@@ -41,6 +42,7 @@ static Shard__MasterAnswer *
 serve_master(void *owner, const Shard__MasterOperation *op, int64_t deadline_ms)
 {
     queries++;
+    unit_call("  it asks the masters");
     Shard__MasterAnswer *answer = xcalloc(1, sizeof *answer);
     shard__master_answer__init(answer);
     answer->config = config_new(CONFIG_SHARDS);
@@ -55,6 +57,11 @@ serve_master(void *owner, const Shard__MasterOperation *op, int64_t deadline_ms)
     answer->config->groups = xcalloc(1, sizeof(Shard__Group *));
     answer->config->groups[answer->config->n_groups++] = group;
     return answer;
+}
+
+static const char *shown_status(int status)
+{
+    return unit_proto_enum(&txn__status__descriptor, status);
 }
 
 // A letter of the script for each call: 'w' answers WRONG_GROUP, 'a' AGAIN, 'e'
@@ -83,6 +90,11 @@ static void serve_run(Txn__Transactions_Service *service,
         answer.status = TXN__STATUS__AGAIN;
         answer.age = &timestamp;
     }
+    unit_call("  it sends client ..%04x, sequence %d, %s timestamp -> %s",
+              (unsigned)session & 0xffff, (int)sequence,
+              txn->age != NULL ? "a" : "no",
+              next == 'x' ? "it runs, and the reply is lost"
+                          : shown_status((int)answer.status));
     if (next != 'x')
         reply(&answer, call);
 }
@@ -125,16 +137,22 @@ static bool run(const char *next, bool *may_have_run)
     op.key = (ProtobufCBinaryData){1, (uint8_t *)"k"};
     Txn__Operation *ops[] = {&op};
     script = next;
+    unit_call("txn_clerk_run, which passes each reply to judge");
     Txn__Answer *answer = txn_clerk_run(
         clerk, ops, 1, clock_now_ms() + setting_stretched_ms(SOON_MS),
         may_have_run);
     bool is_answered = answer != NULL;
     if (is_answered)
-        ck_assert_int_eq(answer->status, *next == 't' ? TXN__STATUS__TOO_LARGE
-                                                      : TXN__STATUS__OK);
+        expect_enum(shown_status, answer->status,
+                    *next == 't' ? TXN__STATUS__TOO_LARGE : TXN__STATUS__OK,
+                    "the answer of txn_clerk_run");
     txn__answer__free_unpacked(answer, NULL);
     return is_answered;
 }
+
+#define expect_answer(...)                                                     \
+    ck_assert_msg(run(__VA_ARGS__), "txn_clerk_run is NULL; expected an "      \
+                                    "answer")
 
 // --- Tests -----------------------------------------------------------------
 
@@ -144,7 +162,7 @@ static void no_retry_after_a_lost_session(void *arg)
     begin();
     ck_assert_msg(!run("xe", &may_have_run),
                   "the clerk repeats a transaction that may have run");
-    ck_assert(may_have_run);
+    expect_bool(may_have_run, true, "may_have_run from txn_clerk_run");
     ck_assert_msg(runs == 1, "a1 ran the transaction %d times", runs);
     // WRONG_GROUP and AGAIN speak of one attempt, not of the ones before it.
     static const char *const refused[] = {"xwe", "xae"};
@@ -154,7 +172,7 @@ static void no_retry_after_a_lost_session(void *arg)
                       "has forgotten that the first attempt may have run",
                       i == 0 ? "WRONG_GROUP" : "AGAIN");
     }
-    ck_assert(run("", &may_have_run)); // the next transaction
+    expect_answer("", &may_have_run); // the next transaction
     end();
 }
 
@@ -162,10 +180,10 @@ static void a_refused_transaction_begins_again(void *arg)
 {
     bool may_have_run;
     begin();
-    ck_assert(run("", &may_have_run));
+    expect_answer("", &may_have_run);
     uint64_t before = session;
     int asked = queries;
-    ck_assert(run("wa", &may_have_run));
+    expect_answer("wa", &may_have_run);
     ck_assert_msg(queries >= asked + 2,
                   "the clerk does not ask the masters after a refusal");
     ck_assert_msg(session == before && sequence == 2,
@@ -175,7 +193,7 @@ static void a_refused_transaction_begins_again(void *arg)
                   "the clerk gives up, though no attempt can have run");
     ck_assert_msg(session != before && sequence == 1,
                   "it was repeated in the session that has expired");
-    ck_assert(run("t", &may_have_run)); // any other answer is final
+    expect_answer("t", &may_have_run); // any other answer is final
     ck_assert_msg(runs == 3, "a1 ran %d transactions; expected 3", runs);
     end();
 }

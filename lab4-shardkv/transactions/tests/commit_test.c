@@ -102,9 +102,10 @@ static void expect_abort(unsigned begun, int64_t for_ms)
 {
     Txn__Answer *answer =
         commit_decide(&coordinator, answer_of(begun), clock_now_ms() + for_ms);
-    ck_assert_msg(answer != NULL && answer->status == TXN__STATUS__AGAIN,
-                  "group 2 has not voted YES, so commit_decide must abort and "
-                  "return AGAIN");
+    ck_assert_msg(
+        answer != NULL && answer->status == TXN__STATUS__AGAIN,
+        "commit_decide is %s; expected AGAIN, since group 2 has not voted YES",
+        answer != NULL ? shown_status((int)answer->status) : "NULL");
     txn__answer__free_unpacked(answer, NULL);
 }
 
@@ -132,8 +133,8 @@ static void deliver_first_end(int64_t for_ms)
 static void expect_mark_2(const char *method, uint64_t low)
 {
     ck_assert_msg(low == 2,
-                  "attempt 1 is over and attempt 2 is not, so the %s of "
-                  "attempt 3 must carry the low-water mark 2; got %d",
+                  "`low` in the %s of attempt 3 is %d; expected 2, since "
+                  "attempt 1 is over and attempt 2 is not",
                   method, (int)low);
 }
 
@@ -147,9 +148,9 @@ static void each_message_carries_the_mark(void *arg)
     start_participant();
     start_coordinator();
     expect_abort(third, setting_stretched_ms(SOON_MS));
-    expect_mark_2("Prepare", low_of_prepare);
+    expect_mark_2("Prepare (commit_decide)", low_of_prepare);
     deliver_first_end(setting_stretched_ms(SOON_MS));
-    expect_mark_2("Finish", low_of_finish);
+    expect_mark_2("Finish (commit_finish)", low_of_finish);
     stop_all();
 }
 
@@ -171,7 +172,8 @@ static void a_group_that_is_down_is_not_flooded(void *arg)
     node_watch(coordinator.node, count_call, (void *)&calls);
     expect_abort(begun, DOWN_TICKS * coordinator.tick_ms);
     ck_assert_msg(calls <= DOWN_TICKS * CALLS_MAX,
-                  "calls to a group that is down, in %d ticks: expected at "
+                  "calls of commit_decide to a group that is down, in %d "
+                  "ticks: expected at "
                   "most %d; got %d",
                   DOWN_TICKS, DOWN_TICKS * CALLS_MAX, calls);
     stop_all();

@@ -99,8 +99,10 @@ static void check_with_map(const Txn__Transaction *txn,
                          key_of(op), story_of(key_of(op)));
         return;
     }
-    ck_assert_int_eq(answer->status, TXN__STATUS__OK);
-    ck_assert_uint_eq(answer->n_found, txn->n_acts);
+    expect_enum(shown_status, answer->status, TXN__STATUS__OK,
+                "a decision that is not FAILED");
+    expect_eq(answer->n_found, txn->n_acts,
+              "n_found in the answer to a committed transaction");
     for (size_t i = 0; i < txn->n_acts; i++) {
         expect_in_map(txn->acts[i], answer->found[i]);
         if (!holds(txn->acts[i]))
@@ -457,6 +459,7 @@ static void run(uint64_t seed)
     newest = 1;
     memcpy(configs[1], "2112", SHARDS);
     scenes_begin();
+    unit_scenario_mute(); // story.h picks the steps that matter
     for (int i = 0; i < STEPS; i++)
         step(false);
     for (int i = 0; !are_at_rest(); i++) {
@@ -480,11 +483,14 @@ static void transactions_are_serializable(void *arg)
     uint64_t seed = random_seed() % 1000000;
     for (unsigned i = 0; i < RUNS; i++)
         run(seed + i);
-    ck_assert_uint_gt(had.commits, COMMITS);
-    ck_assert_uint_gt(had.refusals, REFUSALS);
-    ck_assert_uint_gt(had.losses, LOSSES);
-    ck_assert_uint_gt(had.waits, WAITS);
-    ck_assert_uint_gt(newest, 5);
+    expect_gt(had.commits, COMMITS, "the number of commits in %d random runs",
+              RUNS);
+    expect_gt(had.refusals, REFUSALS,
+              "the number of refusals in %d random runs", RUNS);
+    expect_gt(had.losses, LOSSES, "the number of losses in %d random runs",
+              RUNS);
+    expect_gt(had.waits, WAITS, "the number of waits in %d random runs", RUNS);
+    expect_gt(newest, 5, "the number of the last configuration");
 }
 
 // --- The registry ----------------------------------------------------------

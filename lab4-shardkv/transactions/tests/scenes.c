@@ -13,11 +13,17 @@
 #include "lab4-shardkv/transactions/ops.h"
 #include "lab4-shardkv/transactions/votes.h"
 
-enum { ENTRIES_MAX = 1 << 16, TEXT_MAX = 16, SENTENCE_MAX = 800 };
+enum {
+    ENTRIES_MAX = 1 << 16,
+    TEXT_MAX = 16,
+    CALL_MAX = 80,
+    SENTENCE_MAX = 800
+};
 
 struct shards *groups[GROUPS + 1];
 static char owners[SHARDS + 1]; // as clients know them
 static Txn__Answer *answers[ENTRIES_MAX];
+static char calls[ENTRIES_MAX][CALL_MAX]; // that made the entries
 static unsigned last;
 static unsigned late[WOKEN_MAX]; // see woken
 static size_t n_late;
@@ -31,7 +37,8 @@ static struct txns *txns_of(uint64_t gid)
 
 static void keep(void *unused, uint64_t ticket, const Txn__Answer *answer)
 {
-    ck_assert_uint_le(ticket, last);
+    expect_le(ticket, last, "the ticket of a late answer");
+    unit_effect("#%d gets %s", (int)ticket, shown_status((int)answer->status));
     txn__answer__free_unpacked(answers[ticket], NULL);
     answers[ticket] = ops_copy(&answer->base);
     late[n_late++ % WOKEN_MAX] = (unsigned)ticket;
@@ -40,22 +47,34 @@ static void keep(void *unused, uint64_t ticket, const Txn__Answer *answer)
 size_t woken(unsigned entries[WOKEN_MAX])
 {
     size_t count = n_late;
-    ck_assert_uint_le(count, WOKEN_MAX);
+    expect_le(count, WOKEN_MAX,
+              "the number of entries that were answered at once");
     memcpy(entries, late, sizeof late);
     n_late = 0;
     return count;
 }
 
-static unsigned next_entry(void)
+// Numbers the next entry, and notes the call that applies it.
+static unsigned next_entry(const char *call)
 {
-    ck_assert_uint_lt(last + 1, ENTRIES_MAX);
-    return ++last;
+    expect_lt(last + 1, ENTRIES_MAX, "the number of the test's entries");
+    last++;
+    snprintf(calls[last], CALL_MAX, "#%u %s", last, call);
+    unit_call("%s", calls[last]);
+    return last;
+}
+
+const char *call_of(unsigned entry)
+{
+    return entry > 0 ? calls[entry] : "votes_decide";
 }
 
 // Stores an entry's immediate answer, unless its ticket already has a later
 // one. Takes ownership.
 static unsigned keep_first(unsigned entry, Txn__Answer *answer)
 {
+    unit_result("%s",
+                answer != NULL ? shown_status((int)answer->status) : "NULL");
     if (answers[entry] == NULL)
         answers[entry] = answer;
     else
@@ -68,17 +87,15 @@ const Txn__Answer *answer_of(unsigned entry)
     return answers[entry];
 }
 
-static const char *status_name(Txn__Status status)
+const char *shown_status(int status)
 {
-    return protobuf_c_enum_descriptor_get_value(&txn__status__descriptor,
-                                                (int)status)
-        ->name;
+    return unit_proto_enum(&txn__status__descriptor, status);
 }
 
 const char *status_of(unsigned entry)
 {
     return answers[entry] == NULL ? "nothing"
-                                  : status_name(answers[entry]->status);
+                                  : shown_status((int)answers[entry]->status);
 }
 
 const char *not_status(unsigned entry, Txn__Status status)
@@ -87,8 +104,8 @@ const char *not_status(unsigned entry, Txn__Status status)
     const Txn__Answer *answer = answers[entry];
     if (answer != NULL && answer->status == status)
         return NULL;
-    snprintf(text, sizeof text, "expected %s; got %s", status_name(status),
-             status_of(entry));
+    snprintf(text, sizeof text, "the answer to %s is %s; expected %s",
+             call_of(entry), status_of(entry), shown_status((int)status));
     for (unsigned gid = 1; gid <= GROUPS; gid++) {
         char *parts = txns_describe(txns_of(gid));
         size_t used = strlen(text);
@@ -111,8 +128,9 @@ static const char *as_text(struct slice value)
 
 const char *found(unsigned entry, size_t i)
 {
-    ck_assert_ptr_nonnull(answers[entry]);
-    ck_assert_uint_lt(i, answers[entry]->n_found);
+    ck_assert_msg(answers[entry] != NULL, "%s has no answer", call_of(entry));
+    expect_gt(answers[entry]->n_found, i, "n_found in the answer to %s",
+              call_of(entry));
     const Txn__Found *f = answers[entry]->found[i];
     return f->found ? as_text(slice_of(f->value.data, f->value.len)) : NULL;
 }
@@ -135,11 +153,14 @@ const char *key_name(unsigned key)
 
 void scenes_begin(void)
 {
+    unit_scenario("new groups");
     for (uint64_t gid = 1; gid <= GROUPS; gid++) {
         groups[gid] = shards_new(gid);
         txns_on_answer(txns_of(gid), keep, NULL);
-        ck_assert(adopt(gid, 1, "2112"));
+        expect_true(adopt(gid, 1, "2112"));
     }
+    unit_scenario(
+        "\"1\" reads key 1, \"1=a\" writes, \"1:x\" needs x, \"1!\" no value");
 }
 
 void scenes_end(void)
@@ -172,7 +193,9 @@ bool adopt(uint64_t gid, uint64_t number, const char *next)
         config->groups[config->n_groups++] = group_new(g);
     for (unsigned s = 0; s < SHARDS; s++)
         config->owners[s] = (uint64_t)(next[s] - '0');
-    bool is_accepted = moves_configure(txns_of(gid), config);
+    unit_call("moves_configure(group %d, configuration %d, owners %s)",
+              (int)gid, (int)number, next);
+    bool is_accepted = unit_truth(moves_configure(txns_of(gid), config));
     config_free(config);
     know(next);
     return is_accepted;
@@ -201,8 +224,10 @@ void fetch(uint64_t gid)
             shards_fetch(groups[task.donor->gid], task.id, task.from, &piece,
                          &is_last) != SHARDS_OK)
             return;
-        ck_assert(
-            shards_install(groups[gid], task.id, task.from, &piece, is_last));
+        expect_bool(
+            shards_install(groups[gid], task.id, task.from, &piece, is_last),
+            true, "shards_install(group %d, shard %u)", (int)gid,
+            task.id.shard);
     }
 }
 
@@ -216,7 +241,8 @@ const char *value_at(uint64_t gid, unsigned key)
     struct slice name = slice_text(key_name(key));
     struct slice value;
     const struct kv *kv = shards_kv(groups[gid], name);
-    ck_assert_ptr_nonnull(kv);
+    ck_assert_msg(kv != NULL, "group %d does not serve the shard of key %u",
+                  (int)gid, key);
     return store_get(kv_store(kv), name, &value) ? as_text(value) : NULL;
 }
 
@@ -293,13 +319,17 @@ static uint64_t coordinator_gid(const char *ops)
 unsigned begin_again(unsigned begun, enum client client, uint64_t sequence,
                      const char *ops)
 {
-    unsigned entry = next_entry();
+    unsigned entry = next_entry(
+        unit_text("txns_begin(group %d, client %d, sequence %d, \"%s\"%s)",
+                  (int)coordinator_gid(ops), (int)client, (int)sequence, ops,
+                  begun > 0 ? unit_text(", as old as #%u", begun) : ""));
     Txn__Transaction *txn = parse_ops(ops);
     txn->client = client;
     txn->sequence = sequence;
     if (begun > 0)
         txn->age = ops_copy(&answers[begun]->txn->age->base);
-    ck_assert_int_eq(ops_check(txn), TXN__STATUS__OK);
+    expect_enum(shown_status, ops_check(txn), TXN__STATUS__OK,
+                "ops_check(\"%s\")", ops);
     Txn__Begin begin = TXN__BEGIN__INIT;
     begin.txn = txn;
     begin.ticket = entry;
@@ -321,7 +351,8 @@ static struct txns *coordinator_at(unsigned begun)
 
 unsigned prepare(uint64_t gid, unsigned begun)
 {
-    unsigned entry = next_entry();
+    unsigned entry =
+        next_entry(unit_text("txns_prepare(group %d, #%u)", (int)gid, begun));
     Txn__PrepareRequest request = TXN__PREPARE_REQUEST__INIT;
     request.number = answers[begun]->number;
     request.txn = answers[begun]->txn;
@@ -332,7 +363,10 @@ unsigned prepare(uint64_t gid, unsigned begun)
 
 static unsigned decide(unsigned begun, Txn__Answer *answer)
 {
-    unsigned entry = next_entry();
+    unsigned entry = next_entry(
+        answer == NULL ? unit_text("txns_decide(#%u, abort)", begun)
+                       : unit_text("txns_decide(#%u, %s from votes_decide)",
+                                   begun, shown_status((int)answer->status)));
     Txn__Decide decide = TXN__DECIDE__INIT;
     decide.number = answers[begun]->number;
     decide.answer = answer;
@@ -361,10 +395,15 @@ unsigned decide_by(unsigned begun, const unsigned votes[GROUPS + 1])
 
 unsigned commit(unsigned begun, unsigned voted)
 {
-    ck_assert_uint_eq(answers[begun]->txn->n_groups, 2);
+    expect_eq(answers[begun]->txn->n_groups, 2, "n_groups in the answer to %s",
+              call_of(begun));
     const unsigned votes[GROUPS + 1] = {0, voted, voted, voted};
     unsigned entry = decide_by(begun, votes);
-    ck_assert_uint_gt(entry, 0);
+    ck_assert_msg(entry > 0,
+                  "votes_decide is NULL; expected a decision. The votes are %s "
+                  "from %s and %s from %s",
+                  status_of(begun), call_of(begun), status_of(voted),
+                  call_of(voted));
     return entry;
 }
 
@@ -380,6 +419,7 @@ void unlock(unsigned begun)
     size_t i = 0;
     while (state->parts[i]->number->count != answers[begun]->number->count)
         i++; // ends: it holds its locks
+    unit_call("txns_abort(#%u), then locks_wake", begun);
     txns_abort(coord, state->parts[i]);
     locks_wake(coord);
 }
@@ -396,6 +436,8 @@ void finish(uint64_t gid, unsigned begun, bool commit)
     request.low = txns_low(coordinator_at(begun));
     request.endings = list;
     request.n_endings = 1;
+    unit_call("txns_finish(group %d, #%u, %s, low %d)", (int)gid, begun,
+              commit ? "commit" : "abort", (int)request.low);
     txns_finish(txns_of(gid), &request);
 }
 
@@ -408,19 +450,24 @@ void confirm(uint64_t gid, unsigned begun)
     Txn__Confirm confirm = TXN__CONFIRM__INIT;
     confirm.endings = list;
     confirm.n_endings = 1;
+    unit_call("txns_confirm(#%u, for group %d)", begun, (int)gid);
     txns_confirm(coordinator_at(begun), &confirm);
 }
 
 unsigned wound(unsigned begun)
 {
-    return keep_first(next_entry(), txns_wound(coordinator_at(begun),
-                                               answers[begun]->number));
+    unsigned entry = next_entry(unit_text("txns_wound(#%u)", begun));
+    return keep_first(
+        entry, txns_wound(coordinator_at(begun), answers[begun]->number));
 }
 
 unsigned single(enum client client, uint64_t sequence, Kv__Kind kind,
                 unsigned key, const char *value)
 {
-    unsigned entry = next_entry();
+    unsigned entry = next_entry(
+        unit_text("locks_queue(%s of key %u, client %d, sequence %d)",
+                  unit_proto_enum(&kv__kind__descriptor, (int)kind), key,
+                  (int)client, (int)sequence));
     Kv__Operation op = KV__OPERATION__INIT;
     op.kind = kind;
     op.client = client;

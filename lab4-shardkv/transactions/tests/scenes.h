@@ -15,6 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "lab4-shardkv/shards.h"
 #include "lab4-shardkv/transactions/txns.h"
@@ -61,13 +62,15 @@ unsigned single(enum client client, uint64_t sequence, Kv__Kind kind,
 
 const Txn__Answer *answer_of(unsigned entry); // NULL: none
 const char *status_of(unsigned entry);        // its name, or "nothing"
+const char *call_of(unsigned entry);          // "#3 txns_wound(#1)"
+const char *shown_status(int status);
 // Returns NULL if the answer has this status; otherwise a message, valid until
 // the next call.
 const char *not_status(unsigned entry, Txn__Status status);
 #define expect(entry, status)                                                  \
     do {                                                                       \
         const char *wrong = not_status(entry, TXN__STATUS__##status);          \
-        ck_assert_msg(wrong == NULL, "%s: %s", #entry, wrong);                 \
+        ck_assert_msg(wrong == NULL, "%s", wrong);                             \
     } while (0)
 
 // Lists the waiting entries that were answered since the last call, in order.
@@ -80,6 +83,18 @@ const char *found(unsigned entry, size_t i);
 
 const char *value_at(uint64_t gid, unsigned key); // NULL: no such key
 bool serves(uint64_t gid, unsigned shard);
+
+#define expect_found(entry, i, wanted)                                         \
+    expect_text(found(entry, i), wanted, "found[%zu] in the answer to %s",     \
+                (size_t)(i), call_of(entry))
+#define expect_stored(gid, key, wanted)                                        \
+    expect_text(value_at(gid, key), wanted, "the value of key %d at group %d", \
+                key, gid)
+#define expect_served(gid, shard, wanted)                                      \
+    ck_assert_msg(serves(gid, shard) == (wanted),                              \
+                  "shard %d has %s group %d; expected that %s", shard,         \
+                  (wanted) ? "left" : "not left", gid,                         \
+                  (wanted) ? "it stays for now" : "moves_adopt lets it go")
 
 const char *key_name(unsigned key);
 Txn__Transaction *parse_ops(const char *ops); // owned; without a session

@@ -39,7 +39,7 @@ static unsigned fill(unsigned *voted)
     *voted = prepare(2, ann);
     expect(single(BOB, 1, KV__KIND__PUT, 2, "b"), WAIT);
     expect(begin(BOB, 1, "1=b 3"), WAIT);
-    ck_assert(adopt(1, 2, "2212"));
+    expect_true(adopt(1, 2, "2212"));
     return ann;
 }
 
@@ -50,17 +50,20 @@ static void a_snapshot_has_all_transactions(void *arg)
     unsigned ann = fill(&voted);
     struct buf saved = save(1);
     expect(commit(ann, voted), OK); // and then the server restarts
-    ck_assert(!serves(1, 1));
+    expect_served(1, 1, false);
     struct buf before = save(1);
-    ck_assert(!slice_equal(buf_slice(&saved), buf_slice(&before)));
-    ck_assert_int_eq(load(1, &saved), ERR_OK);
+    ck_assert_msg(!slice_equal(buf_slice(&saved), buf_slice(&before)),
+                  "a commit does not change the snapshot");
+    expect_enum(unit_err, load(1, &saved), ERR_OK, "loading a saved snapshot");
     struct buf loaded = save(1);
-    ck_assert(slice_equal(buf_slice(&saved), buf_slice(&loaded)));
+    expect_bytes(buf_slice(&loaded), buf_slice(&saved),
+                 "the snapshot after a load");
     // It applies the same entry again.
-    ck_assert(serves(1, 1));
+    expect_served(1, 1, true);
     expect(commit(ann, voted), OK);
     struct buf after = save(1);
-    ck_assert(slice_equal(buf_slice(&before), buf_slice(&after)));
+    expect_bytes(buf_slice(&after), buf_slice(&before),
+                 "the snapshot after the same entry");
     buf_release(&saved);
     buf_release(&before);
     buf_release(&loaded);
@@ -84,16 +87,19 @@ static void a_malformed_snapshot_changes_nothing(void *arg)
         int err = load(1, &good);
         good.data[at] ^= bit;
         struct buf now = save(1);
-        ck_assert(err == ERR_OK ||
-                  slice_equal(buf_slice(&now), buf_slice(&good)));
+        if (err != ERR_OK)
+            expect_bytes(buf_slice(&now), buf_slice(&good),
+                         "the snapshot after a refused load");
         buf_release(&now);
         refused += err != ERR_OK;
         // The group must keep working with whatever state it has loaded.
         txns_finish(shards_txns(groups[1]),
                     &(Txn__FinishRequest)TXN__FINISH_REQUEST__INIT);
-        ck_assert_int_eq(load(1, &good), ERR_OK);
+        expect_enum(unit_err, load(1, &good), ERR_OK,
+                    "loading a saved snapshot");
     }
-    ck_assert_uint_gt(refused, FLIPS / 10);
+    expect_gt(refused, FLIPS / 10,
+              "the number of refused snapshots, of %d damaged ones,", FLIPS);
     buf_release(&good);
     scenes_end();
 }

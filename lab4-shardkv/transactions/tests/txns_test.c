@@ -26,14 +26,14 @@ static void all_keys_change_or_none(void *arg)
     unit_rule_end();
     expect(second, FAILED);
     unit_rule("1.1", "A refusal has the value whose condition failed.");
-    ck_assert_str_eq(found(second, 0), "a");
+    expect_found(second, 0, "a");
     unit_rule_end();
-    ck_assert_str_eq(value_at(1, 1), "a");
-    ck_assert_str_eq(value_at(1, 2), "a");
+    expect_stored(1, 1, "a");
+    expect_stored(1, 2, "a");
     unit_rule("1.1", "If all conditions hold, all values are written.");
     expect(begin(ANN, 3, "1:a=b 2:a=b"), OK);
-    ck_assert_str_eq(value_at(1, 1), "b");
-    ck_assert_str_eq(value_at(1, 2), "b");
+    expect_stored(1, 1, "b");
+    expect_stored(1, 2, "b");
     scenes_end();
 }
 
@@ -43,8 +43,8 @@ static void each_op_says_what_it_found(void *arg)
     expect(begin(ANN, 1, "1=a"), OK);
     unsigned both = begin(ANN, 2, "1=b 2=b");
     size_t one = strcmp(key_name(1), key_name(2)) < 0 ? 0 : 1;
-    ck_assert_str_eq(found(both, one), "a"); // and not what it wrote
-    ck_assert_ptr_null(found(both, 1 - one));
+    expect_found(both, one, "a"); // and not what it wrote
+    expect_found(both, 1 - one, NULL);
     scenes_end();
 }
 
@@ -83,7 +83,7 @@ static void a_freed_lock_passes_to_waiting_transactions(void *arg)
     unit_rule("1.5",
               "A subtransaction checks its conditions when it gets its locks.");
     expect(eve, FAILED); // X6: checked now, not on arrival
-    ck_assert_str_eq(found(eve, 0), "b");
+    expect_found(eve, 0, "b");
     unit_rule_end();
     expect(joe, OK);
     scenes_end();
@@ -120,6 +120,11 @@ static void an_older_transaction_is_not_overtaken(void *arg)
     scenes_end();
 }
 
+static const char *kv_status(int status)
+{
+    return unit_proto_enum(&kv__status__descriptor, status);
+}
+
 static void a_single_operation_waits_its_turn(void *arg)
 {
     scenes_begin();
@@ -132,11 +137,12 @@ static void a_single_operation_waits_its_turn(void *arg)
     expect(put, WAIT);
     unlock(ann);
     expect(get, OK);
-    ck_assert_int_eq(answer_of(get)->single->status, KV__STATUS__NO_KEY);
+    expect_enum(kv_status, answer_of(get)->single->status, KV__STATUS__NO_KEY,
+                "single->status in the answer to %s", call_of(get));
     unit_rule("1.3", "A retry takes over the waiting subtransaction's ticket.");
     expect(put, WAIT); // the retry has taken over its ticket
     expect(again, OK);
-    ck_assert_str_eq(value_at(1, 1), "e");
+    expect_stored(1, 1, "e");
     scenes_end();
 }
 
@@ -171,8 +177,8 @@ static void a_retry_gets_the_first_answer(void *arg)
     expect(begin(BOB, 1, "1=b"), OK);
     unsigned again = begin(ANN, 1, "1=a");
     expect(again, OK);
-    ck_assert_ptr_null(found(again, 0));
-    ck_assert_str_eq(value_at(1, 1), "b");
+    expect_found(again, 0, NULL);
+    expect_stored(1, 1, "b");
     scenes_end();
 }
 
@@ -181,8 +187,8 @@ static void a_retry_joins_the_pending_transaction(void *arg)
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned again = begin(ANN, 1, "1=a 3");
-    ck_assert_uint_eq(answer_of(again)->number->count,
-                      answer_of(ann)->number->count);
+    expect_eq(answer_of(again)->number->count, answer_of(ann)->number->count,
+              "number->count in the answer to %s", call_of(again));
     unsigned bob = begin(BOB, 1, "1=b");
     unsigned twice = begin(BOB, 1, "1=b");
     unlock(ann);
@@ -198,7 +204,8 @@ static void a_retry_gets_the_decision_after_a_crash(void *arg)
     expect(commit(ann, prepare(2, ann)), OK); // and then its server crashes
     unsigned again = begin(ANN, 1, "1=a 3");
     expect(again, OK);
-    ck_assert_uint_eq(answer_of(again)->n_found, 2);
+    expect_eq(answer_of(again)->n_found, 2, "n_found in the answer to %s",
+              call_of(again));
     scenes_end();
 }
 
@@ -227,18 +234,29 @@ static Txn__Status check_many(size_t ops, size_t value)
 static void oversized_and_malformed_transactions_are_refused(void *arg)
 {
     scenes_begin();
-    ck_assert_int_eq(check_many(OPS_MAX, 1), TXN__STATUS__OK);
-    ck_assert_int_eq(check_many(OPS_MAX + 1, 1), TXN__STATUS__BAD_TXN);
-    ck_assert_int_eq(check_many(1, STORE_VALUE_MAX), TXN__STATUS__OK);
-    ck_assert_int_eq(check_many(1, STORE_VALUE_MAX + 1),
-                     TXN__STATUS__TOO_LARGE);
-    ck_assert_int_eq(check_many(5, STORE_VALUE_MAX), TXN__STATUS__TOO_LARGE);
+    expect_enum(shown_status, check_many(OPS_MAX, 1), TXN__STATUS__OK,
+                "ops_check of %d operations with %d bytes each", OPS_MAX, 1);
+    expect_enum(shown_status, check_many(OPS_MAX + 1, 1), TXN__STATUS__BAD_TXN,
+                "ops_check of %d operations with %d bytes each", OPS_MAX + 1,
+                1);
+    expect_enum(shown_status, check_many(1, STORE_VALUE_MAX), TXN__STATUS__OK,
+                "ops_check of %d operations with %d bytes each", 1,
+                STORE_VALUE_MAX);
+    expect_enum(shown_status, check_many(1, STORE_VALUE_MAX + 1),
+                TXN__STATUS__TOO_LARGE,
+                "ops_check of %d operations with %d bytes each", 1,
+                STORE_VALUE_MAX + 1);
+    expect_enum(
+        shown_status, check_many(5, STORE_VALUE_MAX), TXN__STATUS__TOO_LARGE,
+        "ops_check of %d operations with %d bytes each", 5, STORE_VALUE_MAX);
     Txn__Transaction *twice = parse_ops("1=a 1=b");
-    ck_assert_int_eq(ops_check(twice), TXN__STATUS__BAD_TXN);
+    expect_enum(shown_status, ops_check(twice), TXN__STATUS__BAD_TXN,
+                "ops_check with a key twice");
     txn__transaction__free_unpacked(twice, NULL);
     Txn__Transaction *strange = parse_ops("1=a 3");
     strange->acts[0]->gid = 7; // not one of its groups
-    ck_assert_int_eq(ops_check(strange), TXN__STATUS__BAD_TXN);
+    expect_enum(shown_status, ops_check(strange), TXN__STATUS__BAD_TXN,
+                "ops_check with an unknown gid");
     txn__transaction__free_unpacked(strange, NULL);
     scenes_end();
 }
@@ -260,7 +278,9 @@ static void an_oversized_answer_fails_the_transaction(void *arg)
     unsigned both = begin(BOB, 3, "1=b 3=b");
     unsigned decided = commit(both, prepare(2, both));
     expect(decided, TOO_LARGE);
-    ck_assert_int_eq(value_at(1, 1)[0], 'v');
+    ck_assert_msg(value_at(1, 1)[0] == 'v',
+                  "the value of key 1 is %s; expected the old one",
+                  unit_string(value_at(1, 1)));
     expect(begin(BOB, 3, "1=b 3=b"), TOO_LARGE);
     scenes_end();
     free(large);
@@ -277,7 +297,8 @@ static void expect_retries_to_join(unsigned ann)
     expect(begin(ANN, 1, "1=a 3=a"), YES);
     expect(begin(BOB, 1, "1=b"), WAIT);
     unsigned twice = begin(BOB, 1, "1=b");
-    ck_assert_uint_eq(txns_state(shards_txns(groups[1]))->n_parts, 2);
+    expect_eq(txns_state(shards_txns(groups[1]))->n_parts, 2,
+              "the number of subtransactions at group 1");
     unlock(ann);
     expect(twice, OK);
 }
@@ -305,7 +326,9 @@ static void the_lowest_shard_coordinates(void *arg)
     Txn__Begin request = TXN__BEGIN__INIT;
     request.txn = txn;
     Txn__Answer *refusal = txns_begin(shards_txns(groups[2]), &request);
-    ck_assert_int_eq(refusal->status, TXN__STATUS__WRONG_GROUP);
+    expect_enum(
+        shown_status, refusal->status, TXN__STATUS__WRONG_GROUP,
+        "txns_begin(group 2, \"1=a 3=a\"), whose lowest shard is at group 1,");
     txn__answer__free_unpacked(refusal, NULL);
     txn__transaction__free_unpacked(txn, NULL);
     know("1111"); // a client that is wrong about key 3
@@ -317,8 +340,9 @@ static void the_lowest_shard_coordinates(void *arg)
     unit_rule("1.1", "A subtransaction that needs votes holds its locks and "
                      "writes nothing yet.");
     expect(ann, YES);
-    ck_assert_uint_eq(answer_of(ann)->number->gid, 1);
-    ck_assert_ptr_null(value_at(1, 1)); // nothing is decided
+    expect_eq(answer_of(ann)->number->gid, 1, "number->gid in the answer to %s",
+              call_of(ann));
+    expect_stored(1, 1, NULL); // nothing is decided
     expect_retries_to_join(ann);
     expect_room_to_be_checked(ann);
     scenes_end();
@@ -330,10 +354,12 @@ static void a_vote_is_repeated_not_cast_again(void *arg)
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(prepare(2, ann), YES);
     expect(prepare(2, ann), YES);
-    ck_assert_uint_eq(txns_state(shards_txns(groups[2]))->n_parts, 1);
+    expect_eq(txns_state(shards_txns(groups[2]))->n_parts, 1,
+              "the number of subtransactions at group 2");
     unit_rule("2.1", "Finish removes the participant's subtransaction.");
     finish(2, ann, true);
-    ck_assert(txns_are_idle(shards_txns(groups[2])));
+    expect_bool(txns_are_idle(shards_txns(groups[2])), true,
+                "txns_are_idle(group 2)");
     unit_rule("2.1",
               "A participant votes even if it has no room for more ends.");
     for (int i = 0; i < TXNS_ENDS_MAX; i++) // nothing more begins there
@@ -353,7 +379,8 @@ static void an_abort_answers_a_waiting_prepare(void *arg)
                      "subtransaction.");
     expect(vote, WAIT);
     vote = prepare(2, ann); // the retry takes over the ticket
-    ck_assert_uint_eq(txns_state(shards_txns(groups[2]))->n_parts, 2);
+    expect_eq(txns_state(shards_txns(groups[2]))->n_parts, 2,
+              "the number of subtransactions at group 2");
     unit_rule_end();
     give_up(ann);
     finish(2, ann, false);
@@ -371,13 +398,20 @@ static void expect_decision(unsigned begun, Txn__Status vote, Txn__Status is)
     participant.status = vote;
     Txn__Answer *votes[] = {(Txn__Answer *)answer_of(begun), &participant};
     Txn__Answer *decision = votes_decide(txn, votes);
-    ck_assert_ptr_nonnull(decision);
-    ck_assert_int_eq(decision->status, is);
+    ck_assert_msg(decision != NULL,
+                  "votes_decide(YES, %s) is NULL; expected %s",
+                  shown_status((int)vote), shown_status((int)is));
+    expect_enum(shown_status, decision->status, is, "votes_decide(YES, %s)",
+                shown_status((int)vote));
     if (is == TXN__STATUS__AGAIN) {
-        ck_assert_msg(decision->age != NULL, "AGAIN has no timestamp");
-        ck_assert_uint_eq(decision->age->clock, txn->age->clock);
-        ck_assert_uint_eq(decision->age->gid, txn->age->gid);
-        ck_assert_uint_eq(decision->age->count, txn->age->count);
+        ck_assert_msg(decision->age != NULL,
+                      "the AGAIN from votes_decide has no `age`");
+        expect_eq(decision->age->clock, txn->age->clock,
+                  "age->clock in the AGAIN from votes_decide");
+        expect_eq(decision->age->gid, txn->age->gid,
+                  "age->gid in the AGAIN from votes_decide");
+        expect_eq(decision->age->count, txn->age->count,
+                  "age->count in the AGAIN from votes_decide");
     }
     txn__answer__free_unpacked(decision, NULL);
 }
@@ -387,8 +421,10 @@ static void all_votes_or_no_commit(void *arg)
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(ann, YES);
-    ck_assert_uint_eq(decide_by(ann, (unsigned[GROUPS + 1]){0}), 0);
-    ck_assert_ptr_null(value_at(1, 1));
+    ck_assert_msg(
+        decide_by(ann, (unsigned[GROUPS + 1]){0}) == 0,
+        "votes_decide(YES, no vote yet) is a decision; expected NULL");
+    expect_stored(1, 1, NULL);
     know("2113"); // a client that is wrong about key 3
     unsigned bob = begin(BOB, 1, "0=b 2=b 3=b");
     know("2112");
@@ -400,7 +436,7 @@ static void all_votes_or_no_commit(void *arg)
               "One vote that is not YES decides, whatever votes are missing.");
     unsigned decided = decide_by(bob, (unsigned[GROUPS + 1]){0, 0, 0, voted});
     expect(decided, OVER); // an abort
-    ck_assert_ptr_null(value_at(2, 0));
+    expect_stored(2, 0, NULL);
     expect_decision(ann, TXN__STATUS__WRONG_GROUP, TXN__STATUS__AGAIN);
     expect_decision(ann, TXN__STATUS__TOO_LARGE, TXN__STATUS__TOO_LARGE);
     expect_decision(ann, TXN__STATUS__OVER, TXN__STATUS__OVER);
@@ -421,21 +457,21 @@ static void the_first_decision_counts(void *arg)
               "Wound gets WAIT until the participants have confirmed the end.");
     expect(wound(ann), WAIT); // after OVER, the participant would abort
     unit_rule_end();
-    ck_assert_str_eq(value_at(1, 1), "a");
+    expect_stored(1, 1, "a");
     unsigned bob = begin(BOB, 1, "1=b 3");
     voted = prepare(2, bob);
     expect(give_up(bob), OVER);
     expect(commit(bob, voted), OVER);
-    ck_assert_str_eq(value_at(1, 1), "a");
+    expect_stored(1, 1, "a");
     unit_rule("2.3",
               "Each decision is kept until the participants confirm it.");
     const Txn__State *coord = txns_state(shards_txns(groups[1]));
-    ck_assert_uint_eq(coord->n_ends, 2);
-    ck_assert(coord->ends[0]->commit);
-    ck_assert(!coord->ends[1]->commit);
+    expect_eq(coord->n_ends, 2, "n_ends at group 1");
+    expect_bool(coord->ends[0]->commit, true, "ends[0]->commit at group 1");
+    expect_bool(coord->ends[1]->commit, false, "ends[1]->commit at group 1");
     confirm(2, bob);
     confirm(2, ann);
-    ck_assert_uint_eq(coord->n_ends, 0);
+    expect_eq(coord->n_ends, 0, "n_ends at group 1");
     scenes_end();
 }
 
@@ -468,8 +504,8 @@ static void a_participants_failed_condition_frees_all_locks(void *arg)
               "The decision names the operation whose condition failed.");
     unsigned decided = commit(ann, voted);
     expect(decided, FAILED);
-    ck_assert_uint_eq(answer_of(decided)->refused,
-                      strcmp(key_name(1), key_name(3)) < 0);
+    expect_eq(answer_of(decided)->refused, strcmp(key_name(1), key_name(3)) < 0,
+              "refused in the answer to %s", call_of(decided));
     unit_rule_end();
     expect(begin(BOB, 1, "1!=b"), OK);
     unit_rule("1.2", "A failed transaction is recorded in the session.");
@@ -533,7 +569,10 @@ static void only_the_coordinator_aborts(void *arg)
     unit_rule("2.4", "A participant marks a younger, conflicting "
                      "subtransaction as wounded.");
     const Txn__State *participant = txns_state(shards_txns(groups[2]));
-    ck_assert(participant->parts[0]->held && participant->parts[0]->wounded);
+    expect_bool(participant->parts[0]->held, true,
+                "`held` of the younger subtransaction at group 2");
+    expect_bool(participant->parts[0]->wounded, true,
+                "`wounded` of the younger subtransaction at group 2");
     unit_rule("2.4", "A wound aborts an undecided transaction, and wakes the "
                      "subtransactions that waited for its keys.");
     unsigned eve = begin(EVE, 1, "2=e");
@@ -565,8 +604,8 @@ static void an_aborted_transaction_keeps_its_timestamp(void *arg)
     expect(again, YES); // eve is younger
     expect(give_up(eve), OVER);
     unit_rule("2.4", "A transaction that begins again gets a new number.");
-    ck_assert_uint_ne(answer_of(again)->number->count,
-                      answer_of(ann)->number->count);
+    expect_ne(answer_of(again)->number->count, answer_of(ann)->number->count,
+              "number->count in the answer to %s", call_of(again));
     unit_rule("2.4", "An older transaction aborts every younger one in its "
                      "way, and no other.");
     give_up(again);
@@ -601,8 +640,8 @@ static void read_locks_are_held_until_the_transaction_ends(void *arg)
     expect(bob, OK);
     expect(get, OK);
     const Kv__Answer *read = answer_of(get)->single;
-    ck_assert_uint_eq(read->value.len, 1);
-    ck_assert_int_eq(read->value.data[0], 'a');
+    expect_bytes(slice_of(read->value.data, read->value.len), slice_text("a"),
+                 "the value in the answer to %s", call_of(get));
     scenes_end();
 }
 
@@ -616,11 +655,15 @@ static void expect_due(uint64_t gid, size_t n_orphans, size_t n_strays)
     const struct txns *t = shards_txns(groups[gid]);
     for (int i = 0; i < 2; i++) {
         due_look(&due, t, false);
-        ck_assert_uint_eq(due.n_orphans, n_orphans);
-        ck_assert_uint_eq(due.n_strays, n_strays);
+        expect_eq(due.n_orphans, n_orphans,
+                  "n_orphans after due_look(group %d)", (int)gid);
+        expect_eq(due.n_strays, n_strays, "n_strays after due_look(group %d)",
+                  (int)gid);
         for (int j = 0; j < OFTEN; j++) // repeated calls must be harmless
-            ck_assert(due_since(&due, txns_state(t)->parts[0]->number, DUE_HELD,
-                                DUE_STRAY_TICKS));
+            expect_bool(due_since(&due, txns_state(t)->parts[0]->number,
+                                  DUE_HELD, DUE_STRAY_TICKS),
+                        true, "with timeouts of 0, call %d of due_since",
+                        j + 1);
     }
     due_release(&due);
 }
@@ -643,10 +686,18 @@ static void abandoned_transactions_are_detected(void *arg)
     expect(prepare(2, ann), YES);
     expect_due(1, 1, 0); // the coordinator group asks for the votes again
     expect_due(2, 0, 1); // the participant asks the coordinator group
-    ck_assert_uint_eq(due_after(1, DUE_ORPHAN_TICKS - 1), 0);
-    ck_assert_uint_eq(due_after(1, DUE_ORPHAN_TICKS), 1);
-    ck_assert_uint_eq(due_after(2, DUE_STRAY_TICKS - 1), 0);
-    ck_assert_uint_eq(due_after(2, DUE_STRAY_TICKS), 1);
+    expect_eq(due_after(1, DUE_ORPHAN_TICKS - 1), 0,
+              "n_orphans + n_strays after due_look(group 1), DUE_ORPHAN_TICKS "
+              "- 1 ticks later,");
+    expect_eq(due_after(1, DUE_ORPHAN_TICKS), 1,
+              "n_orphans + n_strays after due_look(group 1), DUE_ORPHAN_TICKS "
+              "ticks later,");
+    expect_eq(due_after(2, DUE_STRAY_TICKS - 1), 0,
+              "n_orphans + n_strays after due_look(group 2), DUE_STRAY_TICKS - "
+              "1 ticks later,");
+    expect_eq(due_after(2, DUE_STRAY_TICKS), 1,
+              "n_orphans + n_strays after due_look(group 2), DUE_STRAY_TICKS "
+              "ticks later,");
     expect(prepare(2, begin(EVE, 1, "2=e 3=e")), WAIT);
     expect_due(2, 0, 2); // also for a waiting subtransaction
     scenes_end();
@@ -662,8 +713,10 @@ static Txn__Status prepare_late(unsigned begun, uint64_t low)
     late.number = answer_of(begun)->number;
     late.txn = answer_of(begun)->txn;
     late.low = low;
+    unit_call("txns_prepare(group 2, #%u, late, with low %d)", begun, (int)low);
     Txn__Answer *vote = txns_prepare(shards_txns(groups[2]), &late);
     Txn__Status status = vote->status;
+    unit_result("%s", shown_status((int)status));
     txn__answer__free_unpacked(vote, NULL);
     return status;
 }
@@ -685,10 +738,11 @@ static void an_unfinished_transaction_is_not_over(void *arg)
     unit_rule(
         "3.2",
         "txns_low passes no transaction that waits, runs or is unconfirmed.");
-    ck_assert_msg(low <= answer_of(bob)->number->count,
-                  "txns_low has passed a transaction that waited for locks");
+    expect_le(low, answer_of(bob)->number->count,
+              "while %s waited for locks, txns_low", call_of(bob));
     expect(commit(bob, prepare(2, bob)), OK);
-    ck_assert_int_eq(prepare_late(eve, low), TXN__STATUS__YES);
+    expect_enum(shown_status, prepare_late(eve, low), TXN__STATUS__YES, "%s",
+                unit_last_call());
     expect(commit(eve, prepare(2, eve)), OK);
     finish(2, eve, true);
     finish(2, bob, true);
@@ -723,7 +777,7 @@ static void a_late_finish_writes_nothing(void *arg)
     finish(2, ann, true);
     expect(begin(BOB, 1, "3=b"), OK);
     finish(2, ann, true);
-    ck_assert_str_eq(value_at(2, 3), "b");
+    expect_stored(2, 3, "b");
     scenes_end();
 }
 
@@ -741,23 +795,26 @@ static void finished_transactions_are_forgotten(void *arg)
     }
     unit_rule_end();
     const Txn__State *participant = txns_state(shards_txns(groups[2]));
-    ck_assert_uint_eq(participant->n_homes, 1);
-    ck_assert_uint_le(participant->homes[0]->n_over, 1);
+    expect_eq(participant->n_homes, 1,
+              "n_homes at group 2, after 9 finished transactions,");
+    expect_le(participant->homes[0]->n_over, 1,
+              "homes[0]->n_over at group 2, after 9 finished transactions,");
     unit_rule("3.2", "A Prepare of a transaction that is over gets OVER.");
     expect(prepare(2, ann), OVER);
     uint64_t count = answer_of(ann)->number->count;
-    ck_assert_int_eq(prepare_late(ann, count), TXN__STATUS__OVER);
+    expect_enum(shown_status, prepare_late(ann, count), TXN__STATUS__OVER, "%s",
+                unit_last_call());
     unit_rule("3.2", "Without subtransactions or ends of its own, txns_low is "
                      "the next number.");
     expect(prepare(1, begin(JOE, 1, "0 6")), YES);
-    ck_assert_uint_eq(txns_low(shards_txns(groups[1])), count + 1);
+    expect_eq(txns_low(shards_txns(groups[1])), count + 1, "txns_low(group 1)");
     unit_rule("3.2", "A decided transaction is not over until it is confirmed: "
                      "txns_low counts the ends too.");
     unsigned bob = begin(BOB, 1, "1=b 3=b");
     expect(commit(bob, prepare(2, bob)), OK);
     expect(prepare(2, begin(EVE, 1, "2=e 7")), YES);
     finish(2, bob, true);
-    ck_assert_str_eq(value_at(2, 3), "b");
+    expect_stored(2, 3, "b");
     scenes_end();
 }
 
@@ -817,6 +874,7 @@ static void a_part_below_the_mark_goes(void *arg)
     Txn__FinishRequest own = TXN__FINISH_REQUEST__INIT;
     own.home = 1;
     own.low = UINT64_MAX;
+    unit_call("txns_finish(group 1, from itself, low UINT64_MAX)");
     txns_finish(shards_txns(groups[1]), &own);
     expect(commit(joe, voted), OK); // the mark is for participants
     scenes_end();
@@ -863,7 +921,7 @@ static void expect_each_lock_to_count(unsigned place)
     scenes_begin();
     for (unsigned i = 0; i < 3; i++)
         expect(begin(ANN + i, 1, i == place ? "1 3" : "2 3"), YES);
-    ck_assert(adopt(1, 2, "2212"));
+    expect_true(adopt(1, 2, "2212"));
     ck_assert_msg(
         serves(1, 1),
         "shard 1 has left, though subtransaction %u of 3 holds a key in it",
@@ -880,24 +938,24 @@ static void a_shard_with_a_locked_key_does_not_move(void *arg)
     expect(begin(JOE, 1, "1=j 2=j"), WAIT);
     unsigned eve = begin(EVE, 1, "2=e");
     expect(eve, WAIT);
-    ck_assert(adopt(1, 2, "2212"));
+    expect_true(adopt(1, 2, "2212"));
     unit_rule("3.3", "Subtransactions that wait for a leaving shard are "
                      "removed, and those behind them wake.");
     expect(eve, OK); // only a refused transaction blocked it
     unit_rule("3.3", "A configuration that waits is not accepted again.");
-    ck_assert(!adopt(1, 2, "2212")); // offered again
+    expect_false(adopt(1, 2, "2212")); // offered again
     unit_rule_end();
-    ck_assert(serves(1, 1));
+    expect_served(1, 1, true);
     unit_rule(
         "3.3",
         "A subtransaction that waits for a leaving shard gets WRONG_GROUP.");
     expect(bob, WRONG_GROUP); // it would wait for a key that leaves
     unit_rule_end();
     expect(commit(ann, prepare(2, ann)), OK);
-    ck_assert(!serves(1, 1));
-    ck_assert(adopt(2, 2, "2212"));
+    expect_served(1, 1, false);
+    expect_true(adopt(2, 2, "2212"));
     fetch(2);
-    ck_assert_str_eq(value_at(2, 1), "a");
+    expect_stored(2, 1, "a");
     expect(begin(BOB, 1, "1:a=b"), OK);
     scenes_end();
     for (unsigned place = 0; place < 3; place++)
@@ -909,22 +967,23 @@ static void a_move_is_not_starved(void *arg)
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned voted = prepare(2, ann);
-    ck_assert(adopt(1, 2, "2212"));
+    expect_true(adopt(1, 2, "2212"));
     know("2112"); // clients have the old configuration
     expect(begin(EVE, 1, "5 3"), WRONG_GROUP); // also a key that is free
     unit_rule("3.3", "Shards that stay take locks, and do not delay the move.");
     expect(begin(BOB, 1, "2=b 3"), YES); // another shard
     expect(commit(ann, voted), OK);
-    ck_assert(!serves(1, 1)); // bob is not in the way
-    ck_assert(serves(1, 2));
+    expect_served(1, 1, false); // bob is not in the way
+    expect_served(1, 2, true);
     unit_rule(
         "3.3",
         "moves_configure accepts only what shards_reconfigure would adopt.");
-    ck_assert(!adopt(1, 2, "2212")); // G1, while bob is here
-    ck_assert(!adopt(1, 4, "2212"));
-    ck_assert(adopt(1, 3, "1212")); // no lock is in its way
-    ck_assert_uint_eq(shards_current(groups[1])->number, 3);
-    ck_assert(!adopt(1, 4, "1212")); // shard 0 is incoming
+    expect_false(adopt(1, 2, "2212")); // G1, while bob is here
+    expect_false(adopt(1, 4, "2212"));
+    expect_true(adopt(1, 3, "1212")); // no lock is in its way
+    expect_eq(shards_current(groups[1])->number, 3,
+              "the number of the configuration at group 1");
+    expect_false(adopt(1, 4, "1212")); // shard 0 is incoming
     scenes_end();
 }
 
@@ -932,14 +991,14 @@ static void a_retry_after_a_move_runs_once(void *arg)
 {
     scenes_begin();
     expect(begin(ANN, 1, "1=a 2=a"), OK);
-    ck_assert(adopt(1, 2, "2212"));
-    ck_assert(adopt(2, 2, "2212"));
+    expect_true(adopt(1, 2, "2212"));
+    expect_true(adopt(2, 2, "2212"));
     fetch(2);
     expect(single(BOB, 1, KV__KIND__PUT, 1, "b"), OK);
     unsigned again = begin(ANN, 1, "1=a 2=a");
     expect(again, OK);
-    ck_assert_ptr_null(found(again, 0));
-    ck_assert_str_eq(value_at(2, 1), "b");
+    expect_found(again, 0, NULL);
+    expect_stored(2, 1, "b");
     scenes_end();
 }
 
