@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/program/options_private.h"
@@ -137,6 +138,14 @@ char *program_options_read(const struct program *p,
     return why == NULL ? check_needs(p, command, out) : why;
 }
 
+// Two blanks end the first column: that is how manual pages find it.
+static void print_option(const struct program_option *option)
+{
+    char *column = xasprintf("--%s %s", option->name, option->value);
+    printf("  %-17s  %s\n", column, option->about);
+    free(column);
+}
+
 void program_options_help(const struct program *p,
                           const struct program_command *command)
 {
@@ -152,10 +161,9 @@ void program_options_help(const struct program *p,
            command->operand != NULL ? command->operand : "", command->about);
     for (size_t i = 0; p->options[i].name != NULL; i++)
         if (takes(command, &p->options[i]))
-            printf("  --%-8s %-6s %s\n", p->options[i].name,
-                   p->options[i].value, p->options[i].about);
+            print_option(&p->options[i]);
     if (command->operand != NULL)
-        printf("  %-17s end of options: the rest are operands\n", "--");
+        printf("  %-17s  end of options: the rest are operands\n", "--");
     if (p->help != NULL)
         p->help(command);
 }

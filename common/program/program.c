@@ -19,6 +19,15 @@ enum {
     LOOK_MS = 10, // from one look for a signal to the next
 };
 
+// The build links it into programs only, so that a new commit changes no test.
+extern const char program_linked_version[] __attribute__((weak));
+
+const char *program_course_version(void)
+{
+    return program_linked_version != NULL ? program_linked_version
+                                          : "(unknown version)";
+}
+
 int program_complain(const struct program *p, int status, char *why)
 {
     fprintf(stderr, "%s: %s\n", p->name, why);
@@ -50,7 +59,9 @@ static int help(const struct program *p)
     printf("usage: %s COMMAND ...\n%s\n\n", p->name, p->about);
     for (const struct program_command *c = p->commands; c->name != NULL; c++)
         printf("  %-11s %s\n", c->name, c->about);
-    printf("\n%s COMMAND --help says more.\n", p->name);
+    printf("\n%s COMMAND --help says more; %s --version shows the course's "
+           "version.\n",
+           p->name, p->name);
     return flush_output(p, 0);
 }
 
@@ -92,6 +103,10 @@ int program_main(const struct program *p, int argc, char **argv)
     postmortem_watch();
     if (argc >= 2 && (is_help(argv[1]) || strcmp(argv[1], "help") == 0))
         return help(p);
+    if (argc >= 2 && strcmp(argv[1], "--version") == 0) {
+        printf("%s %s\n", p->name, program_course_version());
+        return flush_output(p, 0);
+    }
     if (argc < 2)
         return program_complain(
             p, EXIT_USAGE,

@@ -60,6 +60,9 @@ struct program {
 // Finds the command, reads its options, runs it. Returns the exit status.
 int program_main(const struct program *p, int argc, char **argv);
 
+// Returns the course's version, as "6.0 (commit 1a2b3c4d)". Never NULL.
+const char *program_course_version(void);
+
 // Waits for one of the signals of process_interrupted(). Returns EXIT_SIGNAL +
 // its number. A program that has to clean up at its end calls
 // process_interrupted() once before it creates anything.

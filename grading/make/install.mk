@@ -16,7 +16,7 @@ docdir      ?= $(datarootdir)/doc/course
 # Debug information is stripped: it names files in this checkout, which may be gone
 # later. Members are named by their full path, since there are two node.o files.
 COURSE_LIBS := $(addprefix $(LIB)/libcourse,.a -sim.a -harness.a)
-$(LIB)/libcourse.a: $(LIB)/posix.a
+$(LIB)/libcourse.a: $(LIB)/posix.a $(VERSION_OBJECT)
 $(LIB)/libcourse-sim.a: $(LIB)/sim.a
 $(LIB)/libcourse.a $(LIB)/libcourse-sim.a: $(LIB)/kv.a $(SESSIONS:%=$(OUT)/%/sessions.o)
 $(LIB)/libcourse-harness.a: $(JUDGES:.list=.a) $(LIB)/unit.a $(LIB)/check.a
@@ -54,7 +54,7 @@ install: $(TOOLS) $(COURSE_LIBS) $(LIB)/liblinear-history.a $(filter-out %.so,$(
 uninstall:  ## remove the files that `make install` wrote: PREFIX=/usr/local DESTDIR=stage
 	@$(COURSE_PLACE) uninstall
 
-deb:  ## build Debian packages of the course and of `linear`
+deb: $(BUILD)/.deps-help2man  ## build Debian packages of the course and of `linear`
 	@rm -rf $(BUILD)/deb && mkdir -p $(BUILD)
 	@$(MAKE) --no-print-directory VARIANT=release install prefix=/usr \
 	    DESTDIR=$(BUILD)/deb >$(BUILD)/deb.log || { cat $(BUILD)/deb.log; exit 1; }

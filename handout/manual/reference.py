@@ -1,26 +1,38 @@
-"""Writes the commands' own help into the manual: part of `make pages`."""
+"""Writes the commands' help and the releases into the manual: part of `make pages`."""
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
+from grading.support import version
 from handout import texts
 
 PAGE = Path("docs/reference/commands.md")
+VERSIONS = Path("docs/reference/versions.md")
 HELP = {
     "make": ["grading/make/help"],
-    "grade": ["grading/grade", "--help"],
+    "grade": ["grading/grade", "--full-help"],
     "slurm": ["grading/slurm", "--help"],
 }
 
 
-def current() -> str:
-    return texts.replace(
-        PAGE.read_text("utf-8"),
-        {
-            name: f"```\n{subprocess.check_output(command).decode()}```\n"
-            for name, command in HELP.items()
-        },
-    )
+def helps() -> dict[str, str]:
+    return {
+        name: f"```\n{subprocess.check_output(command).decode()}```\n"
+        for name, command in HELP.items()
+    }
+
+
+def releases() -> dict[str, str]:
+    rows = [f"| {name} | {id_[:8]} |\n" for id_, name in version.releases().items()]
+    return {"releases": "| version | commit |\n|---|---|\n" + "".join(rows)}
+
+
+def current() -> dict[Path, str]:
+    """Maps each page to its text with up-to-date generated blocks."""
+    return {
+        page: texts.replace(page.read_text("utf-8"), blocks)
+        for page, blocks in ((PAGE, helps()), (VERSIONS, releases()))
+    }
 
 
 def stale() -> Iterator[str]:
@@ -28,9 +40,15 @@ def stale() -> Iterator[str]:
     yield from subprocess.check_output(
         ["docs/figures/draw", "--check"], text=True
     ).splitlines()
-    if current() != PAGE.read_text("utf-8"):
-        yield f"{PAGE}: a command's help has changed; run `make pages`"
+    for page, text in current().items():
+        if text != page.read_text("utf-8"):
+            yield f"{page}: its generated text has changed; run `make pages`"
+
+
+def main() -> None:
+    for page, text in current().items():
+        page.write_text(text, "utf-8")
 
 
 if __name__ == "__main__":
-    PAGE.write_text(current(), "utf-8")
+    main()

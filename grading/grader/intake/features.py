@@ -1,6 +1,6 @@
 """Reads what a release of the course can do, from its grading/features.json.
 
-Releases up to commit 442a6d0c have no such file. Their sources never change,
+Versions 1 to 4 have no such file. Their sources never change,
 so probe() inspects them instead. A new feature needs no probe: give it the
 default False.
 """

@@ -277,6 +277,7 @@ def empty(person: Person, team: list[str], like: Result) -> Attempt:
         lab=like.lab,
         title=like.title,
         release=like.release,
+        version=like.version,
         graded=like.graded,
         parts=like.parts,
         tests=like.tests,

@@ -96,6 +96,7 @@ class Result:
     lab: str = ""
     title: str = ""  # "Lab 1: MapReduce"
     release: str = ""
+    version: str = ""  # of that release; before version 6.0 it was not stored
     parts: list[str] = dataclasses.field(default_factory=list)
     tests: list[Test] = dataclasses.field(default_factory=list)
     outcomes: dict[str, Outcome] = dataclasses.field(default_factory=dict)
@@ -184,6 +185,8 @@ class Result:
 
     @property
     def release_name(self) -> str:
+        if self.version:
+            return f"version {self.version}"
         if self.release == HERE:
             return "the current release"
         return f"release {self.release}"
@@ -289,6 +292,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         lab=lab.number,
         title=lab_title(lab.name, lab.root),
         release=lab.release,
+        version=lab.course_version,
         safety_cap=lab.safety_cap,
         wrong_answer_cap=next((t.wrong_answer_cap for t in graded.tests), None),
         wrong_answers=wrong_answers_of(graded),

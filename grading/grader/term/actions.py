@@ -5,10 +5,10 @@ import os
 from argparse import Namespace
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import NamedTuple
 
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
+from grading.grader.commands.usage import COMMAND
 from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
@@ -18,8 +18,8 @@ from grading.grader.records import grading_dir, results
 from grading.grader.sandbox import solutions
 from grading.grader.scoring import manual_items
 from grading.grader.term import correction, editions, grades, publish, scheme
+from grading.grader.term import upgrade as upgrades
 from grading.grader.term.editions import Edition
-from grading.grader.term.grades import COMMAND
 from grading.support import record
 from handout import assignments
 
@@ -166,23 +166,27 @@ def conclude(term: Term) -> None:
         terminal.say(f"{path} is out of date: run {COMMAND} term {words}")
 
 
+def state_of(term: Term, draft: Edition) -> str:
+    """Says whether a lab was handed out as it is now, and with which version."""
+    last = editions.latest(term, draft.name)
+    if last is None:
+        return f"not handed out: {COMMAND} term handout {draft.name}"
+    if last != draft:
+        return f"changed since it was handed out: {COMMAND} term correct {draft.name}"
+    state = f"handed out with version {editions.version_of(term, last)}"
+    if draft.course == editions.installed():
+        return state
+    return (
+        f"{state}, which is still used for grading; to compare it with the installed "
+        f"one: {COMMAND} term correct {draft.name} --upgrade --dry-run"
+    )
+
+
 def check(term: Term, args: Namespace) -> int:
     drafts = [drafted(term, name) for name in term.labs]
     for edition in drafts:
         describe(term, edition)
-        last = editions.latest(term, edition.name)
-        if last is None:
-            print(f"  not handed out: {COMMAND} term handout {edition.name}")
-        elif last != edition:
-            print(
-                "  changed since it was handed out: "
-                f"{COMMAND} term correct {edition.name}"
-            )
-        elif edition.course != editions.installed():
-            print(
-                "  handed out with another release of the course, which is "
-                "still used for grading"
-            )
+        print(f"  {state_of(term, edition)}")
     late_rules = term.late.sentences()
     terminal.say(" ".join(late_rules) if late_rules else "Late work loses no points.")
     conclude(term)
@@ -239,7 +243,7 @@ def hand_out(term: Term, edition: Edition) -> None:
     number = len(known) if is_recorded else len(known) + 1
     packed = publish.handout(term, edition, number)
     editions.save(term, edition)
-    path = f"{term.top}/handouts/lab{edition.name}.tar.gz"
+    path = str(publish.handout_path(term, edition))
     write_whole(path, packed)
     describe(term, edition)
     print(path)
@@ -265,6 +269,9 @@ def handout(term: Term, args: Namespace, name: str) -> int:
 
 def correct(term: Term, args: Namespace, name: str) -> int:
     edition = drafted(term, name, args.upgrade)
+    last = editions.latest(term, name)
+    if args.upgrade and args.dry_run and last is not None:
+        print("\n".join(upgrades.describe(term, last, edition)), flush=True)
     chosen = correction.chosen(term, edition, args)
     warnings = correction.check_overrides(term, edition)
     if not args.dry_run:
@@ -311,48 +318,26 @@ def site(term: Term, args: Namespace) -> int:
     return 0
 
 
-class Action(NamedTuple):
-    function: Callable[..., int]
-    arguments: str = ""  # as in the usage message; optional ones are in brackets
-    options: tuple[str, ...] = ()  # the OPTIONS that it accepts
-
-
-ACTIONS = {
-    "new": Action(new, "DIR", ("from",)),
-    "check": Action(check),
-    "tests": Action(tests, "LAB [FILE]"),
-    "handout": Action(handout, "LAB", ("upgrade",)),
-    "correct": Action(correct, "LAB", ("upgrade", "dry-run", "memory", "search")),
-    "table": Action(grades.table, options=("roster",)),
-    "export": Action(grades.export_all, "WHAT", ("roster", "column")),
-    "gradescope": Action(gradescope, "LAB"),
-    "site": Action(site),
+# By the names in commands/usage.py. Each takes the term, the options and the operands.
+ACTIONS: dict[str, Callable[..., int]] = {
+    "check": check,
+    "tests": tests,
+    "handout": handout,
+    "correct": correct,
+    "table": grades.table,
+    "export": grades.export_all,
+    "gradescope": gradescope,
+    "site": site,
 }
-OPTIONS = ("upgrade", "dry-run", "roster", "column", "memory", "search", "from")
-
-
-def check_usage(action: Action, args: Namespace) -> None:
-    most = len(action.arguments.split())
-    least = most - action.arguments.count("[")
-    if not least <= len(args.words) <= most:
-        raise Fatal(
-            f"usage: grading/grade term {args.what} {action.arguments}".rstrip()
-        )
-    for option in OPTIONS:
-        if getattr(args, option.replace("-", "_")) and option not in action.options:
-            raise Fatal(f"term {args.what} does not take --{option}")
 
 
 def run(args: Namespace) -> int:
-    if args.what not in ACTIONS:
-        raise Fatal(f"term {args.what}: choose from {', '.join(ACTIONS)}")
-    action = ACTIONS[args.what]
-    check_usage(action, args)
-    if action.function is new:
-        return new(args.words[0], getattr(args, "from"))
+    if args.what == "new":
+        return new(args.directory, getattr(args, "from"))
     term = term_of(args)
     assert term is not None
-    if action.function in (handout, correct):
-        with locked(term, args.words[0]):
-            return action.function(term, args, *args.words)
-    return action.function(term, args, *args.words)
+    action = ACTIONS[args.what]
+    if action in (handout, correct):
+        with locked(term, args.assignment):
+            return action(term, args, *args.words)
+    return action(term, args, *args.words)

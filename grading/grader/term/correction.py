@@ -220,6 +220,7 @@ def regrade(
             "skip": None,
             "key": None,
             "reveal": None,
+            "roster": None,
         }
     )
     try:

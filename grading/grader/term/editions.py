@@ -27,7 +27,7 @@ from grading.grader.formats.term_settings import Assignment, Section, Term, near
 from grading.grader.intake.lab_releases import OF_TERM, TOP, Lab, Releases, word_in
 from grading.grader.judging import runs, scheduler, trees
 from grading.grader.term import scheme
-from grading.support import record, suites, workbench
+from grading.support import record, suites, version, workbench
 from handout import owned
 from handout.labs import OPEN
 
@@ -51,6 +51,8 @@ class Edition:
     points: dict[str, float] = dataclasses.field(default_factory=dict)
     wrong_answer_cap: int | None = None  # None: handed out before there was one
     told: str = ""  # the dates and rules announced in the assignment
+    # That of the course's sources; empty in records from before version 6.0.
+    version: str = dataclasses.field(default="", compare=False)
     date: str = dataclasses.field(default_factory=record.now, compare=False)
 
     @property
@@ -269,6 +271,14 @@ def sources(term: Term, course: str) -> str:
     return workbench.kept(cache(term), f"sources-{course}", make)
 
 
+def version_of(term: Term, edition: Edition) -> str:
+    """Returns the version of the course that an edition was made from."""
+    if edition.version:
+        return edition.version
+    root = sources(term, edition.course)
+    return version.of(root, record.packed_release(root))
+
+
 def unchanged(term: Term, edition: Edition) -> Lab:
     """Returns the edition's lab without the instructor's files."""
     number, _, form = edition.name.partition("-")
@@ -321,6 +331,7 @@ def lab_of(term: Term, edition: Edition) -> TermLab:
         cache(term), f"edition-{digest(edition.course, edition.files)}", make
     )
     lab = TermLab(plain.number, root, edition.release, plain.form)
+    lab.course_version = version_of(term, edition)
     lab.points, lab.safety_cap = edition.points, edition.safety_cap
     cap = edition.wrong_answer_cap
     lab.wrong_answer_cap = NO_CAP if cap is None else cap
@@ -373,8 +384,10 @@ def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
     last = latest(term, lab.name)
     course = installed() if last is None or upgrade else last.course
     new = Edition(lab.name, course, own_files(term, lab.name), lab.safety_cap)
-    if last is not None and last.course == new.course and last.files == new.files:
-        new.parts, new.tests = last.parts, last.tests
+    kept = last if last is not None and last.course == course else None
+    new.version = kept.version if kept else version.current()
+    if kept and kept.files == new.files:
+        new.parts, new.tests = kept.parts, kept.tests
     else:
         list_tests(term, new)
     new.points = scheme.points(term, lab, new.tests, new.parts)

@@ -7,6 +7,7 @@ from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
 from grading.grader.commands import dispatch, doctor, explain, export, replay
+from grading.grader.commands.usage import COMMAND
 from grading.grader.exports import course_systems
 from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.term_settings import Deadline, Term
@@ -19,8 +20,6 @@ from grading.grader.reports import changes, gradebook, report
 from grading.grader.scoring import manual_items
 from grading.grader.term import correction, editions
 from grading.grader.term.table import Table
-
-COMMAND = os.environ.get("GRADE_COMMAND", "grading/grade")
 
 
 def graded(deadlines: list[Deadline]) -> list[Deadline]:

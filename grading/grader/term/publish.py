@@ -200,6 +200,7 @@ def cut(
         command,
         LAB=lab.name,
         EARLIER=term.labs[lab.name].earlier,
+        TERM_VERSION=editions.version_of(term, edition),
         **settings,
     ) as build:
         return (build / product).read_bytes()
@@ -215,6 +216,10 @@ def handout(term: Term, edition: Edition, number: int) -> bytes:
         f"handout/lab{edition.name}.tar.gz",
         TERM_EDITION=str(number),
     )
+
+
+def handout_path(term: Term, edition: Edition) -> Path:
+    return term.top / f"handouts/lab{edition.name}.tar.gz"
 
 
 def autograder(deadline: Deadline, edition: Edition) -> bytes:

@@ -227,6 +227,7 @@ class Table:
                 f"<th>student</th>{head}</tr></thead><tbody>",
                 *map(self._html_row, self.rows.values()),
                 "</tbody></table></div>",
+                class_page.written_by(),
             ],
             class_page.STYLE,
             class_page.SCRIPT,

@@ -43,6 +43,7 @@ LAB: typing.Any = types.SimpleNamespace(
     name="1",
     parts=["I", "II"],
     release="r1",
+    course_version="",
     given={"Makefile"},
     root=".",
     safety_cap=None,

@@ -8,12 +8,14 @@ import pytest
 from grading.grader.base.errors import Fatal
 from grading.grader.intake import features, lab_releases
 from grading.grader.intake.lab_releases import Lab, Releases
-from grading.grader.tests.builders import file_of
-from grading.support import record, workbench
+from grading.grader.scoring import points
+from grading.grader.tests.builders import a_book, a_result, file_of
+from grading.support import record, version, workbench
 
 # Not read from grading/staff/releases, so that a line lost there is noticed.
 WITHOUT_FEATURES = ("09d3807", "ac4519a", "92518070", "442a6d0c")
 HANDED_OUT = (*WITHOUT_FEATURES, "2b7ffd80")
+COMMIT_C = "lab4-shardkv/transactions/commit.c"
 
 
 def tests_of(lab: Lab) -> dict[str, bytes]:
@@ -41,7 +43,7 @@ def check_assignment(releases, commit, old):
 def test_each_release_keeps_its_tests(place, number):
     releases = Releases(number, place)
     for commit in dict.fromkeys(
-        [*map(lab_releases.commit_of, HANDED_OUT), *lab_releases.known_releases()]
+        [*map(lab_releases.commit_of, HANDED_OUT), *version.releases()]
     ):
         root = lab_releases.export(commit, place)
         for form in "", *Lab(number, root).forms:
@@ -57,6 +59,50 @@ def test_loose_files_are_not_asked_for_a_file_that_came_later(place):
         loose = {Path(path).name: file_of(data) for path, data in tree.solution.items()}
         lab, _ = releases.choose(None, loose)
         assert lab.version == tree.version
+
+
+@pytest.mark.slow
+def test_files_that_came_later_are_declared(place):
+    root = lab_releases.export(list(version.releases())[-1], place)
+    later = set()
+    for number in "12345":
+        for form in "", *Lab(number, root).forms:
+            old = {Path(path).name for path in Lab(number, root, form=form).pieces}
+            now = Lab(number, form=form).pieces
+            later |= {path for path in now if Path(path).name not in old}
+    assert later <= set(lab_releases.LATER)
+
+
+@pytest.mark.parametrize("manifest", ("lab 4\nlog transactions\nrelease 2b7ffd8", None))
+def test_an_installed_grader_withholds_what_lacks_a_later_file(
+    place, monkeypatch, manifest
+):
+    monkeypatch.setattr(record, "packed_release", lambda _: "1" * 40)
+    monkeypatch.setattr(lab_releases, "commit_of", lambda *_: "")
+    solution = Lab("4", form="transactions").solution
+    earlier = {path: file_of(solution[path]) for path in solution.keys() - {COMMIT_C}}
+    lab, why = Releases("4", place).choose(manifest, earlier)
+    assert lab.form == "transactions"
+
+    def why_blank(release_why, missing):
+        result = a_result("ann", "Ann", release_why=release_why, missing=missing)
+        return points.why_blank(*a_book(place, [result]).scored[0])
+
+    assert why_blank(why, [COMMIT_C]) == points.NEEDS_RELEASE
+    assert why_blank(why, []) == ""
+    _, why = Releases("4", place, "checkout").choose(manifest, earlier)
+    assert why_blank(why, [COMMIT_C]) == ""
+
+
+@pytest.mark.slow
+def test_a_release_is_named_by_its_version(place):
+    old = Releases("3", place, "5").option
+    raft = Releases("3", place).choose("lab 3\nlog raft\nrelease 2b7ffd80", {})[0]
+    assert old.course_version == raft.course_version == "5 (commit 2b7ffd80)"
+    here = Releases("3", place, Path("VERSION").read_text().strip()).option
+    assert here.course_version == version.current()
+    with pytest.raises(Fatal, match="no such commit or version"):
+        Releases("3", place, "5.5")
 
 
 @pytest.mark.slow

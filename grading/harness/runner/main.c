@@ -1,59 +1,13 @@
 // main.c - runs the tests of many programs side by side, and sums up.
-//
-//     run-tests [-a] [-j N] [-o FILE] [-e FILE] [-u 'COMMAND ...'] PROGRAM...
-//     run-tests [-j N] [-o FILE] --points DIRECTORY PROGRAM...
-//     run-tests --gdb NODE PROGRAM...
-//     run-tests --trace PROGRAM [-- OPTION...]
-//
-// -a: the programs have all graded tests of their parts, so the tests' shares
-// of points can be computed (points.h).
-// --points: grades as the grader does (grade.h). The programs below DIRECTORY
-// are built with AddressSanitizer.
-// -j: N tests at the same time; with N-M, up to M while processors are idle.
-// Those that measure a limit in real time run alone, after the others.
-// -o: FILE gets a row of JSON for each test and repetition
-// (grading/harness/check/row.h). -e: FILE has the times of earlier runs, from
-// which this one is estimated (estimate.h). -u: runs each program under COMMAND
-// (valgrind).
+// Under the name sim, it deals seeds to simulated tests. The texts of --help
+// below have the options.
 //
 // Each program is asked for its tests and then started once for each of them
-// and each repetition; both sides are in grading/harness/check/unit.c. A test
-// that dies without a report has failed. So has a program that has no test,
-// unless T or PART picked some. The last line is "N passed, N failed". The exit
-// status is 0 if all passed, 1 if not or if nothing ran, 2 if the call makes no
-// sense, 130 after Ctrl-C.
-//
-// --gdb: the one test that T picks, in the foreground, with NODE under gdb; the
-// test program itself if NODE is empty; a simulated test whole, in one process.
-// --trace: the trace printer PROGRAM on the latest failed test with T in its
-// name, with these options.
-//
-//     run-tests -n N [-j N] [-o FILE] [-k FOLDER] [--twice] [--hunt] [--whole]
-//         [--times N] PROGRAM...
-//     run-tests -n 1 --gdb CALL PROGRAM...
-//     run-tests --replay FILE [--times N] [--gdb CALL] [PROGRAM...]
-//     run-tests --search K [-j N] [-o FILE] [-k FOLDER] PROGRAM...
-//
-// Deals N seeds to simulated tests; the same program under the name sim does so
-// without -n. Seed number i, from SEED on, goes to test i modulo their number.
-// -k: where failures are kept. -o: the sum as a line of JSON, appended; of a
-// search a line for each world.
-// --twice: each seed twice, which must be the same run. --hunt: no more after
-// the first failure. --whole: failures are not made smaller. --times: what
-// fails runs so often again; all must be the same run. --gdb: the first of
-// these tests with SEED itself, up to that call of the runtime. --replay: the
-// trace's run, in the first PROGRAM that has the name of the trace's, from
-// whichever folder, or in that itself. --search: not seeds, but all runs with
-// at most K faults of each small world (grading/search.h), -j processes at a
-// time. --show: draws a run of the one test that T picks; SERVER steers it.
-//
-// The last line is "N seeds, N failed". The exit status is 1 also if a test
-// missed its marks, and 2 if there is none.
-//
-// The environment: T, PART, SEED, LAB_TIME_SCALE and the others of unit.h;
-// KEEP=1: one at a time up to the first failure, whose processes are kept until
-// Ctrl-C. LAB_MACHINE_FACTOR: taken as it is, and not measured.
-// V=1 and NO_COLOR: show.h.
+// and each repetition; both sides are in grading/harness/check/unit.c, and
+// unit.h has further environment variables. A program that has no test has
+// failed, unless T or PART picked some. Read next, for -a: points.h; --points:
+// grade.h; -e: estimate.h; -o: grading/harness/check/row.h; --search:
+// grading/search.h; V=1 and NO_COLOR: show.h.
 //
 // Nothing survives it: neither a process nor a file under /tmp. What a SIGKILL
 // leaves there the next call removes.
@@ -68,6 +22,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/program/program.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/process.h"
@@ -100,6 +55,98 @@ static const char sim_usage[] =
     "       sim --replay FILE [--times N] [--gdb CALL] [PROGRAM...]\n"
     "       sim --search FAULTS [-j N] [-o FILE] [-k FOLDER] PROGRAM...\n"
     "       sim --show[=SERVER] [-k FOLDER] PROGRAM...\n";
+
+static const char help[] =
+    "\n"
+    "Runs the tests of many programs in parallel, each in a process of its "
+    "own.\n"
+    "A test that dies without a report has failed. Tests that measure a limit "
+    "in\n"
+    "real time run alone, after the others. The last line is \"N passed, N\n"
+    "failed\".\n"
+    "\n"
+    "A test program DIR/tests/LAB/NAME starts the nodes' program\n"
+    "DIR/bin/PROGRAM. If its name ends in -sim, it loads DIR/sim/PROGRAM.so\n"
+    "instead, and simulates the nodes.\n"
+    "\n"
+    "options:\n"
+    "  -j N             run N tests at a time (default: 1); with N-M, up to M\n"
+    "                   while processors are idle\n"
+    "  -o FILE          write a line of JSON for each test and repetition\n"
+    "  -e FILE          keep the tests' times here, to estimate the next "
+    "run's\n"
+    "  -u COMMAND       run each program under this command, such as valgrind\n"
+    "  -a               show points: the programs have all graded tests of\n"
+    "                   their parts\n"
+    "  --points DIR     compute points as the grader does; the programs below\n"
+    "                   DIR are built with AddressSanitizer\n"
+    "  --gdb NODE       run the one test that T selects, with this node under\n"
+    "                   gdb; the test itself if NODE is empty or simulated\n"
+    "  --trace PROGRAM  run this trace printer, with the OPTIONs, on the "
+    "latest\n"
+    "                   failed test with T in its name\n"
+    "  -n SEEDS         run simulated tests, with the options of sim\n"
+    "  --help           show this text\n"
+    "  --version        show the course's version\n"
+    "\n"
+    "environment:\n"
+    "  T                run only tests with this text in their names\n"
+    "  PART             run only tests of this part\n"
+    "  SEED             the seed of all random numbers; by default one is\n"
+    "                   drawn, and shown if a test fails\n"
+    "  KEEP             if 1, run one test at a time up to the first failure,\n"
+    "                   and keep that test's processes until Ctrl-C\n"
+    "  UNIT_FAILED      the directory for the logs and traces of failed tests\n"
+    "  LAB_TIME_SCALE   multiplies the tests' time limits\n"
+    "  LAB_MACHINE_FACTOR  how slow this machine is; by default it is "
+    "measured\n"
+    "  LAB_BIN          the directory of the nodes' programs, if not DIR/bin\n"
+    "\n"
+    "Exit status: 0, all tests passed; 1, one failed or none ran; 2, invalid\n"
+    "arguments; 130, Ctrl-C.\n";
+static const char sim_help[] =
+    "\n"
+    "Runs simulated tests under many seeds. The same seed gives the same run.\n"
+    "The tests get the seeds in turn. A failure is reduced to fewer events\n"
+    "before it is shown and kept. The last line is \"N seeds, N failed\".\n"
+    "\n"
+    "options:\n"
+    "  -n N             the number of seeds (default: 1)\n"
+    "  -j N             run N processes at a time (default: 2)\n"
+    "  -o FILE          append the totals as a line of JSON; for a search, a\n"
+    "                   line for each world\n"
+    "  -k FOLDER        keep failures in this directory\n"
+    "  -u COMMAND       run each program under this command, such as valgrind\n"
+    "  --twice          run each seed twice, and check that the runs are "
+    "equal\n"
+    "  --hunt           stop after the first failure\n"
+    "  --whole          do not reduce failures\n"
+    "  --times N        replay each failure N times, and check that the runs\n"
+    "                   are equal\n"
+    "  --gdb CALL       run the first test with SEED itself in gdb, up to "
+    "this\n"
+    "                   call of the runtime\n"
+    "  --replay FILE    replay a saved run.trace, in the first PROGRAM that "
+    "has\n"
+    "                   the name of the trace's program, or else in that one\n"
+    "  --search FAULTS  try all runs of each small world with at most this "
+    "many\n"
+    "                   faults, instead of seeds\n"
+    "  --show[=SERVER]  draw a run of the one test that T selects; SERVER is "
+    "a\n"
+    "                   program that steers it\n"
+    "  --help           show this text\n"
+    "  --version        show the course's version\n"
+    "\n"
+    "environment:\n"
+    "  T                run only tests with this text in their names\n"
+    "  PART             run only tests of this part\n"
+    "  SEED             the first seed\n"
+    "\n"
+    "Exit status: 0, no seed failed; 1, one failed, or a test missed a "
+    "situation\n"
+    "that it must reach; 2, invalid arguments, or there is no simulated test;\n"
+    "130, Ctrl-C.\n";
 
 // --- the phases ---
 
@@ -175,6 +222,8 @@ static bool open_rows(struct run *run, const char *path)
 
 struct request {
     bool sim;           // that is our name
+    bool help;          // --help
+    bool version;       // --version
     const char *out;    // -o; NULL, here and below: not asked for
     const char *past;   // -e
     const char *gdb;    // a node, or a call's number
@@ -253,6 +302,10 @@ static bool take_option(struct run *run, struct request *r, int option)
         return d->twice = true;
     case 'h':
         return d->hunt = true;
+    case 'H':
+        return r->help = true;
+    case 'V':
+        return r->version = true;
     case 'w':
         return d->whole = true;
     default:
@@ -274,12 +327,17 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
         {"twice", no_argument, NULL, '2'},
         {"hunt", no_argument, NULL, 'h'},
         {"whole", no_argument, NULL, 'w'},
+        {"help", no_argument, NULL, 'H'},
+        {"version", no_argument, NULL, 'V'},
+        {"h", no_argument, NULL, 'h'}, // it meant --hunt before --help existed
         {0}};
     const char *letters = r->sim ? "j:n:o:k:u:" : "+aj:n:o:e:k:u:";
     int c = 0;
     bool ok = true;
     while (ok && (c = getopt_long(argc, argv, letters, options, NULL)) != -1)
         ok = take_option(run, r, c);
+    if (ok && (r->help || r->version))
+        return true;
     run->programs = (const char *const *)argv + optind;
     run->program_count = (size_t)(argc - optind);
     if (r->sim && run->program_count == 0 && r->replay == NULL)
@@ -378,6 +436,17 @@ static void warn_of_system(const struct scratch *tmp)
                 (uintmax_t)threads.rlim_max, THREADS_LEAST);
 }
 
+// Answers --help or --version. Returns the exit status.
+static int describe(const struct request *r)
+{
+    if (r->help)
+        printf("%s%s", r->sim ? sim_usage : usage, r->sim ? sim_help : help);
+    else
+        printf("%s %s\n", r->sim ? "sim" : "run-tests",
+               program_course_version());
+    return fflush(stdout) != 0;
+}
+
 int main(int argc, char **argv)
 {
     struct run run = {.parallel = 1};
@@ -388,6 +457,8 @@ int main(int argc, char **argv)
     }
     if (!parse(argc, argv, &run, &r))
         return 2;
+    if (r.help || r.version)
+        return describe(&r);
     if (r.trace != NULL)
         return debug_trace(r.trace, argv + optind);
     if (r.replay != NULL)

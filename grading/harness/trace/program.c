@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/program/program.h"
 #include "common/runtime/alloc.h"
 #include "grading/harness/trace/chain.h"
 #include "grading/harness/trace/lanes.h"
@@ -24,7 +25,8 @@ static const char help[] =
     "Prints what the nodes of the cluster in FOLDER did, merged into one\n"
     "story in which nothing comes before its cause. Each node keeps its\n"
     "last 4,096 events, also after it was killed; a cluster that runs can\n"
-    "be looked at as well.\n"
+    "be looked at as well. Messages of services that are not the course's\n"
+    "own are shown as bytes.\n"
     "\n"
     "  --node NAME  only what this node did; more than once: these nodes\n"
     "  --method TEXT  only calls with this in \"Service.Method\"\n"
@@ -37,12 +39,14 @@ static const char help[] =
     "               with a column for each node if there is room\n"
     "  --page FILE  writes a page for a browser: a diagram, and all events\n"
     "  --beside FOLDER  with that run, which passes, beside this one\n"
-    "  --waits FILE  also writes what the test waited for, if it did; notes\n"
+    "  --waits FILE\n"
+    "               also writes what the test waited for, if it did; notes\n"
     "               the server to debug in FOLDER/log/.focus, and the lines\n"
     "               of code to look at in FOLDER/lead\n"
     "  --source     quotes lines of the lab's source on the page\n"
     "  --no-log     leaves log lines and the names of functions off the page\n"
     "  --help       this text\n"
+    "  --version    the course's version\n"
     "\n"
     "A call from s1 to s2 that goes well is four events:\n"
     "  s1 -> s2  asks     the request leaves s1\n"
@@ -74,6 +78,7 @@ struct options {
     size_t tail;
     bool json;
     bool help;
+    bool version;
 };
 
 // A number of digits alone, 1 at least.
@@ -92,6 +97,8 @@ static bool parse(struct options *o, int argc, char **argv, FILE *complaints)
         const char *value = i + 1 < argc ? argv[i + 1] : NULL;
         if (strcmp(arg, "--help") == 0) {
             o->help = true;
+        } else if (strcmp(arg, "--version") == 0) {
+            o->version = true;
         } else if (strcmp(arg, "--json") == 0) {
             o->json = true;
         } else if (strcmp(arg, "--log") == 0) {
@@ -128,7 +135,7 @@ static bool parse(struct options *o, int argc, char **argv, FILE *complaints)
             return false;
         }
     }
-    return o->help || o->folder != NULL;
+    return o->help || o->version || o->folder != NULL;
 }
 
 static bool has_node(const struct story *s, const char *name)
@@ -335,6 +342,10 @@ int trace_program(int argc, char **argv, FILE *out, FILE *complaints)
     }
     if (o.help) {
         fprintf(out, "%s%s", usage, help);
+        return 0;
+    }
+    if (o.version) {
+        fprintf(out, "trace %s\n", program_course_version());
         return 0;
     }
     struct story s;

@@ -344,7 +344,8 @@ static const struct program_option options[] = {
      "lines, porcupine, jepsen: skip lines that are not understood",
      FIELD(lenient), 0},
     {"engine", "NAME", "auto, blocks, frontier or depth", FIELD(engine), 0},
-    {"threads", "N", "threads that read the file and check keys",
+    {"threads", "N",
+     "threads that read the file and check keys; as many as speed it up",
      FIELD(threads), 64},
     {"max-ms", "N", "time limit of the search for one key; 60000",
      FIELD(max_ms), UINT32_MAX},
@@ -405,6 +406,16 @@ static const struct program_command commands[] = {
 
 static void help(const struct program_command *command)
 {
+    if (command->run == command_check)
+        printf(
+            "\nYour own test can write each operation as a line of JSON:\n\n"
+            "  {\"c\":\"c1\",\"op\":\"put\",\"k\":\"x\",\"v\":\"1\",\"t0\":100,"
+            "\"t1\":250,\"r\":\"ok\"}\n\n"
+            "c is the client, k the key, and t0 and t1 are the times of the "
+            "call and the\nreturn. r is ok; fail if it certainly did not "
+            "happen; maybe if that is unknown;\nor no if the service refused "
+            "it. `linear gen` prints an example, and the\ncourse's page "
+            "reference/linear.md has all formats and types.\n");
     if (command->run != command_convert && command->run != command_gen)
         printf(
             "\nExit status: 0 linearizable, 1 not, 3 unknown (a limit was "

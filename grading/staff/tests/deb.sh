@@ -58,4 +58,7 @@ lab3 kv --cluster cluster --peers s1 get key | grep value
 mkdir -p class/ann
 echo 'int nothing;' >class/ann/job.c
 course-grade 1 class --dry-run | grep ann
+version=$(course-grade --version | cut -d ' ' -f 2-)
+[ "$(mr --version)" = "mr $version" ]
+dpkg-query -W -f '${Version}\n' course | grep "^${version%% *}+"
 echo "the packages work"

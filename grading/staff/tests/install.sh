@@ -65,10 +65,50 @@ test_library_members_have_unique_names() {
 test_manual_pages_are_well_formed() {
     once stage || return 1
     local page
-    for page in run-tests.1 trace.1 linear.1 sim.1 linear-history.3; do
-        [ -z "$(groff -ww -man -Tutf8 -z "$staged/usr/share/man/man${page##*.}/$page" \
-            2>&1 | tee /dev/stderr)" ] || return 1
+    for page in "$staged"/usr/share/man/man?/*; do
+        [ -z "$(groff -ww -man -Tutf8 -z "$page" 2>&1 | tee /dev/stderr)" ] || return 1
     done
+}
+
+test_each_command_has_a_manual_page_with_the_options_of_its_help() {
+    once install_course || return 1
+    local program line option
+    for program in "$prefix"/bin/*; do
+        [ -s "$prefix/share/man/man1/${program##*/}.1" ] || return 1
+    done
+    for line in "sim --search" "trace --beside" "run-tests LAB_BIN" "mr --workers" \
+        "linear --idle-ms" "course-grade --upgrade"; do
+        read -r program option <<<"$line"
+        groff -man -Tascii -P-cbou "$prefix/share/man/man1/$program.1" >"$work/page" &&
+            grep -E -e "^ +$option( |$)" "$work/page" || return 1
+    done
+}
+
+test_the_installed_pages_link_only_to_installed_files() {
+    once stage || return 1
+    python3 -B - "$staged/usr/share/doc/course" <<'END'
+import pathlib, sys
+from handout.manual import markdown, pages
+top = pathlib.Path(sys.argv[1])
+files = {str(p.relative_to(top)): p.read_bytes() for p in top.rglob("*") if p.is_file()}
+texts = markdown.pages_of(files)
+assert markdown.links("teach/grading.md", texts["teach/grading.md"])
+dead = [(p, why) for p in texts for why in pages.dead_links(p, texts[p], files)]
+assert not dead, dead
+END
+}
+
+test_all_that_is_installed_shows_one_version() {
+    once build_lab_0 || return 1
+    local program commit version
+    commit=$(git -c safe.directory='*' rev-parse HEAD 2>/dev/null || cat grading/release)
+    version="$(cat VERSION) (commit ${commit:0:8})"
+    for program in "$prefix"/bin/* "$shared/own/out/bin/lab0"; do
+        XDG_CACHE_HOME=$work "$program" --version | grep -xF "${program##*/} $version" ||
+            return 1
+    done
+    [ "$(pkg-config --modversion course) (commit $(pkg-config --variable=commit course))" = \
+        "$version" ]
 }
 
 test_make_uninstall_removes_what_was_installed_and_no_more() {

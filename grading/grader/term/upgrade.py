@@ -1,0 +1,174 @@
+"""Describes what moving a lab to the installed release would change.
+
+It compares the two releases' lists of tests, and their handouts.
+"""
+import difflib
+import io
+import os
+import re
+import tarfile
+from collections.abc import Iterable, Iterator
+
+from grading.grader.base.text import plural
+from grading.grader.formats.term_settings import Term
+from grading.grader.intake.lab_releases import Lab
+from grading.grader.scoring import renamed_tests
+from grading.grader.term import editions, publish, scheme
+from grading.grader.term.editions import Edition
+
+Files = dict[str, bytes]  # by their paths in a handout
+Change = tuple[str, list[str]]  # a heading, and its lines
+# Besides its name and points, these fields of a test affect a grade or a report.
+FIELDS = ("part", "kind", "claim")
+
+
+# --- tests and points --------------------------------------------------------
+
+
+def successor(test: scheme.Row, later: dict[str, scheme.Row]) -> scheme.Row | None:
+    """Finds a test among a later release's, which may have renamed it."""
+    for name in renamed_tests.names(test["title"]):
+        if name in later:
+            return later[name]
+    return None
+
+
+def differences(old: scheme.Row, new: scheme.Row) -> list[str]:
+    changes = []
+    if old["name"] != new["name"]:
+        changes.append(f'renamed to "{new["name"]}"')
+    if old["points"] != new["points"]:
+        changes.append(f"points {old['points']:g} to {new['points']:g}")
+    changes += [f"another {name}" for name in FIELDS if old.get(name) != new.get(name)]
+    return changes
+
+
+def with_points(test: scheme.Row) -> str:
+    return f"{test['title']} (part {test['part']}, points {test['points']:g})"
+
+
+def of_tests(old: Edition, new: Edition) -> list[Change]:
+    unmatched = {test["title"]: test for test in new.graded}
+    removed, changed = [], []
+    for test in old.graded:
+        later = successor(test, unmatched)
+        if later is None:
+            removed.append(with_points(test))
+            continue
+        del unmatched[later["title"]]
+        if changes := differences(test, later):
+            changed.append(f"{test['title']}: {'; '.join(changes)}")
+    return [
+        ("new graded tests", [with_points(test) for test in unmatched.values()]),
+        ("tests that are no longer graded", removed),
+        ("changed tests", changed),
+    ]
+
+
+def of_totals(term: Term, old: Edition, new: Edition) -> Iterator[str]:
+    for deadline in term.deadlines_of(term.lab(new.name)):
+        before, after = publish.worth(deadline, old), publish.worth(deadline, new)
+        if before != after:
+            yield f"lab {deadline.name}: {before} to {after}"
+    if old.wrong_answer_cap != new.wrong_answer_cap:
+        yield f"cap after a wrong answer: {cap_of(old)} to {cap_of(new)}"
+
+
+def cap_of(edition: Edition) -> str:
+    cap = edition.wrong_answer_cap
+    return "none" if cap is None else f"{cap} %"
+
+
+# --- files -------------------------------------------------------------------
+
+
+def chapters(text: str) -> dict[str, str]:
+    """Maps a Markdown page's headings to their texts."""
+    pieces = re.split(r"(?m)^#{1,3} +(.*)$", text)
+    return dict(zip(pieces[1::2], pieces[2::2]))
+
+
+def edits(path: str, old: bytes, new: bytes) -> str:
+    """Counts the changed lines, and names a page's changed sections."""
+    before, after = old.decode(errors="replace"), new.decode(errors="replace")
+    diff = difflib.unified_diff(before.splitlines(), after.splitlines(), n=0)
+    signs = [line[0] for line in list(diff)[2:]]  # two lines name the files
+    counts = f"{plural(signs.count('+'), 'line')} added, {signs.count('-')} removed"
+    if not path.endswith(".md"):
+        return counts
+    was, now = chapters(before), chapters(after)
+    titles = [f'"{title}"' for title in now | was if was.get(title) != now.get(title)]
+    return f"{counts}, in {', '.join(titles)}" if titles else counts
+
+
+def of_files(paths: Iterable[str], old: Files, new: Files) -> list[str]:
+    lines = []
+    for path in sorted(paths):
+        if path not in old:
+            lines.append(f"{path}: new")
+        elif path not in new:
+            lines.append(f"{path}: removed")
+        elif old[path] != new[path]:
+            lines.append(f"{path}: {edits(path, old[path], new[path])}")
+    return lines
+
+
+def unpacked(handout: bytes) -> Files:
+    files = {}
+    with tarfile.open(fileobj=io.BytesIO(handout)) as tar:
+        for member in tar:
+            if content := tar.extractfile(member):
+                files[member.name.partition("/")[2]] = content.read()
+    return files
+
+
+def handed_out(term: Term, edition: Edition, number: int) -> Files:
+    """Returns the handout that students have; makes it again if it is gone."""
+    try:
+        return unpacked(publish.handout_path(term, edition).read_bytes())
+    except (FileNotFoundError, EOFError, tarfile.TarError):
+        return unpacked(publish.handout(term, edition, number))
+
+
+def test_code(lab: Lab) -> Files:
+    return {name: lab.read(path) for name, path in editions.test_files(lab).items()}
+
+
+def of_handouts(term: Term, old: Edition, new: Edition) -> list[Change]:
+    number = len(editions.history(term, new.name))
+    before = handed_out(term, old, number)
+    after = unpacked(publish.handout(term, new, number + 1))
+    old_lab, new_lab = editions.lab_of(term, old), editions.lab_of(term, new)
+    old_tests, new_tests = test_code(old_lab), test_code(new_lab)
+    paths = before.keys() | after.keys()
+    pages = {path for path in paths if path.endswith(".md")}
+    written = old_lab.pieces.keys() | new_lab.pieces.keys()
+    others = [
+        path
+        for path in paths - pages - written - {"MANIFEST"}
+        if before.get(path) != after.get(path)
+        and os.path.basename(path) not in old_tests | new_tests
+    ]
+    return [
+        ("code of tests", of_files(old_tests | new_tests, old_tests, new_tests)),
+        ("texts", of_files(pages, before, after)),
+        ("files that students write", of_files(written, old_lab.owned, new_lab.owned)),
+        ("other given files", [f"{len(others)} differ"] if others else []),
+    ]
+
+
+def describe(term: Term, old: Edition, new: Edition) -> Iterator[str]:
+    """Yields the lines that say how the draft `new` differs from `old`."""
+    was = editions.version_of(term, old)
+    if old.course == new.course:
+        yield f"lab {new.name} already has the installed version, {was}"
+        return
+    yield f"lab {new.name}: from version {was} to {new.version}"
+    changes = [
+        *of_tests(old, new),
+        ("totals and caps", list(of_totals(term, old, new))),
+        *of_handouts(term, old, new),
+    ]
+    for heading, lines in changes:
+        yield f"{heading}:" if lines else f"{heading}: none"
+        yield from (f"  {line}" for line in lines)

@@ -1,0 +1,47 @@
+"""Names the versions of the course: this tree's, and those of earlier releases."""
+import functools
+import re
+import subprocess
+from pathlib import Path
+
+TOP = Path(__file__).absolute().parents[2]
+NUMBER = re.compile(r"\d+(\.\d+)*")
+FIRST_DECLARED = "6.0"  # earlier releases have no file VERSION
+
+
+@functools.cache
+def current() -> str:
+    """Returns this tree's version, as "6.0 (commit 1a2b3c4d)"."""
+    script = TOP / "grading/make/version"
+    return subprocess.check_output([script], text=True).strip()
+
+
+def commit_named(name: str) -> str:
+    """Returns the commit that has this name or number in releases(), or ""."""
+    return {title: commit for commit, title in releases().items()}.get(name, "")
+
+
+def releases() -> dict[str, str]:
+    """Maps commit -> name from grading/staff/releases, oldest first."""
+    names = {}
+    for line in (TOP / "grading/staff/releases").read_text("utf-8").splitlines():
+        if line.strip() and not line.startswith("#"):
+            commit, name = line.split(None, 1)
+            names[commit] = name.strip()
+    return names
+
+
+def number_of(root: str, commit: str) -> str:
+    """Returns the number of the release whose sources are at `root`."""
+    declared = Path(root, "VERSION")
+    if declared.exists():
+        return declared.read_text("utf-8").strip()
+    listed = releases().get(commit, "")
+    return listed if NUMBER.fullmatch(listed) else f"older than {FIRST_DECLARED}"
+
+
+def of(root: str, commit: str) -> str:
+    """Returns another release's version in the form of current(). commit: its
+    full id, or "" if that is unknown."""
+    suffix = f" (commit {commit[:8]})" if commit else ""
+    return number_of(root, commit) + suffix
