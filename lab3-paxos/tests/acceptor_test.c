@@ -1,4 +1,6 @@
 // The core of an acceptor, and ballots.
+#include <string.h>
+
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "lab3-paxos/acceptor.h"
@@ -21,10 +23,7 @@ static const char *shown_verdict(int verdict)
 
 static Px__Vote noted(Px__Vote vote)
 {
-    unit_result("%s, promised %s, accepted %s, value %s",
-                shown_verdict((int)vote.verdict), shown_ballot(vote.promised),
-                shown_ballot(vote.accepted),
-                unit_quoted(slice_of(vote.value.data, vote.value.len)));
+    unit_result("%s", shown_vote(&vote));
     return vote;
 }
 
@@ -33,15 +32,16 @@ static void expect_vote_at(int line, Px__Vote vote, Px__Verdict verdict,
                            uint64_t of, const char *value)
 {
     bool is_refusal = verdict == PX__VERDICT__REJECTED;
+    Px__Vote wanted = PX__VOTE__INIT;
+    wanted.verdict = verdict;
+    wanted.promised = is_refusal ? of : BALLOT_NONE;
+    wanted.accepted = is_refusal ? BALLOT_NONE : of;
+    wanted.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
     if (vote.verdict != verdict ||
         (is_refusal ? vote.promised : vote.accepted) != of ||
         !slice_equal(slice_of(vote.value.data, vote.value.len),
                      slice_text(value)))
-        unit_fail_value(__FILE__, line, unit_last_result(),
-                        unit_text("%s, %s %s, value \"%s\"",
-                                  shown_verdict((int)verdict),
-                                  is_refusal ? "promised" : "accepted",
-                                  shown_ballot(of), value),
+        unit_fail_value(__FILE__, line, unit_last_result(), shown_vote(&wanted),
                         "%s", unit_last_call());
 }
 

@@ -14,18 +14,25 @@ static void begin(void)
     learner_init(&l, 3, 1);
 }
 
+static bool noted(bool result)
+{
+    unit_effect("needs {%" PRIu64 ", %" PRIu64 ", %" PRIu64 "}", l.needs[0],
+                l.needs[1], l.needs[2]);
+    return unit_truth(result);
+}
+
 static bool merge(uint64_t n0, uint64_t n1, uint64_t n2)
 {
     const uint64_t needs[] = {n0, n1, n2};
     unit_call("learner_merge({%" PRIu64 ", %" PRIu64 ", %" PRIu64 "})", n0, n1,
               n2);
-    return unit_truth(learner_merge(&l, needs, 3));
+    return noted(learner_merge(&l, needs, 3));
 }
 
 static bool done(int64_t instance)
 {
     unit_call("learner_done(%" PRId64 ")", instance);
-    return unit_truth(learner_done(&l, instance));
+    return noted(learner_done(&l, instance));
 }
 
 // Min is the lowest instance that any peer is known to need.

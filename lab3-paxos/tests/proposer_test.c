@@ -39,22 +39,6 @@ static const char *shown_state(int state)
                      PROPOSER_DECIDED, PROPOSER_FAILED);
 }
 
-static const char *shown_vote(const Px__Vote *vote)
-{
-    if (vote == NULL)
-        return "NULL";
-    const char *text =
-        unit_proto_enum(&px__verdict__descriptor, (int)vote->verdict);
-    if (vote->promised != BALLOT_NONE)
-        text = unit_text("%s, promised %s", text, shown_ballot(vote->promised));
-    if (vote->accepted != BALLOT_NONE)
-        text = unit_text("%s, accepted %s", text, shown_ballot(vote->accepted));
-    if (vote->accepted == BALLOT_NONE && vote->verdict != PX__VERDICT__DECIDED)
-        return text;
-    return unit_text("%s, value %s", text,
-                     unit_quoted(slice_of(vote->value.data, vote->value.len)));
-}
-
 static enum proposer_state on_vote(unsigned peer, const Px__Vote *vote)
 {
     unit_call("proposer_on_vote(peer %u, %s)", peer, shown_vote(vote));

@@ -74,6 +74,8 @@ static const char *shown_operation(const Shard__MasterOperation *op)
                    : unit_text("QUERY %" PRIu64, op->number);
     if (op->kind == SHARD__MASTER_KIND__MOVE)
         text = unit_text("MOVE shard %u to", op->shard);
+    if (op->n_groups + op->n_gids == 0 && op->kind != SHARD__MASTER_KIND__CLOSE)
+        text = unit_text("%s no group", text);
     for (size_t i = 0; i < op->n_groups; i++)
         text = unit_text("%s %s", text, shown_group(op->groups[i]));
     for (size_t i = 0; i < op->n_gids; i++)

@@ -120,13 +120,9 @@ static void all_adopt_at(int line, uint64_t number, const char *owners)
 
 static void expect_arrival(int line, uint64_t gid, bool wanted)
 {
-    if (shards_all_arrived(groups[gid]) != wanted)
-        unit_fail_at(__FILE__, line,
-                     xasprintf(wanted ? "no shard is incoming at group %d, and "
-                                        "shards_all_arrived returns false"
-                                      : "a shard is incoming at group %d, and "
-                                        "shards_all_arrived returns true",
-                               (int)gid));
+    unit_call("shards_all_arrived(group %d)", (int)gid);
+    if (unit_truth(shards_all_arrived(groups[gid])) != wanted)
+        fail_last_call(line, unit_bool(wanted));
 }
 
 #define expect_all_arrived(gid) expect_arrival(__LINE__, gid, true)
@@ -846,7 +842,8 @@ static void expect_all_snapshots_to_go(void)
         delete_moved(gid);
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
         expect_eq(counts_of(gid).frozen, 0,
-                  "the number of frozen shards of a group (shards_count)");
+                  "the number of frozen shards of group %d (shards_count)",
+                  (int)gid);
     end();
 }
 
@@ -1145,7 +1142,8 @@ static void random_steps_lose_nothing(void *arg)
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
         expect_eq(
             number_of(gid), CONFIGS,
-            "the number of a group's last configuration (shards_current)");
+            "the number of the last configuration of group %d (shards_current)",
+            (int)gid);
     end();
     free(m);
 }

@@ -81,7 +81,15 @@ static const char *installed_text(const Raft__SnapshotReply *m)
                      (int)m->term);
 }
 
-// The kind of the request, and the reply to it.
+// The prefix of the functions to which raft.c passes such requests and replies.
+static const char *module_of(const struct raft_request *request)
+{
+    if (request->call == RAFT_REQUEST_VOTE)
+        return "election";
+    return request->call == RAFT_APPEND_ENTRIES ? "replication" : "snapshot";
+}
+
+// The request in brief, and the reply to it.
 static const char *reply_text(const struct raft_request *request,
                               const void *reply)
 {
@@ -91,12 +99,10 @@ static const char *reply_text(const struct raft_request *request,
             "%s of term %d: %s", request->vote.pre_vote ? "pre-vote" : "vote",
             (int)request->vote.term, reply != NULL ? voted_text(reply) : none);
     if (request->call == RAFT_APPEND_ENTRIES)
-        return unit_text("AppendEntries %d+%zu: %s",
+        return unit_text("%zu after %d: %s", request->append.n_entries,
                          (int)request->append.prev_log_index,
-                         request->append.n_entries,
                          reply != NULL ? appended_text(reply) : none);
-    return unit_text("InstallSnapshot: %s",
-                     reply != NULL ? installed_text(reply) : none);
+    return reply != NULL ? installed_text(reply) : none;
 }
 
 // --- Changes ---------------------------------------------------------------
@@ -148,7 +154,7 @@ static void note_changes_for(const struct raft *before, const struct raft *r,
 void noted_raft_tick(struct raft *r, int64_t now_ms)
 {
     const struct raft before = *r;
-    unit_call("server %u: raft_tick(at %d ms)", r->me, (int)now_ms);
+    unit_call("server %u: election_tick(at %d ms)", r->me, (int)now_ms);
     raft_tick(r, now_ms);
     note_changes(&before, r);
 }
@@ -160,7 +166,7 @@ bool noted_raft_next(struct raft *r, unsigned to, int64_t now_ms,
     unit_call("server %u: raft_next(to %u)", r->me, to);
     bool result = unit_truth(raft_next(r, to, now_ms, out));
     if (result)
-        unit_result("%s", request_text(out));
+        unit_result("from %s_next: %s", module_of(out), request_text(out));
     note_changes_for(&before, r, to);
     return result;
 }
@@ -170,8 +176,8 @@ void noted_raft_on_reply(struct raft *r, unsigned from,
                          const ProtobufCMessage *reply, int64_t now_ms)
 {
     const struct raft before = *r;
-    unit_call("server %u: raft_on_reply(from %u, %s)", r->me, from,
-              reply_text(request, reply));
+    unit_call("server %u: raft_on_reply/%s_on_reply(from %u, %s)", r->me,
+              module_of(request), from, reply_text(request, reply));
     raft_on_reply(r, from, request, reply, now_ms);
     note_changes_for(&before, r, from);
 }

@@ -196,10 +196,8 @@ void server_put_disk(unsigned i, const struct image *copy)
 static void expect_own_term(unsigned server, const char *call, uint64_t term)
 {
     uint64_t own = servers[server].raft.current_term;
-    ck_assert_msg(term == own,
-                  "server %u is in term %" PRIu64 ", and its reply to %s has "
-                  "term %" PRIu64,
-                  server, own, call, term);
+    expect_eq(term, own, "`term` in the reply from %s at server %u", call,
+              server);
 }
 
 ProtobufCMessage *server_answer(unsigned to, const struct raft_request *request)
@@ -208,7 +206,7 @@ ProtobufCMessage *server_answer(unsigned to, const struct raft_request *request)
     if (request->call == RAFT_REQUEST_VOTE) {
         Raft__VoteReply reply =
             noted_election_on_request(r, &request->vote, now_ms);
-        expect_own_term(to, "RequestVote", reply.term);
+        expect_own_term(to, "election_on_request", reply.term);
         return xmemdup(&reply, sizeof reply);
     }
     if (request->call == RAFT_APPEND_ENTRIES) {
@@ -220,12 +218,12 @@ ProtobufCMessage *server_answer(unsigned to, const struct raft_request *request)
                       to);
         Raft__AppendReply reply =
             noted_replication_on_request(r, &request->append, now_ms);
-        expect_own_term(to, "AppendEntries", reply.term);
+        expect_own_term(to, "replication_on_request", reply.term);
         return xmemdup(&reply, sizeof reply);
     }
     Raft__SnapshotReply reply =
         noted_snapshot_on_request(r, &request->snapshot, now_ms);
-    expect_own_term(to, "InstallSnapshot", reply.term);
+    expect_own_term(to, "snapshot_on_request", reply.term);
     return xmemdup(&reply, sizeof reply);
 }
 

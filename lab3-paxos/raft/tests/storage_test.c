@@ -25,6 +25,10 @@ static int try_start(const char *owner)
     unit_call("storage_open(owner \"%s\"), which calls durable_load_*", owner);
     int err = storage_open(path, owner, &raft, &storage);
     unit_result("%s", unit_err(err));
+    if (err == ERR_OK)
+        unit_effect("term %d, voted_for %s, last index %d",
+                    (int)raft.current_term, shown_server(raft.voted_for),
+                    (int)raft_log_last_index(&raft.log));
     free(path);
     return err;
 }

@@ -98,6 +98,14 @@ const char *status_of(unsigned entry)
                                   : shown_status((int)answers[entry]->status);
 }
 
+static const char *key_names(void)
+{
+    const char *names = "";
+    for (unsigned key = 0; key < KEYS; key++)
+        names = unit_text("%s %s", names, key_name(key));
+    return names;
+}
+
 const char *not_status(unsigned entry, Txn__Status status)
 {
     static char text[SENTENCE_MAX];
@@ -106,6 +114,7 @@ const char *not_status(unsigned entry, Txn__Status status)
         return NULL;
     snprintf(text, sizeof text, "the answer to %s is %s; expected %s",
              call_of(entry), status_of(entry), shown_status((int)status));
+    const size_t first_line = strlen(text);
     for (unsigned gid = 1; gid <= GROUPS; gid++) {
         char *parts = txns_describe(txns_of(gid));
         size_t used = strlen(text);
@@ -114,6 +123,10 @@ const char *not_status(unsigned entry, Txn__Status status)
                      parts);
         free(parts);
     }
+    const size_t used = strlen(text);
+    if (used > first_line)
+        snprintf(text + used, sizeof text - used,
+                 "\nthe keys 0 to %d are named%s", KEYS - 1, key_names());
     return text;
 }
 
