@@ -147,10 +147,15 @@ void expect_patience(void)
     stop_slow_replica(&r);
     for (int slot = 0; slot < 2; slot++) {
         int waited_ms = (int)(slow.filled_ms[slot] - slow.started_ms[slot]);
-        ck_assert_msg(waited_ms >= 2 * TICK_MS,
-                      "a replica proposes for slot %d, the highest one, %d ms "
-                      "after another replica has started it",
-                      slot, waited_ms);
+        ck_assert_msg(
+            waited_ms >= 0,
+            "slot %d gets no proposal from catch_up (through propose_batch), "
+            "or gets one before any replica has started it",
+            slot);
+        expect_ge(waited_ms, 2 * TICK_MS,
+                  "the time in ms from another replica's start of slot %d, the "
+                  "highest one, to the proposal of catch_up",
+                  slot);
     }
 }
 

@@ -87,9 +87,10 @@ static char *numbers(const uint64_t *all, size_t count)
 static void show_and_fail(const struct input *in, const uint64_t *after,
                           char *what)
 {
-    ck_abort_msg("groups%s; owners before balance()%s, after it%s: %s",
-                 numbers(in->gids, in->groups), numbers(in->owners, in->shards),
-                 numbers(after, in->shards), what);
+    ck_abort_msg(
+        "balance(): %s\ngroups:       %s\nowners before:%s\nowners after: %s",
+        what, numbers(in->gids, in->groups), numbers(in->owners, in->shards),
+        numbers(after, in->shards));
 }
 
 static void expect_balanced(const struct input *in, const uint64_t *after)
@@ -209,7 +210,7 @@ static void the_order_of_groups_does_not_matter(void *arg)
         if (moves(one, other, in.shards) > 0)
             show_and_fail(
                 &in, other,
-                xasprintf("with the groups in another order, it was%s",
+                xasprintf("with the groups in another order, the owners were%s",
                           numbers(one, in.shards)));
     }
 }

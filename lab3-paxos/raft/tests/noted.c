@@ -1,7 +1,6 @@
 #include "lab3-paxos/raft/tests/noted.h"
 
 #include "lab3-paxos/raft/election.h"
-#include "lab3-paxos/raft/read.h"
 #include "lab3-paxos/raft/snapshot.h"
 
 // --- Values as text --------------------------------------------------------
@@ -281,15 +280,19 @@ void noted_snapshot_on_reply(struct raft *r, unsigned from,
     note_changes_for(&before, r, from);
 }
 
+bool noted_read_begin(struct raft *r, struct raft_read *read)
+{
+    unit_call("server %u: read_begin()", r->me);
+    return unit_truth(read_begin(r, read));
+}
+
 void noted_durable_done(struct raft *r, const struct unsaved *u)
 {
-    uint64_t before = r->commit_index;
+    const struct raft before = *r;
+    unit_call("server %u: durable_done(an earlier write, up to entry %d)",
+              r->me, (int)u->last_index);
     durable_done(r, u);
-    if (r->commit_index == before)
-        return;
-    unit_call("server %u: durable_done(up to entry %d)", r->me,
-              (int)u->last_index);
-    note_number("commit_index", before, r->commit_index);
+    note_changes(&before, r);
 }
 
 bool noted_durable_load_vote(struct raft *r, uint64_t term, int voted_for)

@@ -8,6 +8,7 @@
 #include "grading/harness/check/expect.h"
 #include "lab3-paxos/raft/durable.h"
 #include "lab3-paxos/raft/raft.h"
+#include "lab3-paxos/raft/read.h"
 
 const char *shown_role(int role);
 const char *shown_server(int server); // "2", or "NO_SERVER"
@@ -45,7 +46,8 @@ void noted_snapshot_on_reply(struct raft *r, unsigned from,
                              const Raft__SnapshotRequest *request,
                              const Raft__SnapshotReply *reply);
 
-// Writes are frequent, so this one is listed only if it commits an entry.
+bool noted_read_begin(struct raft *r, struct raft_read *read);
+
 void noted_durable_done(struct raft *r, const struct unsaved *u);
 bool noted_durable_load_vote(struct raft *r, uint64_t term, int voted_for);
 bool noted_durable_load_entry(struct raft *r, uint64_t index, uint64_t term,

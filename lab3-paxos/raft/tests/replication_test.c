@@ -443,12 +443,11 @@ static void a_read_waits_for_an_entry_of_the_leaders_term(void *arg)
 {
     servers_begin(3, 1);
     struct raft_read read;
-    expect_bool(read_begin(raft(0), &read), false, "read_begin at server 0");
+    expect_false(noted_read_begin(raft(0), &read));
     expect_elected(0, "12");
-    expect_bool(read_begin(raft(0), &read), false,
-                "read_begin at server 0"); // Q1
+    expect_false(noted_read_begin(raft(0), &read)); // Q1
     send_all(0, 1);
-    expect_bool(read_begin(raft(0), &read), true, "read_begin at server 0");
+    expect_true(noted_read_begin(raft(0), &read));
     expect_eq(read.index, 1, "the index from read_begin"); // Q2
     servers_end();
 }
@@ -462,7 +461,7 @@ static void a_read_needs_a_majority_that_answers_after_it_began(void *arg)
     struct raft_request earlier;
     expect_true(noted_raft_next(raft(0), 1, now_ms, &earlier));
     struct raft_read read;
-    expect_bool(read_begin(raft(0), &read), true, "read_begin at server 0");
+    expect_true(noted_read_begin(raft(0), &read));
     deliver(0, 1, &earlier);
     expect_enum(shown_read, read_check(raft(0), &read), READ_WAITS,
                 "read_check at server 0"); // Q3
@@ -470,8 +469,8 @@ static void a_read_needs_a_majority_that_answers_after_it_began(void *arg)
     expect_enum(shown_read, read_check(raft(0), &read), READ_CONFIRMED,
                 "read_check at server 0");
     expect_elected(1, "2");
-    expect_bool(read_begin(raft(0), &read), true,
-                "read_begin at server 0"); // it does not know of its successor
+    expect_true(
+        noted_read_begin(raft(0), &read)); // it does not know of its successor
     expect_enum(shown_read, read_check(raft(0), &read), READ_WAITS,
                 "read_check at server 0");
     pass(ELECTION_TICKS);

@@ -111,7 +111,13 @@ void server_save(unsigned i)
     while (durable_has_next(r)) {
         struct write w = write_begin(i);
         write_put(i, &w, UINT64_MAX);
-        noted_durable_done(r, &w.unsaved);
+        uint64_t committed = r->commit_index;
+        durable_done(r, &w.unsaved);
+        if (r->commit_index != committed) { // other writes are too many to list
+            unit_call("server %u: durable_done(up to entry %d)", i,
+                      (int)w.unsaved.last_index);
+            unit_effect("commit_index %d", (int)r->commit_index);
+        }
         write_release(&w);
     }
 }

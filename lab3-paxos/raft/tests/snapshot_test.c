@@ -174,11 +174,11 @@ static void a_snapshot_reply_confirms_only_earlier_reads(void *arg)
     begin();
     struct raft_read first, second;
     struct raft_request piece;
-    expect_bool(read_begin(raft(0), &first), true, "read_begin at server 0");
+    expect_true(noted_read_begin(raft(0), &first));
     expect_true(noted_raft_next(raft(0), 2, now_ms, &piece));
     expect_enum(shown_call, piece.call, RAFT_INSTALL_SNAPSHOT,
                 "the request from %s", unit_last_call());
-    expect_bool(read_begin(raft(0), &second), true, "read_begin at server 0");
+    expect_true(noted_read_begin(raft(0), &second));
     deliver(0, 2, &piece);
     expect_enum(shown_read, read_check(raft(0), &first), READ_CONFIRMED,
                 "read_check at server 0");

@@ -123,6 +123,7 @@ static void a_restarted_server_has_its_vote_and_its_log(void *arg)
     noted_adopt_term(&raft, 5, 0);
     save();
     raft.voted_for = 0; // in a term that the disk has already
+    unit_call("the server votes for 0, and calls durable_vote_changed");
     durable_vote_changed(&raft);
     save();
     restart();
