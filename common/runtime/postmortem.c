@@ -22,10 +22,12 @@ enum {
     HANDLER_STACK = 32 << 10,
     BEYOND = 2 * POSTMORTEM_GUARD, // an overflow faults this close to the stack
     REGISTER_BYTES = 256, // hold the general registers of x86-64 and arm64
+    NULL_PAGE = 4096,     // a field of a NULL pointer has a smaller address
     HANDLER_S = 10, // the crash may have left a lock that the handler needs
 };
 
 _Thread_local struct postmortem_stack postmortem_stack;
+_Thread_local const char *postmortem_packing;
 
 static void (*also)(int signal);
 static char *noted;
@@ -51,9 +53,14 @@ void postmortem_note_to(char shared[POSTMORTEM_CAUSE_MAX])
     noting = getpid();
 }
 
-void postmortem_note(const char *cause)
+void postmortem_detail(const char *cause)
 {
     snprintf(last_cause, sizeof last_cause, "%s", cause);
+}
+
+void postmortem_note(const char *cause)
+{
+    postmortem_detail(cause);
     if (noting == getpid())
         snprintf(noted, POSTMORTEM_CAUSE_MAX, "%s", cause);
 }
@@ -106,8 +113,99 @@ static void explain_freed(const ucontext_t *context)
         postmortem_explain(POSTMORTEM_FREED_CAUSE);
 }
 
+// After a call through a bad pointer, the program counter is in no function, so
+// the stack cannot be unwound. The return address is still where the call put
+// it. These functions move the registers back into the calling instruction.
+// They return false if it was a return that jumped to the bad address.
+#if defined(__x86_64__)
+static uintptr_t program_counter(const mcontext_t *m)
+{
+    return (uintptr_t)m->gregs[REG_RIP];
+}
+
+static bool undo_call(mcontext_t *m)
+{
+    // The ABI aligns the stack to 16 bytes before a call, which pushes 8.
+    if (m->gregs[REG_RSP] % 16 != 8)
+        return false;
+    m->gregs[REG_RIP] = *(const greg_t *)m->gregs[REG_RSP] - 1;
+    m->gregs[REG_RSP] += 8;
+    return true;
+}
+#elif defined(__aarch64__)
+static uintptr_t program_counter(const mcontext_t *m)
+{
+    return m->pc;
+}
+
+static bool undo_call(mcontext_t *m)
+{
+    enum { LINK_REGISTER = 30 }; // BLR sets it, and RET jumps to it
+    if (m->regs[LINK_REGISTER] == m->pc)
+        return false;
+    m->pc = m->regs[LINK_REGISTER] - 1;
+    return true;
+}
+#else
+static uintptr_t program_counter(const mcontext_t *m)
+{
+    (void)m;
+    return UINTPTR_MAX;
+}
+
+static bool undo_call(mcontext_t *m)
+{
+    (void)m;
+    return false;
+}
+#endif
+
+static void explain_jump(uintptr_t target, mcontext_t *registers)
+{
+    if (!undo_call(registers))
+        postmortem_detail("a function returned to an invalid address; look for "
+                          "a write past a local array with make asan");
+    else if (target == 0)
+        postmortem_detail("a NULL function pointer was called");
+    else
+        postmortem_detail("an invalid function pointer was called");
+}
+
+static void explain_packing(void)
+{
+    char cause[POSTMORTEM_CAUSE_MAX];
+    snprintf(cause, sizeof cause,
+             "a field of the %s to be sent has a NULL or dangling pointer, or "
+             "a wrong count",
+             postmortem_packing);
+    postmortem_detail(cause);
+}
+
+static void explain_fault(const siginfo_t *info, ucontext_t *context)
+{
+    uintptr_t address = (uintptr_t)info->si_addr;
+    bool is_memory = info->si_signo == SIGSEGV || info->si_signo == SIGBUS;
+    if (info->si_signo == SIGFPE && info->si_code == FPE_INTDIV)
+        postmortem_detail("an integer was divided by zero, or the quotient "
+                          "overflowed");
+    if (!is_memory)
+        return;
+    // With SI_KERNEL the processor has not reported the address.
+    bool has_address = info->si_code > 0 && info->si_code != SI_KERNEL;
+    if (postmortem_packing != NULL)
+        explain_packing();
+    else if (has_address && address == program_counter(&context->uc_mcontext))
+        explain_jump(address, &context->uc_mcontext);
+    else if (has_address && address < NULL_PAGE)
+        postmortem_detail("a NULL pointer was dereferenced");
+    if (has_address && info->si_signo == SIGSEGV)
+        explain_overflow(info->si_addr);
+    explain_freed(context);
+}
+
 static void handle(int number, siginfo_t *info, void *context)
 {
+    stack_unwind_recover();
     // Threads often crash together. The first one ends the process.
     static atomic_flag is_taken = ATOMIC_FLAG_INIT;
     static _Thread_local bool is_ours;
@@ -116,13 +214,14 @@ static void handle(int number, siginfo_t *info, void *context)
     is_ours = true;
     alarm(HANDLER_S);
     fflush_unlocked(stdout);
-    if (number == SIGSEGV && info->si_code > 0) // not sent by a process
-        explain_overflow(info->si_addr);
-    if (number == SIGSEGV || number == SIGBUS)
-        explain_freed(context);
+    // The unwinder reads `context`. A debugger or core file needs the original.
+    ucontext_t *interrupted = context;
+    mcontext_t registers = interrupted->uc_mcontext;
+    explain_fault(info, interrupted);
     postmortem_note_stack(number);
     if (also != NULL)
         also(number);
+    interrupted->uc_mcontext = registers;
     signal(number, SIG_DFL);
     raise(number);
 }

@@ -29,6 +29,10 @@ struct postmortem_stack {
 // The running thread's stack. The simulator updates it at each context switch.
 extern _Thread_local struct postmortem_stack postmortem_stack;
 
+// The type of the message that this thread is packing; NULL: none. The code
+// that filled in the message may have returned, so a crash names the type.
+extern _Thread_local const char *postmortem_packing;
+
 // Installs the crash handler, except for signals that the program already
 // handles. Call it in the main thread; further calls do nothing.
 void postmortem_watch(void);
@@ -49,6 +53,9 @@ void postmortem_note_to(char shared[POSTMORTEM_CAUSE_MAX]);
 void postmortem_explain(const char *cause);
 // Only notes it, for a caller that has printed more.
 void postmortem_note(const char *cause);
+// Notes a cause only with the stack. `shared` becomes the first line of the
+// failure, by which saved traces recognize it, so its wording must not change.
+void postmortem_detail(const char *cause);
 // Notes the crash of the calling thread (stack.h), with that cause.
 void postmortem_note_stack(int signal);
 

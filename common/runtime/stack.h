@@ -12,6 +12,9 @@ struct process;
 
 enum {
     STACK_FRAMES = 32,
+    // As a note's `holder`: a handler or thread ended without unlocking the
+    // mutex. `cause` says which one.
+    STACK_ABANDONED = -1,
 };
 
 // Stored in traces: do not change the layout.
@@ -21,13 +24,16 @@ struct stack_note {
     int32_t signal;      // the fatal signal; 0 if the thread has not crashed
     int32_t thread;      // the thread's number
     int32_t holder;      // the thread holding the awaited mutex; 0 if none
-    uint32_t locked_at;  // where the holder locked that mutex
+    uint32_t locked_at;  // where that mutex, or a misused one, was locked
     uint32_t frames[STACK_FRAMES]; // offsets, innermost first; 0 ends the list
     char name[16];
     char waits_for[16]; // "a condition"; "": unknown
     char handles[64];   // "Echo.Say"; "": it is not in a handler
     char cause[256];    // the crash's cause; "" if only the signal is known
 };
+
+// A note's `waits_for` if the thread keeps computing.
+#define STACK_SPINS "nothing"
 
 // The call that a thread handles.
 struct stack_task {
@@ -48,6 +54,14 @@ char *stack_file(const char *program);
 // signal handlers. `signal` is 0 unless the thread has crashed.
 void stack_note_own(int signal, const char *cause);
 
+// The calling thread is about to abort because it has misused a mutex that was
+// locked at `place`. Its note will have that place.
+void stack_blame_mutex(const void *place);
+
+// A handler has returned, or a thread's function has. With processes, notes a
+// mutex that the thread still holds; a simulation ends the run instead.
+void stack_work_ends(void);
+
 // From now on this node answers stack_ask.
 void stack_listen(void);
 
@@ -56,9 +70,13 @@ void stack_listen(void);
 size_t stack_ask(struct process *node);
 
 // For the two back ends: fills in the frames of the calling thread.
-// `offset_of` gives 0 for an address that is to be left out.
+// `offset_of` gives 0 for an address that is to be left out. Leaves out the
+// frames of a signal handler, and the repetitions of a recursion.
 void stack_unwind(struct stack_note *note,
                   uint32_t (*offset_of)(const void *address));
+// For the crash handler. If stack_unwind has crashed on an overwritten stack,
+// makes it return with the frames that it has found. Otherwise does nothing.
+void stack_unwind_recover(void);
 // The offset of an address in this process's own program; 0: it is outside.
 uint32_t stack_program_offset(const void *address);
 // Copies a task into a note.

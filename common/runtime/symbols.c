@@ -25,35 +25,16 @@ static const char *from_root(const char *path)
     return found;
 }
 
-// addr2line -f prints two lines for each address: function, and file:line.
-static void read_symbol(FILE *in, struct symbol *out)
+// Returns NULL if addr2line cannot be started.
+static FILE *start_addr2line(const char *program, const uint32_t *offsets,
+                             size_t count)
 {
-    char function[LINE_BYTES];
-    char place[LINE_BYTES];
-    if (fgets(function, sizeof function, in) == NULL ||
-        fgets(place, sizeof place, in) == NULL || strchr("?:", place[0]))
-        return;
-    char *colon = strrchr(place, ':');
-    if (colon == NULL)
-        return;
-    *colon = '\0';
-    out->line = (int)strtol(colon + 1, NULL, 10);
-    snprintf(out->file, sizeof out->file, "%.127s", from_root(place));
-    snprintf(out->function, sizeof out->function, "%.*s",
-             (int)strcspn(function, "\n") % (int)sizeof out->function,
-             function);
-}
-
-void symbols_find(const char *program, const uint32_t *offsets, size_t count,
-                  struct symbol *out)
-{
-    memset(out, 0, count * sizeof *out);
     if (count == 0)
-        return;
+        return NULL;
     char *command = NULL;
     size_t size = 0;
     FILE *text = open_memstream(&command, &size);
-    fputs("addr2line 2>/dev/null -f -e '", text);
+    fputs("addr2line 2>/dev/null -a -f -i -e '", text);
     for (const char *at = program; *at != '\0'; at++)
         if (*at == '\'')
             fputs("'\\''", text);
@@ -64,9 +45,72 @@ void symbols_find(const char *program, const uint32_t *offsets, size_t count,
         fprintf(text, " %x", offsets[i] - 1);
     fclose(text);
     FILE *in = popen(command, "re");
-    for (size_t i = 0; in != NULL && i < count; i++)
-        read_symbol(in, &out[i]);
-    if (in != NULL)
-        pclose(in);
     free(command);
+    return in;
+}
+
+// addr2line prints each address on a line. Then it prints two lines, function
+// and file:line, for the code there and for each function that this code was
+// inlined into. Reads one such pair, and counts the addresses that it passes.
+static bool read_symbol(FILE *in, size_t *addresses, struct symbol *out)
+{
+    char function[LINE_BYTES];
+    char place[LINE_BYTES];
+    bool has_line = fgets(function, sizeof function, in) != NULL;
+    if (has_line && strncmp(function, "0x", 2) == 0) {
+        ++*addresses;
+        has_line = fgets(function, sizeof function, in) != NULL;
+    }
+    if (!has_line || fgets(place, sizeof place, in) == NULL)
+        return false;
+    *out = (struct symbol){.line = 0};
+    char *colon = strrchr(place, ':');
+    if (colon == NULL || strchr("?:", place[0]))
+        return true;
+    *colon = '\0';
+    out->line = (int)strtol(colon + 1, NULL, 10);
+    snprintf(out->file, sizeof out->file, "%.127s", from_root(place));
+    snprintf(out->function, sizeof out->function, "%.*s",
+             (int)strcspn(function, "\n") % (int)sizeof out->function,
+             function);
+    return true;
+}
+
+// 2 for a lab's file, 1 for another file of the tree, 0 for a system header.
+static int nearness(const struct symbol *s)
+{
+    if (strncmp(s->file, "lab", 3) == 0)
+        return 2;
+    return s->file[0] != '/' && s->file[0] != '\0';
+}
+
+void symbols_find(const char *program, const uint32_t *offsets, size_t count,
+                  struct symbol *out)
+{
+    memset(out, 0, count * sizeof *out);
+    FILE *in = start_addr2line(program, offsets, count);
+    if (in == NULL)
+        return;
+    size_t n = 0;
+    struct symbol next;
+    while (read_symbol(in, &n, &next) && n > 0 && n <= count) {
+        struct symbol *best = &out[n - 1];
+        if (best->file[0] == '\0' || nearness(&next) > nearness(best))
+            *best = next;
+    }
+    pclose(in);
+}
+
+size_t symbols_find_stack(const char *program, const uint32_t *offsets,
+                          size_t count, struct symbol *out, size_t max)
+{
+    FILE *in = start_addr2line(program, offsets, count);
+    if (in == NULL)
+        return 0;
+    size_t addresses = 0;
+    size_t found = 0;
+    while (found < max && read_symbol(in, &addresses, &out[found]))
+        found += out[found].file[0] != '\0';
+    pclose(in);
+    return found;
 }

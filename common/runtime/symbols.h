@@ -13,8 +13,14 @@ struct symbol {
     int line;
 };
 
-// Sets out[i] to the symbol of offsets[i], the offset of a return address.
+// Sets out[i] to the symbol of offsets[i], the offset of a return address. For
+// code that was inlined into a lab's function, that is the lab's line.
 void symbols_find(const char *program, const uint32_t *offsets, size_t count,
                   struct symbol *out);
+
+// The same for a stack, innermost frame first. Each inlined call is a frame of
+// its own. Returns how many frames it wrote, at most `max`.
+size_t symbols_find_stack(const char *program, const uint32_t *offsets,
+                          size_t count, struct symbol *out, size_t max);
 
 #endif

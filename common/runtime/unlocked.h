@@ -32,6 +32,10 @@ void unlocked_check(const char *wait, const struct mutex *own,
 const struct mutex_impl *mutex_impl_held(const struct mutex *own);
 void mutex_impl_tell(const struct mutex_impl *m, const char *what,
                      const void *place);
+// Prints the same and then `advice`, notes the mistake for the report of the
+// failure, and aborts.
+_Noreturn void mutex_impl_fail(const struct mutex_impl *m, const char *mistake,
+                               const void *place, const char *advice);
 
 // Counts this process's threads that are blocked on mutexes and should resume
 // shortly. Always 0 in a simulation, where that wait takes no time.

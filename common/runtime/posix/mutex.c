@@ -21,6 +21,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/posix/mutex_private.h"
 #include "common/runtime/postmortem.h"
+#include "common/runtime/stack.h"
 #include "common/runtime/unlocked.h"
 
 enum {
@@ -73,10 +74,15 @@ static void thread_name(int number, char *name, size_t room)
 
 // `place` is a return address: the call itself ends one byte before. Where a
 // program is loaded changes from run to run, so addr2line needs the offset.
+// NULL prints no place.
 static void print_place(const char *what, const void *place, int thread)
 {
     char name[32];
     thread_name(thread, name, sizeof name);
+    if (place == NULL) {
+        dprintf(2, "mutex %s by thread %s\n", what, name);
+        return;
+    }
     dprintf(2, "mutex %s at %p by thread %s", what, place, name);
 
     Dl_info in;
@@ -89,25 +95,42 @@ static void print_place(const char *what, const void *place, int thread)
     dprintf(2, "\n");
 }
 
-void mutex_impl_tell(const struct mutex_impl *m, const char *what,
-                     const void *place)
+static void tell(const struct mutex_impl *m, const char *what,
+                 const void *place, bool with_addresses)
 {
     // Asked before a word is said: the owner may let go meanwhile.
     int owner = atomic_load(&m->owner);
     const void *taken_at = atomic_load(&m->place);
-    print_place(what, place, this_thread());
+    print_place(what, with_addresses ? place : NULL, this_thread());
     if (owner == 0)
         dprintf(2, "mutex not locked\n");
     else
-        print_place("locked", taken_at, owner);
+        print_place("locked", with_addresses ? taken_at : NULL, owner);
+}
+
+void mutex_impl_tell(const struct mutex_impl *m, const char *what,
+                     const void *place)
+{
+    tell(m, what, place, true);
+}
+
+void mutex_impl_fail(const struct mutex_impl *m, const char *mistake,
+                     const void *place, const char *advice)
+{
+    // If the harness gets this node's stacks, the failure has the lines.
+    tell(m, mistake, place, !stack_is_listening());
+    dprintf(2, "%s", advice);
+    postmortem_detail(xasprintf("a mutex was %s", mistake));
+    if (atomic_load(&m->owner) != 0)
+        stack_blame_mutex(atomic_load(&m->place));
+    abort();
 }
 
 static _Noreturn void fail(const struct mutex_impl *m, const char *mistake,
                            const void *place)
 {
-    mutex_impl_tell(m, mistake, place);
     postmortem_note(xasprintf("a mutex was %s", mistake));
-    abort();
+    mutex_impl_fail(m, mistake, place, "");
 }
 
 bool mutex_impl_is_mine(const struct mutex_impl *m)

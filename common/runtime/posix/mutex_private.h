@@ -34,6 +34,8 @@ void mutex_impl_unlock(struct mutex_impl *m);
 
 void waiters_wake(struct waiter *list); // cond.c
 
+bool stack_is_listening(void); // stack.c: whether stack_listen was called
+
 // The mutex that the calling thread waits for, or NULL; and since when.
 const struct mutex_impl *mutex_impl_wanted(int64_t *since_ms);
 

@@ -10,6 +10,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 #include "common/runtime/postmortem.h"
+#include "common/runtime/stack.h"
 
 struct thread {
     pthread_t id;
@@ -25,6 +26,7 @@ static void *run(void *arg)
     // The thread names itself, so that fn never runs under another's name.
     pthread_setname_np(pthread_self(), t->name);
     postmortem_run_thread(t->fn, t->arg, t->stack);
+    stack_work_ends();
     return NULL;
 }
 

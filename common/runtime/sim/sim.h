@@ -75,6 +75,7 @@ struct thread {
 
     enum thread_state state;
     int priority;
+    int polls; // how often its polling has moved the clock since its last wait
     uint64_t turn;             // ready: since when, in the order of readiness
     struct thread *ready_next; // the list of those that are
     struct thread *ready_prev;
@@ -120,6 +121,8 @@ void sim_wake_all(const void *channel);
 // call. A mutex that it still holds stays locked forever: the program ends, and
 // prints which one.
 void sim_expect_unlocked(const char *what, const char *of);
+// Like stack_blame_mutex, for a mutex that was left locked (STACK_ABANDONED).
+void sim_blame_abandoned_mutex(const void *place);
 
 // A thread of `node`, ready to run; NULL if memory is out.
 struct thread *sim_thread_new(struct process *node, const char *name,

@@ -1,6 +1,7 @@
 // stack.c - in a simulation, a waiting thread's frame pointers give its stack.
 #include "common/runtime/stack.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 
 #include "common/runtime/alloc.h"
@@ -9,6 +10,7 @@
 enum {
     DEPTH_MAX = 64,
     FRAME_BYTES_MAX = 1 << 20,
+    SPIN_POLLS = 3,
     NS_PER_MS = 1000000,
 };
 
@@ -72,6 +74,24 @@ static struct stack_note note_of(const struct thread *t)
     return note;
 }
 
+static const void *blamed; // see stack_blame_mutex
+static bool is_abandoned;
+
+void stack_blame_mutex(const void *place)
+{
+    blamed = place;
+}
+
+void sim_blame_abandoned_mutex(const void *place)
+{
+    blamed = place;
+    is_abandoned = true;
+}
+
+void stack_work_ends(void)
+{
+}
+
 void stack_note_own(int signal, const char *cause)
 {
     const struct self *self = self_get();
@@ -79,6 +99,8 @@ void stack_note_own(int signal, const char *cause)
         return;
     struct stack_note note = note_of(sim_thread());
     note.signal = signal;
+    note.locked_at = own_offset(blamed);
+    note.holder = is_abandoned ? STACK_ABANDONED : 0;
     snprintf(note.cause, sizeof note.cause, "%s", cause);
     stack_unwind(&note, own_offset);
     self->on_stack(self->arg, &note);
@@ -88,11 +110,27 @@ void stack_listen(void)
 {
 }
 
+// A thread that keeps calling the runtime, but never waits.
+static void note_spinning(const struct thread *t)
+{
+    if (t->polls < SPIN_POLLS || t == sim_thread() ||
+        t->coroutine.stack == NULL)
+        return;
+    struct stack_note note = note_of(t);
+    snprintf(note.waits_for, sizeof note.waits_for, STACK_SPINS);
+    sim_stack_walk(t, (const void *)t->coroutine.stack->last_frame, note.frames,
+                   STACK_FRAMES);
+    t->node->self.on_stack(t->node->self.arg, &note);
+}
+
 size_t stack_ask(struct process *node)
 {
     for (const struct thread *t = sim_threads(); t != NULL; t = t->next) {
-        if (t->node != node || t->state != THREAD_WAITING ||
-            node->self.on_stack == NULL)
+        if (t->node != node || node->self.on_stack == NULL)
+            continue;
+        if (t->state == THREAD_READY)
+            note_spinning(t);
+        if (t->state != THREAD_WAITING)
             continue;
         struct stack_note note = note_of(t);
         note.since_ms = t->since_ns / NS_PER_MS;

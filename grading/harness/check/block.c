@@ -10,11 +10,10 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
-#include "common/runtime/process.h"
+#include "grading/harness/check/crash.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
-#include "grading/harness/check/source.h"
 #include "grading/harness/check/term.h"
 
 enum {
@@ -148,14 +147,7 @@ static void put_reason(FILE *out, const struct block *b)
     if (t->where != NULL)
         fprintf(out, "%*sat %s%s\n", INDENT, "", t->behind ? "or after " : "",
                 t->where);
-    if (t->stack.signal != 0) {
-        struct source_stack stack;
-        char *program = process_own_path();
-        source_find(&stack, program, &t->stack);
-        free(program);
-        fputc('\n', out);
-        source_print(out, INDENT, &stack, b->kept);
-    }
+    crash_print(out, INDENT, &t->stack, t->message, b->kept);
     put_file(out, b->folder, "lead");
     if (t->message[size] != '\0' && t->message[size + 1] != '\0')
         put_message(out, t->message + size);

@@ -2,18 +2,77 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/single_threaded.h>
+#include <sys/time.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/process.h"
 #include "common/runtime/self.h"
+#include "grading/harness/check/source.h"
+
+enum {
+    BUSY_US = 20000, // of processor time, within BUSY_WATCH_NS
+    BUSY_WATCH_NS = 200000000,
+};
 
 static struct crash *crash; // NULL: this process runs no test
 
 static void note_stack(void *unused, const struct stack_note *note)
 {
     (void)unused;
-    if (crash->process == getpid())
+    if (crash->process != getpid())
+        return;
+    // A mutex that was left locked explains a later hang, or its later misuse.
+    if (crash->stack.holder == STACK_ABANDONED &&
+        (note->signal == SIGALRM || note->locked_at == crash->stack.locked_at))
+        crash->stack.signal = note->signal;
+    else
         crash->stack = *note;
+}
+
+static void note_timeout(int number)
+{
+    (void)number;
+    stack_note_own(SIGALRM, "");
+}
+
+void crash_note_timeout(void)
+{
+    // In a simulation, the running thread may be a node's.
+    if (crash == NULL || self_get()->on_stack != note_stack)
+        return;
+    note_timeout(SIGALRM);
+    if (__libc_single_threaded)
+        return;
+    // Linux sends this timer's signal to the thread that is on the processor.
+    sigaction(SIGPROF, &(struct sigaction){.sa_handler = note_timeout}, NULL);
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_usec = BUSY_US},
+              NULL);
+    nanosleep(&(struct timespec){.tv_nsec = BUSY_WATCH_NS}, NULL);
+}
+
+void crash_print(FILE *out, int indent, const struct stack_note *note,
+                 const char *message, bool quotes)
+{
+    if (note->signal == 0)
+        return;
+    struct source_stack stack;
+    char *program = process_own_path();
+    source_find(&stack, program, note);
+    free(program);
+    bool is_late = note->signal == SIGALRM && note->holder != STACK_ABANDONED;
+    if (is_late && !source_is_in_lab(&stack))
+        return;
+    fputc('\n', out);
+    if (strstr(message, note->cause) == NULL)
+        fprintf(out, "%*s%s\n", indent, "", note->cause);
+    if (is_late)
+        fprintf(out, "%*swhen the time was up, a thread was at\n", indent, "");
+    source_print(out, indent, &stack, quotes);
 }
 
 void crash_watch(struct crash *shared)

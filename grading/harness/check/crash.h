@@ -7,6 +7,8 @@
 #define COMMON_CHECK_CRASH_H
 
 #include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
 
 #include "common/runtime/postmortem.h"
 #include "common/runtime/stack.h"
@@ -27,6 +29,14 @@ void crash_step(const char *format, va_list arguments);
 // Records a failed assertion.
 void crash_assertion(const char *condition, const char *file, unsigned line,
                      const char *function);
+// For the signal handler that ends a test at its time limit. Records where the
+// test is, or a thread that is computing; that note's signal is SIGALRM.
+void crash_note_timeout(void);
+
+// Prints the recorded stack after an empty line, if it says anything, and its
+// cause unless the failure's `message` has it.
+void crash_print(FILE *out, int indent, const struct stack_note *note,
+                 const char *message, bool quotes);
 
 // Returns Check's failure message with the recorded details added. Owned.
 char *crash_explain(const struct crash *c, const char *message);

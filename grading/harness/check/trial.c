@@ -115,6 +115,7 @@ static void end_late(void)
     if (own->searches && limit_extend(page != own ? page->child : 0))
         return;
     own->late = true;
+    crash_note_timeout();
     if (getpgrp() == getpid())
         killpg(0, SIGKILL);
     kill(getpid(), SIGKILL);

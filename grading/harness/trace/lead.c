@@ -76,9 +76,33 @@ static bool is_shown(const struct lead *l, const struct story_stack *t)
     return false;
 }
 
+// A mutex that was left locked explains the node's later waits, and its misuse.
+static void lead_abandoned(struct lead *l, const struct story_stack *t)
+{
+    if (t->note.holder != STACK_ABANDONED)
+        return;
+    struct source_stack stack = {.count = 0};
+    if (l->s->program != NULL)
+        source_find(&stack, l->s->program, &t->note);
+    fprintf(l->out, "%s: %s\n", print_node(l->p, t->node), t->note.cause);
+    source_print(l->out, INDENT, &stack, l->quotes);
+    l->count = LEADS_MAX;
+}
+
+static bool is_about_abandoned(const struct story *s,
+                               const struct story_stack *t)
+{
+    for (size_t i = 0; i < s->stack_count; i++)
+        if (s->stacks[i].node == t->node &&
+            s->stacks[i].note.holder == STACK_ABANDONED &&
+            s->stacks[i].note.locked_at == t->note.locked_at)
+            return true;
+    return false;
+}
+
 static void lead_crash(struct lead *l, const struct story_stack *t)
 {
-    if (t != l->s->crash)
+    if (t != l->s->crash || is_about_abandoned(l->s->story, t))
         return;
     char *rest = xasprintf(
         " at %lld ms: %s", ms_of(l, t->time_ns),
@@ -116,15 +140,28 @@ static void lead_mutex(struct lead *l, const struct story_stack *t)
     l->count++;
 }
 
+static bool spins(const struct story_stack *t)
+{
+    return strcmp(t->note.waits_for, STACK_SPINS) == 0;
+}
+
+static void lead_spin(struct lead *l, const struct story_stack *t)
+{
+    if (!spins(t) || l->count > 0)
+        return;
+    print_stack(l, t, "keeps computing", ", and waits for nothing");
+    l->count++;
+}
+
 static void lead_overdue(struct lead *l, const struct story_stack *t)
 {
     long long late_ms = t->time_ns / NS_PER_MS - t->note.deadline_ms;
     if (t->note.handles[0] == '\0' || late_ms < OVERDUE_MS || is_blocked(t) ||
         is_shown(l, t))
         return;
-    bool waits = t->note.waits_for[0] != '\0';
-    char *verb =
-        xasprintf("still %s%s", waits ? "waits for " : "is", t->note.waits_for);
+    bool waits = t->note.waits_for[0] != '\0' && !spins(t);
+    char *verb = xasprintf("still %s%s", waits ? "waits for " : "is",
+                           waits ? t->note.waits_for : "");
     char *rest = xasprintf(", %lld ms after its caller's deadline", late_ms);
     print_stack(l, t, verb, rest);
     free(rest);
@@ -179,7 +216,7 @@ static void lead_repeats(struct lead *l, const struct scene_link *series)
 char *lead_text(const struct scene *s, const struct printer *p, bool quotes)
 {
     static void (*const ways[])(struct lead *, const struct story_stack *) = {
-        lead_crash, lead_mutex, lead_overdue};
+        lead_crash, lead_abandoned, lead_mutex, lead_overdue, lead_spin};
     char *text = NULL;
     size_t size = 0;
     struct lead l = {s, p, open_memstream(&text, &size), quotes, 0, {NULL}, 0};
