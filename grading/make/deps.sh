@@ -2,10 +2,10 @@
 # deps.sh - installs the packages that are missing, and no others.
 #
 #   deps.sh install MARK        student, or staff for all of them
-#   deps.sh ensure MARK STAMP   installs only if a necessary package is missing;
-#                               MARK may also be another mark, or a package. Makes
-#                               the file STAMP if it is not there, after a try
-#                               of the programs that compile
+#   deps.sh ensure 'MARK ...' [STAMP]
+#                               installs only if a package with one of these marks
+#                               or names is missing. Makes the file STAMP if it is
+#                               not there, after a try of the programs that compile
 #   deps.sh library OPTION NAME what pkg-config says of a library
 #
 # grading/make/deps.list says what is needed and how to see that it is there: a
@@ -121,7 +121,7 @@ advise() { # " PACKAGE ..."
         echo "These are Debian's names. Install them, then try again."
     fi
     [ -d "$shipped" ] || return 0 # conda-forge has no uthash
-    case $goal in student | gdb)
+    case $goal in student | 'gdb student')
         echo "Without root, put grading/make/with-conda before your command, as in"
         echo "    grading/make/with-conda make test"
         ;;
@@ -175,13 +175,17 @@ fi
 goal=${2:-staff}
 case $1,$goal in
 install,student) needed='student debugging' ;;
-install,staff) needed='student debugging coverage grading staff cross' ;;
-ensure,staff) needed='student debugging coverage grading staff' ;;
-ensure,grading) needed='student python3 grading' ;;
-*) needed="student $goal" ;;
+install,staff)
+    needed='student debugging clang sanitizers coverage grading pytest lint staff cross'
+    ;;
+*) needed=$goal ;;
 esac
 if [ -n "$(missing "$needed")" ]; then
-    install_packages "$(missing "$needed debugging")"
+    case " $needed " in
+    *" student "*) optional=debugging ;; # with gdb, a failed test says more
+    *) optional= ;;
+    esac
+    install_packages "$(missing "$needed $optional")"
     packages=$(missing "$needed")
     if [ -n "$packages" ]; then
         echo "Still missing after that:$packages" >&2
@@ -190,7 +194,7 @@ if [ -n "$(missing "$needed")" ]; then
 elif [ "$1" = install ]; then
     echo "nothing is missing for $goal"
 fi
-if [ "$1" = ensure ] && [ ! -e "$3" ]; then
+if [ $# -ge 3 ] && [ ! -e "$3" ]; then
     mkdir -p "$(dirname "$3")"
     place=$(mktemp -d "$3.XXXXXX")
     trap 'rm -rf "$place"' EXIT

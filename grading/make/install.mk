@@ -51,15 +51,17 @@ COURSE_PLACE = $(foreach name,prefix bindir libdir includedir datadir mandir \
 install: $(TOOLS) $(COURSE_LIBS) $(LIB)/liblinear-history.a $(filter-out %.so,$(PROGRAMS))  ## install the course for use outside this tree: PREFIX=/usr/local DESTDIR=stage
 	@$(COURSE_PLACE) install $(OUT) $(GEN) $(filter-out %.so,$(PROGRAMS))
 
+## PREFIX  where the course was installed
+## DESTDIR the staging directory that it was installed into
 uninstall:  ## remove the files that `make install` wrote: PREFIX=/usr/local DESTDIR=stage
 	@$(COURSE_PLACE) uninstall
 
-deb: $(BUILD)/.deps-help2man  ## build Debian packages of the course and of `linear`
+deb:  ## build Debian packages of the course and of `linear`
 	@rm -rf $(BUILD)/deb && mkdir -p $(BUILD)
 	@$(MAKE) --no-print-directory VARIANT=release install prefix=/usr \
 	    DESTDIR=$(BUILD)/deb >$(BUILD)/deb.log || { cat $(BUILD)/deb.log; exit 1; }
 	@grading/staff/install/deb $(BUILD)/release $(BUILD)/deb
 
 ##@ maintainers
-test-install: $(BUILD)/.deps-staff  ## test the installed course outside of this tree
+test-install:  ## test the installed course outside of this tree
 	@$(PYTEST) -k install.sh

@@ -1,6 +1,5 @@
 """Resolves the commands that a page prints, without building anything."""
 import functools
-import os
 import re
 import shlex
 import subprocess
@@ -53,16 +52,23 @@ def settings_of(words: list[str]) -> dict[str, str]:
 
 
 @functools.cache
-def ask(script: str, *arguments: str, test: str = "") -> str:
-    """Runs one of make's helper scripts, and returns its output."""
+def refusal(goals: str, *variables: str) -> str:
+    """Why make refuses these variables for these goals; "" if it does not."""
     return subprocess.run(
-        [f"grading/make/{script}", *arguments],
-        env={**os.environ, "T": test},
+        ["grading/make/options", goals, *variables],
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
         check=True,
     ).stdout.strip()
+
+
+def mentions(source: bytes, title: str) -> bool:
+    """Whether a test file has each piece of "suite: name". This finds stale names
+    without a build; selecting_nothing() checks against the tests that ran."""
+    text = re.sub(rb'"\s*\n\s*"', b"", source)
+    pieces = re.split(r" ?sim(?:: |:?$)|: ", title, maxsplit=1)
+    return all(piece.encode() in text for piece in pieces)
 
 
 def make_faults(words: list[str], files: Files) -> Iterator[str]:
@@ -81,9 +87,7 @@ def make_faults(words: list[str], files: Files) -> Iterator[str]:
         re.findall(r"(?m)^([a-z][a-z -]*):(?!=)", makefiles.decode())
     ).split()
     yield from (f"no target {goal}" for goal in goals if goal not in targets)
-    if settings and (
-        why := ask("options", " ".join(goals) or "all", *sorted(settings))
-    ):
+    if settings and (why := refusal(" ".join(goals) or "all", *sorted(settings))):
         yield why
     number = assignments.split(settings.get("LAB", "").split(",")[-1])[0]
     tests = [
@@ -97,7 +101,7 @@ def make_faults(words: list[str], files: Files) -> Iterator[str]:
     elif (
         settings.get("T")
         and "test-tools" not in goals
-        and not ask("needed", *tests, test=settings["T"])
+        and not any(mentions(files[path], settings["T"]) for path in tests)
     ):
         yield "no such test"
 

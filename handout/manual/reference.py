@@ -9,7 +9,7 @@ from handout import texts
 PAGE = Path("docs/reference/commands.md")
 VERSIONS = Path("docs/reference/versions.md")
 HELP = {
-    "make": ["grading/make/help"],
+    "make": ["grading/make/help", "--all"],
     "grade": ["grading/grade", "--full-help"],
     "slurm": ["grading/slurm", "--help"],
 }

@@ -1,6 +1,4 @@
 """Tests that a renamed test keeps its old name in every setting."""
-import os
-import subprocess
 from pathlib import Path
 
 import pytest
@@ -63,16 +61,9 @@ def test_points_of_a_term(place, written, stored):
     assert scheme.points(term, term.lab("2"), [row], ["2a"]) == {row["title"]: 7}
 
 
-def test_make_builds_each_test_for_its_old_name():
-    """This also fails if a row names a test that does not exist."""
-    sources = list(Path().glob("lab*/**/tests/*_test.c"))
+def test_each_row_names_a_test_that_exists():
+    sources = [path.read_text() for path in Path().glob("lab*/**/tests/*_test.c")]
     rows = renamed_tests.renames()
     assert len(rows) == renamed_tests.FILE.read_text().count("\n{")
     for suite, old, new in rows:
-        mine = [path for path in sources if f'"{suite}"' in path.read_text()]
-        found = subprocess.check_output(
-            ["grading/make/needed", os.devnull, *mine],
-            text=True,
-            env={**os.environ, "T": f"{suite} sim: {old}"},
-        ).split()
-        assert found and f'"{new}"' in Path(found[0]).read_text(), old
+        assert any(f'"{suite}"' in text and f'"{new}"' in text for text in sources), old

@@ -106,3 +106,24 @@ bool test_is_named(const char *suite, const char *name, const char *text)
     free(title);
     return same;
 }
+
+static void write_as(FILE *file, const char *title, const char *name)
+{
+    fprintf(file, "%.*s%s\n", (int)(name_in(title) - title), title, name);
+}
+
+static void write_old_titles(FILE *file, const struct rename *table,
+                             const char *title)
+{
+    const char *name = current_name(title);
+    for (const struct rename *r = table; r->suite != NULL; r++)
+        if (strcmp(r->name, name) == 0 && is_in_suite(title, r->suite))
+            write_as(file, title, r->old);
+}
+
+void test_titles_write(FILE *file, const char *title)
+{
+    write_as(file, title, current_name(title));
+    write_old_titles(file, renames, title);
+    write_old_titles(file, whole_renames, title);
+}

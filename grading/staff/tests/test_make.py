@@ -13,13 +13,32 @@ def call(*words):
     return subprocess.run(words, capture_output=True, text=True)
 
 
+def audiences(text):
+    """The rows of `make help` for each audience."""
+    groups = re.findall(r"For (\w+):\n((?:  .*\n)+)", text)
+    return {whom: rows.splitlines() for whom, rows in groups}
+
+
+def test_help_has_a_short_list_for_each_audience():
+    short = audiences(call("make", "help").stdout)
+    for whom, rows in audiences(call("make", "help", "ALL=1").stdout).items():
+        assert set(short[whom]) < set(rows) and 5 <= len(short[whom]) <= 10
+
+
+def test_help_explains_a_variable_for_its_own_target():
+    def meaning(target, name):
+        text = call("grading/make/help", target).stdout
+        return re.search(rf"(?m)^  {name}=\S+ +(.*)", text)[1]
+
+    assert "mutant" in meaning("mutants", "FROM")
+    assert "handout" in meaning("update", "FROM")
+    assert "submissions" in meaning("grade-time", "N")
+    assert meaning("new-lab", "LAB") != meaning("test", "LAB")
+
+
 def test_help_fits_80_columns_and_explains_each_variable():
-    text = call("make", "help").stdout
-    assert re.findall(r"(?m)^For (\w+):", text) == [
-        "students",
-        "instructors",
-        "maintainers",
-    ]
+    text = call("make", "help", "ALL=1").stdout
+    assert list(audiences(text)) == ["students", "instructors", "maintainers"]
     for target in re.findall(r"(?m)^  (\S+)", text):
         text += call("grading/make/help", target).stdout
     assert not re.findall(r"(?m)^(?:.{81,}|.* )$", text)

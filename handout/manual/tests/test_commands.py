@@ -50,7 +50,7 @@ def pages():
         for path in record.sources(TOP)
         if re.fullmatch(r"README\.md|docs/.*\.md", path)
     }
-    listed = subprocess.check_output("grading/make/help", cwd=TOP, text=True)
+    listed = subprocess.check_output(["grading/make/help", "--all"], cwd=TOP, text=True)
     for whom, rows in re.findall(r"For (\w+):\n((?:  .*\n)+)", listed):
         found[f"help/{whom}"] = [
             f"make {target}" for row in rows.splitlines() for target in row[:20].split()

@@ -185,7 +185,7 @@ def test_a_handouts_help_lists_only_what_works_there(name, absent, scratch):
     assert [
         target
         for target in ("adopt", "regressions", "submission", "test")
-        if f"\n  {target} " not in help_of()
+        if f"\n  {target} " not in help_of("--all")
     ] == absent.split()
     assert f" LAB={name} " in help_of("test")
     assert f" LAB={0 if name == '1' else name} " in help_of("search")

@@ -193,47 +193,11 @@ START_TEST(make_refuses_what_a_target_ignores)
 }
 END_TEST
 
-// Two sources, and the words of T that pick one, the other, both or none.
-START_TEST(make_builds_only_what_a_test_needs)
-{
-    static const struct {
-        const char *t;
-        const char *needed;
-    } cases[] = {
-        {"calls", "a_test.c\n"},
-        {"lab9 a: a calls", "a_test.c\n"},
-        {"b sim: it di", "b_test.c\n"},
-        {"lab9", "a_test.c\nb_test.c\n"},
-        {"nothing", ""},
-    };
-    char *folder = in_tmp("lab9-x");
-    char text[OUTPUT_MAX];
-    char *make =
-        xasprintf("mkdir -p %s && cd %s && "
-                  "printf '\"a call\"\n   \"s c\", \"lab9 a\"' >a_test.c && "
-                  "printf '\"it dies\", \"lab9 b\"' >b_test.c",
-                  folder, folder);
-    shell(make, text);
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        char *command = xasprintf("needed=$PWD/grading/make/needed; cd %s && "
-                                  "T='%s' \"$needed\" a_test.c b_test.c",
-                                  folder, cases[i].t);
-        shell(command, text);
-        ck_assert_str_eq(text, cases[i].needed);
-        free(command);
-    }
-    free(make);
-    free(folder);
-}
-END_TEST
-
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
         {"runner", "make refuses what a target ignores",
          make_refuses_what_a_target_ignores, 0},
-        {"runner", "make builds only what a test needs",
-         make_builds_only_what_a_test_needs, 0},
         {"runner", "what the programs report is added up", counts_are_added_up,
          30},
         {"runner", "a program that dies or is silent is one failure, named",

@@ -1,0 +1,77 @@
+# needs.mk - the packages that each command uses, as marks or names of deps.list.
+#
+# Every build needs `student`; a target that needs no more is not listed. All
+# packages of all goals are checked at once, before anything is built. One call of
+# deps.sh installs those that are missing, or names them and stops make.
+NEEDS.gdb      := student gdb
+NEEDS.valgrind := student valgrind
+NEEDS.coverage := student clang sanitizers coverage
+NEEDS.steer    := student python3
+NEEDS.sim      := student $(if $(GDB),gdb)
+NEEDS.replay   := $(NEEDS.sim)
+
+ifneq ($(STAFF),)
+# $(call run_needs,PROGRAMS): what these test programs start.
+run_needs = $(if $(filter %/lab1-mapreduce/bible_test,$(1)),bible-kjv) \
+    $(if $(findstring /tests/grading-harness-,$(1)),gdb)
+# The scripts ask git for the commit, except in an archive of `make dist`.
+git     := $(if $(wildcard .git),git)
+scripts := student python3 $(git)
+grader  := student python3 grading
+pytest  := $(grader) pytest
+# All that `make deps` installs, for targets that run many others.
+everything := $(pytest) debugging clang sanitizers coverage lint staff
+
+NEEDS.dist    := git
+NEEDS.pages   := python3
+NEEDS.install := $(scripts)
+NEEDS.deb     := $(scripts) help2man
+
+NEEDS.handout       := $(scripts)
+NEEDS.texts         := $(scripts)
+NEEDS.pages-check   := $(scripts)
+NEEDS.gradescope    := $(scripts)
+NEEDS.site          := $(scripts) site
+NEEDS.handout-check := $(scripts) git clang
+
+NEEDS.demo         := $(grader)
+NEEDS.grade-time   := $(grader)
+NEEDS.grade-resume := $(grader)
+NEEDS.grade-slurm  := $(grader)
+NEEDS.test-samples := $(grader)
+NEEDS.test-sandbox := $(grader)
+NEEDS.system       := $(grader)
+
+NEEDS.bugs              = $(scripts) patch $(call run_needs,$(SUITE))
+NEEDS.soak              = $(NEEDS.bugs)
+NEEDS.mutants          := $(scripts) patch
+NEEDS.bugs-check       := $(scripts) git
+NEEDS.questions-check  := $(scripts) python3-tomli
+NEEDS.questions-record := $(NEEDS.questions-check)
+NEEDS.bench            := $(scripts) bible-kjv
+NEEDS.bench-commands   := $(pytest) gdb bible-kjv
+NEEDS.fuzz             := student clang sanitizers
+NEEDS.lint             := $(scripts) git clang lint complexity
+
+NEEDS.test-tools      := $(if $(T)$(filter-out 0,$(FULL)),$(everything),$(pytest))
+NEEDS.test-new-lab    := $(pytest)
+NEEDS.test-gradescope := $(pytest)
+NEEDS.test-install    := $(pytest) groff-base help2man
+NEEDS.test-browser    := $(pytest) browser site
+NEEDS.test-python     := $(pytest) clang lint
+NEEDS.test-systems    := $(pytest) clang sanitizers coverage clang-tidy
+NEEDS.test-manual     := $(everything)
+NEEDS.nightly         := $(everything)
+NEEDS.test-debian     := git
+NEEDS.test             = student $(call run_needs,$(SURE_TO_RUN)) $(if $(WITH_TOOLS),$(pytest))
+endif
+
+# What the goals need, and the compiler if it is not gcc.
+NEEDS = $(foreach goal,$(GOALS_NOW),$(NEEDS.$(goal))) $(if $(filter clang,$(CC)),clang \
+    $(if $(filter-out debug release,$(VARIANT) $(filter asan tsan points,$(GOALS_NOW))),sanitizers))
+NEEDY := $(patsubst NEEDS.%,%,$(filter NEEDS.%,$(.VARIABLES)))
+
+# For commands that compile nothing. The others wait for READY (rules.mk).
+.PHONY: packages
+packages:
+	@grading/make/deps.sh ensure '$(sort $(NEEDS))'
