@@ -92,8 +92,10 @@ const char *unit_proto_enum(const ProtobufCEnumDescriptor *type, int value);
                             __VA_ARGS__);                                      \
         mark_point();                                                          \
     } while (0)
+// Both are widened to a type that holds every signed and unsigned number.
 #define UNIT_NUMBER(got, sign, words, want, ...)                               \
-    UNIT_EXPECT(__int128, got, want, got_ sign want_, unit_number("", got_),   \
+    UNIT_EXPECT(__auto_type, +(got), +(want),                                  \
+                (__int128)got_ sign(__int128) want_, unit_number("", got_),    \
                 unit_number(words, want_), __VA_ARGS__)
 #define UNIT_NOTED(holds, want)                                                \
     do {                                                                       \

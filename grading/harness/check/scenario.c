@@ -155,7 +155,8 @@ void unit_effect(const char *format, ...)
     size_t used = strlen(all);
     // Half of a number would be a false statement.
     if (used + strlen(", ") + strlen(effect) < SCENARIO_TEXT)
-        strcpy(stpcpy(all + used, used > 0 ? ", " : ""), effect);
+        memcpy(stpcpy(all + used, used > 0 ? ", " : ""), effect,
+               strlen(effect) + 1);
     pthread_mutex_unlock(&lock);
 }
 

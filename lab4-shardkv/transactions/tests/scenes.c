@@ -57,8 +57,8 @@ size_t woken(unsigned entries[WOKEN_MAX])
 // Numbers the next entry, and notes the call that applies it.
 static unsigned next_entry(const char *call)
 {
-    expect_lt(last + 1, ENTRIES_MAX, "the number of the test's entries");
-    last++;
+    if (++last >= ENTRIES_MAX)
+        ck_abort_msg("the test has %d entries", ENTRIES_MAX);
     snprintf(calls[last], CALL_MAX, "#%u %s", last, call);
     unit_call("%s", calls[last]);
     return last;
