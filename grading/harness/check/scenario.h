@@ -28,7 +28,7 @@ void unit_call(const char *format, ...) UNIT_PRINTF(1);
 // What the last call has returned. unit_truth returns its argument.
 void unit_result(const char *format, ...) UNIT_PRINTF(1);
 bool unit_truth(bool result);
-// Adds something that the last call has changed: "role = RAFT_LEADER".
+// Adds something that the last call has changed: "term 5".
 void unit_effect(const char *format, ...) UNIT_PRINTF(1);
 
 // Notes many calls as one, such as "10 times views_tick". Until unit_calls_end,
