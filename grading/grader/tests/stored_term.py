@@ -187,7 +187,9 @@ class StoredTerm(contextlib.ExitStack):
             (
                 grade_class,
                 "Sandbox",
-                lambda *_: types.SimpleNamespace(works=True, about=""),
+                lambda *_: types.SimpleNamespace(
+                    works=True, falls_back=False, about=""
+                ),
             ),
             (grading_dir, "time_factor", lambda *_: 1),
             (judge, "Bench", Bench),

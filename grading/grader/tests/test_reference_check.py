@@ -47,6 +47,7 @@ BOX = SimpleNamespace(
     level="run",
     least="none",
     works=True,
+    falls_back=False,
     about="",
     guards_nodes=False,
     stop=lambda: None,
