@@ -50,8 +50,8 @@ static bool write_trace(const struct seeds *s, uint64_t seed,
         return false;
     struct run_trace trace;
     fill_trace(s, seed, failure_class(t), &trace);
-    fprintf(file, "# %zu of the run's %zu events. To replay them:\n#   ",
-            trace.count, all);
+    run_trace_announce(file, &trace, all);
+    fputs(". To replay them:\n#   ", file);
     block_print_replay(file, folder);
     fputc('\n', file);
     run_trace_write(file, &trace);

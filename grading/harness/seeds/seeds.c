@@ -361,16 +361,35 @@ static int keep_replay(struct seeds *s, const struct settings *o, uint64_t seed)
     return drawn ? 0 : 2;
 }
 
+// Says why if it cannot be read. If it can, `trace` must be released.
+static bool read_trace(const char *path, struct run_trace *trace)
+{
+    FILE *in = fopen(path, "re");
+    if (in == NULL) {
+        fprintf(stderr, "%s: %s\n", path, strerror(errno));
+        return false;
+    }
+    bool is_read = run_trace_read(in, trace);
+    fclose(in);
+    if (is_read)
+        return true;
+    if (trace->is_truncated)
+        fprintf(stderr,
+                "%s is truncated: it has %zu of its %zu events (if you removed "
+                "events on purpose, also remove the line that counts them)\n",
+                path, trace->count, trace->announced);
+    else
+        fprintf(stderr, "%s is no trace of a run\n", path);
+    run_trace_release(trace);
+    return false;
+}
+
 static int run_trace(struct seeds *s, const struct settings *o,
                      const struct graded_test *tests, size_t count)
 {
-    FILE *in = fopen(o->replay, "re");
     struct run_trace trace;
-    if (in == NULL || !run_trace_read(in, &trace)) {
-        fprintf(stderr, "%s is no trace of a run\n", o->replay);
+    if (!read_trace(o->replay, &trace))
         return 2;
-    }
-    fclose(in);
     for (size_t i = 0; i < count; i++)
         if (test_is_named(s->suite, tests[i].name, trace.test))
             s->test = &tests[i];

@@ -10,6 +10,25 @@ enum {
     LINE_BYTES = 512,
 };
 
+#define ANNOUNCEMENT "# %zu of the run's %zu events"
+#define EARLIER_ANNOUNCEMENT "# %zu of the %zu events that the run had"
+
+void run_trace_announce(FILE *out, const struct run_trace *t, size_t all)
+{
+    fprintf(out, ANNOUNCEMENT, t->count, all);
+}
+
+static void take_announcement(const char *line, struct run_trace *t)
+{
+    size_t count = 0;
+    size_t all = 0;
+    int end = 0; // set only if all the words match
+    if (sscanf(line, ANNOUNCEMENT "%n", &count, &all, &end) != 2)
+        sscanf(line, EARLIER_ANNOUNCEMENT "%n", &count, &all, &end);
+    if (end > 0)
+        t->announced = count;
+}
+
 void run_trace_write(FILE *out, const struct run_trace *t)
 {
     fprintf(out,
@@ -58,6 +77,7 @@ bool run_trace_read(FILE *in, struct run_trace *t)
     bool in_events = false;
     size_t room = 0;
     while (fgets(line, sizeof line, in) != NULL) {
+        take_announcement(line, t);
         if (line[0] == '#' || line[0] == '\n')
             continue;
         if (!in_events && strcmp(line, "events:\n") != 0) {
@@ -69,6 +89,8 @@ bool run_trace_read(FILE *in, struct run_trace *t)
             in_events = true;
             continue;
         }
+        if (t->count < t->announced && feof(in))
+            break; // the line has no end
         if (t->count == room) {
             room = 2 * room + 64;
             t->events = xrealloc(t->events, room * sizeof t->events[0]);
@@ -76,7 +98,9 @@ bool run_trace_read(FILE *in, struct run_trace *t)
         if (!plan_event_parse(line, &t->events[t->count++]))
             return false;
     }
-    return in_events && t->test[0] != '\0' && t->program[0] != '\0';
+    t->is_truncated = t->count < t->announced;
+    return in_events && !t->is_truncated && t->test[0] != '\0' &&
+           t->program[0] != '\0';
 }
 
 void run_trace_release(struct run_trace *t)

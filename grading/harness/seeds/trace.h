@@ -10,7 +10,9 @@
 //     deed nemesis #2  -- at 31.200 ms: kill s1
 //     lose-reply c1>s2:KeyValue.Put #3  -- at 40.100 ms
 //
-// Lines that begin with # are for people. The events' names say what they are
+// Lines that begin with # are for people, except that a saved trace begins with
+// "# 2 of the run's 9 events". A trace with that line and fewer events, or with
+// an incomplete last line, is truncated. The events' names say what they are
 // about, and survive small changes of the code under test: one that does not
 // occur any more is left out, and named.
 #ifndef GRADING_SEEDS_TRACE_H
@@ -33,8 +35,12 @@ struct run_trace {
     uint64_t hash;
     struct plan_event *events; // owned
     size_t count;
+    size_t announced;  // events, by the first line; 0 without that line
+    bool is_truncated; // why run_trace_read has failed
 };
 
+// Writes the first line, without its end. all: the events before shrinking.
+void run_trace_announce(FILE *out, const struct run_trace *t, size_t all);
 void run_trace_write(FILE *out, const struct run_trace *t);
 // False: it is none; `t` must be released whatever it returns.
 bool run_trace_read(FILE *in, struct run_trace *t);

@@ -93,6 +93,32 @@ START_TEST(a_replay_says_what_differs)
 }
 END_TEST
 
+START_TEST(a_truncated_trace_is_refused)
+{
+    const char *const first_lines[] = {
+        "# 2 of the run's 9 events. To replay them:",
+        "# 2 of the 9 events that the run had. Run it again:"};
+    const struct {
+        const char *last_line;
+        int status;
+    } cases[] = {{"lose-reply c1>s1:KeyValue.Put #12\n", 0},
+                 {"lose-reply c1>s1:KeyValue.Put #1", 2},
+                 {"", 2}};
+    for (size_t i = 0; i < 2 * sizeof cases / sizeof *cases; i++) {
+        char *trace =
+            xasprintf("%s\ntest: a Put is under way\nprogram: %s\n"
+                      "events:\nlose-reply c1>s1:KeyValue.Put #1\n%s",
+                      first_lines[i % 2], search, cases[i / 2].last_line);
+        save("run.trace", trace);
+        free(trace);
+        int status = run_on_lab2("\"$sim\" --replay \"$TMPDIR/run.trace\"");
+        ck_assert_msg(status == cases[i / 2].status, "%s", text);
+        if (status != 0)
+            assert_said(text, "run.trace is truncated: it has 1 of its 2 ");
+    }
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -102,6 +128,8 @@ int main(int argc, char **argv)
          a_missing_test_is_reported_as_gone, 60},
         {"found", "a replay says whether the number of calls differs",
          a_replay_says_what_differs, 60},
+        {"found", "a truncated trace is refused", a_truncated_trace_is_refused,
+         60},
     };
     return unit_main(argc, argv, "found", tests, sizeof tests / sizeof *tests);
 }
