@@ -386,6 +386,52 @@ static int deal_seeds(struct run *run, const char *out)
     return status;
 }
 
+// Whether a test before number `end` is in this part: the first word counts.
+static bool has_part(const struct run *run, size_t end, const char *part)
+{
+    size_t size = strcspn(part, " ");
+    for (size_t i = 0; i < end; i++) {
+        const char *other = run->tests[i]->about.part;
+        if (strcspn(other, " ") == size && strncmp(other, part, size) == 0)
+            return true;
+    }
+    return false;
+}
+
+static int compare_parts(const void *a, const void *b)
+{
+    return strverscmp((*(const struct test *const *)a)->about.part,
+                      (*(const struct test *const *)b)->about.part);
+}
+
+// For a run that has picked no test: lists the parts, if PART is not one.
+static void explain_part(struct run *run)
+{
+    char *part = setting_take("PART");
+    char *name = setting_take("T");
+    struct run all = *run;
+    all.asked = 0;
+    all.rows = NULL;
+    test_jobs_list(&all, 1);
+    run->jobs_made = all.jobs_made;
+    if (all.test_count > 0 && !has_part(&all, all.test_count, part)) {
+        qsort(all.tests, all.test_count, sizeof(struct test *), compare_parts);
+        printf("there is no part '%s'; the parts are", part);
+        for (size_t i = 0; i < all.test_count; i++) {
+            const char *each = all.tests[i]->about.part;
+            if (!has_part(&all, i, each))
+                printf("%s %.*s", i > 0 ? "," : "", (int)strcspn(each, " "),
+                       each);
+        }
+        printf("\n");
+    }
+    release(&all);
+    setenv("PART", part, 1);
+    setenv("T", name != NULL ? name : "", 1);
+    free(part);
+    free(name);
+}
+
 static int run_all(struct run *run, const struct request *r)
 {
     bool seeds = run->deal.seeds > 0;
@@ -395,6 +441,8 @@ static int run_all(struct run *run, const struct request *r)
     test_jobs_list(run, seeds ? 1 : run->parallel);
     if (process_interrupted() != 0)
         return interrupted();
+    if (run->test_count == 0 && run->failed == 0 && setting("PART") != NULL)
+        explain_part(run);
     if (seeds && run->test_count == 0) {
         printf("there is no simulated test");
         show_selection();

@@ -200,6 +200,23 @@ START_TEST(trace_finds_the_last_failure)
 }
 END_TEST
 
+START_TEST(an_unknown_part_lists_the_parts)
+{
+    char text[OUTPUT_MAX];
+    const char *const words[] = {"--points", "memory", NULL};
+    const char *const unknown[] = {"PART=moon", NULL};
+    ck_assert_int_eq(run_victims("nodes", words, unknown, text), 2);
+    assert_said(text, "there is no part 'moon'; the parts are chain, ");
+    assert_said(text, ", kept");
+    assert_not_said(text, "kept, kept");
+
+    const char *const known[] = {"PART=kept", "T=moon", NULL};
+    ck_assert_int_eq(run_victims("nodes", words, known, text), 2);
+    assert_not_said(text, "there is no part");
+    assert_said(text, "with T='moon' and PART='kept'");
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     int status = 0;
@@ -222,6 +239,8 @@ int main(int argc, char **argv)
          gdb_takes_a_whole_name, 0},
         {"runner", "--trace finds the last failure",
          trace_finds_the_last_failure, 0},
+        {"runner", "an unknown PART lists the parts",
+         an_unknown_part_lists_the_parts, 0},
     };
     return unit_main(argc, argv, "test ends", tests,
                      sizeof tests / sizeof tests[0]);
