@@ -75,9 +75,11 @@ void end_gdb(const struct member *home)
 
 int spawn_in_gdb(const struct member *home, struct process **out)
 {
-    const char *argv[ARGUMENTS_MAX + 4] = {"/usr/bin/gdb", "-q", "--args"};
+    // env searches PATH; process_spawn does not.
+    const char *argv[ARGUMENTS_MAX + 5] = {"/usr/bin/env", "gdb", "-q",
+                                           "--args"};
     for (size_t i = 0; home->argv[i] != NULL; i++)
-        argv[i + 3] = home->argv[i];
+        argv[i + 4] = home->argv[i];
     struct process_spec spec = {.argv = argv, .foreground = true};
     return process_spawn(&spec, out);
 }

@@ -2,8 +2,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "common/rpc/server.h"
+#include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
@@ -58,9 +61,23 @@ bool bench_echo(struct node *node, const char *to)
     return outcome == RPC_OK;
 }
 
+char *bench_find_program(const char *name)
+{
+    const char *rest = getenv("PATH");
+    while (rest != NULL && *rest != '\0') {
+        size_t size = strcspn(rest, ":");
+        char *path = xasprintf("%.*s/%s", (int)size, rest, name);
+        if (access(path, X_OK) == 0)
+            return path;
+        free(path);
+        rest += size + strspn(rest + size, ":");
+    }
+    return NULL;
+}
+
 void bench_remove(const char *folder)
 {
-    const char *argv[] = {"/bin/rm", "-rf", folder, NULL};
+    const char *argv[] = {"/usr/bin/env", "rm", "-rf", folder, NULL};
     struct process_spec spec = {.argv = argv};
     struct process *rm;
     if (process_spawn(&spec, &rm) == ERR_OK) {

@@ -33,6 +33,9 @@ _Noreturn void bench_serve_echo(const char *folder, const char *name);
 // One call to such a server. False: it went wrong.
 bool bench_echo(struct node *node, const char *to);
 
+// Returns the path of the program in PATH, or NULL. Owned.
+char *bench_find_program(const char *name);
+
 // Removes a folder and all that is in it.
 void bench_remove(const char *folder);
 

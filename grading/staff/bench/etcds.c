@@ -17,8 +17,12 @@
 
 static const char *program(void)
 {
-    const char *path = getenv("BENCH_ETCD");
-    return path != NULL ? path : "/usr/bin/etcd";
+    static const char *path;
+    if (path == NULL)
+        path = getenv("BENCH_ETCD");
+    if (path == NULL)
+        path = bench_find_program("etcd");
+    return path != NULL ? path : "";
 }
 
 bool etcds_are_installed(void)

@@ -19,8 +19,6 @@ enum {
     MEASURE_MS = 2000,
 };
 
-#define STRACE "/usr/bin/strace"
-
 struct costs {
     double switches, seconds, puts;
 };
@@ -110,14 +108,14 @@ static double total_of(const char *path)
 }
 
 static void count_calls(const struct rafts *r, struct store_client *clients,
-                        int64_t pid)
+                        int64_t pid, const char *program)
 {
     char *out = xasprintf("%s/strace", r->folder);
     char *status = xasprintf("/proc/%" PRId64 "/status", pid);
     char number[24];
     snprintf(number, sizeof number, "%" PRId64, pid);
     struct process *strace = store_spawn((const char *[]){
-        STRACE, "-q", "-f", "-c", "-o", out, "-p", number, NULL});
+        program, "-q", "-f", "-c", "-o", out, "-p", number, NULL});
     int64_t deadline_ms = clock_now_ms() + BENCH_TIMEOUT_MS;
     while (sum_of(status, "TracerPid:") == 0) {
         bench_check(clock_now_ms() < deadline_ms, "strace");
@@ -156,8 +154,10 @@ int main(int argc, char **argv)
            (after.switches - before.switches) / puts);
     report("leader's processor time per Put", "us",
            (after.seconds - before.seconds) * 1e6 / puts);
-    if (access(STRACE, X_OK) == 0)
-        count_calls(&r, clients, pid);
+    char *strace = bench_find_program("strace");
+    if (strace != NULL)
+        count_calls(&r, clients, pid, strace);
+    free(strace);
     rafts_stop(&r);
     return 0;
 }

@@ -230,6 +230,20 @@ START_TEST(gdb_in_a_simulation_leaves_nothing)
 }
 END_TEST
 
+START_TEST(a_node_runs_under_the_gdb_in_path)
+{
+    write_program("gdb", "echo \"our gdb: $*\"");
+    char *path = xasprintf("%s:%s", getenv("TMPDIR"), getenv("PATH"));
+    setenv("PATH", path, 1);
+    free(path);
+    struct terminal t;
+    start_runner_at(&t, "--gdb", "s1");
+    terminal_await(&t, "our gdb: -q --args ");
+    terminal_end(&t);
+    expect_no_process(&t);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -237,6 +251,8 @@ int main(int argc, char **argv)
          LIMIT_S},
         {"runner", "a node that goes on in gdb passes its test",
          a_node_that_goes_on_passes, LIMIT_S},
+        {"runner", "a node runs under the gdb in PATH",
+         a_node_runs_under_the_gdb_in_path, LIMIT_S},
         {"runner", "Ctrl-C is for gdb", interrupts_are_for_gdb, LIMIT_S},
         {"runner", "a failure names its trace, which shows the call",
          a_failure_names_its_trace, LIMIT_S},
