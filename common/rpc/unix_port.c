@@ -332,9 +332,10 @@ static int lock_folder(const char *path)
     free(folder);
     int64_t deadline_ms = clock_now_ms() + BIND_WAIT_MS;
     while (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0) {
-        if (clock_now_ms() >= deadline_ms) {
+        int why = errno == EWOULDBLOCK || errno == EINTR ? EADDRINUSE : errno;
+        if (why != EADDRINUSE || clock_now_ms() >= deadline_ms) {
             close(fd);
-            errno = EADDRINUSE;
+            errno = why;
             return -1;
         }
         clock_sleep_ms(1);

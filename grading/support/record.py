@@ -184,11 +184,24 @@ class Passed:
                                "ended": now()})
 
 
+def flock(file, how: int) -> bool:
+    """Locks the file. False: another process has the lock."""
+    try:
+        fcntl.flock(file, how)
+    except BlockingIOError:
+        return False
+    except OSError as error:  # as on NFS without its lock daemon
+        file.close()
+        raise OSError(error.errno, f"cannot be locked ({error.strerror}): use "
+                      "a file system that supports locks", file.name) from None
+    return True
+
+
 @contextlib.contextmanager
 def waiting_lock(path: str) -> Iterator[None]:
     """Waits for the lock, and has it until the end of the block."""
     with open(path, "wb") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
+        flock(file, fcntl.LOCK_EX)
         yield
 
 
@@ -197,9 +210,7 @@ def lock(path):
     process has it."""
     os.makedirs(os.path.dirname(path), exist_ok=True)
     file = open(path, "wb")
-    try:
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except OSError:
+    if not flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB):
         file.close()
         return None
     return file

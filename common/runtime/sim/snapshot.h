@@ -12,8 +12,9 @@
 
 #include <stdbool.h>
 
-// False under a sanitizer or valgrind, which manage their own memory, and where
-// /proc is missing or does not show which pages have been touched.
+// False under a sanitizer or valgrind, which manage their own memory; where
+// /proc is missing or does not show which pages have been touched; and where
+// the system refuses close_range.
 bool sim_snapshot_is_possible(void);
 
 // Takes the snapshot and calls control(arg), which never returns, on a separate

@@ -256,16 +256,23 @@ def sources(term: Term, course: str) -> str:
     archive = archive_of(term, course)
 
     def make(target: str) -> None:
+        complaint = ""
         if archive.exists():
-            subprocess.run(
+            complaint = subprocess.run(
                 ["tar", "-xozf", archive, "-C", target],
                 capture_output=True,
                 check=False,
-            )
+            ).stderr.decode(errors="replace")
         else:
             workbench.copy(TOP, target, record.sources(TOP))
         if record.checksum(record.sources(target), target) != course:
             disk_space.expect(target)
+            if complaint:
+                first_line = complaint.strip().partition("\n")[0]
+                raise Fatal(
+                    f"{archive} cannot be unpacked ({first_line}); "
+                    "if it is damaged, restore it from a backup"
+                )
             raise Fatal(f"{archive} is missing or damaged: restore it from a backup")
 
     return workbench.kept(cache(term), f"sources-{course}", make)

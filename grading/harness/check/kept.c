@@ -142,7 +142,7 @@ static void take_turn(const char *suite)
         return;
     lock = open(suite, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     for (int i = 0; i < TURN_LOOKS && lock >= 0; i++) {
-        if (flock(lock, LOCK_EX | LOCK_NB) == 0)
+        if (flock(lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
             return;
         nanosleep(&pause, NULL);
     }

@@ -73,9 +73,11 @@ static bool lock_new(struct scratch *s)
     bool ours = s->lock >= 0 && fchmod(s->lock, MARKED_MODE) == 0 &&
                 flock(s->lock, LOCK_EX) == 0 && access(s->path, F_OK) == 0;
     if (!ours) {
+        int why = errno;
         rmdir(s->path);
         if (s->lock >= 0)
             close(s->lock);
+        errno = why;
     }
     return ours;
 }
@@ -98,9 +100,14 @@ bool scratch_runs_programs(const struct scratch *s)
 
 bool scratch_make_locked(const char *parent, struct scratch *s)
 {
-    for (int i = 0; i < TRIES && scratch_make(parent, s); i++)
+    for (int i = 0; i < TRIES; i++) {
+        if (!scratch_make(parent, s))
+            return false;
         if (lock_new(s))
             return true;
+    }
+    fprintf(stderr, "cannot lock the directory %s: %s\n", s->path,
+            strerror(errno));
     return false;
 }
 

@@ -6,12 +6,14 @@
 #include "grading/harness/check/trial.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/select.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -147,7 +149,9 @@ static void enter_test(void)
         close_own(page->own_fds);
     }
     // Check's descriptor for results is not for programs that a test starts.
-    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
+    if (close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) != 0) // before Linux 5.11
+        for (int fd = 3; fd < FD_SETSIZE; fd++)
+            fcntl(fd, F_SETFD, FD_CLOEXEC);
 }
 
 static void leave_test(void)

@@ -1,9 +1,11 @@
 // batch_test.c - starting from a snapshot does not change a seed's result.
 //
 // With VICTIMS set, this program is a test program of small clusters of lab 0.
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
@@ -88,6 +90,15 @@ static void fails_by_remainder(struct cluster *c)
 #define VICTIM(name, run)                                                      \
     CLUSTER_TEST("0", 30, "s1 s2", "1", 0, GRADED_SAFETY, name, run, "")
 
+// Replaces the C library's, so that NO_CLOSE_RANGE imitates Linux before 5.9.
+int close_range(unsigned first, unsigned last, int flags)
+{
+    if (getenv("NO_CLOSE_RANGE") == NULL)
+        return (int)syscall(SYS_close_range, first, last, flags);
+    errno = ENOSYS;
+    return -1;
+}
+
 static int clusters_main(int argc, char **argv)
 {
     static const struct cluster_role roles[] = {
@@ -156,6 +167,13 @@ START_TEST(seeds_start_from_a_snapshot)
 {
     thread_yield(); // the simulation's heap is in use from here on
     expect_rows(MARKED, "from a snapshot", sim_snapshot_is_possible() ? 6 : 0);
+}
+END_TEST
+
+START_TEST(without_close_range_seeds_run_alone)
+{
+    setenv("NO_CLOSE_RANGE", "1", 1);
+    expect_rows(MARKED, "alone", 6);
 }
 END_TEST
 
@@ -230,6 +248,8 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"seeds", "seeds start from a snapshot", seeds_start_from_a_snapshot,
          30},
+        {"seeds", "where a run's files cannot be closed, seeds run alone",
+         without_close_range_seeds_run_alone, 30},
         {"seeds", "a seed fails the same way in a batch and alone",
          a_bad_seed_ends_as_it_does_alone, 60},
         {"seeds", "a seed does not see the memory of an earlier one",

@@ -1,0 +1,70 @@
+"""Tests that a failure of the machine is reported as such, and blames no one else."""
+import errno
+import fcntl
+import os
+import zoneinfo
+
+import pytest
+
+from grading.grader.base import disk_space
+from grading.grader.base.errors import Fatal
+from grading.grader.formats import datetimes
+from grading.grader.intake import intake
+from grading.grader.judging import runs, symbol_check
+from grading.grader.records import grading_dir
+from grading.grader.tests import archive_builders
+from grading.grader.tests.builders import ONE, error_of
+from grading.support import record
+
+
+def failing(number: int):
+    def call(*_):
+        raise OSError(number, os.strerror(number))
+
+    return call
+
+
+@pytest.mark.parametrize("number", [errno.ENOLCK, errno.ENOSYS])
+def test_a_file_system_without_locks_is_named(out, monkeypatch, number):
+    monkeypatch.setattr(fcntl, "flock", failing(number))
+    for take in (
+        lambda: grading_dir.lock(out),
+        record.waiting_lock(f"{out}/lock").__enter__,
+    ):
+        with pytest.raises(OSError) as caught:
+            take()
+        assert disk_space.in_words(caught.value).startswith(
+            f"{out}/lock: cannot be locked ({os.strerror(number)}): use a file system"
+        )
+
+
+@pytest.mark.parametrize("number", [errno.EIO, errno.ESTALE])
+def test_a_failing_disk_is_not_a_damaged_archive(place, lab, monkeypatch, number):
+    archive_builders.write(place, {"a.zip": ONE})
+    monkeypatch.setattr(os, "pread", failing(number))
+    with pytest.raises(OSError, match=os.strerror(number)):
+        intake.Submission("a", f"{place}/a.zip", lab)
+
+
+def test_only_tampering_makes_a_result_empty(place, monkeypatch):
+    os.symlink("/dev/zero", f"{place}/link")
+    os.mkfifo(f"{place}/pipe")
+    for name in "missing", "link", "pipe", ".":
+        assert runs.read_result(f"{place}/{name}") == b""
+    monkeypatch.setattr(runs, "open_disk", failing(errno.EMFILE))
+    with pytest.raises(OSError):
+        runs.read_result(f"{place}/result")
+
+
+def test_a_failure_of_nm_does_not_turn_off_the_check_of_symbols(place):
+    with pytest.raises(Fatal, match="cannot list the course's symbols: .*posix.a"):
+        symbol_check.names_of_the_system(place)
+
+
+@pytest.mark.parametrize("has_legacy", [False, True])
+def test_an_older_zone_name_needs_its_package(monkeypatch, has_legacy):
+    names = {"America/New_York", *(["US/Eastern"] if has_legacy else [])}
+    monkeypatch.setattr(zoneinfo, "available_timezones", lambda: names)
+    monkeypatch.setattr(datetimes, "zones", datetimes.zones.__wrapped__)
+    why = error_of(datetimes.zone_of, "US/Pacific")
+    assert "unknown time zone" in why and ("tzdata-legacy" in why) != has_legacy
