@@ -85,8 +85,8 @@ static void expect_to_cover_its_past(const struct vector *v, int i)
         bool is_before = e->past >> k & 1;
         if (vector_covers(&v[i], &v[k]) == is_before)
             continue;
-        for (int j = 1; j <= i;
-             j++) // a wrong vector is not vector_covers's fault
+        // vector_covers is at fault only if all vectors are right.
+        for (int j = 1; j <= i; j++)
             expect_merged(v, j);
         expect_bool(!is_before, is_before, "vector_covers(%s, %s)",
                     shown_vector(&v[i]), shown_vector(&v[k]));
