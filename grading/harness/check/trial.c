@@ -242,7 +242,7 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
     remove_places(t->message);
     char *said = t->message;
     t->message = assertion_explain(said);
-    if (t->verdict == VERDICT_FAIL)
+    if (t->verdict != VERDICT_UNSOLVED)
         t->message = scenario_explain(&page->scenario, t->message);
     free(said);
 
