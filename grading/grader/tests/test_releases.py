@@ -62,6 +62,7 @@ def test_loose_files_are_not_asked_for_a_file_that_came_later(place):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_files_that_came_later_are_declared(place):
     root = lab_releases.export(list(version.releases())[-1], place)
     later = set()
@@ -95,6 +96,7 @@ def test_an_installed_grader_withholds_what_lacks_a_later_file(
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_a_release_is_named_by_its_version(place):
     old = Releases("3", place, "5").option
     raft = Releases("3", place).choose("lab 3\nlog raft\nrelease 2b7ffd80", {})[0]

@@ -4,7 +4,6 @@ import ast
 import itertools
 import os
 import re
-import subprocess
 import typing
 from unittest import mock
 
@@ -153,11 +152,7 @@ def test_a_mistake_is_named(line, message):
         usage.arguments(line.split())
 
 
-def test_the_help_is_the_same_on_any_terminal():
-    texts = {
-        subprocess.check_output(
-            ["grading/grade", "--help"], env={**os.environ, "COLUMNS": columns}
-        )
-        for columns in ("40", "200")
-    }
-    assert len(texts) == 1
+def test_the_help_is_the_same_on_any_terminal(capsys, monkeypatch):
+    wide = help_of(capsys)
+    monkeypatch.setenv("COLUMNS", "40")
+    assert help_of(capsys) == wide
