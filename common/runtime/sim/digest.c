@@ -9,6 +9,7 @@
 #include "common/runtime/sim/record.h"
 #include "common/runtime/sim/sim.h"
 
+static bool notes_frames;
 static FILE *notes;
 static uint64_t stop_at;
 
@@ -80,9 +81,23 @@ void sim_note_bytes(const void *data, size_t size)
     fputc('\n', notes);
 }
 
-void sim_note_to(FILE *out)
+void sim_note_frame(const char *route, const char *what, const void *data,
+                    size_t size)
+{
+    enum { SHOWN = 256 }; // a header, and the first fields
+    if (notes == NULL || !notes_frames)
+        return;
+    fprintf(notes, "frame at %" PRId64 " us, %s %s: ",
+            (sim_record()->now_ns - SIM_START_NS) / 1000, route, what);
+    for (size_t i = 0; i < size && i < SHOWN; i++)
+        fprintf(notes, "%02x", ((const unsigned char *)data)[i]);
+    fputc('\n', notes);
+}
+
+void sim_note_to(FILE *out, bool frames)
 {
     notes = out;
+    notes_frames = frames;
 }
 
 void sim_stop_at(uint64_t call)

@@ -76,6 +76,10 @@ struct plan_who plan_who(const char *who);
 // value of a die, when values are drawn.
 int64_t plan_draw(enum plan_kind kind, struct plan_who who, uint64_t k,
                   int64_t (*draw)(uint64_t die));
+// Are the events few, and for people to read: those of a list or a search?
+bool plan_is_chosen(void);
+// Gives these words to the event that plan_draw has just kept.
+void plan_describe(const char *words);
 // May happen what was ordered? Keeps it, with these words, if so.
 bool plan_grant(enum plan_kind kind, const char *who, uint64_t k,
                 const char *words);

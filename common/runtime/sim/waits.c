@@ -214,14 +214,25 @@ static void choose(struct picture *p, bool all)
         return;
     for (const struct thread *t = sim_threads(); t != NULL; t = t->next)
         if (!is_idle(t) && !is_asking(t) && p->count < THREADS_MAX &&
-            (all || (!t->node->paused &&
+            (all || (!t->node->paused && t->state != THREAD_DONE &&
                      (t->task.method != NULL || !waits_for(t, "a condition")))))
             p->shown[p->count++] = t;
 }
 
+// The test's own threads only lead to those of the nodes, if there are any.
+static void leave_out_test(struct picture *p)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < p->count; i++)
+        if (p->shown[i]->node->number != 0)
+            p->shown[kept++] = p->shown[i];
+    if (kept > 0)
+        p->count = kept;
+}
+
 static void print_thread(FILE *out, const struct thread *t, const char *place)
 {
-    fprintf(out, "  %-22s ", sim_thread_text(t));
+    fprintf(out, "  %s ", sim_thread_text(t));
     if (t->state == THREAD_WAITING)
         fprintf(out, "waits for %s since %" PRId64 " ms", t->what,
                 (t->since_ns - SIM_START_NS) / NS_PER_MS);
@@ -290,6 +301,10 @@ void sim_print_waits(FILE *out, bool all)
 {
     struct picture p = {.count = 0};
     choose(&p, all);
+    if (!all)
+        leave_out_test(&p);
+    if (!all && p.count == 0)
+        return;
     fprintf(out, "who waits for what, at %" PRId64 " ms of simulated time:\n",
             (sim_now_ns() - SIM_START_NS) / NS_PER_MS);
     print_circle(out);

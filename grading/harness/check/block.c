@@ -2,6 +2,7 @@
 // commands last, where the eye is when it has read the rest.
 #include "grading/harness/check/block.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdbool.h>
@@ -10,20 +11,19 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/again.h"
 #include "grading/harness/check/crash.h"
-#include "grading/harness/check/focus.h"
 #include "grading/harness/check/rule.h"
+#include "grading/harness/check/screen.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
 
 enum {
-    INDENT = 4,
-    LABEL_COLUMNS = 11,
-    TEXT_COLUMNS = 78, // where text is wrapped
-    STORY_LINES = 12,
-    STORY_BYTES = 16384, // of the end of the file
-    LOCK_LINES = 4,      // of what nodes say of their locks
-    NAMES_MAX = 64,      // nodes of a test
+    WIDE_COLUMNS = 100, // without a terminal
+    STORY_LINES = 24,
+    THREAD_LINES = 24,
+    FILE_BYTES = 16384, // of the end of a file
+    LOCK_LINES = 4,     // of what nodes say of their locks
 };
 
 void line_print(FILE *out, const char *head, int columns, const char *word,
@@ -35,214 +35,117 @@ void line_print(FILE *out, const char *head, int columns, const char *word,
     fprintf(out, " %-6s %6.1f s\n", word, seconds);
 }
 
-static void put_label(FILE *out, const char *label)
+bool block_has_file(const struct block *b, const char *kind, const char *name)
 {
-    fprintf(out, "%*s%-*s", INDENT, "", LABEL_COLUMNS, label);
-}
-
-// `size` bytes from column `indent` on, where the cursor stands, wrapped at
-// blanks.
-static void put_wrapped(FILE *out, int indent, const char *text, size_t size)
-{
-    const char *end = text + size;
-    int column = indent;
-    while (text < end) {
-        int blanks = (int)strspn(text, " ");
-        int word = blanks + (int)strcspn(text + blanks, " \n");
-        if (text + word > end)
-            word = (int)(end - text);
-        if (column > indent && column + word > TEXT_COLUMNS) {
-            fprintf(out, "\n%*s", indent, "");
-            column = indent;
-            text += blanks;
-            word -= blanks;
-        }
-        column += fprintf(out, "%.*s", word, text);
-        text += word;
-    }
-    fputc('\n', out);
-}
-
-// Text that has lines of its own keeps them.
-static void put_message(FILE *out, const char *text)
-{
-    size_t left = strlen(text);
-    while (left > 0 && text[left - 1] == '\n')
-        left--;
-    if (memchr(text, '\n', left) == NULL) {
-        fprintf(out, "%*s", INDENT, "");
-        put_wrapped(out, INDENT, text, left);
-        return;
-    }
-    while (left > 0) {
-        const char *end = memchr(text, '\n', left);
-        size_t size = end != NULL ? (size_t)(end - text) : left;
-        fprintf(out, "%*s%.*s\n", size > 0 ? INDENT : 0, "", (int)size, text);
-        size += end != NULL;
-        text += size;
-        left -= size;
-    }
-}
-
-// `text` as one word for the shell, `$` doubled if it goes through make.
-static void put_quoted(FILE *out, const char *text, bool make)
-{
-    fputc('\'', out);
-    for (; *text != '\0'; text++) {
-        if (*text == '\'')
-            fputs("'\\''", out);
-        else if (*text == '$' && make)
-            fputs("$$", out);
-        else
-            fputc(*text, out);
-    }
-    fputc('\'', out);
-}
-
-void block_print_replay(FILE *out, const char *folder)
-{
-    fputs("make replay FILE=", out);
-    if (strpbrk(folder, " \t\n'\"`\\$&;|<>()*?[]{}!#~") != NULL)
-        put_quoted(out, folder, true);
-    else
-        fputs(folder, out);
-    fputs("/run.trace", out);
-}
-
-// A file that the program `trace` has written, as a paragraph.
-static void put_file(FILE *out, const char *folder, const char *name)
-{
-    char *path = xasprintf("%s/%s", folder, name);
-    FILE *file = fopen(path, "re");
-    free(path);
-    if (file == NULL)
-        return;
-    fputc('\n', out);
-    char *line = NULL;
-    size_t room = 0;
-    while (getline(&line, &room, file) > 0)
-        fprintf(out, "%*s%s", INDENT, "", line);
-    free(line);
-    fclose(file);
-}
-
-// Is there FOLDER/KIND/NAME?
-static bool has(const char *folder, const char *kind, const char *name)
-{
-    char *path = xasprintf("%s/%s/%s", folder, kind, name);
+    char *path = xasprintf("%s/%s/%s", b->folder, kind, name);
     bool there = access(path, F_OK) == 0;
     free(path);
     return there;
 }
 
-// The lab's own lines come right after the first sentence.
-static void put_reason(FILE *out, const struct block *b)
+bool block_is_simulated_cluster(const struct block *b)
 {
-    const struct trial *t = b->trial;
-    bool leads = t->stack.signal != 0 || has(b->folder, ".", "lead");
-    size_t size = leads ? strcspn(t->message, "\n") : strlen(t->message);
-    char *first = xasprintf("%.*s", (int)size, t->message);
-    put_message(out, first);
-    free(first);
-    if (t->where != NULL)
-        fprintf(out, "%*sat %s%s\n", INDENT, "", t->behind ? "or after " : "",
-                t->where);
-    crash_print(out, INDENT, &t->stack, t->message, b->kept);
-    put_file(out, b->folder, "lead");
-    if (t->message[size] != '\0' && t->message[size + 1] != '\0')
-        put_message(out, t->message + size);
+    return setting_is_simulated(b->program) &&
+           strstr(b->program, "cluster_test") != NULL;
 }
 
-// Prints where the section is, and keeps its text for the page.
-static void put_rule(FILE *out, const struct block *b, const char *section)
-{
-    char *rule = rule_read(b->program, b->test->part, section);
-    if (rule == NULL)
-        return;
-    put_label(out, "rule");
-    fprintf(out, "%.*s\n", (int)strcspn(rule, "\n"), rule);
-    char *path = xasprintf("%s/rule", b->folder);
-    FILE *file = b->kept ? fopen(path, "we") : NULL;
-    if (file != NULL) {
-        fputs(rule, file);
-        fclose(file);
-    }
-    free(path);
-    free(rule);
-}
+// --- Files ------------------------------------------------------------------
 
-static const char *claim_of(const struct block *b, const char **section)
+// The whole lines at the end of a file; owned, and "" if there is no file.
+static char *read_end(const char *path)
 {
-    const struct trial_rule *own = &b->trial->rule;
-    bool has_own = own->sentence[0] != '\0';
-    *section = has_own ? own->section : b->test->section;
-    return has_own ? own->sentence : b->test->claim;
-}
-
-static void put_claim(FILE *out, const struct block *b)
-{
-    const char *section = NULL;
-    const char *claim = claim_of(b, &section);
-    if (claim == NULL)
-        return;
-    char *text = section != NULL
-                     ? xasprintf("%s (handout section %s)", claim, section)
-                     : xstrdup(claim);
-    fputc('\n', out);
-    put_label(out, "must hold");
-    put_wrapped(out, INDENT + LABEL_COLUMNS, text, strlen(text));
-    free(text);
-    put_rule(out, b, section);
-}
-
-// The last lines of a file: a pointer into `text`.
-static char *last_lines(const char *path, char text[STORY_BYTES])
-{
-    text[0] = '\0';
+    char *text = xcalloc(FILE_BYTES + 1, 1);
     FILE *file = fopen(path, "re");
     if (file == NULL)
         return text;
-    if (fseek(file, -(STORY_BYTES - 1), SEEK_END) != 0)
-        rewind(file); // it is shorter than that
-    size_t size = fread(text, 1, STORY_BYTES - 1, file);
+    bool is_long = fseek(file, -FILE_BYTES, SEEK_END) == 0;
+    if (!is_long)
+        rewind(file);
+    size_t size = fread(text, 1, FILE_BYTES, file);
     fclose(file);
-    while (size > 0 && text[size - 1] == '\n')
-        size--;
-    text[size] = '\0';
-
-    char *start = text + size;
-    for (int lines = 0; start > text; start--) {
-        lines += start[-1] == '\n';
-        if (lines == STORY_LINES)
-            break;
-    }
-    return start;
+    const char *second = is_long ? memchr(text, '\n', size) : NULL;
+    if (second != NULL)
+        memmove(text, second + 1, strlen(second));
+    return text;
 }
 
-static void put_story(FILE *out, const char *folder)
+static char *read_kept(const struct block *b, const char *name)
 {
-    char *path = xasprintf("%s/log/harness", folder);
-    char *text = xmalloc(STORY_BYTES);
-    char *rest = last_lines(path, text);
-    bool any = *rest != '\0';
-    if (any) {
-        fputc('\n', out);
-        put_label(out, "story");
-    }
-    bool first = true;
-    for (char *line = strsep(&rest, "\n"); any && line != NULL;
-         line = strsep(&rest, "\n")) {
-        fprintf(out, "%*s", first ? 0 : INDENT + LABEL_COLUMNS, "");
-        put_wrapped(out, INDENT + LABEL_COLUMNS, line, strlen(line));
-        first = false;
-    }
-    free(text);
+    char *path = xasprintf("%s/%s", b->folder, name);
+    char *text = read_end(path);
     free(path);
+    return text;
+}
+
+// Leaves the first `head` and the last `tail` lines of `text`, which is owned.
+static char *shorten(char *text, int head, int tail)
+{
+    char *from = text;
+    for (int i = 0; i < head && *from != '\0'; i++)
+        from += strcspn(from, "\n") + (strchr(from, '\n') != NULL);
+    char *to = from + strlen(from);
+    for (int i = 0; i < tail && to > from; i++) {
+        char *end = memrchr(from, '\n', (size_t)(to - from) - 1);
+        to = end != NULL ? end + 1 : from;
+    }
+    if (to == from)
+        return text;
+    char *shorter = xasprintf("%.*s...\n%s", (int)(from - text), text, to);
+    free(text);
+    return shorter;
 }
 
 static int is_log(const struct dirent *e)
 {
     return e->d_name[0] != '.';
+}
+
+static FILE *create_in(const char *folder, const char *name)
+{
+    char *path = xasprintf("%s/%s", folder, name);
+    FILE *file = fopen(path, "we");
+    free(path);
+    return file;
+}
+
+// --- The reason: each function returns a section's text, owned --------------
+
+static char *verdict_of(const struct block *b)
+{
+    const struct trial *t = b->trial;
+    // After a signal's name comes its usual cause; the lead has the real one.
+    bool is_explained =
+        t->behind && t->cause == CAUSE_CRASH && block_has_file(b, ".", "lead");
+    int size = (int)strcspn(t->message, is_explained ? ":\n" : "\n");
+    if (t->where == NULL)
+        return xasprintf("%.*s", size, t->message);
+    return xasprintf("%.*s\nat %s%s", size, t->message,
+                     t->behind ? "or after " : "", t->where);
+}
+
+// The lines of the lab's code that the failure leads to.
+static char *code_of(const struct block *b)
+{
+    const struct trial *t = b->trial;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    crash_print(out, 0, &t->stack, t->message, b->kept);
+    char *lead = read_kept(b, "lead");
+    fputs(lead, out);
+    free(lead);
+    fclose(out);
+    return text;
+}
+
+// The message after its first line; on a terminal, only one paragraph of that.
+static char *details_of(const struct block *b)
+{
+    const char *rest = strchrnul(b->trial->message, '\n');
+    rest += strspn(rest, "\n");
+    const char *end = b->rows > 0 ? strstr(rest, "\n\n") : NULL;
+    return end != NULL ? xasprintf("%.*s", (int)(end - rest), rest)
+                       : xstrdup(rest);
 }
 
 // What a node has said of a lock that nobody gives back (mutex.h): the reason
@@ -259,12 +162,8 @@ static int put_locks_of(FILE *out, const char *folder, const char *node,
            getline(&line, &room, file) > 0) {
         if (strncmp(line, "mutex ", 6) != 0)
             continue;
-        if (shown++ == 0)
-            fputc('\n', out);
-        put_label(out, shown == 1 ? "locks" : "");
-        char *said = xasprintf("%s: %s", node, line);
-        put_wrapped(out, INDENT + LABEL_COLUMNS, said, strcspn(said, "\n"));
-        free(said);
+        fprintf(out, "%s: %.*s\n", node, (int)strcspn(line, "\n"), line);
+        shown++;
     }
     free(line);
     if (file != NULL)
@@ -272,18 +171,115 @@ static int put_locks_of(FILE *out, const char *folder, const char *node,
     return shown;
 }
 
-static void put_locks(FILE *out, const char *folder)
+static char *locks_of(const struct block *b)
 {
-    char *path = xasprintf("%s/log", folder);
+    if (block_has_file(b, ".", "lead"))
+        return NULL;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    char *path = xasprintf("%s/log", b->folder);
     struct dirent **logs = NULL;
     int count = scandir(path, &logs, is_log, alphasort);
     int shown = 0;
     for (int i = 0; i < count; i++) {
-        shown = put_locks_of(out, folder, logs[i]->d_name, shown);
+        shown = put_locks_of(out, b->folder, logs[i]->d_name, shown);
         free(logs[i]);
     }
     free(logs);
     free(path);
+    fclose(out);
+    return text;
+}
+
+// `trace` writes the story from its first fault on, where that program exists.
+static char *story_of(const struct block *b)
+{
+    bool is_told = block_has_file(b, ".", "story");
+    char *text = read_kept(b, is_told ? "story" : "log/harness");
+    return shorten(text, 1, STORY_LINES - 1);
+}
+
+// --- The rule ---------------------------------------------------------------
+
+// Does the failed check belong to the test's claim? A test of safety also waits
+// for its steps, and a test of anything else also checks its answers.
+static bool breaks_claim(const struct block *b)
+{
+    bool is_safety = b->test->kind == GRADED_SAFETY;
+    if (b->trial->cause == CAUSE_WAIT)
+        return !is_safety;
+    return b->trial->cause == CAUSE_CHECK &&
+           (is_safety || !b->trial->wrong_answer);
+}
+
+// The rule that the failed check belongs to; NULL: none.
+static const char *rule_of(const struct block *b, const char **section)
+{
+    const struct trial *t = b->trial;
+    bool has_own = t->rule.sentence[0] != '\0' &&
+                   (t->cause == CAUSE_CHECK || t->cause == CAUSE_WAIT);
+    *section = has_own ? t->rule.section : b->test->section;
+    if (has_own)
+        return t->rule.sentence;
+    return breaks_claim(b) ? b->test->claim : NULL;
+}
+
+static char *claim_of(const struct block *b)
+{
+    const char *section = NULL;
+    const char *rule = rule_of(b, &section);
+    if (rule == NULL)
+        return NULL;
+    if (section == NULL || !isdigit((unsigned char)section[0]))
+        return xstrdup(rule);
+    return xasprintf("%s (handout section %s)", rule, section);
+}
+
+// The claim of a test that has failed on its way to checking that.
+static char *aim_of(const struct block *b)
+{
+    const char *section = NULL;
+    enum cause cause = b->trial->cause;
+    if (b->test->claim == NULL || rule_of(b, &section) != NULL ||
+        (cause != CAUSE_CHECK && cause != CAUSE_WAIT))
+        return NULL;
+    return xstrdup(b->test->claim);
+}
+
+// Returns where the rule's section is, and keeps its text for the page.
+static char *place_of_rule(const struct block *b)
+{
+    const char *section = NULL;
+    if (rule_of(b, &section) == NULL)
+        return NULL;
+    char *rule = rule_read(b->program, b->test->part, section);
+    if (rule == NULL)
+        return NULL;
+    FILE *file = b->kept ? create_in(b->folder, "rule") : NULL;
+    if (file != NULL) {
+        fputs(rule, file);
+        fclose(file);
+    }
+    rule[strcspn(rule, "\n")] = '\0';
+    return rule;
+}
+
+static char *cost_of(const struct block *b)
+{
+    if (!b->trial->wrong_answer || term_wrong_answer_cap() == 100)
+        return NULL;
+    return xasprintf("in grading, a wrong answer caps its part at %d %%",
+                     term_wrong_answer_cap());
+}
+
+// --- The commands -----------------------------------------------------------
+
+// Prints a line, and frees its text.
+static void put_labeled(FILE *out, const char *label, char *text)
+{
+    fprintf(out, "%-*s%s\n", SCREEN_LABEL_COLUMNS, label, text);
+    free(text);
 }
 
 static void put_logs(FILE *out, const struct block *b)
@@ -292,168 +288,115 @@ static void put_logs(FILE *out, const struct block *b)
     struct dirent **logs = NULL;
     int count = scandir(path, &logs, is_log, alphasort);
     if (count > 0) {
-        put_label(out, "logs");
-        fprintf(out, "%s/\n%*s", path, INDENT + LABEL_COLUMNS, "");
+        put_labeled(out, "logs", xasprintf("%s/", path));
+        fprintf(out, "%*s", SCREEN_LABEL_COLUMNS, "");
     }
-    size_t used = 0;
-    char names[1024] = "";
     for (int i = 0; i < count; i++) {
-        const char *name = logs[i]->d_name;
-        if (used < sizeof names)
-            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s",
-                                     i > 0 ? " " : "", name);
+        fprintf(out, "%s%c", logs[i]->d_name, i + 1 < count ? ' ' : '\n');
         free(logs[i]);
     }
-    if (count > 0)
-        put_wrapped(out, INDENT + LABEL_COLUMNS, names, strlen(names));
     free(logs);
     free(path);
 }
 
-// Such a test has nodes, and run-tests deals seeds to it. Other simulated tests
-// run in one process, as those that are not simulated.
-static bool is_simulated_cluster(const struct block *b)
+static void put_debugger(FILE *out, const struct block *b, bool is_saved,
+                         bool is_search)
 {
-    return setting_is_simulated(b->program) &&
-           strstr(b->program, "cluster_test") != NULL;
-}
-
-// " LAB=3" of build/debug/tests/lab3-paxos/rsm_test: without it, make builds
-// the tests of all labs.
-static void put_lab(FILE *out, const struct block *b)
-{
-    static const char folder[] = "/tests/lab";
-    const char *at = strstr(b->program, folder);
-    size_t digits = at != NULL ? strspn(at + strlen(folder), "0123456789") : 0;
-    if (digits > 0)
-        fprintf(out, " LAB=%.*s%s", (int)digits, at + strlen(folder),
-                b->is_open || form_is_open() ? "-open" : "");
-}
-
-// `command`, and what picks this test among all: its lab and its full name.
-static void put_command(FILE *out, const char *label, const char *command,
-                        const struct block *b)
-{
-    put_label(out, label);
-    fputs(command, out);
-    put_lab(out, b);
-    fputs(" T=", out);
-    char *name = b->suite != NULL ? xasprintf("%s: %s", b->suite, b->test->name)
-                                  : xstrdup(b->test->name);
-    put_quoted(out, name, true);
-    free(name);
-}
-
-// "make test VARIANT=asan" with another target: "make gdb VARIANT=asan".
-static void put_make(FILE *out, const char *label, const char *target,
-                     const struct block *b)
-{
-    static const char test[] = "make test";
-    const char *command = setting("UNIT_COMMAND");
-    const char *flags = "";
-    if (command != NULL && strncmp(command, test, strlen(test)) == 0)
-        flags = command + strlen(test);
-    char *whole = xasprintf("make %s%s", target, flags);
-    put_command(out, label, whole, b);
-    free(whole);
-}
-
-// The faults of a search are in its trace, not in the seed. `make search`
-// writes that trace; `make test` does not.
-static void put_search(FILE *out, const struct block *b)
-{
-    if (b->kept && has(b->folder, ".", "run.trace")) {
-        put_label(out, "in gdb");
-        block_print_replay(out, b->folder);
-        fputs(" GDB=1", out);
-        put_lab(out, b);
+    if (is_saved) {
+        char *replay = again_replay(b);
+        put_labeled(out, "in gdb", xasprintf("%s GDB=1", replay));
+        free(replay);
+    } else if (is_search) {
+        put_labeled(out, "to replay", again_search(b));
     } else {
-        char *command = xasprintf("make search K=%d", b->test->faults);
-        put_command(out, "to replay", command, b);
-        free(command);
+        put_labeled(out, "in gdb", again_gdb(b));
     }
-    fputc('\n', out);
 }
 
-static void put_gdb(FILE *out, const struct block *b)
+// A search or a hunt saves its run as a trace, whose faults the seed alone does
+// not repeat.
+static char *commands_of(const struct block *b)
 {
-    struct focus focus;
-    focus_load(&focus, b->folder);
-    const struct subject *node = focus_find(&focus, FOCUS_NODE, NULL);
-    if (node == NULL)
-        node = focus_find(&focus, FOCUS_SERVER, NULL);
-    put_make(out, "in gdb", "gdb", b);
-    fprintf(out, " SEED=%" PRIu64, b->seed);
-    // Simulated nodes are no processes: gdb gets them all.
-    if (node != NULL && has(b->folder, "cnt", node->text) &&
-        !is_simulated_cluster(b))
-        fprintf(out, " NODE=%s", node->text);
+    bool is_saved = b->kept && block_has_file(b, ".", "run.trace");
+    bool is_search = b->test->faults > 0 && block_is_simulated_cluster(b);
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    if (b->kept && b->rows == 0)
+        put_logs(out, b);
+    if (b->rows == 0)
+        put_labeled(out, "seed", xasprintf("%" PRIu64, b->seed));
+    put_labeled(out, "again", is_saved ? again_replay(b) : again_test(b));
+    if (is_saved && !is_search)
+        put_labeled(out, "whole run", again_test(b));
+    if (b->kept && block_has_file(b, ".", "page.html"))
+        put_labeled(out, "page", xasprintf("%s/page.html", b->folder));
+    // A terminal has room for one tool: gdb for a crash, else the trace.
+    bool has_trace = b->kept && block_has_file(b, "cnt", "") &&
+                     (b->rows == 0 || b->trial->cause != CAUSE_CRASH);
+    if (has_trace)
+        put_labeled(out, "trace", again_trace(b));
+    if (!has_trace || b->rows == 0)
+        put_debugger(out, b, is_saved, is_search);
+    fclose(out);
+    return text;
+}
+
+// --- All of it --------------------------------------------------------------
+
+void block_print(FILE *out, const struct block *b)
+{
+    bool has_waits = block_has_file(b, ".", "waits");
+    struct screen_section sections[] = {
+        {.text = verdict_of(b), .weight = 99, .is_prose = true},
+        {.text = details_of(b),
+         .weight = b->trial->cause == CAUSE_CRASH ? 12 : 4,
+         .is_attached = true},
+        {.text = code_of(b), .weight = 12},
+        {.label = "locks", .text = locks_of(b), .weight = 4, .is_prose = true},
+        {.text = read_kept(b, "waits"), .weight = 5},
+        {.text = read_kept(b, "calls"), .weight = 6, .is_attached = has_waits},
+        {.text = shorten(read_kept(b, "log/waits"), THREAD_LINES, 0),
+         .weight = 3},
+        {.label = "printed",
+         .text = b->output != NULL ? read_end(b->output) : NULL,
+         .weight = 2,
+         .keeps_end = true},
+        {.label = "must hold", .text = claim_of(b), .is_prose = true},
+        {.label = "test's aim", .text = aim_of(b), .is_prose = true},
+        {.label = "rule", .text = place_of_rule(b), .is_attached = true},
+        {.label = "cost", .text = cost_of(b), .is_attached = true},
+        {.label = "story",
+         .text = story_of(b),
+         .weight = 3,
+         .keeps_end = true,
+         .is_attached = b->rows > 0},
+        {.text = commands_of(b),
+         .is_literal = true,
+         .is_attached = b->rows > 0},
+    };
+    size_t count = sizeof sections / sizeof *sections;
+    struct screen screen = {.columns = b->rows > 0 ? b->columns : WIDE_COLUMNS,
+                            .rows = b->rows > 0 ? b->rows - 1 : 0};
+    if (!screen_print(out, screen, sections, count))
+        fprintf(out, "%*s%-*sV=1 prints all of this failure", SCREEN_INDENT, "",
+                SCREEN_LABEL_COLUMNS, "more");
     fputc('\n', out);
+    for (size_t i = 0; i < count; i++)
+        free(sections[i].text);
 }
 
 void block_print_again(FILE *out, const struct block *b)
 {
-    const char *command =
-        b->command != NULL ? b->command : setting("UNIT_COMMAND");
-    put_command(out, "again", command != NULL ? command : "make test", b);
-    fprintf(out, " SEED=%" PRIu64 "%s\n", b->seed,
-            is_simulated_cluster(b) ? " SIM=1" : "");
-}
-
-static void put_cost(FILE *out, const struct block *b)
-{
-    if (!b->trial->wrong_answer || term_wrong_answer_cap() == 100)
-        return;
-    put_label(out, "cost");
-    fprintf(out, "in grading, a wrong answer caps its part at %d %%\n",
-            term_wrong_answer_cap());
-}
-
-void block_print(FILE *out, const struct block *b)
-{
-    fputc('\n', out);
-    put_reason(out, b);
-    put_file(out, b->folder, "waits");
-    put_claim(out, b);
-    put_cost(out, b);
-    put_story(out, b->folder);
-    if (!has(b->folder, ".", "lead"))
-        put_locks(out, b->folder);
-    fputc('\n', out);
-    if (b->kept)
-        put_logs(out, b);
-    put_label(out, "seed");
-    fprintf(out, "%" PRIu64 "\n", b->seed);
-
-    block_print_again(out, b);
-    if (b->kept && has(b->folder, ".", "page.html")) {
-        put_label(out, "page");
-        fprintf(out, "%s/page.html (open it in a browser)\n", b->folder);
-    }
-    if (b->kept && has(b->folder, "cnt", "")) {
-        put_make(out, "trace", "trace", b);
-        fputc('\n', out);
-    }
-    if (b->test->faults > 0 && is_simulated_cluster(b))
-        put_search(out, b);
-    else
-        put_gdb(out, b);
-    fputc('\n', out);
-}
-
-static FILE *create_in(const char *folder, const char *name)
-{
-    char *path = xasprintf("%s/%s", folder, name);
-    FILE *file = fopen(path, "we");
-    free(path);
-    return file;
+    fprintf(out, "%*s", SCREEN_INDENT, "");
+    put_labeled(out, "again", again_test(b));
 }
 
 void block_save(const struct block *b)
 {
     const char *section = NULL;
-    const char *claim = claim_of(b, &section);
     bool passes = b->trial->verdict == VERDICT_PASS;
+    const char *claim = passes ? b->test->claim : rule_of(b, &section);
     FILE *file = create_in(b->folder, "verdict");
     if (file != NULL) {
         fprintf(file, "%s: %s%c%s%c%s%c", b->suite, b->test->name, 0,

@@ -24,10 +24,14 @@ struct block {
     // For run-tests, which is not linked with a lab and runs several variants:
     bool is_open;        // the test's program is built in the open form
     const char *command; // repeats it; NULL: UNIT_COMMAND
+    // For a terminal: the block fits into so many rows. 0: it is printed whole.
+    int rows;
+    int columns;
+    const char *output; // a file with what the test has printed, or NULL
 };
 
-// Where, why, what must hold, the last of what was done to the cluster, and
-// the commands to type next. UNIT_COMMAND says how tests are run here.
+// Where, why, the calls that tell most, the rule if the failed check belongs to
+// one, what was done to the cluster, and the commands to type next (again.h).
 void block_print(FILE *out, const struct block *b);
 
 // Writes the block to the folder's file `failure`, after the test's title. For
@@ -39,7 +43,11 @@ void block_save(const struct block *b);
 // not needed.
 void block_print_again(FILE *out, const struct block *b);
 
-// The command that replays the trace in `folder`, without a newline.
-void block_print_replay(FILE *out, const char *folder);
+// Is there FOLDER/KIND/NAME?
+bool block_has_file(const struct block *b, const char *kind, const char *name);
+
+// Such a test has nodes, and run-tests deals seeds to it. Other simulated tests
+// run in one process, as those that are not simulated.
+bool block_is_simulated_cluster(const struct block *b);
 
 #endif

@@ -8,8 +8,8 @@
 #include "common/runtime/alloc.h"
 
 static const char *const kinds[FOCUS_KINDS] = {
-    "node",   "operation", "key", "value", "slot",   "method",
-    "server", "waited",    "end", "shown", "passed", "label"};
+    "node",   "operation", "key",   "value",  "slot",  "method", "server",
+    "waited", "end",       "shown", "passed", "label", "rerun"};
 
 static struct focus outside_of_tests;
 static struct focus *current = &outside_of_tests;

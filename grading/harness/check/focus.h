@@ -30,6 +30,7 @@ enum focus_kind {
     FOCUS_SHOWN,  // the user asked to see the whole run
     FOCUS_PASSED,
     FOCUS_LABEL, // what the failure's text calls the operation before it
+    FOCUS_RERUN, // as FOCUS_OPERATION, for an operation that ran twice
     FOCUS_KINDS,
 };
 

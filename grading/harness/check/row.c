@@ -10,6 +10,11 @@
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
 
+static const char *const causes[] = {[CAUSE_CRASH] = "crash",
+                                     [CAUSE_CHECK] = "check",
+                                     [CAUSE_WAIT] = "wait",
+                                     [CAUSE_OTHER] = "other"};
+
 const char *verdict_text(enum verdict verdict)
 {
     switch (verdict) {
@@ -136,6 +141,8 @@ char *row_make(const char *about, const struct row_end *end)
     fprintf(out, "{%s, \"repetition\": %d, ", about, end->repetition);
     fprintf(out, "\"verdict\": \"%s\", \"wrong_answer\": %s, ",
             verdict_text(end->verdict), end->wrong_answer ? "true" : "false");
+    fprintf(out, "\"cause\": \"%s\", ",
+            end->verdict != VERDICT_PASS ? causes[end->cause] : "");
     fprintf(out, "\"exit_status\": %d, \"seconds\": %.3f, ", end->exit_status,
             end->seconds);
     fprintf(out, "\"seed\": %" PRIu64 ", ", end->seed);
@@ -146,6 +153,14 @@ char *row_make(const char *about, const struct row_end *end)
     fputs("}\n", out);
     fclose(out);
     return text;
+}
+
+enum cause row_cause(const char *row)
+{
+    for (int cause = 0; cause < CAUSE_OTHER; cause++)
+        if (slice_equal(json_field(row, "cause"), slice_text(causes[cause])))
+            return (enum cause)cause;
+    return CAUSE_OTHER;
 }
 
 // --- Lists of tests ---

@@ -3,8 +3,8 @@
 // A row of build/tests-debug.jsonl has these fields, in this order:
 //   suite program part name claim section kind evidence points weight
 //   section_points wrong_answer_cap published_seeds hidden repetitions: what
-//   the registry says; repetition verdict wrong_answer exit_status seconds seed
-//   scale machine_factor message where folder: how it went.
+//   the registry says; repetition verdict wrong_answer cause exit_status
+//   seconds seed scale machine_factor message where folder: how it went.
 // `points` are those that the test or a term states. Otherwise the tests of a
 // part's section share `section_points` by `weight` (runner/points.h).
 // `where` is "file:line", `folder` what was kept of a failure; both and the
@@ -27,6 +27,14 @@ enum verdict {
     VERDICT_ERROR, // it was not possible to tell
 };
 
+// How a test has failed. The earlier ones tell more about the mistake.
+enum cause {
+    CAUSE_CRASH, // a process has crashed, or exited when it should not
+    CAUSE_CHECK, // something is not as the test expects
+    CAUSE_WAIT,  // something has not happened in time
+    CAUSE_OTHER, // outside of the test's own steps; or it has not failed
+};
+
 const char *verdict_text(enum verdict verdict); // "pass", "timeout": a word
 const char *kind_text(enum graded_kind kind);   // "safety"
 
@@ -40,6 +48,7 @@ char *row_about(const char *suite, const char *program,
 struct row_end {
     int repetition; // from 1
     enum verdict verdict;
+    enum cause cause;  // only of a test that has not passed
     bool wrong_answer; // see rule.h
     int exit_status;   // see trial.h
     double seconds;
@@ -55,6 +64,7 @@ struct row_end {
 char *row_make(const char *about, const struct row_end *end);
 bool row_has_folder(const char *row);       // were the test's files kept?
 bool row_has_wrong_answer(const char *row); // also for a row of a seed
+enum cause row_cause(const char *row);
 
 // A test as its program lists it for run-tests: `index`, `marks`,
 // `generated`, `open` and `faults`, and then the first half of its row.

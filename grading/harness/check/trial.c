@@ -46,6 +46,7 @@ struct page {
     bool late;           // it has ended itself
     bool searches;       // its children run a small world
     bool checks_answers; // between unit_answers_begin and unit_answers_end
+    enum cause cause;    // of a check that fails
     struct crash crash;
     struct scenario scenario;
     struct focus focus;
@@ -89,6 +90,23 @@ void unit_answers_end(void)
 {
     if (page != NULL)
         page->checks_answers = false;
+}
+
+void trial_cause(enum cause cause)
+{
+    if (page != NULL)
+        page->cause = cause;
+}
+
+void trial_fail_as(const struct trial *t, const char *message)
+{
+    trial_cause(t->cause);
+    unit_rule(t->rule.section, t->rule.sentence);
+    char *file = xstrdup(t->where != NULL && !t->behind ? t->where : ":0");
+    char *colon = strrchr(file, ':');
+    *colon = '\0';
+    _ck_assert_failed(file, (int)strtol(colon + 1, NULL, 10), message, NULL);
+    abort(); // not reached: the line above ends the test
 }
 
 static void note_nothing(int number)
@@ -222,6 +240,16 @@ static void remove_places(char *text)
     }
 }
 
+static enum cause find_cause(TestResult *result)
+{
+    if (tr_rtype(result) == CK_ERROR)
+        return CAUSE_CRASH;
+    // A history is judged first, whatever else was about to end the test.
+    if (page->checks_answers)
+        return CAUSE_CHECK;
+    return (unsigned)page->cause < CAUSE_OTHER ? page->cause : CAUSE_OTHER;
+}
+
 static void judge_failure(struct trial *t, TestResult *result, double limit_s)
 {
     const char *message = tr_msg(result);
@@ -237,6 +265,8 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
     else
         failed(t, VERDICT_FAIL, crash_explain(&page->crash, message));
     t->exit_status = status;
+    if (t->verdict == VERDICT_FAIL)
+        t->cause = find_cause(result);
     if (t->verdict == VERDICT_FAIL && tr_rtype(result) == CK_ERROR)
         page->focus.count = 0; // a crash: no check has failed
     remove_places(t->message);
@@ -327,7 +357,7 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
 {
     assert((test->test == NULL) != (test->run == NULL));
 
-    *t = (struct trial){.verdict = VERDICT_PASS};
+    *t = (struct trial){.verdict = VERDICT_PASS, .cause = CAUSE_OTHER};
     struct page *outer_page = page; // a test may run tests
     const struct graded_test *outer = current;
     if (outer != NULL && outer->faults > 0)
@@ -336,6 +366,7 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
                 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert(page != MAP_FAILED);
     page->parent = getpid();
+    page->cause = CAUSE_CHECK;
     page->limit_s = o->limit_s;
     memcpy(page->own_fds, o->own_fds, sizeof page->own_fds);
     current = test;

@@ -20,6 +20,7 @@ struct trial_rule {
 
 struct trial {
     enum verdict verdict;
+    enum cause cause;
     double seconds;
     char *message;     // owned; why it has not passed; NULL: it has
     char *where;       // owned; "file:line", or NULL if that says nothing
@@ -45,6 +46,14 @@ struct trial_options {
 void trial_run(const struct graded_test *test, const struct trial_options *o,
                struct trial *t);
 void trial_release(struct trial *t);
+
+// In the test's process: if a check fails from now on, that is the cause. No
+// rule of the assignment is cited for CAUSE_CRASH and CAUSE_OTHER.
+void trial_cause(enum cause cause);
+
+// In the test's process: fails with the place, cause and rule of `t`, a run
+// that the test has made itself, and with this message.
+_Noreturn void trial_fail_as(const struct trial *t, const char *message);
 
 // In the test's process: what the test asked for is not implemented. See
 // unit_unsolved in unit.h.

@@ -57,6 +57,7 @@ struct run {
     char *result;  // UNIT_RESULT; NULL: not wanted
     int result_fd; // what it names by fd:N; -1: it is a file
     int page_fd;   // UNIT_PAGE; -1: not wanted
+    char *screen;  // UNIT_SCREEN; NULL: failures are printed whole
     char *kept;    // UNIT_FAILED; NULL: nothing is kept
     char *tmp;     // tests get their folders in it
     int passed;
@@ -143,6 +144,28 @@ static void print_line(const struct graded_test *test, const struct trial *t)
     free(head);
 }
 
+// A terminal gets the block in so many rows. What the test has printed becomes
+// a part of it, unless the user has picked the test, or a tool has reported
+// there and ended it.
+static void print_on_screen(const struct run *run, struct block block)
+{
+    char *path = NULL;
+    block.rows = (int)strtol(run->screen, &path, 10);
+    block.columns = (int)strtol(path, &path, 10);
+    if (setting("T") == NULL && block.trial->exit_status == 0)
+        block.output = path + 1;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    fflush(stdout);
+    block_print(out, &block);
+    fclose(out);
+    if (block.output != NULL && ftruncate(STDOUT_FILENO, 0) == 0)
+        rewind(stdout);
+    fputs(text, stdout);
+    free(text);
+}
+
 // The block goes to people and, with its title, to what is kept. The page shows
 // the block, and the block then names the page.
 static void tell_failure(const struct run *run, const struct block *block)
@@ -154,13 +177,17 @@ static void tell_failure(const struct run *run, const struct block *block)
     }
     if (run->page_fd >= 0)
         kept_send_page(block->folder, run->page_fd);
-    block_print(stdout, block);
+    if (run->screen != NULL)
+        print_on_screen(run, *block);
+    else
+        block_print(stdout, block);
 }
 
 static void add_row(struct run *run, const struct graded_test *test,
                     const struct trial *t, struct row_end *end)
 {
     end->verdict = t->verdict;
+    end->cause = t->cause;
     end->seconds = t->seconds;
     end->scale = run->time_scale;
     end->machine_factor = run->machine_factor;
@@ -365,6 +392,7 @@ static void read_settings(struct run *run)
     char *page = setting_take("UNIT_PAGE");
     run->page_fd = seal_descriptor(page);
     free(page);
+    run->screen = setting_take("UNIT_SCREEN");
     run->kept = setting_take("UNIT_FAILED");
     const char *tmp = setting("TMPDIR");
     run->tmp = tmp != NULL ? xstrdup(tmp) : NULL; // each test changes TMPDIR
@@ -458,6 +486,7 @@ static void release(struct run *run)
     free(run->list);
     free(run->one);
     free(run->result);
+    free(run->screen);
     free(run->kept);
     free(run->tmp);
 }

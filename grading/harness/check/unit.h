@@ -46,6 +46,8 @@
 //                   (row.h) for each test. A file, or fd:N for an open
 //                   descriptor: programs that a test starts can neither write
 //                   to it nor read the memory of the process that does
+//   UNIT_SCREEN="ROWS COLUMNS FILE"  a failure is shortened to fit a terminal;
+//                   FILE is where standard output goes
 //   UNIT_PAGE=fd:N  the page of a failed test (kept.h) goes there, as HTML
 #ifndef COMMON_CHECK_UNIT_H
 #define COMMON_CHECK_UNIT_H

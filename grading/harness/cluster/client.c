@@ -17,9 +17,13 @@
 #include "common/runtime/world.h"
 #include "grading/harness/cluster/cluster_private.h"
 #include "grading/harness/cluster/subjects.h"
+#include "grading/harness/trace/wire.h"
 
 enum {
     OPERATION_BYTES = 160,
+    // Of the operations that run when a test fails:
+    RUNNING_SHOWN = 3,
+    RUNNING_TICKS = 8, // one that is younger is not late
 };
 
 struct client {
@@ -209,19 +213,31 @@ const char *client_operation(struct cluster *c, const char *client)
     return client_of(c, client)->what;
 }
 
+int64_t client_begun_ns(struct cluster *c, const char *client)
+{
+    return client_of(c, client)->begun_ns; // only this thread writes it
+}
+
 void clients_print_running(struct cluster *c, FILE *out)
 {
     struct focus focus = *focus_now(); // client_result replaces it
+    int count = 0;
     for (int i = 0; i < c->count; i++) {
+        const char *name = c->members[i].name;
         struct client *cl = c->members[i].client;
-        if (cl == NULL ||
-            client_result(c, c->members[i].name, NULL) != CLIENT_RUNNING)
+        if (cl == NULL || client_result(c, name, NULL) != CLIENT_RUNNING)
             continue;
-        fprintf(out, "\n%s still runs, after %lld ms", cl->what,
-                (long long)(cluster_clock_ms(c) - cl->begun_ms));
-        focus_add_span(&focus, FOCUS_OPERATION, slice_text(c->members[i].name),
-                       cl->begun_ns, INT64_MAX);
+        int64_t taken_ms = cluster_clock_ms(c) - cl->begun_ms;
+        if (taken_ms < RUNNING_TICKS * cluster_tick_ms())
+            continue;
+        if (count++ < RUNNING_SHOWN)
+            fprintf(out, "\n%s still runs, after %lld ms", cl->what,
+                    (long long)taken_ms);
+        focus_add_span(&focus, FOCUS_OPERATION, slice_text(name), cl->begun_ns,
+                       INT64_MAX);
     }
+    if (count > RUNNING_SHOWN)
+        fprintf(out, ", and so do %d more", count - RUNNING_SHOWN);
     *focus_now() = focus;
 }
 
@@ -256,6 +272,45 @@ void client_stamps(struct cluster *c, const char *client, int64_t *begun,
     mutex_unlock(&cl->lock);
 }
 
+// Returns the ticks that a request's field `timeout_ms` allows, or 0.
+static int64_t ticks_allowed(const ProtobufCMessage *request)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field_by_name(request->descriptor,
+                                                        "timeout_ms");
+    const void *value = NULL;
+    if (field == NULL || field->type != PROTOBUF_C_TYPE_UINT32 ||
+        wire_values(request, field, &value) == 0)
+        return 0;
+    return *(const uint32_t *)value / cluster_tick_ms();
+}
+
+void client_fail_unanswered(struct cluster *c, const char *client)
+{
+    struct client *cl = client_of(c, client);
+    if (client_result(c, client, NULL) == CLIENT_RUNNING)
+        cluster_fail_waiting(
+            c, "%s: expected an answer; its clerk has not returned", cl->what);
+    long long taken =
+        (cl->ended_ns - cl->begun_ns) / 1000000 / cluster_tick_ms();
+    long long allowed = cl->request != NULL ? ticks_allowed(cl->request) : 0;
+    if (allowed == 0)
+        cluster_fail_waiting(
+            c,
+            "%s: expected an answer; its clerk returned none, after %lld ticks",
+            cl->what, taken);
+    // A clerk may stop where its next pause would pass the deadline.
+    if (taken + 1 < allowed - allowed / 10)
+        cluster_fail_waiting(c,
+                             "%s: expected an answer; its clerk gave up after "
+                             "%lld of its %lld ticks",
+                             cl->what, taken, allowed);
+    cluster_fail_waiting(c,
+                         "%s: expected an answer; got none in time\n"
+                         "its clerk tried for %lld of its %lld ticks",
+                         cl->what, taken, allowed);
+}
+
 void client_expect_retries(struct cluster *c, const char *client, int ticks)
 {
     struct client *cl = client_of(c, client);
@@ -281,6 +336,13 @@ enum client_state client_wait(struct cluster *c, const char *client, int ticks)
     return client_result(c, client, NULL);
 }
 
+static void note_poll(struct cluster *c, const struct member *m,
+                      const struct rpc_method *method)
+{
+    c->polled |= UINT64_C(1) << m->number;
+    c->polled_method = method->name;
+}
+
 enum rpc_outcome cluster_peek(struct cluster *c, const char *name,
                               const struct rpc_method *method,
                               const ProtobufCMessage *request,
@@ -290,6 +352,7 @@ enum rpc_outcome cluster_peek(struct cluster *c, const char *name,
         PEEK_TICKS = 10,
     };
     char *path = cluster_path(c, "sock/%s/c", name);
+    note_poll(c, cluster_member(c, name), method);
     rpc_call(c->asking, path, method, request,
              clock_now_ms() + PEEK_TICKS * cluster_tick_ms(), answer);
     free(path);
@@ -308,6 +371,7 @@ enum rpc_outcome cluster_ask(struct cluster *c, const char *name,
     char *path = cluster_path(c, "sock/%s/c", name);
     focus_add(focus_keep_methods(), FOCUS_NODE, slice_text(name));
     subjects_add(focus_now(), request);
+    note_poll(c, m, method);
     int64_t deadline_ms = clock_now_ms() + ASK_TICKS * cluster_tick_ms();
     rpc_call(c->asking, path, method, request, deadline_ms, answer);
     // A node may be ready before its control server is.

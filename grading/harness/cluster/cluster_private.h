@@ -95,6 +95,9 @@ struct cluster {
     void (*describe)(struct cluster *c, FILE *out); // NULL: there is none
     void (*judge)(void *arg); // cluster_judge_first; NULL: none
     void *judge_arg;
+    // The nodes that the current wait has asked, and its last method.
+    uint64_t polled;
+    const char *polled_method;
     struct node *asking; // the harness's own end of control calls
     struct member members[NAMES_MAX];
     int count;
@@ -122,6 +125,9 @@ struct cluster {
 char *cluster_path(const struct cluster *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 char *cluster_log_tail(const struct cluster *c, const char *name); // owned
+// As cluster_log, for a step of this kind.
+void cluster_log_as(struct cluster *c, enum fact_kind kind, const char *format,
+                    ...) __attribute__((format(printf, 3, 4)));
 // Records an effect of the last line of the story (trace/fault_log.h).
 void cluster_fact(struct cluster *c, enum fact_kind kind, int node,
                   int64_t other, const char *text);

@@ -101,7 +101,7 @@ static bool restarts(const struct cluster *c)
 
 void cluster_search_begin(struct cluster *c, const struct cluster_search *s)
 {
-    cluster_log(c, "from here on faults may occur");
+    cluster_log_as(c, FACT_DETAIL, "from here on faults may occur");
     c->looks_less = world_is_simulated();
     c->nap_ms = 1;
     c->searched = list_nodes(c);
@@ -127,7 +127,7 @@ void cluster_search_begin(struct cluster *c, const struct cluster_search *s)
 void cluster_search_end(struct cluster *c)
 {
     world_offer(NULL);
-    cluster_log(c, "no more faults");
+    cluster_log_as(c, FACT_DETAIL, "no more faults");
     free(c->searched);
     c->searched = NULL;
     thread_join(c->resumer);

@@ -129,9 +129,9 @@ void cluster_flags(struct cluster *c, uint32_t flags)
 {
     uint32_t all = flags | c->flags;
     if (all != 0)
-        cluster_log(c, "flags:%s%s",
-                    (all & FAULT_FAST_LOSS) != 0 ? " fast loss" : "",
-                    (all & FAULT_NO_REFUSED) != 0 ? " no refused" : "");
+        cluster_log_as(c, FACT_DETAIL, "flags:%s%s",
+                       (all & FAULT_FAST_LOSS) != 0 ? " fast loss" : "",
+                       (all & FAULT_NO_REFUSED) != 0 ? " no refused" : "");
     cluster_each(c, NULL, set_flags, &flags);
     c->last_flags = flags;
 }
@@ -169,6 +169,8 @@ void cluster_step_clock(struct cluster *c, const char *name, int64_t step_ms)
 {
     cluster_log(c, "the wall clock of %s steps by %+lld ms", name,
                 (long long)step_ms);
+    if (step_ms == 0)
+        cluster_fact(c, FACT_DETAIL, 0, 0, "");
     if (cluster_starts(c, name) > 0) // before that, the step is its skew
         cluster_fact(c, FACT_FAULT, 0, 0, "");
     fault_step_clock(clock_to_set(c, name), step_ms);

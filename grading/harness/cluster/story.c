@@ -1,7 +1,7 @@
 // story.c - what the harness has done, and the end of a test that failed.
 //
-// Each deed is a line in log/harness, with the time since the test began; the
-// last of them stand in the failure's text. A failure is reported at the line
+// Each deed is a line in log/harness, with the time since the test began; some
+// of them stand in the failure's text. A failure is reported at the line
 // of the test that called us, as far as that is known.
 #include <inttypes.h>
 #include <stdarg.h>
@@ -14,11 +14,11 @@
 #include "common/runtime/world.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/check/rule.h"
+#include "grading/harness/check/trial.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 enum {
     TAIL_BYTES = 600,     // of a node's log, in a failure
-    WAITS_LINES = 12,     // of the threads that wait
     MESSAGE_BYTES = 3600, // Check takes 4,096 with all that is around
 };
 
@@ -91,10 +91,57 @@ void cluster_log_fault(struct cluster *c, const char *format, ...)
     cluster_fact(c, FACT_FAULT, 0, 0, "");
 }
 
+void cluster_log_as(struct cluster *c, enum fact_kind kind, const char *format,
+                    ...)
+{
+    va_list args;
+    va_start(args, format);
+    tell(c, format, args);
+    va_end(args);
+    cluster_fact(c, kind, 0, 0, "");
+}
+
 void cluster_describe(struct cluster *c,
                       void (*describe)(struct cluster *c, FILE *out))
 {
     c->describe = describe;
+}
+
+void cluster_describe_role(struct cluster *c, const char *role,
+                           void (*print)(struct cluster *c, const char *name,
+                                         FILE *out),
+                           FILE *out)
+{
+    for (const struct member *m = c->members; m < c->members + c->count; m++) {
+        if (m->role == NULL || strcmp(m->role->name, role) != 0)
+            continue;
+        fprintf(out, "%s: ", m->name);
+        if (cluster_has_ended(c, m->name))
+            fputs("has ended", out);
+        else if (cluster_is_paused(c, m->name))
+            fputs("is paused", out);
+        else
+            print(c, m->name, out);
+        fputc('\n', out);
+    }
+}
+
+// Prints lines of the form "NAME: STATE", with the names of neighbors that have
+// the same state in one line.
+static void put_states(FILE *out, char *lines)
+{
+    const char *state = NULL;
+    for (char *line = strtok_r(lines, "\n", &lines); line != NULL;
+         line = strtok_r(NULL, "\n", &lines)) {
+        int name = (int)strcspn(line, ": ");
+        bool is_same =
+            state != NULL && state[0] == ':' && strcmp(state, line + name) == 0;
+        if (!is_same)
+            fprintf(out, "%s\n", state != NULL ? state : "");
+        fprintf(out, "%s%.*s", is_same ? " " : "", name, line);
+        state = line + name;
+    }
+    fputs(state != NULL ? state : "", out);
 }
 
 // Appends what the lab says of its nodes. A failure while it asks them is not
@@ -111,8 +158,11 @@ static void describe_nodes(struct cluster *c, char *text, size_t room)
     c->describe(c, out);
     fclose(out);
     size_t used = strlen(text);
-    if (size > 0)
-        snprintf(text + used, room - used, "\n%s", nodes);
+    out = fmemopen(text + used, room - used, "w");
+    if (out != NULL) {
+        put_states(out, nodes);
+        fclose(out);
+    }
     free(nodes);
     describing = false;
 }
@@ -123,9 +173,8 @@ void cluster_judge_first(struct cluster *c, void (*judge)(void *arg), void *arg)
     c->judge_arg = arg;
 }
 
-// Ends the test. Behind the message come the nodes' states, then `more`.
-static _Noreturn void end_test(struct cluster *c, const char *message,
-                               const char *more)
+// Ends the test. Behind the message come the nodes' states.
+static _Noreturn void end_test(struct cluster *c, const char *message)
 {
     void (*judge)(void *arg) = c->judge;
     c->judge = NULL;
@@ -146,9 +195,6 @@ static _Noreturn void end_test(struct cluster *c, const char *message,
                  "\nthe machine is overloaded: this test has waited for a "
                  "processor most of the time (try J=1)");
     describe_nodes(c, text, sizeof text);
-    size = strlen(text);
-    snprintf(text + size, sizeof text - size, "%s%s",
-             more[0] != '\0' && text[size - 1] != '\n' ? "\n" : "", more);
     cluster_note_unsolved(c);
     _ck_assert_failed(here_file, here_line, text, NULL);
     abort(); // not reached: the line above ends the test
@@ -161,7 +207,7 @@ void cluster_fail(struct cluster *c, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    end_test(c, text, "");
+    end_test(c, text);
 }
 
 void cluster_fail_answer(struct cluster *c, const char *format, ...)
@@ -172,7 +218,7 @@ void cluster_fail_answer(struct cluster *c, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     unit_answers_begin();
-    end_test(c, text, "");
+    end_test(c, text);
 }
 
 void cluster_compare(struct cluster *c, const char *file, int line,
@@ -194,7 +240,7 @@ void cluster_compare(struct cluster *c, const char *file, int line,
 
 void cluster_mark(struct cluster *c, const char *mark)
 {
-    cluster_log(c, "mark: %s", mark);
+    cluster_log_as(c, FACT_DETAIL, "mark: %s", mark);
     world_mark(mark);
 }
 
@@ -204,29 +250,14 @@ void cluster_stuck(struct cluster *c, const char *why)
     world_stuck(why);
 }
 
-// Which thread waits for what; owned, "" if that is not known. All of it is in
-// log/waits.
-static char *read_waits(void)
+// Writes which thread waits for what, if that is known.
+static void note_waits(void)
 {
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    world_print_waits(out);
-    fclose(out);
-    FILE *file = size > 0 ? fopen("log/waits", "we") : NULL;
-    if (file != NULL) {
-        fputs(text, file);
-        fclose(file);
-    }
-    char *end = text;
-    for (int i = 0; i < WAITS_LINES && *end != '\0'; i++)
-        end += strcspn(end, "\n") + 1; // each line has its end
-    if (*end == '\0')
-        return text;
-    char *some =
-        xasprintf("%.*s  ... and more in log/waits\n", (int)(end - text), text);
-    free(text);
-    return some;
+    FILE *file = world_is_simulated() ? fopen("log/waits", "we") : NULL;
+    if (file == NULL)
+        return;
+    world_print_waits(file);
+    fclose(file);
 }
 
 void cluster_fail_waiting(struct cluster *c, const char *format, ...)
@@ -243,7 +274,9 @@ void cluster_fail_waiting(struct cluster *c, const char *format, ...)
     focus_add(focus_now(), FOCUS_WAITED, slice_text(""));
     clients_print_running(c, out);
     fclose(out);
-    end_test(c, message, read_waits());
+    note_waits();
+    trial_cause(CAUSE_WAIT);
+    end_test(c, message);
 }
 
 char *cluster_path(const struct cluster *c, const char *format, ...)

@@ -18,4 +18,8 @@ int64_t cluster_stamp_ns(const struct cluster *c, int64_t stamp);
 int64_t cluster_stamp_ms(const struct cluster *c, int64_t stamp);
 void cluster_stamp_keep(struct cluster *c, int64_t stamp, int64_t time_ns);
 
+// When the client's last operation began, by clock_now_ns. Unlike
+// client_stamps, this is not a call of the runtime.
+int64_t client_begun_ns(struct cluster *c, const char *client);
+
 #endif

@@ -54,6 +54,7 @@ struct cluster_wait cluster_wait_begin(struct cluster *c, const char *condition,
 {
     cluster_here(file, line);
     c->nap_ms = 1;
+    c->polled = 0;
     focus_keep_methods();
     return (struct cluster_wait){
         .cluster = c,
@@ -91,13 +92,29 @@ bool cluster_wait_is_over(const struct cluster *c, int64_t begun_ms, int ticks)
     return (double)waited_ms >= cluster_slowdown(c) * (double)length_ms;
 }
 
+// A condition may read the nodes' state, or wait for clients.
+_Noreturn static void fail_late(const struct cluster_wait *w)
+{
+    struct cluster *c = w->cluster;
+    char *polls = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&polls, &size);
+    if (c->polled != 0)
+        fprintf(out, "\nthe test polled the %s of", c->polled_method);
+    for (int i = 0; i < c->count; i++)
+        if ((c->polled >> i & 1) != 0)
+            fprintf(out, " %s", c->members[i].name);
+    fclose(out);
+    cluster_fail_waiting(c, "not within %d ticks: %s%s", w->ticks, words_of(w),
+                         polls);
+}
+
 void cluster_wait_more(struct cluster_wait *w)
 {
     cluster_here(w->file, w->line); // the condition may have been elsewhere
     int64_t begun_ms = w->until_ms - w->ticks * cluster_tick_ms();
     if (cluster_wait_is_over(w->cluster, begun_ms, w->ticks))
-        cluster_fail_waiting(w->cluster, "not within %d ticks: %s", w->ticks,
-                             words_of(w));
+        fail_late(w);
     cluster_step(w->cluster);
 }
 

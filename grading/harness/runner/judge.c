@@ -176,6 +176,7 @@ static void write_row(struct run *run, const struct job *job, const char *row,
         struct row_end end = {
             .repetition = job->repetition,
             .verdict = VERDICT_ERROR,
+            .cause = CAUSE_OTHER,
             .seconds = (double)job->took_ms / 1e3,
             .seed = job->seed,
             .scale = run->time_scale,
@@ -206,16 +207,16 @@ static void note_end(struct test *test, struct job *job, bool failed,
     test->ended++;
     test->took_ms += job->took_ms;
     if (failed && test->failed > 0) {
-        char *more =
-            xasprintf("%s    repetition %d failed, too: SEED=%" PRIu64 "\n",
-                      test->more != NULL ? test->more : "",
-                      is_shown ? test->repetition : job->repetition,
-                      is_shown ? test->seed : job->seed);
+        char *more = xasprintf("%s SEED=%" PRIu64,
+                               test->more != NULL ? test->more
+                                                  : "    it failed also with",
+                               is_shown ? test->seed : job->seed);
         free(test->more);
         test->more = more;
     }
     if (is_shown) {
         test->wrong_answer = row != NULL && row_has_wrong_answer(row);
+        test->cause = row != NULL ? row_cause(row) : CAUSE_OTHER;
         test->exit_status =
             row != NULL ? (int)json_number(row, "exit_status") : 0;
         test->has_failed_check =
@@ -225,7 +226,6 @@ static void note_end(struct test *test, struct job *job, bool failed,
         test->message = row != NULL ? json_text(row, "message") : NULL;
         free(test->output);
         free(test->complaint);
-        test->repetition = job->repetition;
         test->output = xstrdup(job->output);
         test->complaint = complaint;
         test->seed = job->seed;

@@ -161,8 +161,10 @@ static int interrupted(void)
 static int sum_up(const struct run *run)
 {
     bool looked_at = run->keep && run->failed > 0; // Ctrl-C ended the looking
-    if (process_interrupted() != 0 && !looked_at)
+    if (process_interrupted() != 0 && !looked_at) {
+        show_interrupted(run);
         return interrupted();
+    }
     show_sum(run);
     return run->failed > 0 || run->passed == 0;
 }

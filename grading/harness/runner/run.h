@@ -34,9 +34,9 @@ struct test {
     bool has_own_seed;     // `seed` is set beforehand, in place of the run's
     bool wrong_answer;     // in the failure that is shown
     int exit_status;       // of that failure: trial.h
+    enum cause cause;      // of that failure
     bool has_failed_check; // that failure is not a timeout or an error
     uint64_t seed;         // of the failure that is shown
-    int repetition;        // of that failure
     int64_t took_ms;       // of all its repetitions
     char *output;          // owned; of the first that failed, else of the last
     char *complaint;       // owned; of run-tests about that one; NULL: none
@@ -94,7 +94,6 @@ struct run {
     size_t job_count;
     int passed; // tests
     int failed;
-    int failures_shown;
     bool stop; // start no more
 };
 

@@ -19,8 +19,8 @@ enum {
     OUTPUT_MAX = 64 << 10, // bytes that are shown of what a test printed
     SCREEN_COLUMNS_MAX = 512,
     // On a quiet terminal:
-    IN_FULL_MAX = 2, // failures
-    LISTED_MAX = 12, // names of tests
+    FAILURE_ROWS = 40, // of the failure that is shown, with its title
+    LISTED_MAX = 12,   // names of tests
 };
 
 enum color { PLAIN = 0, RED = 31, GREEN = 32, YELLOW = 33 };
@@ -45,6 +45,22 @@ static bool is_verbose(void)
 static bool is_quiet(void)
 {
     return isatty(STDOUT_FILENO) && !is_verbose();
+}
+
+// Are failures held back, until the most basic one is known?
+static bool chooses_failure(const struct run *run)
+{
+    return is_quiet() && !run->keep;
+}
+
+char *show_screen_setting(const struct run *run, const char *output)
+{
+    if (!chooses_failure(run))
+        return xstrdup("UNIT_SCREEN=");
+    int columns = screen_columns();
+    // The title may need two rows, and other repetitions one.
+    return xasprintf("UNIT_SCREEN=%d %d %s", FAILURE_ROWS - 3,
+                     columns > 0 ? columns : 80, output);
 }
 
 static void set_color(enum color color)
@@ -169,12 +185,10 @@ static void print_test(const struct run *run, const struct test *test)
 
 void show_test(struct run *run, struct test *test)
 {
-    bool is_wanted = has_failed(test)
-                         ? run->failures_shown++ < IN_FULL_MAX
-                         : test->failed == 0 && run->test_count <= LISTED_MAX;
-    if (!run->is_brief && (is_wanted || run->keep || !is_quiet()))
+    bool is_wanted = test->failed == 0 && run->test_count <= LISTED_MAX;
+    if (!run->is_brief && (is_wanted || !chooses_failure(run)))
         print_test(run, test);
-    if (!run->keep)
+    if (!run->keep && !has_failed(test))
         unlink(test->output);
 }
 
@@ -200,8 +214,10 @@ static void put_status(char *text, size_t size, const struct run *run)
     size_t used = (size_t)snprintf(text, size, "%zu of %zu done",
                                    run->tests_ended, run->test_count);
     if (count_failures(run) > 0)
-        used += (size_t)snprintf(text + used, size - used, ", %zu failed",
-                                 count_failures(run));
+        used += (size_t)snprintf(
+            text + used, size - used, ", %zu failed%s", count_failures(run),
+            chooses_failure(run) && !run->is_brief ? " (Ctrl-C shows one)"
+                                                   : "");
     for (size_t i = 0; i < run->job_count && used < size; i++)
         used += (size_t)snprintf(text + used, size - used, "%s%s",
                                  i > 0 ? ", " : "; ",
@@ -229,12 +245,13 @@ void show_no_status(void)
 
 // --- the end ---
 
-static void list_failures(const struct run *run)
+// Lists the failures in `order`, except for the one that is shown.
+static void list_failures(const struct test **order, const struct test *shown)
 {
     size_t count = 0;
-    for (size_t i = 0; i < run->test_count; i++) {
-        const struct test *test = run->tests[i];
-        if (!has_failed(test) || ++count > LISTED_MAX)
+    for (; *order != NULL; order++) {
+        const struct test *test = *order;
+        if (!has_failed(test) || test == shown || ++count > LISTED_MAX)
             continue;
         set_color(RED);
         printf("failed  ");
@@ -244,6 +261,16 @@ static void list_failures(const struct run *run)
     }
     if (count > LISTED_MAX)
         printf("        and %zu more; V=1 prints all\n", count - LISTED_MAX);
+}
+
+static void show_failures(const struct run *run, const struct test **order)
+{
+    while (*order != NULL && !has_failed(*order))
+        order++;
+    const struct test *shown = chooses_failure(run) ? *order : NULL;
+    list_failures(order, shown);
+    if (shown != NULL)
+        print_test(run, shown);
 }
 
 void show_again(const struct test *test, const char *command)
@@ -259,9 +286,8 @@ void show_again(const struct test *test, const char *command)
                 });
 }
 
-static void show_next(const struct run *run)
+static void show_next(const struct run *run, const struct test *next)
 {
-    const struct test *next = sum_next(run);
     if (next == NULL)
         return;
     if (next->to_do != NULL) {
@@ -269,7 +295,8 @@ static void show_next(const struct run *run)
                "assignment.md\n",
                (int)strcspn(next->to_do, " "), next->to_do);
     } else if (run->test_count > 1) {
-        printf("next    look into this failure:\n");
+        printf("next    look into %s:\n",
+               chooses_failure(run) ? "the failure above" : "this failure");
         show_again(next, NULL);
     }
 }
@@ -284,17 +311,28 @@ void show_selection(void)
         printf(" %s PART='%s'", name != NULL ? "and" : "with", part);
 }
 
+void show_interrupted(const struct run *run)
+{
+    const struct test **order = sum_order(run);
+    show_no_status();
+    if (chooses_failure(run) && !run->is_brief)
+        show_failures(run, order);
+    free(order);
+}
+
 void show_sum(const struct run *run)
 {
     show_no_status();
+    const struct test **order = sum_order(run);
     if (isatty(STDOUT_FILENO))
-        list_failures(run);
+        show_failures(run, order);
     bool has_points = sum_parts(stdout, run, is_quiet());
     if (has_points)
         printf("not checked: memory errors, published seeds; `make points` "
                "grades all\n");
     if (isatty(STDOUT_FILENO))
-        show_next(run);
+        show_next(run, order[0]);
+    free(order);
     if (run->passed + run->failed == 0) {
         printf("No test was executed: none of these %zu programs has one",
                run->program_count);

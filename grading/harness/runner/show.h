@@ -3,15 +3,18 @@
 // A line for each test, in the order in which they end; below that of a failed
 // one, what its program printed. Scripts read these lines.
 //
-// A terminal gets less, unless V=1: a line of progress, the first failures in
-// full, a list of the failed tests, and the next step. It gets colors, unless
-// NO_COLOR is set.
+// A terminal gets less, unless V=1: a line of progress, the names of the failed
+// tests, the most basic failure in 40 rows, and the next step. It gets colors,
+// unless NO_COLOR is set.
 #ifndef GRADING_RUNNER_SHOW_H
 #define GRADING_RUNNER_SHOW_H
 
 #include "grading/harness/runner/run.h"
 
 void show_scale(const struct run *run); // nothing if time runs as usual
+
+// Returns UNIT_SCREEN (unit.h) for a job that prints to `output`; owned.
+char *show_screen_setting(const struct run *run, const char *output);
 
 void show_test(struct run *run, struct test *test);
 
@@ -29,6 +32,9 @@ void show_selection(void);
 // The command that repeats a test's failure. `command` NULL: UNIT_COMMAND.
 void show_again(const struct test *test, const char *command);
 
+// After Ctrl-C: the failures so far, if they were held back.
+void show_interrupted(const struct run *run);
+
 // What is to do, the points, and the last line, "N passed, N failed".
 void show_sum(const struct run *run);
 
@@ -40,9 +46,11 @@ void show_sum(const struct run *run);
 // part's functions. Returns whether it has printed points.
 bool sum_parts(FILE *out, const struct run *run, bool brief);
 
-// The test to look into next: of the earliest part that has not passed, a
-// failure before an unwritten function, and a unit test before a cluster's.
-// NULL: all have passed.
-const struct test *sum_next(const struct run *run);
+// Returns the tests that have not passed, the most basic first, and then NULL;
+// the array is owned. The order is: the earliest part; in it, unit tests,
+// simulated tests, tests with processes, and last those that reach an unwritten
+// function; then by cause (row.h); scripted tests before generated ones and
+// searches; then as in the assignment. It is the same in each run.
+const struct test **sum_order(const struct run *run);
 
 #endif

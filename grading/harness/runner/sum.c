@@ -155,21 +155,48 @@ static int rank_of(const struct test *test)
                                                  : 2;
 }
 
-const struct test *sum_next(const struct run *run)
+static const char *part_of(const struct test *test)
 {
-    const struct test *next = NULL;
-    for (size_t i = 0; i < run->test_count; i++) {
-        const struct test *test = run->tests[i];
-        if (test->failed == 0)
-            continue;
-        int order =
-            next == NULL
-                ? -1
-                : compare_parts(
-                      test->to_do != NULL ? test->to_do : test->about.part,
-                      next->to_do != NULL ? next->to_do : next->about.part);
-        if (order < 0 || (order == 0 && rank_of(test) < rank_of(next)))
-            next = test;
-    }
-    return next;
+    return test->to_do != NULL ? test->to_do : test->about.part;
+}
+
+static bool is_scripted(const struct test *test)
+{
+    return !test->about.generated && !test->about.is_search;
+}
+
+static bool has_section(const struct test *test)
+{
+    return test->about.section[0] != '\0';
+}
+
+static int compare_tests(const void *left, const void *right)
+{
+    const struct test *a = *(const struct test *const *)left;
+    const struct test *b = *(const struct test *const *)right;
+    const int orders[] = {
+        compare_parts(part_of(a), part_of(b)),
+        rank_of(a) - rank_of(b),
+        (int)a->cause - (int)b->cause,
+        is_scripted(b) - is_scripted(a),
+        has_section(b) - has_section(a),
+        strverscmp(a->about.section, b->about.section),
+        (int)a->about.index - (int)b->about.index,
+    };
+    for (size_t i = 0; i < sizeof orders / sizeof *orders; i++)
+        if (orders[i] != 0)
+            return orders[i];
+    return strcmp(a->program, b->program);
+}
+
+const struct test **sum_order(const struct run *run)
+{
+    const struct test **order =
+        xcalloc(run->test_count + 1, sizeof(struct test *));
+    size_t count = 0;
+    for (size_t i = 0; i < run->test_count; i++)
+        if (run->tests[i]->failed > 0)
+            order[count++] = run->tests[i];
+    qsort(order, count, sizeof(struct test *), compare_tests);
+    return order;
 }

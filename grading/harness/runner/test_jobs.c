@@ -9,6 +9,7 @@
 #include "grading/harness/runner/idle.h"
 #include "grading/harness/runner/judge.h"
 #include "grading/harness/runner/pool.h"
+#include "grading/harness/runner/show.h"
 
 static struct job *new_job(struct run *run, const char *program,
                            struct test *test, uint64_t seed)
@@ -53,6 +54,7 @@ static struct job *next_test(struct run *run, bool alone)
         job_set(job, xasprintf("UNIT_LIST="));
         job_set(job, xasprintf("UNIT_RUN=%zu", test->about.index));
         job_set(job, xasprintf("UNIT_REPETITION=%d", repetition));
+        job_set(job, show_screen_setting(run, job->output));
         return job;
     }
     return NULL;

@@ -9,6 +9,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/folder.h"
 #include "common/runtime/sim/digest.h"
+#include "grading/harness/check/again.h"
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/seeds/seeds.h"
@@ -51,12 +52,34 @@ static bool write_trace(const struct seeds *s, uint64_t seed,
     struct run_trace trace;
     fill_trace(s, seed, failure_class(t), &trace);
     run_trace_announce(file, &trace, all);
-    fputs(". To replay them:\n#   ", file);
-    block_print_replay(file, folder);
-    fputc('\n', file);
+    char *replay =
+        again_replay(&(struct block){.program = s->program, .folder = folder});
+    fprintf(file, ". To replay them:\n#   %s\n", replay);
+    free(replay);
     run_trace_write(file, &trace);
     bool whole = !ferror(file);
     return fclose(file) == 0 && whole;
+}
+
+void seeds_note_chosen(const struct seeds *s, const char *folder)
+{
+    FILE *file = open_in(folder, "log/.chosen");
+    if (file == NULL)
+        return;
+    for (size_t i = 0; i < s->record->event_count; i++) {
+        const struct plan_event *e = &s->record->events[i];
+        if (plan_rows[e->kind].subject == PLAN_OF_TEST)
+            continue; // the story has it
+        fprintf(file, "%" PRId64 " ", SIM_START_NS + e->at_us * 1000);
+        const char *to = strchr(e->who, '>');
+        if (e->kind == PLAN_DELAY && to != NULL)
+            fprintf(file, "%s delay by %.1f ms: %s (%s)\n", to + 1,
+                    (double)e->value / 1000, e->words, e->who);
+        else
+            fprintf(file, "- %s %s #%" PRIu64 "\n", plan_kind_text(e->kind),
+                    e->who, e->k);
+    }
+    fclose(file);
 }
 
 // Whether the line begins a crash report. Within a report (`in_report`), only
@@ -221,6 +244,8 @@ char *seeds_keep(struct seeds *s, const char *base, bool whole, uint64_t seed,
         folder_make(logs); // the test's cluster may have created it
         rename(nodes, log);
         free(logs);
+        if (!whole || s->test->faults > 0)
+            seeds_note_chosen(s, folder);
         bool again = last.verdict != VERDICT_PASS;
         if (again)
             add_crash(&last, log);

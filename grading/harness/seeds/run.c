@@ -54,7 +54,7 @@ static void run_test(void *arg)
     FILE *notes = s->notes != NULL ? fopen(s->notes, "we") : NULL;
     if (notes != NULL) {
         setvbuf(notes, NULL, _IOLBF, 0); // it may end at any time
-        sim_note_to(notes);
+        sim_note_to(notes, s->notes_frames);
     }
     if (s->states != NULL)
         states_record_to(s->states);

@@ -267,13 +267,14 @@ static int run_published(struct seeds *s, const struct settings *o,
 
 // --- A trace again ----------------------------------------------------------
 
-bool seeds_occurred(const struct sim_record *r, const struct plan_event *e)
+const struct plan_event *seeds_find_event(const struct sim_record *r,
+                                          const struct plan_event *e)
 {
     for (size_t i = 0; i < r->event_count; i++)
         if (r->events[i].kind == e->kind && r->events[i].k == e->k &&
             strcmp(r->events[i].who, e->who) == 0)
-            return true;
-    return false;
+            return &r->events[i];
+    return NULL;
 }
 
 // Events that the code under test does not come to any more.
@@ -281,7 +282,7 @@ static void tell_missing(const struct sim_record *r, const struct run_trace *t)
 {
     for (size_t i = 0; i < t->count; i++) {
         char line[512];
-        if (seeds_occurred(r, &t->events[i]))
+        if (seeds_find_event(r, &t->events[i]) != NULL)
             continue;
         plan_event_print(line, sizeof line, &t->events[i]);
         printf("does not occur any more: %s\n", line);

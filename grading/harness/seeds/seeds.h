@@ -63,6 +63,7 @@ struct seeds {
     const struct plan_event *events;
     size_t event_count;
     const char *notes; // file for a line for each call; NULL: none
+    bool notes_frames; // and for each frame
     bool searched;     // the events are faults that a search has chosen
     bool apart;        // a search starts all nodes again for each run
     bool every;        // and tries places that cannot matter: offer.h
@@ -121,8 +122,13 @@ char *seeds_keep(struct seeds *s, const char *base, bool whole, uint64_t seed,
 bool seeds_draw(const struct seeds *s, uint64_t seed, const struct trial *t,
                 const char *folder);
 
-// Did the event occur in this run?
-bool seeds_occurred(const struct sim_record *r, const struct plan_event *e);
+// After a shrunk or searched run: lists its few events for the story and the
+// page, in log/.chosen (trace/chosen.h) below `folder`.
+void seeds_note_chosen(const struct seeds *s, const char *folder);
+
+// The event as it occurred in this run, or NULL.
+const struct plan_event *seeds_find_event(const struct sim_record *r,
+                                          const struct plan_event *e);
 
 // show.c: SIM_SHOW, below `base`. The last line of output ends with the page's
 // path. The exit status: 0 if there is a page, 2 if FAULTS is invalid, else 1.

@@ -63,7 +63,7 @@ static bool all_occurred(const struct seeds *s)
 {
     char line[LINE_BYTES];
     for (size_t i = 0; i < s->event_count; i++) {
-        if (seeds_occurred(s->record, &s->events[i]))
+        if (seeds_find_event(s->record, &s->events[i]) != NULL)
             continue;
         fprintf(stderr,
                 "FAULTS: this run has no place for '%s'; the page lists the "
@@ -85,7 +85,7 @@ static void write_offers(const struct seeds *s, const char *folder)
         return;
     char line[LINE_BYTES];
     for (size_t i = 0; i < s->event_count; i++)
-        if (seeds_occurred(r, &s->events[i]))
+        if (seeds_find_event(r, &s->events[i]) != NULL)
             fprintf(file, "chosen\t%s\n", fault_text(&s->events[i], line));
     for (size_t i = 0; i < r->offer_count && i < RECORD_OFFERS_MAX; i++)
         if (plan_rows[r->offers[i].kind].offer != NULL)
@@ -125,6 +125,7 @@ int seeds_show(struct seeds *s, const char *base)
     static struct plan_event faults[FAULTS_MAX];
     const char *text = setting("FAULTS");
     s->notes = setting("SIM_NOTES_TO"); // for tests of the page
+    s->notes_frames = true;
     s->searched = s->test->faults > 0;
     s->events = s->searched ? faults : NULL;
     if (text != NULL && !s->searched) {

@@ -58,17 +58,12 @@ static void take_events(struct shrinking *sh)
     sh->events = xmemdup(r->events, sh->count * sizeof r->events[0]);
 }
 
-static bool shows_waits(const struct trial *t)
-{
-    return strstr(t->message, "who waits for what") != NULL;
-}
-
 // By the same, or because something else does not go on: what is left out moves
 // what a test comes to first that needs what does not come.
 static bool is_same(const struct shrinking *sh, const struct trial *t)
 {
     return t->verdict != VERDICT_PASS &&
-           ((sh->waits && shows_waits(t)) ||
+           ((sh->waits && t->cause == CAUSE_WAIT) ||
             strcmp(failure_class(t), sh->class) == 0);
 }
 
@@ -173,7 +168,7 @@ struct plan_event *seeds_shrink(struct seeds *s, uint64_t seed,
 {
     struct shrinking sh = {.seeds = s,
                            .seed = seed,
-                           .waits = shows_waits(t),
+                           .waits = t->cause == CAUSE_WAIT,
                            .until_s = real_s() + SHRINK_S};
     strcpy(sh.class, failure_class(t));
     take_events(&sh);

@@ -1,5 +1,4 @@
 // verdict.c - reports the verdict of a search, and saves a violation.
-#include <check.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +11,7 @@
 #include "common/runtime/json.h"
 #include "common/runtime/random.h"
 #include "common/runtime/sim/heap.h"
-#include "grading/harness/check/block.h"
+#include "grading/harness/check/again.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/renamed.h"
 #include "grading/harness/check/rule.h"
@@ -20,6 +19,10 @@
 #include "grading/harness/check/term.h"
 #include "grading/harness/seeds/search.h"
 #include "grading/harness/seeds/states.h"
+
+enum {
+    MESSAGE_BYTES = 3600, // Check takes 4,096 with all that is around
+};
 
 // --- The verdict as text ----------------------------------------------------
 
@@ -49,6 +52,8 @@ static void put_faults(FILE *out, const struct search_result *r)
         char *end = strstr(event, "  -- ");
         fprintf(out, "%s%.*s", i > 0 ? ", then " : "",
                 end != NULL ? (int)(end - event) : (int)strlen(event), event);
+        if (r->faults[i].kind == PLAN_DELAY && r->faults[i].words[0] != '\0')
+            fprintf(out, " (%s)", r->faults[i].words);
     }
 }
 
@@ -133,20 +138,48 @@ static void begin(struct seeds *s, const char *program, const char *suite,
     sim_record_use(s->record);
 }
 
+// Searches, and gives the faults of a violation their words. A delay has them
+// only in a run in which it occurs.
+static void search_and_describe(struct seeds *s, size_t most, unsigned workers,
+                                struct search_result *result)
+{
+    search_world(s, most, workers, result);
+    bool has_delay = false;
+    for (size_t i = 0; result->violated && i < result->fault_count; i++)
+        has_delay = has_delay || result->faults[i].kind == PLAN_DELAY;
+    if (!has_delay)
+        return;
+    struct trial t;
+    s->events = result->faults;
+    s->event_count = result->fault_count;
+    s->searched = true;
+    seeds_run(s, SEARCH_SEED, &t, NULL, NULL);
+    trial_release(&t);
+    s->searched = false;
+    for (size_t i = 0; i < result->fault_count; i++) {
+        const struct plan_event *e =
+            seeds_find_event(s->record, &result->faults[i]);
+        if (e != NULL)
+            result->faults[i] = *e;
+    }
+}
+
 // Repeats the violation, and leaves its traces in the test's own directory,
-// from which the page of the failure is drawn.
-static void leave_traces(struct seeds *s, const struct search_result *result)
+// from which the page of the failure is drawn. *t must get trial_release.
+static void leave_traces(struct seeds *s, const struct search_result *result,
+                         struct trial *t)
 {
     static const char *const names[] = {"ctl", "cnt", "log"};
-    struct trial t;
     char *base = xasprintf("%s/violation", s->tmp);
     char *folder = NULL;
     s->events = result->faults;
     s->event_count = result->fault_count;
     s->searched = true;
-    seeds_run(s, SEARCH_SEED, &t, base, &folder);
+    seeds_run(s, SEARCH_SEED, t, base, &folder);
     kept_release();
-    if (folder != NULL && states_are_wanted(&t))
+    if (folder != NULL)
+        seeds_note_chosen(s, folder);
+    if (folder != NULL && states_are_wanted(t))
         states_add(s, SEARCH_SEED, folder);
     for (size_t i = 0; folder != NULL && i < sizeof names / sizeof *names;
          i++) {
@@ -157,7 +190,6 @@ static void leave_traces(struct seeds *s, const struct search_result *result)
         free(from);
     }
     folder_remove(base);
-    trial_release(&t);
     free(folder);
     free(base);
 }
@@ -175,19 +207,27 @@ void search_test(const char *program, const char *suite,
     // would take minutes. So only the run without faults is tried.
     size_t most = sim_heap_used(HEAP_TEST) >= 0 ? (size_t)test->faults : 0;
     begin(&s, program, suite, test);
-    search_world(&s, most, 1, &result);
+    search_and_describe(&s, most, 1, &result);
     bool holds = search_verdict(&result, most, test->marks, text);
+    struct trial violation = {.cause =
+                                  result.violated ? CAUSE_CHECK : CAUSE_OTHER};
     if (result.violated && result.to_do[0] == '\0' &&
         setting("SIM_STATES") != NULL)
-        leave_traces(&s, &result);
+        leave_traces(&s, &result, &violation);
     sim_record_free(s.record);
     free(s.tmp);
     if (result.to_do[0] != '\0')
         trial_unsolved(result.to_do);
     if (result.wrong_answer)
         unit_answers_begin();
-    if (!holds)
-        ck_abort_msg("%s", text);
+    if (holds)
+        return;
+    const char *details =
+        violation.message != NULL ? strchrnul(violation.message, '\n') : "";
+    size_t size = strlen(text);
+    if (size < MESSAGE_BYTES)
+        snprintf(text + size, MESSAGE_BYTES - size, "%s", details);
+    trial_fail_as(&violation, text);
 }
 
 // --- make search ------------------------------------------------------------
@@ -205,9 +245,10 @@ static void keep(struct seeds *s, const char *base,
     char *folder = seeds_keep(s, base, true, SEARCH_SEED, &t);
     trial_release(&t);
     if (folder != NULL) {
-        fputs("    ", stdout);
-        block_print_replay(stdout, folder);
-        printf("\n    %s/page.html\n", folder);
+        char *replay = again_replay(
+            &(struct block){.program = s->program, .folder = folder});
+        printf("    %s\n    %s/page.html\n", replay, folder);
+        free(replay);
     }
     free(folder);
 }
@@ -258,7 +299,7 @@ int search_worlds(struct seeds *s, const char *kept, FILE *rows, size_t most,
         s->test = &tests[i];
         printf("%s: %s\n", s->suite, tests[i].name);
         fflush(stdout);
-        search_world(s, most, workers, &result);
+        search_and_describe(s, most, workers, &result);
         bool holds = search_verdict(&result, most, tests[i].marks, text);
         printf("    %s\n", text);
         if (most > 1)

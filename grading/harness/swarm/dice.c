@@ -67,7 +67,7 @@ int swarm_draw(struct cluster *c, const char *what, int least, int most)
                      most);
     struct random dice = dice_for(c, what, 0);
     int number = dice_scaled(&dice, least, most);
-    cluster_log(c, "drawn: %s: %d", what, number);
+    cluster_log_as(c, FACT_DETAIL, "drawn: %s: %d", what, number);
     return number;
 }
 
@@ -76,7 +76,7 @@ bool swarm_draws(struct cluster *c, const char *what, int percent)
     struct random dice = dice_for(c, what, 0);
     bool is_drawn = dice_percent(&dice, percent);
     if (is_drawn)
-        cluster_log(c, "drawn: %s", what);
+        cluster_log_as(c, FACT_DETAIL, "drawn: %s", what);
     return is_drawn;
 }
 

@@ -6,6 +6,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/focus.h"
 #include "grading/harness/swarm/swarm_private.h"
 
 enum {
@@ -170,6 +171,10 @@ _Noreturn static void fail_unanswered(struct swarm *s, const char *client)
                 ticks, s->healthy_names.text);
     print_lasting(s, out);
     fclose(out);
+    focus_reset();
+    if (client != NULL)
+        focus_add_span(focus_now(), FOCUS_NODE, slice_text(client),
+                       clock_now_ns() - ticks * cluster_tick_ms() * 1000000, 0);
     cluster_fail_waiting(s->c, "%s", text);
 }
 

@@ -58,6 +58,8 @@ static void join(struct scene *s, size_t i, struct scene_call *c)
         c->reply = i;
         return;
     case TRACE_PHASE_REPLY_IN:
+        if (row->is_lost)
+            c->lost_reply = i;
         if (row->is_fault) { // the call goes on
             item->from = at_server ? SCENE_NONE : c->reply;
             return;
@@ -98,6 +100,7 @@ static void make_calls(struct scene *s, size_t *of)
                                      .lost = SCENE_NONE,
                                      .ran = SCENE_NONE,
                                      .reply = SCENE_NONE,
+                                     .lost_reply = SCENE_NONE,
                                      .end = SCENE_NONE,
                                      .first = c};
         }

@@ -1,25 +1,33 @@
 #include "grading/harness/trace/chain.h"
 
+#include <string.h>
+
 #include "grading/harness/trace/node_faults.h"
 #include "grading/harness/trace/streams.h"
 
 enum {
-    EACH_MAX = 3,   // links per node at depth 0; one fewer per level
-    DEPTH_MAX = 3,  // levels in the chain
-    FAILED_MIN = 3, // failed calls needed to indicate a problem
-    ANY = -1,       // matches any node
+    EACH_MAX = 3,  // links per node at depth 0; one fewer per level
+    DEPTH_MAX = 3, // levels in the chain
+    ANY = -1,      // matches any node
+    // A stream keeps failing after so many calls. A client that the test waits
+    // for has no other traffic, and spreads its calls over the servers.
+    FAILED_MIN = 3,
+    AWAITED_FAILED_MIN = 2,
 };
 
-static const int64_t RECENT_NS = 1000000000; // before the failure
+static const int64_t RECENT_NS = 1500000000; // before the failure
+static const int64_t LASTING_NS = 100000000; // shorter series are contention
 
 struct search {
     struct scene *s;
     struct streams streams;
-    bool named;   // start at the nodes that the failed check names
-    bool repeats; // include repeated successful calls
-    bool callers; // include other nodes' calls to the starting node
     bool visited[FAULT_NODES_MAX];
 };
+
+static int64_t sent_ns(const struct scene *s, const struct scene_call *c)
+{
+    return s->items[c->send].time_ns;
+}
 
 static bool is_gone(const struct scene *s, int node)
 {
@@ -27,216 +35,170 @@ static bool is_gone(const struct scene *s, int node)
                          fate_at_end(s, BAND_PAUSED, node) != SCENE_NONE);
 }
 
-static int64_t begin_of(const struct scene *s, const struct stream *t)
+// Do the test's own faults explain why the stream fails?
+static bool is_expected(const struct scene *s, const struct stream *t)
 {
-    const struct scene_call *first = t->failed > 0 ? t->first : t->last->first;
-    return s->items[first->send].time_ns;
+    return fate_is_cut(s, t->source, t->target) || is_gone(s, t->target);
 }
 
-// Orders a node's streams for display. Failing streams come first, by number of
-// failures, with those to a dead or paused node last among them. Of the other
-// streams, the newest comes first: it is least likely to be periodic background
-// traffic.
+// Returns the failed calls at the end of a stream, from `since_ns` on.
+static struct scene_link link_of(const struct search *x, const struct stream *t,
+                                 int64_t since_ns)
+{
+    struct scene_link link = {.last = t->last};
+    for (const struct scene_call *c = t->first; t->failed > 0 && c <= t->last;
+         c++) {
+        if (c->send == SCENE_NONE || c->source != t->source ||
+            c->target != t->target || c->method != t->last->method ||
+            sent_ns(x->s, c) < since_ns || streams_is_well(&x->streams, c))
+            continue;
+        if (link.count++ == 0)
+            link.first = c;
+        link.unanswered += !streams_is_answered(&x->streams, c);
+    }
+    return link;
+}
+
+static bool is_same_request(const struct scene *s, const struct scene_call *a,
+                            const struct scene_call *b)
+{
+    return a->source == b->source && b->send != SCENE_NONE &&
+           s->items[a->send].step->event->head.id ==
+               s->items[b->send].step->event->head.id;
+}
+
+// Did the request go to several servers, of which half have accepted it? With
+// the caller's own vote, that is a quorum.
+static bool has_quorum(const struct search *x, const struct scene_call *c)
+{
+    const struct scene *s = x->s;
+    size_t asked = 0;
+    size_t accepted = 0;
+    for (const struct scene_call *o = s->calls; o < s->calls + s->call_count;
+         o++) {
+        if (!is_same_request(s, c, o))
+            continue;
+        asked++;
+        accepted += streams_is_answered(&x->streams, o) &&
+                    streams_is_well(&x->streams, o);
+    }
+    return 2 * accepted >= asked;
+}
+
+// Is the stream's last call outstanding, or does the stream keep failing?
+static bool is_stuck(const struct search *x, const struct stream *t,
+                     int64_t since_ns, bool is_awaited)
+{
+    if (t->used || t->failed == 0 || is_gone(x->s, t->source) ||
+        (!is_awaited && x->streams.end_ns - t->active_ns > RECENT_NS))
+        return false;
+    struct scene_link link = link_of(x, t, is_awaited ? since_ns : 0);
+    if (link.count == 0 || t->active_ns < since_ns || has_quorum(x, t->last))
+        return false;
+    if (streams_is_outstanding(&x->streams, t->last) &&
+        x->streams.end_ns - t->active_ns <= RECENT_NS)
+        return true;
+    if (is_awaited)
+        return link.count >= AWAITED_FAILED_MIN;
+    return link.count >= FAILED_MIN &&
+           t->active_ns - sent_ns(x->s, link.first) >= LASTING_NS;
+}
+
+// Streams that no fault explains come first, then those with more failures.
 static bool is_before(const struct scene *s, const struct stream *a,
                       const struct stream *b)
 {
     if (b == NULL)
         return true;
-    bool cut = fate_is_cut(s, a->source, a->target);
-    if (cut != fate_is_cut(s, b->source, b->target))
-        return !cut; // a cut link's failures are expected
-    if (a->failed == 0 || b->failed == 0)
-        return a->failed > 0 ||
-               (b->failed == 0 && begin_of(s, a) > begin_of(s, b));
-    bool gone = is_gone(s, a->target);
-    if (gone != is_gone(s, b->target))
-        return !gone;
+    if (is_expected(s, a) != is_expected(s, b))
+        return is_expected(s, b);
     return a->failed > b->failed;
 }
 
-// Could this stream have blocked the node? Unless the failed check names the
-// caller, a few failures are not enough evidence.
-static bool counts(const struct search *x, const struct stream *t, int depth,
-                   int64_t since_ns)
-{
-    size_t repeated = 0;
-    if (t->used || t->last == NULL || t->active_ns < since_ns ||
-        (t->source >= 0 &&
-         fate_at_end(x->s, BAND_DEAD, t->source) != SCENE_NONE))
-        return false;
-    if (t->failed > 0)
-        return depth > 0 || x->named || t->failed >= FAILED_MIN ||
-               t->last->end == SCENE_NONE;
-    if (!stream_repeats(t, &repeated))
-        return false;
-    return depth > 0 ? depth == 1 && begin_of(x->s, t) >= since_ns : x->repeats;
-}
-
-// Returns the next stream that blocked the node since `since_ns`, or NULL.
-static struct stream *next_of(struct search *x, int node, int depth,
-                              int64_t since_ns)
+static struct stream *next_of(struct search *x, int node, int64_t since_ns,
+                              bool is_awaited)
 {
     struct stream *best = NULL;
     for (size_t i = 0; i < x->streams.count; i++) {
         struct stream *t = &x->streams.all[i];
-        bool is_its = t->source == node ||
-                      (x->callers && depth == 0 && t->target == node);
-        if (is_its && counts(x, t, depth, since_ns) && is_before(x->s, t, best))
+        if ((t->source == node || node == ANY) && is_before(x->s, t, best) &&
+            is_stuck(x, t, since_ns, is_awaited))
             best = t;
     }
     return best;
 }
 
-// Returns the node's latest unused stream since `since_ns`, failing or not.
-static struct stream *last_of(struct search *x, int node, int64_t since_ns)
-{
-    struct stream *latest = NULL;
-    for (size_t i = 0; i < x->streams.count; i++) {
-        struct stream *t = &x->streams.all[i];
-        if ((t->source == node || node == ANY) && !t->used && t->last != NULL &&
-            t->active_ns >= since_ns &&
-            (latest == NULL || t->active_ns > latest->active_ns))
-            latest = t;
-    }
-    return latest;
-}
-
-static void add_link(struct search *x, struct stream *t, int depth, bool beside)
+// Adds the stream, and the others that are stuck with the same request.
+static void add_links(struct search *x, struct stream *t, int depth,
+                      int64_t since_ns)
 {
     struct scene *s = x->s;
-    size_t repeated = 0;
-    if (s->link_count == SCENE_LINKS_MAX)
-        return;
-    t->used = true;
-    struct scene_link link = {.depth = depth,
-                              .beside = beside,
-                              .first = t->last,
-                              .last = t->last,
-                              .count = 1};
-    if (t->failed > 0) {
-        link.first = t->first;
-        link.count = t->failed;
-        link.failed = true;
-        link.unanswered = t->unanswered;
-    } else if (stream_repeats(t, &repeated)) {
-        link.first = t->last->first;
-        link.count = repeated;
-    }
-    s->links[s->link_count++] = link;
-}
-
-// Adds the other streams that carried the same request: their replies show
-// which answers the caller still lacks.
-static void add_beside(struct search *x, const struct stream *t, int depth)
-{
-    const struct scene_item *items = x->s->items;
-    uint64_t id = items[t->last->send].step->event->head.id;
-    for (size_t i = 0; i < x->streams.count; i++) {
-        struct stream *o = &x->streams.all[i];
-        if (o->source == t->source && !o->used && o->last != NULL &&
-            items[o->last->send].step->event->head.id == id)
-            add_link(x, o, depth, true);
+    bool is_awaited = depth == 0 && s->is_awaited;
+    bool beside = false;
+    const struct scene_call *last = t->last;
+    for (struct stream *o = x->streams.all;
+         o < x->streams.all + x->streams.count; o++) {
+        if (s->link_count == SCENE_LINKS_MAX ||
+            !is_stuck(x, o, since_ns, is_awaited))
+            continue;
+        if (!is_same_request(s, last, o->last) &&
+            !(is_awaited && o->source == last->source &&
+              scene_is_same_message(s, last->send, o->last->send)))
+            continue;
+        struct scene_link link = link_of(x, o, is_awaited ? since_ns : 0);
+        link.depth = depth;
+        link.beside = beside;
+        s->links[s->link_count++] = link;
+        o->used = beside = true;
     }
 }
 
-static void follow(struct search *x, int node, int depth, int64_t since_ns,
-                   bool answered);
-
-// Adds the stream, and the calls that blocked its servers meanwhile.
-static void add_calls(struct search *x, struct stream *t, int depth)
+// Adds the node's stuck streams, and below each those of its servers. Ends:
+// each node is visited once.
+static void follow(struct search *x, int node, int depth, int64_t since_ns)
 {
     struct scene *s = x->s;
-    size_t first = s->link_count;
-    add_link(x, t, depth, false);
-    add_beside(x, t, depth);
-    for (size_t k = first, end = s->link_count; k < end; k++) {
-        const struct scene_link link = s->links[k];
-        bool is_over = streams_is_well(&x->streams, link.last) &&
-                       (link.beside || (depth == 0 && link.count == 1));
-        if (link.last->arrived != SCENE_NONE && !is_over)
-            follow(x, link.last->target, depth + 1,
-                   s->items[link.first->send].time_ns,
-                   link.last->reply != SCENE_NONE);
-    }
-}
-
-// Adds the streams that blocked the node since `since_ns`, or else, if it has
-// not replied, its last call. Ends: each node is visited once.
-static void follow(struct search *x, int node, int depth, int64_t since_ns,
-                   bool answered)
-{
-    if (node < 0 || node >= FAULT_NODES_MAX || x->visited[node] ||
-        depth == DEPTH_MAX)
+    if (node >= FAULT_NODES_MAX || depth == DEPTH_MAX ||
+        (node != ANY && x->visited[node]))
         return;
-    x->visited[node] = true;
-    bool failed = false;
+    if (node != ANY)
+        x->visited[node] = true;
     for (int i = 0; i < EACH_MAX - depth; i++) {
-        struct stream *t = next_of(x, node, depth, since_ns);
-        if (t == NULL && i == 0 && !answered)
-            t = last_of(x, node, depth > 0 ? since_ns : 0);
-        if (t == NULL || (failed && t->failed == 0))
-            return;
-        failed = t->failed > 0;
-        add_calls(x, t, depth);
-    }
-}
-
-// If no call failed, a dead or paused client may be blocking the others.
-static void add_gone(struct search *x)
-{
-    struct scene *s = x->s;
-    for (size_t i = 0; i < s->link_count; i++)
-        if (!streams_is_well(&x->streams, s->links[i].last))
-            return;
-    for (int i = 0; i < FAULT_NODES_MAX; i++) {
         struct stream *t =
-            s->is_client[i] && is_gone(s, i) ? last_of(x, i, 0) : NULL;
-        if (t != NULL)
-            add_link(x, t, 0, false);
-    }
-}
-
-// Adds the run's last calls, for when no node waited for another.
-static void add_last(struct search *x)
-{
-    for (int i = 0; i < EACH_MAX; i++) {
-        struct stream *t = last_of(x, ANY, 0);
+            next_of(x, node, since_ns, depth == 0 && s->is_awaited);
         if (t == NULL)
-            break;
-        add_link(x, t, 0, false);
-        add_beside(x, t, 0);
+            return;
+        size_t first = s->link_count;
+        add_links(x, t, depth, since_ns);
+        for (size_t k = first, end = s->link_count; k < end; k++)
+            if (s->links[k].last->arrived != SCENE_NONE &&
+                s->links[k].last->target >= 0)
+                follow(x, s->links[k].last->target, depth + 1,
+                       sent_ns(s, s->links[k].first));
     }
-    x->s->is_idle = x->s->link_count > 0;
 }
 
-void chain_find(struct scene *s, const bool *named)
+// Follows the client if the subject says that the test waited for it.
+static void follow_awaited(struct search *x, const struct subject *subject)
 {
-    // The groups of nodes that may have been blocked, most likely first.
-    static const struct {
-        bool clients;
-        bool named;
-        bool repeats;
-    } turns[] = {{true, true, true},   {true, false, false},
-                 {false, true, false}, {false, false, false},
-                 {false, true, true},  {false, false, true}};
+    const struct story *story = x->s->story;
+    if (subject->kind != FOCUS_OPERATION && subject->kind != FOCUS_NODE)
+        return;
+    for (size_t i = 0; i < story->node_count; i++)
+        if (x->s->is_client[i] &&
+            strcmp(story->nodes[i].name, subject->text) == 0)
+            follow(x, (int)i, 0, subject->from_ns);
+}
+
+void chain_find(struct scene *s)
+{
     struct search x = {.s = s};
     streams_init(&x.streams, s);
-    for (size_t k = 0; k < sizeof turns / sizeof turns[0]; k++) {
-        x.named = turns[k].named;
-        x.repeats = turns[k].repeats;
-        x.callers = !turns[k].clients && turns[k].named;
-        memset(x.visited, 0, sizeof x.visited);
-        for (int i = 0; i < FAULT_NODES_MAX; i++)
-            if (s->is_client[i] == turns[k].clients &&
-                (named[i] || !turns[k].named))
-                follow(&x, i, 0, x.streams.end_ns - RECENT_NS,
-                       !(turns[k].clients && turns[k].named));
-        if (s->link_count > 0)
-            break;
-    }
-    if (s->link_count == 0)
-        add_last(&x);
-    else
-        add_gone(&x);
+    s->is_awaited = true;
+    for (size_t i = 0; i < s->focus.count; i++)
+        follow_awaited(&x, &s->focus.all[i]);
+    s->is_awaited = s->link_count > 0;
+    if (!s->is_awaited)
+        follow(&x, ANY, 0, 0);
     streams_release(&x.streams);
 }

@@ -9,8 +9,12 @@
 
 enum {
     TEXT_BYTES = 1200, // limit on an event's text for page.js
-    ROW_BYTES = 400,   // limit on an event's text in its row
-    CHARACTER = 8,     // maximum width of a character, in pixels
+    // In pixels: what a window of 1366 has beside the panel, the width of ten
+    // characters, and the space around a row's text.
+    DIAGRAM_WIDTH = 945,
+    TEN_CHARACTERS = 73,
+    GAP = 8,
+    COLUMNS_MIN = 44,
     ROW_ITEMS = 4,
 };
 
@@ -107,14 +111,10 @@ const struct words *diagram_words(const struct page *p, size_t i)
     int64_t us = (item->time_ns - p->printer.first_ns) / 1000;
     w->time = xasprintf("%.2f", (double)us / 1000);
     w->title = title_of(p, item);
-    struct printing contents;
-    size_t size = 0;
-    printing_init(&contents, TEXT_BYTES);
-    contents.fields = open_memstream(&w->fields, &size);
+    printing_init(&w->message, TEXT_BYTES);
+    w->message.lists_fields = true;
     if (item->step != NULL)
-        print_contents(&contents, &p->printer, item->step);
-    fclose(contents.fields);
-    w->text = contents.text;
+        print_contents(&w->message, &p->printer, item->step);
     return w;
 }
 
@@ -164,36 +164,60 @@ static size_t items_in(const struct view *v, size_t row, size_t *items)
     return count;
 }
 
-static void put_line(const struct page *p, int x, int y, size_t item,
-                     bool is_reply)
+static int columns_of(const struct view *v)
 {
-    const struct words *w = diagram_words(p, item);
-    fprintf(p->out, "<text class=what x=%d y=%d><tspan>", x, y);
-    size_t same = p->scene.items[item].same;
-    if (is_reply && same > 1)
-        fprintf(p->out, "  reply, %zu times:", same + 1);
-    else if (is_reply)
-        fputs("  reply:", p->out);
-    else
-        words_put(p->out, slice_text(w->title), ROW_BYTES);
-    fputs("</tspan> ", p->out);
-    words_put(p->out, buf_slice(&w->text), ROW_BYTES);
-    fputs("</text>", p->out);
+    int columns = (DIAGRAM_WIDTH - view_width(v) - GAP) * 10 / TEN_CHARACTERS;
+    return columns > COLUMNS_MIN ? columns : COLUMNS_MIN;
 }
 
-// Writes a row's text. A message's send and receipt share one line.
-static void put_lines(const struct page *p, const struct view *v, size_t row,
-                      const size_t *items, size_t count)
+static int width_of(const struct view *v)
 {
+    return view_width(v) + GAP + columns_of(v) * TEN_CHARACTERS / 10;
+}
+
+static void put_message(const struct page *p, struct text_box *box, size_t i,
+                        bool is_reply)
+{
+    const struct scene_item *item = &p->scene.items[i];
+    char title[64] = "  reply:";
+    if (is_reply && item->same > 1)
+        snprintf(title, sizeof title, "  reply, %zu times:", item->same + 1);
+    bool is_request = item->begin != SCENE_NONE &&
+                      scene_row(item)->phase != TRACE_PHASE_NO_REPLY &&
+                      !trace_is_of_reply(scene_kind(item)) &&
+                      !scene_row(item)->is_lost;
+    row_text_put(p, box, is_reply ? title : diagram_words(p, i)->title, i,
+                 is_request ? p->scene.items[item->begin].retries : SCENE_NONE);
+}
+
+// Writes a row's text to `out`, unless that is NULL, and returns its lines. A
+// message's send and receipt share one text.
+static int put_text(const struct page *p, FILE *out, const struct view *v,
+                    size_t row)
+{
+    size_t items[ROW_ITEMS] = {v->items[row]};
+    size_t count = items_in(v, row, items);
+    count += count == 0;
     const struct scene_item *last = &p->scene.items[items[count - 1]];
-    int x = view_width(v) + 8;
-    int y = view_y(row);
-    if (count == 1 || (count == 2 && !is_bad(last))) {
-        put_line(p, x, y + 4, items[last->same > 1 ? count - 1 : 0], false);
-        return;
+    bool is_one = count == 1 || (count == 2 && !is_bad(last));
+    bool is_centered = out != NULL && put_text(p, NULL, v, row) == 1;
+    struct text_box box = {.out = out,
+                           .x = view_width(v) + GAP,
+                           .y = view_y(v, row) + (is_centered ? 4 : -3),
+                           .columns = columns_of(v)};
+    put_message(p, &box, items[is_one && last->same > 1 ? count - 1 : 0],
+                false);
+    if (!is_one)
+        put_message(p, &box, items[count - 1], count == ROW_ITEMS);
+    return box.lines;
+}
+
+void diagram_fit(const struct page *p, struct view *v)
+{
+    for (size_t row = 0; row < v->count; row++) {
+        int lines = put_text(p, NULL, v, row);
+        view_set_height(v, row, lines * ROW_LINE + (lines > 2 ? GAP : 0));
     }
-    put_line(p, x, y - 3, items[0], false);
-    put_line(p, x, y + 12, items[count - 1], count == ROW_ITEMS);
 }
 
 static void put_row(const struct page *p, int number, const struct view *v,
@@ -203,7 +227,7 @@ static void put_row(const struct page *p, int number, const struct view *v,
     size_t items[ROW_ITEMS] = {i};
     size_t count = items_in(v, row, items);
     const struct scene_item *item = &p->scene.items[i];
-    int y = view_y(row);
+    int y = view_y(v, row);
     int width = view_width(v);
     bool differs =
         p->different < p->scene.count && v->rows[p->different] == row;
@@ -216,7 +240,7 @@ static void put_row(const struct page *p, int number, const struct view *v,
     for (size_t k = 0; k < count; k++)
         fprintf(p->out, "%s%zu", k > 0 ? " " : "", items[k] + p->offset);
     fprintf(p->out, "\"><rect class=bg x=1 y=%d width=%d height=%d />",
-            y - VIEW_ROW / 2, width + (ROW_BYTES + 60) * CHARACTER, VIEW_ROW);
+            v->tops[row], width_of(v) - 1, v->tops[row + 1] - v->tops[row]);
     fprintf(p->out, "<text class=time x=%d y=%d>%s</text>", VIEW_LEFT - 4,
             y + 4, diagram_words(p, i)->time);
     const struct scene_item *first = &p->scene.items[items[0]];
@@ -226,7 +250,7 @@ static void put_row(const struct page *p, int number, const struct view *v,
     else
         put_mark(p->out, scene_row(first)->shape, view_x(v, first->step->node),
                  y);
-    put_lines(p, v, row, items, count > 0 ? count : 1);
+    put_text(p, p->out, v, row);
     fputs("</g>\n", p->out);
 }
 
@@ -244,8 +268,8 @@ static void put_band(const struct page *p, const struct view *v,
         [BAND_OPERATION] = {"op", "", 14},
     };
     int x = view_x(v, b->node) - kinds[b->kind].width / 2;
-    int y = view_y(b->first) - VIEW_ROW / 2 + 1;
-    int height = VIEW_ROW * (int)(b->last - b->first + 1) - 2;
+    int y = v->tops[b->first] + 1;
+    int height = v->tops[b->last + 1] - y - 1;
     fprintf(p->out,
             "<rect class=\"band %s\" x=%d y=%d width=%d height=%d rx=3 />",
             kinds[b->kind].style, x, y, kinds[b->kind].width, height);
@@ -304,7 +328,7 @@ void diagram_put(const struct page *p, int number, const struct view *v)
         fprintf(p->out, "<p class=dim>%zu earlier events are left out</p>",
                 v->left_out);
     put_names(p, v);
-    int width = view_width(v) + (ROW_BYTES + 60) * CHARACTER;
+    int width = width_of(v);
     fprintf(p->out,
             "<svg width=%d height=%d viewBox=\"0 0 %d %d\" role=img "
             "aria-label=\"space-time diagram\">\n",
@@ -322,6 +346,7 @@ void diagram_put_legend(FILE *out)
         {"<path class=a d=\"M2 7h26\" />", "request"},
         {"<path class=\"a reply\" d=\"M28 7h-26\" />", "reply"},
         {"<path class=\"a again\" d=\"M2 7h26\" />", "retry"},
+        {"<text class=changed y=11>7</text>", "changed since a failed call"},
         {"<path class=\"a late\" d=\"M2 7h26\" />", "late"},
         {"<path class=\"a lost\" d=\"M2 7h20\" />", "lost or refused"},
         {"<path class=cross d=\"M11 3l8 8m0 -8l-8 8\" />", "crash, no outcome"},

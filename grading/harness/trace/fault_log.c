@@ -65,7 +65,7 @@ static void add_fact(struct facts *d, const char *line)
     int size = 0;
     if (sscanf(line, "%18" SCNd64 " %2u %2d %18" SCNd64 " %n", &f.time_ns,
                &kind, &f.node, &f.other, &size) != 4 ||
-        kind > FACT_FAULT || f.node < 0 || f.node >= FAULT_NODES_MAX)
+        kind >= FACT_KINDS || f.node < 0 || f.node >= FAULT_NODES_MAX)
         return;
     f.kind = (enum fact_kind)kind;
     f.text = xstrdup(line + size);

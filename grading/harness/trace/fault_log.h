@@ -23,6 +23,9 @@ enum fact_kind {
     FACT_HEALED = 7,
     FACT_PROGRAM = 8, // TEXT: stack_file(); OTHER: its mtime, in seconds
     FACT_FAULT = 9,   // the step is a fault, and not a start or a repair
+    FACT_START = 10,  // the step starts nodes
+    FACT_DETAIL = 11, // the step does nothing to a node: a choice, or a count
+    FACT_KINDS,
 };
 
 struct fact {

@@ -81,28 +81,10 @@ static void put_flag(FILE *out, const char *name, bool value)
     fprintf(out, ", \"%s\": %s", name, value ? "true" : "false");
 }
 
-// Is the link from one node to another cut at item `at`?
-static bool is_cut_at(const struct scene *s, size_t at, int from, int to)
-{
-    const struct facts *facts = &s->story->facts;
-    bool cut = false;
-    for (size_t i = 0; i < facts->count && s->fact_items[i] <= at; i++) {
-        const struct fact *f = &facts->all[i];
-        if ((f->kind == FACT_CUT || f->kind == FACT_HEALED) &&
-            f->node == from && f->other == to)
-            cut = f->kind == FACT_CUT;
-    }
-    return cut;
-}
-
 static bool is_fault(const struct scene *s, size_t at)
 {
-    const struct scene_item *item = &s->items[at];
-    if (item->step != NULL) {
-        const struct trace_head *head = &item->step->event->head;
-        return scene_row(item)->is_fault &&
-               !is_cut_at(s, at, head->source, head->target);
-    }
+    if (s->items[at].step != NULL)
+        return scene_is_injected(s, at);
     const struct facts *facts = &s->story->facts;
     for (size_t i = 0; i < facts->count; i++)
         if (facts->all[i].kind == FACT_FAULT && s->fact_items[i] == at)

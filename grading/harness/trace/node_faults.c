@@ -87,3 +87,11 @@ bool fate_is_cut(const struct scene *s, int from, int to)
     return (unsigned)from < FAULT_NODES_MAX && (unsigned)to < FAULT_NODES_MAX &&
            (s->cut[from] >> to & 1) != 0;
 }
+
+bool fate_has_died(const struct scene *s, int node, size_t item)
+{
+    for (const struct fate *f = s->fates; f < s->fates + s->fate_count; f++)
+        if (f->kind == BAND_DEAD && f->node == node && f->first > item)
+            return true;
+    return false;
+}

@@ -18,4 +18,7 @@ bool fate_is_cut(const struct scene *s, int from, int to);
 // to the end of the run, or SCENE_NONE.
 size_t fate_at_end(const struct scene *s, enum band_kind kind, int node);
 
+// Has the node died after this item, whether or not it has restarted?
+bool fate_has_died(const struct scene *s, int node, size_t item);
+
 #endif

@@ -146,8 +146,9 @@ static void put_event(const struct page *p, size_t i)
     json_put(p->out, slice_text(w->title));
     if (!has_text_of_sender(p, item)) {
         fputs(",\"text\":", p->out);
-        json_put(p->out, buf_slice(&w->text));
-        fprintf(p->out, ",\"fields\":[%s]", w->fields);
+        json_put(p->out, buf_slice(&w->message.text));
+        fputs(",\"fields\":", p->out);
+        printing_put_fields(p->out, &w->message);
     }
     size_t symbol = symbol_of(p, scene_place(item));
     if (symbol < p->symbol_count && p->offset == 0)
@@ -331,9 +332,11 @@ static void put_page(const struct page *p, const struct page *beside,
 
 static void choose_views(struct page *p, int halvings)
 {
-    for (int i = 0; i < VIEWS; i++)
+    for (int i = 0; i < VIEWS; i++) {
         view_init(&p->views[i], &p->scene, views[i].kind,
                   (scaled(p, views[i].rows) >> halvings) + 1);
+        diagram_fit(p, &p->views[i]);
+    }
 }
 
 static void release_views(struct page *p)
@@ -402,8 +405,7 @@ static void page_release(struct page *p)
     for (size_t i = 0; i < p->scene.count; i++) {
         free(p->words[i].time);
         free(p->words[i].title);
-        free(p->words[i].fields);
-        buf_release(&p->words[i].text);
+        printing_release(&p->words[i].message);
     }
     free(p->lead);
     free(p->offsets);

@@ -101,8 +101,11 @@ static void put_owned(FILE *out, const char *open, char *text,
 static void put_waits(const struct page *p)
 {
     const struct scene *s = &p->scene;
-    if (s->link_count == 0)
+    if (s->link_count == 0) {
+        if (s->has_waited)
+            fprintf(p->out, "<p>%s</p>\n", chain_title(s));
         return;
+    }
     fprintf(p->out, "<details%s><summary>%s</summary>\n",
             p->lead[0] == '\0' ? " open" : "", chain_title(s));
     for (size_t i = 0; i < s->link_count; i++) {

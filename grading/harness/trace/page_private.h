@@ -1,4 +1,4 @@
-// page_private.h - what page.c, page_header.c and diagram.c share.
+// page_private.h - what the files that write the page share.
 //
 // All text from a node must be escaped with words_put or json_put.
 #ifndef GRADING_TRACE_PAGE_PRIVATE_H
@@ -14,9 +14,8 @@ enum {
 
 // An item's text, formatted once for all views and the script.
 struct words {
-    char *time, *title; // owned; NULL: not printed yet
-    struct buf text;
-    char *fields; // as in struct printing; owned
+    char *time, *title;      // owned; NULL: not printed yet
+    struct printing message; // with its fields
 };
 
 struct page {
@@ -36,8 +35,29 @@ struct page {
 
 // --- diagram.c ---
 const struct words *diagram_words(const struct page *p, size_t item);
+// Gives each row the height that its text needs.
+void diagram_fit(const struct page *p, struct view *v);
 void diagram_put(const struct page *p, int number, const struct view *v);
 void diagram_put_legend(FILE *out); // with the shapes that diagrams refer to
+
+// --- row_text.c ---
+// Where the text of a row goes, in pixels.
+struct text_box {
+    FILE *out; // NULL: lines are only counted
+    int x;
+    int y; // of the next line
+    int columns;
+    int lines; // so far
+};
+
+enum {
+    ROW_LINE = 15, // the height of a line of text
+};
+
+// Writes a title and the message of `item`, in as many lines as they need. The
+// fields that differ from those of `before` (SCENE_NONE: none) are marked.
+void row_text_put(const struct page *p, struct text_box *box, const char *title,
+                  size_t item, size_t before);
 
 // --- page_header.c ---
 // Writes the document's head, the verdict and the test's whole report.

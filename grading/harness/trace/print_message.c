@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 #include "grading/harness/trace/services.h"
 #include "grading/harness/trace/wire.h"
@@ -25,6 +26,39 @@ void printing_init(struct printing *p, size_t max)
 {
     *p = (struct printing){.types = NULL};
     buf_init(&p->text, max);
+}
+
+void printing_release(struct printing *p)
+{
+    for (size_t i = 0; i < p->field_count; i++)
+        free(p->fields[i].path);
+    free(p->fields);
+    buf_release(&p->text);
+}
+
+void printing_put_fields(FILE *out, const struct printing *p)
+{
+    fputc('[', out);
+    for (size_t i = 0; i < p->field_count; i++)
+        fprintf(out, "%s[\"%s\",%zu,%zu]", i > 0 ? "," : "", p->fields[i].path,
+                p->fields[i].begin, p->fields[i].end);
+    fputc(']', out);
+}
+
+static struct slice text_of(const struct printing *p,
+                            const struct printed_field *field)
+{
+    return slice_of(p->text.data + field->begin, field->end - field->begin);
+}
+
+bool printing_has_field(const struct printing *p, const struct printing *other,
+                        const struct printed_field *field)
+{
+    for (size_t i = 0; i < p->field_count; i++)
+        if (strcmp(p->fields[i].path, field->path) == 0 &&
+            slice_equal(text_of(p, &p->fields[i]), text_of(other, field)))
+            return true;
+    return false;
 }
 
 static void add_bytes(struct printing *p, const void *data, size_t size)
@@ -396,6 +430,20 @@ static void add_items(struct printing *out,
 }
 
 // "name: value", behind a comma if it is not the first. Did it print anything?
+// A message's verdict is its first flag or status.
+static bool is_minor_flag(const ProtobufCMessage *message,
+                          const ProtobufCFieldDescriptor *field)
+{
+    if (field->type != PROTOBUF_C_TYPE_BOOL ||
+        *(const protobuf_c_boolean *)member(message, field->offset))
+        return false;
+    for (const ProtobufCFieldDescriptor *f = message->descriptor->fields;
+         f < field; f++)
+        if (f->type == PROTOBUF_C_TYPE_BOOL || f->type == PROTOBUF_C_TYPE_ENUM)
+            return true;
+    return false;
+}
+
 static bool add_field(struct printing *out, const ProtobufCMessage *message,
                       const ProtobufCFieldDescriptor *field, bool first,
                       int depth)
@@ -405,6 +453,8 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
     bool repeated = field->label == PROTOBUF_C_LABEL_REPEATED;
     size_t count = repeated ? *(const size_t *)quantifier : 0;
     if (repeated ? count == 0 : !is_there(message, field))
+        return false;
+    if (out->is_terse && !repeated && is_minor_flag(message, field))
         return false;
     if (!first)
         add(out, ", ");
@@ -422,11 +472,12 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
     else
         add_value(out, field, at, depth);
     out->package = package;
-    if (out->fields != NULL && out->field_count == listed &&
-        out->text.size > begin && (outer == 0 || !out->outermost))
-        fprintf(out->fields, "%s[\"%s\",%zu,%zu]",
-                out->field_count++ > 0 ? "," : "", out->path, begin,
-                out->text.size);
+    if (out->lists_fields && out->field_count == listed &&
+        out->text.size > begin && (outer == 0 || !out->outermost)) {
+        out->fields = xrealloc(out->fields, (listed + 1) * sizeof *out->fields);
+        out->fields[out->field_count++] =
+            (struct printed_field){xstrdup(out->path), begin, out->text.size};
+    }
     out->path[outer] = '\0';
     return true;
 }

@@ -15,21 +15,35 @@
 #include "common/runtime/buf.h"
 #include "grading/harness/trace/mend.h"
 
+// A field's value is at [begin, end) of the text.
+struct printed_field {
+    char *path; // "view.number"; owned
+    size_t begin, end;
+};
+
 struct printing {
     struct buf text;   // what does not fit is left out, and "..." ends it
     const char *types; // of bytes, as in a cluster_role; NULL: none
-    // Gets ["a.b",BEGIN,END] for each innermost field, with commas between: its
-    // place in the text. NULL: not wanted.
-    FILE *fields;
-    bool outermost; // list the outermost fields instead
-    // Private:
+    bool is_terse;     // a false flag is left out, unless it is the verdict
+    bool lists_fields; // fill `fields` with the innermost fields,
+    bool outermost;    // or with the outermost ones
+    struct printed_field *fields; // owned
     size_t field_count;
+    // Private:
     char path[128];
     const char *package;
     struct mend_cut cut;
 };
 
-void printing_init(struct printing *p, size_t max); // buf_release(&p->text)
+void printing_init(struct printing *p, size_t max);
+void printing_release(struct printing *p); // or buf_release, without fields
+
+// Writes the fields as JSON: [["a.b",BEGIN,END], ...].
+void printing_put_fields(FILE *out, const struct printing *p);
+
+// Does `p` have a field with the path and the text of this field of `other`?
+bool printing_has_field(const struct printing *p, const struct printing *other,
+                        const struct printed_field *field);
 
 void print_message(struct printing *out, const ProtobufCMessage *message);
 

@@ -7,6 +7,7 @@
 
 #include "common/program/program.h"
 #include "common/runtime/alloc.h"
+#include "grading/harness/trace/account.h"
 #include "grading/harness/trace/chain.h"
 #include "grading/harness/trace/lanes.h"
 #include "grading/harness/trace/lead.h"
@@ -41,8 +42,8 @@ static const char help[] =
     "  --beside FOLDER  with that run, which passes, beside this one\n"
     "  --waits FILE\n"
     "               also writes what the test waited for, if it did; notes\n"
-    "               the server to debug in FOLDER/log/.focus, and the lines\n"
-    "               of code to look at in FOLDER/lead\n"
+    "               the server to debug in FOLDER/log/.focus, and writes\n"
+    "               the failure's lead, calls and story into FOLDER\n"
     "  --source     quotes lines of the lab's source on the page\n"
     "  --no-log     leaves log lines and the names of functions off the page\n"
     "  --help       this text\n"
@@ -200,7 +201,7 @@ static void tell_item(const struct printer *p, const struct scene_item *item)
 
 static void tell_waits(const struct scene *s, const struct printer *p)
 {
-    if (s->link_count == 0)
+    if (!s->has_waited)
         return;
     chain_print(s, p);
     fputc('\n', p->out);
@@ -281,7 +282,21 @@ static void tell(const struct options *o, const struct story *s, FILE *out)
     free(steps);
 }
 
-// For the failure's text: the server to debug, and the chain if there is one.
+static void write_part(const struct options *o, const char *name,
+                       const struct scene *scene, struct printer *p,
+                       void (*print)(const struct scene *,
+                                     const struct printer *))
+{
+    char *path = xasprintf("%s/%s", o->folder, name);
+    p->out = fopen(path, "we");
+    free(path);
+    if (p->out == NULL)
+        return;
+    print(scene, p);
+    fclose(p->out);
+}
+
+// Writes the parts of the failure's text (check/block.h).
 static void write_waits(const struct options *o, const struct story *s)
 {
     struct scene scene;
@@ -295,15 +310,16 @@ static void write_waits(const struct options *o, const struct story *s)
         focus_add(&found, FOCUS_SERVER, slice_text(print_node(&p, server)));
         focus_save(&found, o->folder);
     }
-    FILE *file = scene.link_count > 0 ? fopen(o->waits, "we") : NULL;
-    if (file != NULL) {
-        p.out = file;
+    p.out = scene.has_waited ? fopen(o->waits, "we") : NULL;
+    if (p.out != NULL) {
         chain_print(&scene, &p);
-        fclose(file);
+        fclose(p.out);
     }
+    write_part(o, "calls", &scene, &p, account_print_calls);
+    write_part(o, "story", &scene, &p, account_print_story);
     char *lead = lead_text(&scene, &p, o->source);
     char *path = xasprintf("%s/lead", o->folder);
-    file = lead[0] != '\0' ? fopen(path, "we") : NULL;
+    FILE *file = lead[0] != '\0' ? fopen(path, "we") : NULL;
     if (file != NULL) {
         fputs(lead, file);
         fclose(file);

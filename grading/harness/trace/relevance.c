@@ -117,8 +117,8 @@ static void drop_what_is_frequent(struct scene *s, bool sparse)
 
 static void mark_call(struct scene *s, const struct scene_call *c, bool matters)
 {
-    const size_t items[] = {c->send, c->lost,  c->arrived,
-                            c->ran,  c->reply, c->end};
+    const size_t items[] = {c->send,  c->lost,       c->arrived, c->ran,
+                            c->reply, c->lost_reply, c->end};
     for (size_t i = 0; i < sizeof items / sizeof items[0]; i++)
         if (items[i] != SCENE_NONE)
             s->items[items[i]].matters = matters;
@@ -196,8 +196,8 @@ static void mark_chain(struct scene *s)
         last->same = alike ? link->count - 1 : 0;
         last->since_ns = s->items[link->first->send].time_ns;
         if ((size_t)link->depth == depth && i == depth &&
-            (i == 0 || (link->failed && !fate_is_cut(s, link->last->source,
-                                                     link->last->target)))) {
+            (i == 0 ||
+             !fate_is_cut(s, link->last->source, link->last->target))) {
             s->failure = last_item(link->last);
             depth++;
         }
@@ -240,8 +240,7 @@ static size_t find_failure(const struct scene *s, bool counted)
 static const char *method_of(const struct scene *s,
                              const struct scene_item *item)
 {
-    return count_method_name(s->story->nodes[item->step->node].counts,
-                             item->step->event->head.method);
+    return scene_method(s, (size_t)(item - s->items));
 }
 
 static bool is_between_servers(const struct scene *s,
@@ -262,20 +261,29 @@ static const char *find_log(const struct scene *s)
     return NULL;
 }
 
-// If servers also call each other for another service, the test is about that
-// service, so the calls of the underlying replicated log are hidden.
-static void drop_log_beneath(struct scene *s)
+const char *matters_find_log_beneath(const struct scene *s)
 {
     const char *log = find_log(s);
-    size_t service = log == NULL ? 0 : strcspn(log, ".") + 1;
-    bool is_beneath = false;
     for (size_t i = 0; i < s->count && log != NULL; i++)
-        if (s->items[i].matters && is_between_servers(s, &s->items[i]) &&
-            strncmp(method_of(s, &s->items[i]), log, service) != 0)
-            is_beneath = true;
-    for (size_t i = 0; i < s->count && is_beneath; i++)
         if (is_between_servers(s, &s->items[i]) &&
-            strncmp(method_of(s, &s->items[i]), log, service) == 0)
+            !matters_is_of_service(s, i, log))
+            return log;
+    return NULL;
+}
+
+bool matters_is_of_service(const struct scene *s, size_t item,
+                           const char *method)
+{
+    return method != NULL && is_between_servers(s, &s->items[item]) &&
+           strncmp(scene_method(s, item), method, strcspn(method, ".") + 1) ==
+               0;
+}
+
+static void drop_log_beneath(struct scene *s)
+{
+    const char *log = matters_find_log_beneath(s);
+    for (size_t i = 0; i < s->count; i++)
+        if (matters_is_of_service(s, i, log))
             s->items[i].matters = false;
 }
 
@@ -321,41 +329,36 @@ static void mark_meanwhile(struct scene *s, int node, size_t from, size_t to,
     }
 }
 
-// Marks faults if there are few, as in a run that was searched or shrunk.
-static void mark_rare_faults(struct scene *s)
+// Marks the call, and if it is late, also those that overtook it.
+static void mark_faulty_call(struct scene *s, const struct scene_call *c)
+{
+    mark_call(s, c, true);
+    if (c->ran != SCENE_NONE && c->ran != c->arrived)
+        mark_meanwhile(s, c->source, c->send, c->ran, scene_method(s, c->ran));
+}
+
+static bool is_injected(const struct scene *s, size_t item)
+{
+    return item != SCENE_NONE && scene_is_injected(s, item);
+}
+
+// Marks the injected faults if there are few. All those of a run that was
+// searched or shrunk are needed for its failure.
+static void mark_faults(struct scene *s)
 {
     size_t count = 0;
-    for (size_t i = 0; i < s->count; i++)
-        count += scene_row(&s->items[i])->is_fault;
-    for (size_t i = 0; i < s->count && count <= RARE_MAX; i++) {
-        struct scene_item *item = &s->items[i];
-        if (!scene_row(item)->is_fault)
-            continue;
-        item->matters = true;
-        if (item->begin != SCENE_NONE)
-            s->items[item->begin].matters = true;
-    }
-    for (size_t i = 0; i < s->call_count && count <= RARE_MAX; i++) {
+    for (size_t i = 0; i < s->count && count <= RARE_MAX; i++)
+        count += scene_is_injected(s, i);
+    bool are_few = count <= RARE_MAX || s->chosen.count > 0;
+    for (size_t i = 0; i < s->call_count && are_few; i++) {
         const struct scene_call *c = &s->calls[i];
-        if (c->ran == SCENE_NONE || c->ran == c->arrived)
-            continue;
-        mark_call(s, c, true); // a late call; also mark those that overtook it
-        mark_meanwhile(s, c->source, c->send, c->ran,
-                       method_of(s, &s->items[c->ran]));
+        if (is_injected(s, c->lost) || is_injected(s, c->arrived) ||
+            is_injected(s, c->lost_reply) || chosen_delays(s, c))
+            mark_faulty_call(s, c);
     }
 }
 
 // --- The focus --------------------------------------------------------------
-
-static bool is_of_operation(const struct scene *s, const struct scene_call *c,
-                            const struct subject *op)
-{
-    if (op == NULL || op->kind != FOCUS_OPERATION || c->send == SCENE_NONE)
-        return false;
-    const struct scene_item *sent = &s->items[c->send];
-    return sent->time_ns >= op->from_ns && sent->time_ns <= op->until_ns &&
-           strcmp(s->story->nodes[sent->step->node].name, op->text) == 0;
-}
 
 static bool has_evidence(const struct scene *s, const struct scene_call *c,
                          const struct evidence *e)
@@ -392,7 +395,7 @@ static void mark_subjects(struct scene *s, size_t end, struct focus *covered)
         if (concerns && focus_find(covered, FOCUS_METHOD, method) == NULL)
             focus_add(covered, FOCUS_METHOD, slice_text(method));
         for (size_t k = 0; k < f->count; k++)
-            concerns = concerns || is_of_operation(s, c, &f->all[k]);
+            concerns = concerns || scene_is_of_operation(s, c, &f->all[k]);
         bool counted = focus_find(f, FOCUS_METHOD, method) != NULL ||
                        focus_find(f, FOCUS_METHOD, "") != NULL;
         mark_call(s, c,
@@ -408,25 +411,13 @@ static void mark_operation(struct scene *s)
     const struct subject *op = focus_find(&s->focus, FOCUS_OPERATION, NULL);
     for (size_t i = s->call_count; i-- > 0;) {
         const struct scene_call *c = &s->calls[i];
-        if (!is_of_operation(s, c, op))
+        if (!scene_is_of_operation(s, c, op))
             continue;
         mark_call(s, c, true);
         mark_meanwhile(s, c->target, c->ran, c->reply, "");
         s->failure = last_item(c);
         return;
     }
-}
-
-static void find_chain(struct scene *s)
-{
-    bool named[FAULT_NODES_MAX] = {false};
-    for (size_t i = 0; i < s->story->node_count; i++) {
-        const char *name = s->story->nodes[i].name;
-        named[i] = focus_find(&s->focus, FOCUS_NODE, name) != NULL ||
-                   focus_find(&s->focus, FOCUS_OPERATION, name) != NULL;
-    }
-    chain_find(s, named);
-    scene_find_repeats(s);
 }
 
 // A crash is the failure, together with the last calls of its node.
@@ -457,8 +448,11 @@ void matters_find(struct scene *s)
     while (until != NULL && end > 0 &&
            s->items[end - 1].time_ns > until->until_ns)
         end--;
-    if (focus_find(&s->focus, FOCUS_WAITED, NULL) != NULL)
-        find_chain(s);
+    s->has_waited = focus_find(&s->focus, FOCUS_WAITED, NULL) != NULL;
+    if (s->has_waited) {
+        chain_find(s);
+        scene_find_repeats(s);
+    }
 
     // Subjects and background are limited separately, so both are shown.
     struct focus covered = {.count = 0};
@@ -482,7 +476,7 @@ void matters_find(struct scene *s)
     mark_operation(s);
     mark_chain(s);
     mark_repeats(s);
-    mark_rare_faults(s);
+    mark_faults(s);
     mark_crash(s);
     if (focus_find(&s->focus, FOCUS_PASSED, NULL) != NULL)
         s->failure = SCENE_NONE;

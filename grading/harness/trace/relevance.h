@@ -16,4 +16,13 @@
 // Marks the relevant items, and finds the item where the failure appears.
 void matters_find(struct scene *s);
 
+// If servers call each other for a replicated log and for another service, the
+// test is about that service. Then returns a method of the log, else NULL.
+const char *matters_find_log_beneath(const struct scene *s);
+
+// Is the item of a call between servers, to the service that has `method`?
+// False if that is NULL.
+bool matters_is_of_service(const struct scene *s, size_t item,
+                           const char *method);
+
 #endif

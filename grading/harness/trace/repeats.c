@@ -63,13 +63,6 @@ static enum evidence_of_livelock judge(const struct streams *x,
                : HEALTHY;
 }
 
-static const char *method_of(const struct scene *s, const struct stream *t)
-{
-    const struct story_step *sent = s->items[t->last->send].step;
-    return count_method_name(s->story->nodes[sent->node].counts,
-                             sent->event->head.method);
-}
-
 void scene_find_repeats(struct scene *s)
 {
     struct streams x;
@@ -87,7 +80,8 @@ void scene_find_repeats(struct scene *s)
             .count = repeats_of(best)};
         for (struct stream *t = x.all; t < x.all + x.count; t++)
             t->used |= t->last != NULL &&
-                       strcmp(method_of(s, t), method_of(s, best)) == 0;
+                       strcmp(scene_method(s, t->last->send),
+                              scene_method(s, best->last->send)) == 0;
     }
     streams_release(&x);
 }

@@ -8,6 +8,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/trace/node_faults.h"
 #include "grading/harness/trace/relevance.h"
+#include "grading/harness/trace/streams.h"
 
 enum {
     FILE_BYTES = 1 << 20,
@@ -45,11 +46,51 @@ bool scene_is_same_message(const struct scene *s, size_t a, size_t b)
            memcmp(x->bytes, y->bytes, x->kept) == 0;
 }
 
+const char *scene_method(const struct scene *s, size_t item)
+{
+    const struct story_step *step = s->items[item].step;
+    return count_method_name(s->story->nodes[step->node].counts,
+                             step->event->head.method);
+}
+
+bool scene_is_of_operation(const struct scene *s, const struct scene_call *c,
+                           const struct subject *op)
+{
+    if (op == NULL || c->send == SCENE_NONE ||
+        (op->kind != FOCUS_OPERATION && op->kind != FOCUS_RERUN))
+        return false;
+    const struct scene_item *sent = &s->items[c->send];
+    return sent->time_ns >= op->from_ns && sent->time_ns <= op->until_ns &&
+           strcmp(s->story->nodes[sent->step->node].name, op->text) == 0;
+}
+
+// Is the link from one node to another cut at item `at`?
+static bool is_cut_at(const struct scene *s, size_t at, int from, int to)
+{
+    const struct facts *facts = &s->story->facts;
+    bool cut = false;
+    for (size_t i = 0; i < facts->count && s->fact_items[i] <= at; i++) {
+        const struct fact *f = &facts->all[i];
+        if ((f->kind == FACT_CUT || f->kind == FACT_HEALED) &&
+            f->node == from && f->other == to)
+            cut = f->kind == FACT_CUT;
+    }
+    return cut;
+}
+
+bool scene_is_injected(const struct scene *s, size_t item)
+{
+    if (!scene_row(&s->items[item])->is_fault)
+        return false;
+    const struct trace_head *head = &s->items[item].step->event->head;
+    return !is_cut_at(s, item, head->source, head->target);
+}
+
 // --- Items ------------------------------------------------------------------
 
 static void add_item(struct scene *s, struct scene_item item)
 {
-    item.from = item.call = item.begin = item.end = SCENE_NONE;
+    item.from = item.call = item.begin = item.end = item.retries = SCENE_NONE;
     s->items[s->count++] = item;
 }
 
@@ -183,7 +224,9 @@ void scene_init(struct scene *s, const struct story *story, const char *folder)
     fates_find(s);
     scene_join_calls(s);
     find_clients(s);
+    streams_find_retries(s);
     load_focus(s, folder);
+    chosen_load(&s->chosen, folder);
     s->crash = find_crash(s);
     matters_find(s);
 }
@@ -197,5 +240,6 @@ void scene_release(struct scene *s)
     free(s->steps);
     free(s->fact_items);
     free(s->fates);
+    chosen_release(&s->chosen);
     *s = (struct scene){.count = 0};
 }

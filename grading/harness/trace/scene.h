@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "grading/harness/check/focus.h"
+#include "grading/harness/trace/chosen.h"
 #include "grading/harness/trace/story.h"
 
 #define SCENE_NONE SIZE_MAX
@@ -25,6 +26,7 @@ struct scene_item {
     uint64_t number; // the call's ordinal among its kind; 0 if unknown
     bool poll;       // the call has the previous call's request and reply
     bool again;      // a request that its caller has sent before
+    size_t retries;  // of a request: the failed one before it, or SCENE_NONE
     bool matters;    // the item seems relevant to the failure
     // Set on the last item of a series of repeated calls: the number of earlier
     // calls in the series, and when the first began.
@@ -38,11 +40,12 @@ struct scene_call {
     int source;     // the caller's node index; negative if unknown
     int target;     // the server's node index
     int method;     // the method number in the call's first item
-    size_t send;    // this and the next five are items, or SCENE_NONE
+    size_t send;    // this and the next six are items, or SCENE_NONE
     size_t arrived; // the request's first arrival at the server
     size_t lost;    // where the request was lost
     size_t ran;     // the handler's start; after `arrived` if delayed
     size_t reply;
+    size_t lost_reply;
     size_t end;  // the outcome
     size_t same; // number of earlier calls with this request and reply
     const struct scene_call *first; // the first of those, or this call
@@ -53,16 +56,15 @@ enum {
     SCENE_REPEATS_MAX = 2,
 };
 
-// A series of calls of one method between two nodes that was blocking progress
-// when the test failed (chain.h).
+// A series of calls of one method between two nodes that were failing, or
+// repeated, when the test failed (chain.h).
 struct scene_link {
-    int depth;   // level in the chain: each level blocks the one before
+    int depth;   // level in the chain: the caller is the level above's server
     bool beside; // the previous link's request, sent to another node
     const struct scene_call *first; // the first call of the series, in which
                                     // all failed or all got the same reply
     const struct scene_call *last;
     size_t count;      // number of calls in the series
-    bool failed;       // the last call failed
     size_t unanswered; // number of calls without a reply
 };
 
@@ -101,8 +103,10 @@ struct scene {
     struct scene_link links[SCENE_LINKS_MAX];
     struct scene_link repeats[SCENE_REPEATS_MAX]; // calls without progress
     size_t repeat_count;
-    size_t link_count;  // 0 if no call was blocking progress
-    bool is_idle;       // no node waited: the links are the last calls
+    size_t link_count; // 0 if no call was outstanding or failing
+    bool has_waited;   // the test has failed because a wait timed out
+    bool is_awaited;   // the links begin at a client that the test waited for
+    struct chosen chosen;
     size_t failure;     // the item where the failure appears, or SCENE_NONE
     char *text;         // the test's failure message, or ""; owned
     struct focus focus; // the subjects of the failed check
@@ -127,6 +131,14 @@ uint32_t scene_place(const struct scene_item *item);
 bool scene_is_call(const struct scene_item *item);
 // Do two items have the same message? SCENE_NONE equals only itself.
 bool scene_is_same_message(const struct scene *s, size_t a, size_t b);
+
+// "Service.Method" of an item of a call; borrowed.
+const char *scene_method(const struct scene *s, size_t item);
+// Did the client that `op` names send this call during that operation?
+bool scene_is_of_operation(const struct scene *s, const struct scene_call *c,
+                           const struct subject *op);
+// Is the message lost or late, and does no partition explain that?
+bool scene_is_injected(const struct scene *s, size_t item);
 
 // In calls.c. Fills in `calls` and each item's call-related fields.
 void scene_join_calls(struct scene *s);

@@ -132,15 +132,16 @@ static void print_fields(struct states *x, struct state *s,
             struct printing value;
             printing_init(&value, TEXT_BYTES);
             value.types = types_of(x, s->last.node);
-            value.fields = x->out;
+            value.lists_fields = true;
             value.outermost = true;
-            fputs(k > 0 ? ",{\"fields\":[" : "{\"fields\":[", x->out);
             print_value(&value, message->descriptor->package_name, field,
                         values, k);
-            fputs("],\"text\":", x->out);
+            fputs(k > 0 ? ",{\"fields\":" : "{\"fields\":", x->out);
+            printing_put_fields(x->out, &value);
+            fputs(",\"text\":", x->out);
             json_put(x->out, buf_slice(&value.text));
             fputc('}', x->out);
-            buf_release(&value.text);
+            printing_release(&value);
         }
         fputs("]]", x->out);
     }

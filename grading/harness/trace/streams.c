@@ -5,6 +5,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/random.h"
+#include "grading/harness/trace/node_faults.h"
 #include "grading/harness/trace/services.h"
 #include "grading/harness/trace/wire.h"
 
@@ -65,7 +66,35 @@ first_field(const ProtobufCMessageDescriptor *type, ProtobufCType wanted)
     return NULL;
 }
 
-// Is the reply a rejection? Protobuf omits fields whose value is 0.
+static bool is_listed(const char *name, const char *const *names)
+{
+    while (*names != NULL && strcmp(*names, name) != 0)
+        names++;
+    return *names != NULL;
+}
+
+static bool status_refuses(const ProtobufCEnumDescriptor *type, uint64_t value)
+{
+    // These are results, although they are not OK.
+    static const char *const results[] = {"OK",     "NO_KEY", "DECIDED",
+                                          "FAILED", "YES",    NULL};
+    const ProtobufCEnumValue *status =
+        protobuf_c_enum_descriptor_get_value(type, (int)value);
+    return protobuf_c_enum_descriptor_get_value_by_name(type, "OK") != NULL &&
+           status != NULL && !is_listed(status->name, results);
+}
+
+static bool flag_refuses(const char *name, bool value)
+{
+    static const char *const yes[] = {"ok",      "success",      "done",
+                                      "granted", "vote_granted", "accepted",
+                                      "stored",  "leads",        NULL};
+    static const char *const no[] = {"refused", "rejected", "stale", "behind",
+                                     NULL};
+    return is_listed(name, value ? no : yes);
+}
+
+// Is the reply a refusal? Protobuf omits fields whose value is 0.
 static bool says_no(const struct story *s, const struct story_step *answer)
 {
     const struct trace_event *e = answer->event;
@@ -77,15 +106,16 @@ static bool says_no(const struct story *s, const struct story_step *answer)
         return wire_next(&bytes, &first) && first.number == 1 &&
                first.type == WIRE_VARINT && first.value != 0;
     }
-    const ProtobufCFieldDescriptor *status =
+    const ProtobufCFieldDescriptor *field =
         first_field(type, PROTOBUF_C_TYPE_ENUM);
-    if (status != NULL)
-        return wire_find_number(bytes, status->id, &value) && value != 0;
-    const ProtobufCFieldDescriptor *flag =
-        first_field(type, PROTOBUF_C_TYPE_BOOL);
-    if (flag != NULL)
-        return !wire_find_number(bytes, flag->id, &value) || value == 0;
-    return type->n_fields > 0 && e->head.length == 0;
+    if (field == NULL)
+        field = first_field(type, PROTOBUF_C_TYPE_BOOL);
+    if (field == NULL || (!wire_find_number(bytes, field->id, &value) &&
+                          e->kept < e->head.length))
+        return false;
+    return field->type == PROTOBUF_C_TYPE_ENUM
+               ? status_refuses(field->descriptor, value)
+               : flag_refuses(field->name, value != 0);
 }
 
 enum outcome { GOOD, BAD, OPEN };
@@ -95,13 +125,23 @@ static bool has_ended(const struct streams *x, const struct scene_call *c)
     return c->end != SCENE_NONE && x->scene->items[c->end].time_ns <= x->end_ns;
 }
 
+// A caller that has enough replies, or has died, never ends its other calls.
+static bool is_abandoned(const struct streams *x, const struct scene_call *c)
+{
+    return c->end == SCENE_NONE &&
+           ((c->reply != SCENE_NONE && c->lost_reply == SCENE_NONE) ||
+            fate_has_died(x->scene, c->source, c->send));
+}
+
 static enum outcome outcome_of(const struct streams *x,
                                const struct scene_call *c)
 {
     const struct scene_item *items = x->scene->items;
-    // A caller that has enough replies never receives the remaining ones.
-    if (c->end == SCENE_NONE && c->reply != SCENE_NONE)
-        return says_no(x->scene->story, items[c->reply].step) ? BAD : GOOD;
+    if (is_abandoned(x, c))
+        return c->reply == SCENE_NONE ||
+                       says_no(x->scene->story, items[c->reply].step)
+                   ? OPEN
+                   : GOOD;
     if (!has_ended(x, c))
         return x->end_ns - items[c->send].time_ns >= LONG_NS ? BAD : OPEN;
     if (scene_kind(&items[c->end]) != TRACE_ANSWER)
@@ -153,13 +193,12 @@ static void add_call(const struct streams *x, struct stream *t,
         t->first = c;
     t->last = c;
     const struct scene_item *items = x->scene->items;
-    size_t over = has_ended(x, c)        ? c->end
-                  : c->end == SCENE_NONE ? c->reply
-                                         : SCENE_NONE;
-    t->unanswered +=
-        over == SCENE_NONE ||
-        (over == c->end && scene_kind(&items[over]) != TRACE_ANSWER);
-    t->active_ns = over != SCENE_NONE ? items[over].time_ns : x->end_ns;
+    if (outcome == BAD && !streams_is_answered(x, c))
+        t->unanswered++;
+    if (has_ended(x, c))
+        t->active_ns = items[c->end].time_ns;
+    else
+        t->active_ns = outcome == GOOD ? items[c->reply].time_ns : x->end_ns;
 }
 
 static int64_t time_of_failure(const struct scene *s)
@@ -195,4 +234,41 @@ void streams_release(struct streams *x)
 bool streams_is_well(const struct streams *x, const struct scene_call *c)
 {
     return outcome_of(x, c) != BAD;
+}
+
+bool streams_is_answered(const struct streams *x, const struct scene_call *c)
+{
+    return has_ended(x, c) &&
+           scene_kind(&x->scene->items[c->end]) == TRACE_ANSWER;
+}
+
+bool streams_is_outstanding(const struct streams *x, const struct scene_call *c)
+{
+    const struct scene_item *items = x->scene->items;
+    int64_t until_ns = has_ended(x, c) ? items[c->end].time_ns : x->end_ns;
+    return !streams_is_answered(x, c) && !is_abandoned(x, c) &&
+           until_ns - items[c->send].time_ns >= LONG_NS;
+}
+
+// A client retries at any server, and a server at the same one.
+void streams_find_retries(struct scene *s)
+{
+    struct streams x = {.scene = s,
+                        .end_ns = INT64_MAX,
+                        .all = xcalloc(s->call_count + 1, sizeof x.all[0])};
+    struct stream *table = NULL;
+    for (const struct scene_call *c = s->calls; c < s->calls + s->call_count;
+         c++) {
+        if (c->send == SCENE_NONE || (unsigned)c->source >= FAULT_NODES_MAX)
+            continue;
+        struct scene_call ends = *c;
+        ends.target = s->is_client[c->source] ? -1 : c->target;
+        struct stream *t = stream_of(&x, &table, &ends);
+        if (t->last != NULL && t->last->end < c->send &&
+            outcome_of(&x, t->last) == BAD)
+            s->items[c->send].retries = t->last->send;
+        t->last = c;
+    }
+    HASH_CLEAR(hh, table);
+    streams_release(&x);
 }

@@ -1,9 +1,9 @@
 // streams.h - groups calls into streams (one method, caller and server), and
 // summarizes each stream's outcomes up to the failure.
 //
-// This code is independent of the labs. A call has failed if it gets no reply
-// or a rejection: a status other than the first of its enum or, without a
-// status, a first boolean field that is false.
+// A call has failed if it gets no reply, or a refusal. Students design replies
+// too, so a refusal is recognized only by convention: a status other than OK,
+// or a first flag such as `success` that is false. streams.c lists the names.
 #ifndef GRADING_TRACE_STREAMS_H
 #define GRADING_TRACE_STREAMS_H
 
@@ -39,6 +39,16 @@ void streams_release(struct streams *x);
 
 // Did the call succeed, or has it only just begun?
 bool streams_is_well(const struct streams *x, const struct scene_call *c);
+
+// Has the caller waited long for the call, without getting a reply?
+bool streams_is_outstanding(const struct streams *x,
+                            const struct scene_call *c);
+
+// Has the caller got a reply, before the failure?
+bool streams_is_answered(const struct streams *x, const struct scene_call *c);
+
+// Sets `retries` of the scene's requests.
+void streams_find_retries(struct scene *s);
 
 // Does an answered call carry bytes or a list of messages? Heartbeats do not.
 bool streams_has_data(const struct streams *x, const struct scene_call *c);

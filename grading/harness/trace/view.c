@@ -178,6 +178,10 @@ void view_init(struct view *v, const struct scene *s, enum view_kind kind,
 {
     *v = (struct view){.scene = s};
     choose_rows(v, kind, max);
+    v->tops = xcalloc(v->count + 1, sizeof v->tops[0]);
+    v->tops[0] = VIEW_TOP;
+    for (size_t row = 0; row < v->count; row++)
+        view_set_height(v, row, VIEW_ROW);
     choose_lanes(v);
     for (size_t i = 0; i < s->fate_count; i++) {
         const struct fate *f = &s->fates[i];
@@ -192,6 +196,7 @@ void view_release(struct view *v)
 {
     free(v->items);
     free(v->rows);
+    free(v->tops);
     free(v->bands);
     *v = (struct view){.count = 0};
 }
@@ -203,9 +208,14 @@ int view_x(const struct view *v, int node)
     return VIEW_LEFT + v->lane_width * v->lanes[node] + v->lane_width / 2;
 }
 
-int view_y(size_t row)
+void view_set_height(struct view *v, size_t row, int height)
 {
-    return VIEW_TOP + VIEW_ROW * (int)row + VIEW_ROW / 2;
+    v->tops[row + 1] = v->tops[row] + (height > VIEW_ROW ? height : VIEW_ROW);
+}
+
+int view_y(const struct view *v, size_t row)
+{
+    return v->tops[row] + VIEW_ROW / 2;
 }
 
 int view_width(const struct view *v)
@@ -215,7 +225,7 @@ int view_width(const struct view *v)
 
 int view_height(const struct view *v)
 {
-    return VIEW_TOP + VIEW_ROW * (int)v->count;
+    return v->tops[v->count];
 }
 
 // Makes the arrow half a lane long, for a message whose send is not shown.
@@ -242,7 +252,7 @@ bool view_arrow(const struct view *v, size_t at, struct arrow *out)
 
     int other = reply ? e->head.target : e->head.source;
     *out = (struct arrow){.to_x = view_x(v, item->step->node),
-                          .to_y = view_y(row),
+                          .to_y = view_y(v, row),
                           .lost = lost,
                           .reply = reply,
                           .late = arrow == TRACE_ARROW_DOTTED};
@@ -250,7 +260,7 @@ bool view_arrow(const struct view *v, size_t at, struct arrow *out)
     out->again = from != SCENE_NONE && s->items[from].again;
     if (from != SCENE_NONE && v->rows[from] != SCENE_NONE) {
         out->from_x = view_x(v, s->items[from].step->node);
-        out->from_y = view_y(v->rows[from]);
+        out->from_y = view_y(v, v->rows[from]);
     } else {
         shorten(v, other, out);
     }

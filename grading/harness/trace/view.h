@@ -22,7 +22,8 @@ enum view_kind {
 
 // Pixels.
 enum {
-    VIEW_ROW = 32,
+    VIEW_ROW =
+        32, // the least height of a row; its marks are in the middle of it
     VIEW_LANES = 400, // total width of the lanes, within the next two limits
     VIEW_LANE_MIN = 34,
     VIEW_LANE_MAX = 110,
@@ -43,8 +44,9 @@ struct view {
     const struct scene *scene;
     size_t *items; // one scene item per row (others may share the row); owned
     size_t count;
-    size_t left_out;            // number of earlier items omitted for space
-    size_t *rows;               // each item's row, or SCENE_NONE; owned
+    size_t left_out; // number of earlier items omitted for space
+    size_t *rows;    // each item's row, or SCENE_NONE; owned
+    int *tops;       // of each row, and the bottom of the last; owned
     int lanes[FAULT_NODES_MAX]; // each node's lane; -1 if it has none
     int lane_count;
     int lane_width;
@@ -57,9 +59,12 @@ void view_init(struct view *v, const struct scene *s, enum view_kind kind,
                size_t max);
 void view_release(struct view *v);
 
-int view_x(const struct view *v, int node); // the middle of its lane
-int view_y(size_t row);                     // the middle of the row
-int view_width(const struct view *v);       // the time column plus all lanes
+// Makes room for a row's text. Call for each row in order, or for none.
+void view_set_height(struct view *v, size_t row, int height);
+
+int view_x(const struct view *v, int node);   // the middle of its lane
+int view_y(const struct view *v, size_t row); // of the row's marks
+int view_width(const struct view *v);         // the time column plus all lanes
 int view_height(const struct view *v);
 
 // A message's arrow. The arrow of a lost message stops short of its target.

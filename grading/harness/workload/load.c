@@ -11,6 +11,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/random.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/workload/load_private.h"
 #include "grading/recorder.h"
 
@@ -183,8 +184,10 @@ static void note_answer(struct load *l, struct worker *w,
     struct linear_op op = {.outcome = LINEAR_MAYBE};
     if (answer != NULL && answer->status != KV__STATUS__OK &&
         answer->status != KV__STATUS__NO_KEY)
-        cluster_fail(l->c, "%s: expected OK or NO_KEY; got status %d",
-                     client_operation(l->c, w->name), (int)answer->status);
+        cluster_fail(
+            l->c, "%s: expected OK or NO_KEY; got %s",
+            client_operation(l->c, w->name),
+            unit_proto_enum(&kv__status__descriptor, (int)answer->status));
     struct buf recorded;
     buf_init(&recorded, 0);
     if (answer != NULL) {
@@ -351,10 +354,7 @@ void load_end(struct load *l)
         begin_operation(l, reader, l->keys[key], LINEAR_GET, l->spec.patience,
                         0);
         if (kv_end(l->c, reader->name) == NULL)
-            cluster_fail_waiting(
-                l->c,
-                "%s, after all others: expected an answer; got none in time",
-                client_operation(l->c, reader->name));
+            client_fail_unanswered(l->c, reader->name);
         is_idle(l, reader);
     }
     if (l->has_awkward_data)

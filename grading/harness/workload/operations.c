@@ -1,6 +1,7 @@
 // operations.c - operations of a key/value service, one by one.
 #define CLUSTER_NO_PLACES
 #include "grading/harness/check/rule.h"
+#include "grading/harness/workload/reruns.h"
 #include "grading/workload.h"
 
 #include <stdio.h>
@@ -14,6 +15,7 @@ enum {
 
 // The operation that kv_end has returned last, for failures.
 static char ended[160] = "an operation";
+static char ended_by[NAMES_BYTES];
 
 // --- Begun, and done -------------------------------------------------------
 
@@ -52,6 +54,7 @@ static void send_operation(struct cluster *c, const char *client, Kv__Kind kind,
     request.timeout_ms = (uint32_t)(ticks * cluster_tick_ms());
     request.report_not_run = claims;
     client_begin(c, client, &run, &request.base);
+    reruns_note(c, client, &operation);
     int shown = (int)strnlen((const char *)key.data,
                              key.size < KEY_SHOWN ? key.size : KEY_SHOWN);
     if ((size_t)shown == key.size && shown > 0)
@@ -129,10 +132,21 @@ bool kv_did_not_run(struct cluster *c, const char *client)
 const Kv__Answer *kv_end(struct cluster *c, const char *client)
 {
     if (client_wait(c, client, 2 * KV_SOON) == CLIENT_RUNNING)
-        cluster_fail_waiting(c, "not within %d ticks: %s has ended",
-                             2 * KV_SOON, client_operation(c, client));
+        cluster_fail_waiting(c, "%s has not ended within %d ticks",
+                             client_operation(c, client), 2 * KV_SOON);
+    snprintf(ended_by, sizeof ended_by, "%s", client);
     snprintf(ended, sizeof ended, "%s", client_operation(c, client));
     return answer_of(c, client);
+}
+
+_Noreturn static void fail_ended(struct cluster *c, const char *client)
+{
+    const Kv__Answer *answer = answer_of(c, client);
+    if (answer == NULL)
+        cluster_fail(c, "%s must wait, but its clerk gave up",
+                     client_operation(c, client));
+    cluster_fail(c, "%s must wait, and has ended: %s",
+                 client_operation(c, client), status_name(answer));
 }
 
 void kv_expect_waiting(struct cluster *c, const char *clients, int ticks)
@@ -145,9 +159,7 @@ void kv_expect_waiting(struct cluster *c, const char *clients, int ticks)
         for (char *name = strtok_r(names, " ", &rest); name != NULL;
              name = strtok_r(NULL, " ", &rest))
             if (!kv_runs(c, name))
-                cluster_fail(c, "%s must wait, and has ended: %s",
-                             client_operation(c, name),
-                             status_name(answer_of(c, name)));
+                fail_ended(c, name);
     } while (cluster_wait_not(&wait, false));
 }
 
@@ -158,8 +170,7 @@ const Kv__Answer *kv_expect_status(struct cluster *c, const char *client,
 {
     const Kv__Answer *answer = kv_end(c, client);
     if (answer == NULL)
-        cluster_fail_waiting(c, "%s: expected an answer; got none in time",
-                             client_operation(c, client));
+        client_fail_unanswered(c, client);
     if (status == KV__STATUS__OK && answer->status == KV__STATUS__NO_KEY)
         unit_answers_begin(); // a write is lost
     if (answer->status != status)
@@ -238,8 +249,7 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
                       const char *value)
 {
     if (answer == NULL)
-        cluster_fail_waiting(c, "%s: expected an answer; got none in time",
-                             ended);
+        client_fail_unanswered(c, ended_by);
     struct slice got = slice_of(answer->value.data, answer->value.len);
     int shown = (int)(got.size < SHOWN ? got.size : SHOWN);
     if (value == NULL && answer->found)
@@ -254,9 +264,12 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
         cluster_fail(c,
                      "%s: the value should be '%.*s', and there is none (%s)",
                      ended, SHOWN, value, status_name(answer));
-    if (!slice_equal(got, slice_text(value)))
-        cluster_fail_answer(c, "%s: the value should be '%.*s', and is '%.*s'",
-                            ended, SHOWN, value, shown, (const char *)got.data);
+    if (slice_equal(got, slice_text(value)))
+        return;
+    char *rerun = reruns_find_in_value(ended_by, slice_text(value), got);
+    cluster_fail_answer(c, "%s: the value should be '%.*s', and is '%.*s'%s%s",
+                        ended, SHOWN, value, shown, (const char *)got.data,
+                        rerun != NULL ? "\n" : "", rerun != NULL ? rerun : "");
 }
 
 void kv_expect(struct cluster *c, const char *client, const char *key,

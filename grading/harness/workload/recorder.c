@@ -13,6 +13,7 @@
 #include "common/runtime/world.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/cluster/subjects.h"
+#include "grading/harness/workload/reruns.h"
 #include "grading/linear/explain.h"
 #include "grading/linear/picture.h"
 #include "grading/linear/txns.h"
@@ -214,6 +215,17 @@ static void focus_on(const struct recorder *r,
     }
 }
 
+// Prints the sentence, and has the failure show the Append's attempts.
+static void tell_rerun(const struct recorder *r, const struct rerun *rerun,
+                       FILE *out)
+{
+    const struct linear_op *op = rerun->append;
+    reruns_print(out, &r->h, rerun);
+    focus_add_span(focus_now(), FOCUS_RERUN, r->h.clients.at[op->client],
+                   cluster_stamp_ns(r->c, op->call),
+                   cluster_stamp_ns(r->c, op->ret));
+}
+
 // Fails the test with an explanation of the violation, and draws a picture.
 static void fail_with(struct recorder *r, const struct linear_report *report)
 {
@@ -225,6 +237,9 @@ static void fail_with(struct recorder *r, const struct linear_report *report)
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
+    struct rerun rerun;
+    if (reruns_find_in_history(&r->h, &e, &rerun))
+        tell_rerun(r, &rerun, out);
     linear_explanation_print(out, &r->h, &e);
     if (report->verdict == LINEAR_NO_ORDER) {
         fputc('\n', out);

@@ -443,10 +443,11 @@ START_TEST(failure_says_where_and_how_to_repeat)
 }
 END_TEST
 
-static void expect_command(const char *program, int faults, const char *command)
+static void expect_in_block(const char *program, struct graded_test test,
+                            struct trial trial, const char *wanted)
 {
-    const struct graded_test test = {.name = "one log", .faults = faults};
-    const struct trial trial = {.message = (char[]){"no"}};
+    test.name = "one log";
+    trial.message = (char[]){"no"};
     const struct block b = {.suite = "s",
                             .test = &test,
                             .trial = &trial,
@@ -460,10 +461,44 @@ static void expect_command(const char *program, int faults, const char *command)
     ck_assert_ptr_nonnull(out);
     block_print(out, &b);
     fclose(out);
-    ck_assert_msg(strstr(text, command) != NULL, "no \"%s\" in:\n%s", command,
+    ck_assert_msg(strstr(text, wanted) != NULL, "no \"%s\" in:\n%s", wanted,
                   text);
     free(text);
 }
+
+static void expect_command(const char *program, int faults, const char *command)
+{
+    expect_in_block(program, (struct graded_test){.faults = faults},
+                    (struct trial){.verdict = VERDICT_FAIL}, command);
+}
+
+START_TEST(a_rule_is_cited_only_for_its_own_checks)
+{
+    static const char rule[] = "no\n\n    must hold  X.\n";
+    static const char aim[] = "no\n\n    test's aim X.\n";
+    static const char none[] = "no\n\n    seed";
+    static const struct {
+        enum graded_kind kind;
+        enum cause cause;
+        bool wrong_answer;
+        const char *text;
+    } cases[] = {
+        {GRADED_SAFETY, CAUSE_CHECK, true, rule},
+        {GRADED_SAFETY, CAUSE_WAIT, false, aim},
+        {GRADED_SAFETY, CAUSE_CRASH, false, none},
+        {GRADED_PROGRESS, CAUSE_WAIT, false, rule},
+        {GRADED_PROGRESS, CAUSE_CHECK, true, aim},
+        {GRADED_LIMIT, CAUSE_CHECK, false, rule},
+        {GRADED_LIMIT, CAUSE_OTHER, false, none},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        expect_in_block(
+            "test", (struct graded_test){.kind = cases[i].kind, .claim = "X."},
+            (struct trial){.cause = cases[i].cause,
+                           .wrong_answer = cases[i].wrong_answer},
+            cases[i].text);
+}
+END_TEST
 
 START_TEST(command_for_gdb_fits_the_test)
 {
@@ -672,11 +707,11 @@ START_TEST(block_tells_the_story)
     assert_said(&o, "    must hold  No replica that is cut off from all others "
                     "answers to a client.\n               (handout section "
                     "3.2)\n");
-    assert_said(&o, "    story      line 3\n               line 4\n");
-    assert_said(&o, "line 14\n\n"
-                    "    locks      n1: mutex not acquired within 2 s\n"
+    assert_said(&o, "    locks      n1: mutex not acquired within 2 s\n"
                     "               n1: mutex locked by thread rpc worker\n"
                     "\n");
+    assert_said(&o, "    story      line 1\n               line 2\n");
+    assert_said(&o, "line 14\n\n");
     assert_said(&o, "failed/graded/cluster/log/\n               harness n1 "
                     "views\n");
     assert_said(&o, "    trace      make trace T='graded: cluster'\n");
@@ -880,6 +915,8 @@ int main(int argc, char **argv)
          failure_says_where_and_how_to_repeat, 0},
         {"check", "the command for gdb fits the test",
          command_for_gdb_fits_the_test, 0},
+        {"check", "a rule is cited only for its own checks",
+         a_rule_is_cited_only_for_its_own_checks, 0},
         {"check", "a failed search names the command that keeps its logs",
          failed_search_names_make_search, 0},
         {"check", "a failure quotes calls without their places",

@@ -341,7 +341,7 @@ END_TEST
 // --- a terminal ---
 
 // What run-tests writes to a terminal.
-static void run_on_terminal(char text[OUTPUT_MAX])
+static void run_on_terminal(const char *victims, char text[OUTPUT_MAX])
 {
     int screen = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
     ck_assert_int_ge(screen, 0);
@@ -349,7 +349,7 @@ static void run_on_terminal(char text[OUTPUT_MAX])
     ck_assert_int_eq(unlockpt(screen), 0);
     char *own = process_own_path();
     const char *const words[] = {own, NULL};
-    const char *const env[] = {"VICTIMS=plain", NULL};
+    const char *const env[] = {victims, NULL};
     struct process *p = start_runner_to(ptsname(screen), words, env);
     size_t size = 0;
     for (ssize_t n = 1; n > 0; size += n > 0 ? (size_t)n : 0) // ends: at EIO
@@ -363,13 +363,42 @@ static void run_on_terminal(char text[OUTPUT_MAX])
 START_TEST(terminal_shows_what_runs)
 {
     char text[OUTPUT_MAX];
-    run_on_terminal(text);
+    run_on_terminal("VICTIMS=plain", text);
     assert_said(text, "\r0 of 3 done; it passes\033[K");
     assert_said(text, "\033[32mplain  I    it passes ...");
-    assert_said(text, "\033[31mfailed  \033[0mII   plain: it fails\r\n");
+    assert_said(text, "\033[31mplain  II   it fails ...");
     assert_not_said(text, "not written ...");
     assert_said(text, "\nto do   II   job_request (1 test)\r\n");
     assert_last_line(text, "\r\n1 passed, 2 failed\r\n");
+}
+END_TEST
+
+START_TEST(terminal_shows_the_most_basic_failure_last)
+{
+    static const char *const in_order[] = {
+        "I    ordered: section 10\r\n",
+        "I    ordered: generated\r\n",
+        "II   ordered: later part\r\n",
+        "ordered  I   basic ...",
+        "printed    line 1\r\n",
+        "line 100\r\n",
+        "V=1 prints all of this failure",
+        "next    look into the failure above",
+        "T='ordered: basic'",
+        NULL};
+    char text[OUTPUT_MAX];
+    run_on_terminal("VICTIMS=ordered", text);
+    const char *at = text;
+    for (const char *const *part = in_order; *part != NULL; part++) {
+        assert_said(at, *part);
+        at = strstr(at, *part);
+    }
+    assert_not_said(strstr(text, "two are not three") + 1, "two are not three");
+    int rows = 0;
+    for (at = strstr(text, "ordered  I   basic"); at < strstr(text, "next  ");
+         at++)
+        rows += *at == '\n';
+    ck_assert_int_le(rows, 40);
 }
 END_TEST
 
@@ -379,6 +408,8 @@ int main(int argc, char **argv)
     if (victims_main(argc, argv, &status))
         return status;
     const struct unit_test tests[] = {
+        {"runner", "a terminal shows the most basic failure, last",
+         terminal_shows_the_most_basic_failure_last, 0},
         {"runner", "each test has its line, each failure its block",
          lines_and_blocks_are_shown, 0},
         {"runner", "tests share a section's points, and a wrong answer caps",

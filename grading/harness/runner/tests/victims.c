@@ -171,6 +171,28 @@ static int plain_main(int argc, char **argv, const char *suite)
     return graded_main(argc, argv, suite, tests, 3);
 }
 
+static void talks_and_fails(void *arg)
+{
+    for (int i = 1; i <= 100; i++)
+        printf("line %d\n", i);
+    fails(arg);
+}
+
+// The most basic failure is the last one to end.
+static int ordered_main(int argc, char **argv, const char *suite)
+{
+    const struct graded_test tests[] = {
+        {.part = "II", .name = "later part", .section = "1.1", .run = fails},
+        {.part = "I", .name = "generated", .generated = true, .run = fails},
+        {.part = "I", .name = "section 10", .section = "1.10", .run = fails},
+        {.part = "I",
+         .name = "basic",
+         .section = "1.2",
+         .run = talks_and_fails},
+    };
+    return graded_main(argc, argv, suite, tests, 4);
+}
+
 // Parts side by side, as suites of one lab are.
 static int unwritten_main(int argc, char **argv, const char *suite)
 {
@@ -306,6 +328,7 @@ bool victims_main(int argc, char **argv, int *status)
         {"weighted", weighted_main}, {"sectionless", sectionless_main},
         {"repeated", repeated_main}, {"limits", limits_main},
         {"nodes", nodes_main},       {"unwritten", unwritten_main},
+        {"ordered", ordered_main},
     };
     const char *wanted = getenv("VICTIMS");
     if (wanted == NULL || wanted[0] == '\0')

@@ -70,12 +70,11 @@ START_TEST(a_refused_forward_explains_the_client)
 {
     struct fiction f;
     refuse_forwards(&f);
-    expect_lines(chain_of(&f),
-                 (const char *const[]){
-                     "  c1 asks s1: Echo.Say {text: \"k\"",
-                     "since 5 ms: it has arrived, and has no answer yet",
-                     "    s1 asks s2: Strange.Ask ", "20 times since ",
-                     " ms: {1: 1}", NULL});
+    expect_lines(chain_of(&f), (const char *const[]){
+                                   "  c1 asks s1: Echo.Say {text: \"k\"",
+                                   "since 5 ms: it arrived, and has no reply",
+                                   "    meanwhile s1 asks s2: Strange.Ask ",
+                                   "20 times since ", " ms: {1: 1}", NULL});
     story_release(&f.story);
 }
 END_TEST
@@ -149,6 +148,36 @@ START_TEST(a_dead_server_is_named_as_such)
 }
 END_TEST
 
+// s1 polls s2, and s2 has just lost a few votes to a competitor.
+START_TEST(background_calls_are_not_awaited)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_write("log/.focus", waited);
+    call(&f, 1, "\x0a\x01k", fine);
+    for (uint64_t id = 2; id < PINGS; id++)
+        call_between(&f, SERVER, BACKUP, id, "\x0a\x04ping", fine);
+    for (uint64_t id = PINGS; id < PINGS + 4; id++)
+        call_between(&f, BACKUP, SERVER, id, "\x0a\x04vote", refused);
+    char *text = chain_of(&f);
+    ck_assert_str_eq(text, "no call is outstanding or keeps failing\n");
+    free(text);
+    story_release(&f.story);
+}
+END_TEST
+
+START_TEST(failing_calls_of_servers_are_not_called_awaited)
+{
+    struct fiction f;
+    refuse_forwards(&f);
+    fiction_write("log/.focus", "node 0 0 s1\nwaited 0 0 \n");
+    expect_lines(chain_of(&f), (const char *const[]){
+                                   "calls that are outstanding or keep fail",
+                                   "  s1 asks s2: ", NULL});
+    story_release(&f.story);
+}
+END_TEST
+
 START_TEST(without_waiting_there_is_no_chain)
 {
     struct fiction f;
@@ -175,6 +204,10 @@ int main(int argc, char **argv)
          what_goes_well_is_not_in_the_chain, 0},
         {"grading", "a dead server is named as such",
          a_dead_server_is_named_as_such, 0},
+        {"grading", "background calls are not awaited",
+         background_calls_are_not_awaited, 0},
+        {"grading", "failing calls of servers are not called awaited",
+         failing_calls_of_servers_are_not_called_awaited, 0},
         {"grading", "a test that did not wait has no chain",
          without_waiting_there_is_no_chain, 0},
     };

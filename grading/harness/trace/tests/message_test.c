@@ -198,12 +198,16 @@ START_TEST(only_declared_bytes_are_unpacked)
     struct printing out;
     printing_init(&out, 4000);
     out.types = "things.key=kv.Operation things.value=kv.Batch";
-    out.fields = fmemopen(fields, sizeof fields, "w");
+    out.lists_fields = true;
     print_message(&out, &pair.base);
-    fclose(out.fields);
-    ck_assert_str_eq(text_of(&out.text), "{value: {replica: 0, number: 7}}");
+    FILE *json = fmemopen(fields, sizeof fields, "w");
+    printing_put_fields(json, &out);
+    fclose(json);
+    ck_assert(slice_equal(buf_slice(&out.text),
+                          slice_text("{value: {replica: 0, number: 7}}")));
     ck_assert_str_eq(fields,
-                     "[\"value.replica\",18,19],[\"value.number\",29,30]");
+                     "[[\"value.replica\",18,19],[\"value.number\",29,30]]");
+    printing_release(&out);
 }
 END_TEST
 

@@ -277,8 +277,10 @@ static void expect_waited(const char *file, const char *text)
     struct fiction f;
     fiction_init(&f);
     fiction_write(file, text);
-    for (uint64_t id = 1; id <= 9; id++)
+    for (uint64_t id = 1; id <= 9; id++) {
+        f.now_ns += 25000000; // the clerk's pause
         call_between(&f, CLIENT, SERVER, id, "\x0a\x01k", "\x08\x01");
+    }
     happens_between(&f, CLIENT, TRACE_SEND, CLIENT, SERVER, 10,
                     "\x0a\x01k"); // not yet answered
     struct scene s;

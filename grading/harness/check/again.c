@@ -1,0 +1,134 @@
+#include "grading/harness/check/again.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/alloc.h"
+#include "grading/harness/check/focus.h"
+#include "grading/harness/check/setting.h"
+
+struct command {
+    FILE *out;
+    char *text;
+    size_t size;
+};
+
+static const char make_test[] = "make test";
+
+static char *finish(struct command *c)
+{
+    fclose(c->out);
+    return c->text;
+}
+
+// `text` as one word for the shell, with `$` doubled for make.
+static void put_quoted(FILE *out, const char *text)
+{
+    fputc('\'', out);
+    for (; *text != '\0'; text++) {
+        if (*text == '\'')
+            fputs("'\\''", out);
+        else if (*text == '$')
+            fputs("$$", out);
+        else
+            fputc(*text, out);
+    }
+    fputc('\'', out);
+}
+
+// "make test VARIANT=asan" with another target: "make gdb VARIANT=asan".
+static void begin_make(struct command *c, const char *target)
+{
+    const char *command = setting("UNIT_COMMAND");
+    bool is_make =
+        command != NULL && strncmp(command, make_test, strlen(make_test)) == 0;
+    c->out = open_memstream(&c->text, &c->size);
+    fprintf(c->out, "make %s%s", target,
+            is_make ? command + strlen(make_test) : "");
+}
+
+// " LAB=3" of build/debug/tests/lab3-paxos/rsm_test: without it, make builds
+// the tests of all labs.
+static void put_lab(FILE *out, const struct block *b)
+{
+    static const char folder[] = "/tests/lab";
+    const char *at = strstr(b->program, folder);
+    size_t digits = at != NULL ? strspn(at + strlen(folder), "0123456789") : 0;
+    if (digits > 0)
+        fprintf(out, " LAB=%.*s%s", (int)digits, at + strlen(folder),
+                b->is_open || form_is_open() ? "-open" : "");
+}
+
+// What picks this test among all: its lab and its full name.
+static void put_test(FILE *out, const struct block *b)
+{
+    put_lab(out, b);
+    fputs(" T=", out);
+    char *name = b->suite != NULL ? xasprintf("%s: %s", b->suite, b->test->name)
+                                  : xstrdup(b->test->name);
+    put_quoted(out, name);
+    free(name);
+}
+
+char *again_test(const struct block *b)
+{
+    const char *command =
+        b->command != NULL ? b->command : setting("UNIT_COMMAND");
+    struct command c;
+    c.out = open_memstream(&c.text, &c.size);
+    fputs(command != NULL ? command : make_test, c.out);
+    put_test(c.out, b);
+    fprintf(c.out, " SEED=%" PRIu64 "%s", b->seed,
+            block_is_simulated_cluster(b) ? " SIM=1" : "");
+    return finish(&c);
+}
+
+char *again_replay(const struct block *b)
+{
+    struct command c;
+    begin_make(&c, "replay");
+    put_lab(c.out, b);
+    fputs(" FILE=", c.out);
+    if (strpbrk(b->folder, " \t\n'\"`\\$&;|<>()*?[]{}!#~") != NULL)
+        put_quoted(c.out, b->folder);
+    else
+        fputs(b->folder, c.out);
+    fputs("/run.trace", c.out);
+    return finish(&c);
+}
+
+char *again_search(const struct block *b)
+{
+    struct command c;
+    begin_make(&c, "search");
+    fprintf(c.out, " K=%d", b->test->faults);
+    put_test(c.out, b);
+    return finish(&c);
+}
+
+char *again_trace(const struct block *b)
+{
+    struct command c;
+    begin_make(&c, "trace");
+    put_test(c.out, b);
+    return finish(&c);
+}
+
+char *again_gdb(const struct block *b)
+{
+    struct focus focus;
+    focus_load(&focus, b->folder);
+    const struct subject *node = focus_find(&focus, FOCUS_NODE, NULL);
+    if (node == NULL)
+        node = focus_find(&focus, FOCUS_SERVER, NULL);
+    struct command c;
+    begin_make(&c, "gdb");
+    put_test(c.out, b);
+    fprintf(c.out, " SEED=%" PRIu64, b->seed);
+    // Simulated nodes are no processes: gdb gets them all.
+    if (node != NULL && block_has_file(b, "cnt", node->text) &&
+        !block_is_simulated_cluster(b))
+        fprintf(c.out, " NODE=%s", node->text);
+    return finish(&c);
+}

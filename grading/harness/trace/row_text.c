@@ -1,0 +1,97 @@
+// row_text.c - wraps the text of a diagram's row, which SVG does not do.
+#include <string.h>
+
+#include "common/runtime/words.h"
+#include "grading/harness/trace/page_private.h"
+
+enum {
+    LINES_MAX = 5, // of one message; the panel shows more
+    HANGING = 4,   // the indentation of further lines
+};
+
+// Returns how many bytes of `text` go into so many columns: up to a blank if
+// there is one, and never a part of a character.
+static size_t take(struct slice text, size_t columns, bool may_be_empty)
+{
+    if (text.size <= columns)
+        return text.size;
+    for (size_t end = columns; end > 0; end--)
+        if (text.data[end - 1] == ' ' && end > 1 && text.data[end - 2] != ':')
+            return end;
+    size_t end = may_be_empty ? 0 : columns;
+    while (end > 1 && (text.data[end] & 0xc0) == 0x80)
+        end--;
+    return end;
+}
+
+static void put_part(FILE *out, const struct printing *message, size_t begin,
+                     size_t end)
+{
+    if (begin < end)
+        words_put(out, slice_of(message->text.data + begin, end - begin),
+                  SIZE_MAX);
+}
+
+// Writes the bytes [begin, end) of a message. `old` may be NULL.
+static void put_marked(FILE *out, const struct printing *message,
+                       const struct printing *old, size_t begin, size_t end)
+{
+    for (size_t i = 0; old != NULL && i < message->field_count; i++) {
+        const struct printed_field *f = &message->fields[i];
+        if (f->end <= begin || f->begin >= end ||
+            printing_has_field(old, message, f))
+            continue;
+        size_t from = f->begin > begin ? f->begin : begin;
+        size_t to = f->end < end ? f->end : end;
+        put_part(out, message, begin, from);
+        fputs("<tspan class=changed>", out);
+        put_part(out, message, from, to);
+        fputs("</tspan>", out);
+        begin = to;
+    }
+    put_part(out, message, begin, end);
+}
+
+// Begins a line, with a part of the title or with the indentation.
+static void begin_line(struct text_box *box, struct slice title, size_t indent)
+{
+    if (box->out != NULL)
+        fprintf(box->out, "<text class=what x=%d y=%d>%*s", box->x, box->y,
+                (int)indent, "");
+    if (box->out != NULL && title.size > 0) {
+        fputs("<tspan>", box->out);
+        words_put(box->out, title, SIZE_MAX);
+        fputs("</tspan> ", box->out);
+    }
+    box->y += ROW_LINE;
+    box->lines++;
+}
+
+void row_text_put(const struct page *p, struct text_box *box, const char *title,
+                  size_t item, size_t before)
+{
+    const struct printing *message = &diagram_words(p, item)->message;
+    const struct printing *old =
+        before != SCENE_NONE ? &diagram_words(p, before)->message : NULL;
+    struct slice head = slice_text(title);
+    size_t size = message->text.size;
+    size_t at = 0;
+    for (int line = 1; line <= LINES_MAX && (head.size > 0 || at < size);
+         line++) {
+        size_t indent = line > 1 ? HANGING : 0;
+        size_t room = (size_t)box->columns - indent;
+        size_t of_head = take(head, room, false);
+        begin_line(box, slice_of(head.data, of_head), indent);
+        head = slice_of(head.data + of_head, head.size - of_head);
+        size_t end = at;
+        if (head.size == 0 && of_head < room && at < size)
+            end += take(slice_of(message->text.data + at, size - at),
+                        room - of_head - (of_head > 0), of_head > 0);
+        bool is_cut = line == LINES_MAX && (head.size > 0 || end < size);
+        if (box->out != NULL) {
+            put_marked(box->out, message, old, at, end);
+            fputs(is_cut ? "...</text>" : "</text>", box->out);
+        }
+        at = end;
+    }
+}

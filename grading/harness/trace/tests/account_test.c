@@ -1,0 +1,157 @@
+// account_test.c - tests what a failure says about attempts, calls and steps.
+#include <stdlib.h>
+#include <string.h>
+
+#include "grading/harness/check/unit.h"
+#include "grading/harness/trace/account.h"
+#include "grading/harness/trace/page.h"
+#include "grading/harness/trace/tests/fiction.h"
+
+static const char first[] = "\x0a\x01k\x18\x01"; // text "k", number 1
+static const char second[] = "\x0a\x01k\x18\x02";
+static const char fine[] = "\x12\x02ok";
+
+static void expect_account(struct fiction *f,
+                           void (*print)(const struct scene *,
+                                         const struct printer *),
+                           const char *expected)
+{
+    struct scene s;
+    struct printer p;
+    char text[1024] = "";
+    FILE *out = fmemopen(text, sizeof text, "w");
+    scene_init(&s, &f->story, f->folder);
+    printer_init(&p, out, &f->story, s.steps, s.step_count);
+    print(&s, &p);
+    fclose(out);
+    ck_assert_str_eq(text, expected);
+    scene_release(&s);
+    story_release(&f->story);
+}
+
+// The reply to the first attempt is lost, and the retry has another number.
+static void retry_with_another_number(struct fiction *f)
+{
+    fiction_init(f);
+    fiction_write("log/.focus", "rerun 0 9000000000 c1\n");
+    happens(f, CLIENT, TRACE_SEND, 1, first);
+    happens(f, SERVER, TRACE_RECEIVE, 1, first);
+    happens(f, SERVER, TRACE_LOST_REPLY, 1, "\x10\x01");
+    happens(f, CLIENT, TRACE_UNKNOWN, 1, "");
+    happens(f, CLIENT, TRACE_SEND, 2, second);
+    happens(f, SERVER, TRACE_RECEIVE, 2, second);
+    call_between(f, SERVER, BACKUP, 3, "\x0a\x01z", fine);
+    happens(f, SERVER, TRACE_REPLY, 2, "\x10\x02");
+    happens(f, CLIENT, TRACE_ANSWER, 2, "\x10\x02");
+}
+
+START_TEST(attempts_show_what_changed)
+{
+    struct fiction f;
+    retry_with_another_number(&f);
+    expect_account(
+        &f, account_print_calls,
+        "c1's Append has 2 attempts:\n"
+        "  1 ms: c1 asks s1: Echo.Say {text: \"k\", number: 1} -> the reply "
+        "{executed: 1, total: 0} was lost\n"
+        "  5 ms: c1 asks s1: Echo.Say with the same request, except for "
+        "number: 2 -> {executed: 2, total: 0}\n"
+        "some calls, one for each method:\n"
+        "  7 ms: s1 asks s2: Strange.Ask {1: \"z\"} -> {2: \"ok\"}\n");
+}
+END_TEST
+
+static char *page_of(struct fiction *f)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    page_write(out, &f->story, f->folder, NULL, NULL);
+    fclose(out);
+    story_release(&f->story);
+    return text;
+}
+
+START_TEST(the_page_marks_what_a_retry_changed)
+{
+    struct fiction f;
+    retry_with_another_number(&f);
+    char *page = page_of(&f);
+    ck_assert_ptr_nonnull(strstr(page, "number: <tspan class=changed>2<"));
+    ck_assert_ptr_null(strstr(page, "class=changed>&quot;k"));
+    ck_assert_ptr_null(strstr(page, "class=changed>1<"));
+    free(page);
+}
+END_TEST
+
+START_TEST(the_page_wraps_a_long_message)
+{
+    static const char request[] =
+        "\x0a\x32the first field takes most of the line in this row"
+        "\x12\x28now the second field fills the next line\x18\x07";
+    struct fiction f;
+    fiction_init(&f);
+    call(&f, 1, request, fine);
+    char *page = page_of(&f);
+    const char *begin = strstr(page, "<text class=what");
+    const char *end = strstr(begin, "number: 7}");
+    ck_assert_ptr_nonnull(end);
+    ck_assert(strstr(begin, "</text><text class=what") < end);
+    free(page);
+}
+END_TEST
+
+START_TEST(the_story_begins_at_the_first_fault)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_fact(&f, "start s1", FACT_START, 0, 0);
+    fiction_fact(&f, "drawn: keys: 3", FACT_DETAIL, 0, 0);
+    fiction_fact(&f, "kill s1", FACT_DEAD, SERVER, 0);
+    fiction_fact(&f, "start s2", FACT_START, 0, 0);
+    fiction_fact(&f, "FAILED: no", FACT_FAILED, 0, 0);
+    fiction_write("log/.chosen", "1003400000 - stall s2/pinger #1\n");
+    expect_account(&f, account_print_story,
+                   "3 ms: kill s1\n3 ms: stall s2/pinger #1\n4 ms: start s2\n");
+}
+END_TEST
+
+// Without the file, the reply is one of hundreds that are alike.
+static bool early_reply_matters(const char *chosen)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_write("log/.chosen", chosen);
+    for (uint64_t id = 1; id <= 300; id++)
+        call(&f, id, first, fine);
+    struct scene s;
+    scene_init(&s, &f.story, f.folder);
+    bool matters = s.items[s.calls[1].reply].matters;
+    scene_release(&s);
+    story_release(&f.story);
+    return matters;
+}
+
+START_TEST(a_chosen_delay_matters)
+{
+    ck_assert(!early_reply_matters(""));
+    ck_assert(early_reply_matters("1007000000 s1.reply delay: Echo.Say\n"));
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    const struct unit_test tests[] = {
+        {"grading", "attempts show what changed", attempts_show_what_changed,
+         0},
+        {"grading", "the page marks what a retry changed",
+         the_page_marks_what_a_retry_changed, 0},
+        {"grading", "the page wraps a long message",
+         the_page_wraps_a_long_message, 0},
+        {"grading", "the story begins at the first fault",
+         the_story_begins_at_the_first_fault, 0},
+        {"grading", "a chosen delay matters", a_chosen_delay_matters, 0},
+    };
+    return unit_main(argc, argv, "trace account", tests,
+                     sizeof tests / sizeof *tests);
+}
