@@ -5,14 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum {
-    SERVERS_MAX = 8, // in a failure message
-};
-
 // --- Node states for failure messages --------------------------------------
-
-static const char *servers[SERVERS_MAX]; // started by the test
-static size_t server_count;
 
 static void describe_view(struct cluster *c, FILE *out)
 {
@@ -45,31 +38,23 @@ static void describe_server(struct cluster *c, const char *name, FILE *out)
             : protobuf_c_enum_descriptor_get_value(
                   &pb__server_status_reply__state__descriptor, (int)r->state);
     if (state == NULL)
-        fprintf(out, "%s: does not answer\n", name);
+        fprintf(out, "does not answer");
     else if (r->view == NULL)
-        fprintf(out, "%s: its Status has no view\n", name);
+        fprintf(out, "its Status has no view");
     else if (form_is_open())
-        fprintf(out, "%s: %s in view %" PRIu64 "\n", name, state->name,
-                r->view->number);
+        fprintf(out, "%s in view %" PRIu64, state->name, r->view->number);
     else
         fprintf(out,
-                "%s: %s in view %" PRIu64 ", %" PRIu64 " batches applied, "
-                "%" PRIu64 " operations wait\n",
-                name, state->name, r->view->number, r->applied, r->waiting);
+                "%s in view %" PRIu64 ", %" PRIu64 " batches applied, "
+                "%" PRIu64 " operations wait",
+                state->name, r->view->number, r->applied, r->waiting);
     rpc_answer_release(&answer);
 }
 
 static void describe(struct cluster *c, FILE *out)
 {
     describe_view(c, out);
-    for (size_t i = 0; i < server_count; i++) {
-        if (cluster_has_ended(c, servers[i]))
-            fprintf(out, "%s: has ended\n", servers[i]);
-        else if (cluster_is_paused(c, servers[i]))
-            fprintf(out, "%s: is paused\n", servers[i]);
-        else
-            describe_server(c, servers[i], out);
-    }
+    cluster_describe_role(c, "pbd", describe_server, out);
 }
 
 // --- Starting nodes --------------------------------------------------------
@@ -87,8 +72,6 @@ void start_views(struct cluster *c)
 
 void start_server(struct cluster *c, const char *name)
 {
-    if (server_count < SERVERS_MAX)
-        servers[server_count++] = name;
     cluster_start(c, name, "pbd --tick %d", (int)cluster_tick_ms());
 }
 

@@ -540,7 +540,7 @@ static void a_minority_gives_up_at_the_deadline(struct cluster *c)
     for (int i = 0; i < 3; i++) { // the writes may run after the partition
         kv_begin(c, "d1", kinds[i], i == 0 ? "a" : "b",
                  slice_text(i == 0 ? "" : "x"), WHILE / 2);
-        eventually(c, !kv_runs(c, "d1"), WHILE, "%s has ended",
+        eventually(c, !kv_runs(c, "d1"), WHILE, "%s ends",
                    client_operation(c, "d1"));
         if (kv_end(c, "d1") != NULL)
             cluster_fail(c, "%s: s1 answers, and has no quorum",

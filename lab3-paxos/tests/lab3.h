@@ -10,7 +10,7 @@ enum {
 
 extern const struct cluster_lab lab3;
 
-// For cluster_describe: the state of s1 to s5.
+// For cluster_describe: the state of each replica.
 void describe_replicas(struct cluster *c, FILE *out);
 
 #endif

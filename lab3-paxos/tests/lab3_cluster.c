@@ -23,7 +23,6 @@ static const struct cluster_role roles[] = {
 
 // --- The state of the replicas, for a failure ------------------------------
 
-// Only a server of the key/value service has slots.
 static void print_slot(struct cluster *c, const char *name, FILE *out)
 {
     struct rpc_method method = {&px__server_inspect__descriptor, "Status"};
@@ -32,10 +31,13 @@ static void print_slot(struct cluster *c, const char *name, FILE *out)
     if (cluster_peek(c, name, &method, &request.base, &answer) == RPC_OK) {
         const Px__ServerStatusReply *s =
             (const Px__ServerStatusReply *)answer.reply;
-        fprintf(out,
-                " slot %" PRId64 ", %" PRIu64 " operations applied, %" PRIu64
-                " wait;",
-                s->next, s->applied, s->waiting);
+        // In the open form, each of them may be 0 because it is not set.
+        if (s->next > 0 || !form_is_open())
+            fprintf(out, "slot %" PRId64 "; ", s->next);
+        if (s->applied > 0 || !form_is_open())
+            fprintf(out, "%" PRIu64 " operations applied; ", s->applied);
+        if (s->waiting > 0)
+            fprintf(out, "%" PRIu64 " wait; ", s->waiting);
     }
     rpc_answer_release(&answer);
 }
@@ -49,35 +51,28 @@ static void print_instances(struct cluster *c, const char *name, FILE *out)
         const Px__PaxosStatusReply *s =
             (const Px__PaxosStatusReply *)answer.reply;
         fprintf(out,
-                " Min %" PRId64 ", Max %" PRId64 ", %" PRIu64
+                "Min %" PRId64 ", Max %" PRId64 ", %" PRIu64
                 " instances in memory, ballot %" PRIu64 ".%u; needs",
                 s->min, s->max, s->instances, s->ballot / BALLOT_PEERS,
                 (unsigned)(s->ballot % BALLOT_PEERS));
         for (size_t i = 0; i < s->n_peers; i++)
             fprintf(out, " %s:%" PRId64, s->peers[i]->name, s->peers[i]->min);
     } else {
-        fprintf(out, " does not answer");
+        fprintf(out, "does not answer");
     }
     rpc_answer_release(&answer);
 }
 
+static void print_server(struct cluster *c, const char *name, FILE *out)
+{
+    print_slot(c, name, out);
+    print_instances(c, name, out);
+}
+
 void describe_replicas(struct cluster *c, FILE *out)
 {
-    static const char *const names[] = {"s1", "s2", "s3", "s4", "s5"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (cluster_starts(c, names[i]) == 0)
-            continue;
-        fprintf(out, "%s:", names[i]);
-        if (cluster_has_ended(c, names[i])) {
-            fprintf(out, " has ended");
-        } else if (cluster_is_paused(c, names[i])) {
-            fprintf(out, " is paused");
-        } else {
-            print_slot(c, names[i], out);
-            print_instances(c, names[i], out);
-        }
-        fprintf(out, "\n");
-    }
+    cluster_describe_role(c, "paxos-peer", print_instances, out);
+    cluster_describe_role(c, "kvd", print_server, out);
 }
 
 const struct cluster_lab lab3 = {

@@ -198,8 +198,7 @@ static const Shard__MasterAnswer *await_change(struct cluster *c)
     client_result(c, "adm", &reply);
     const Shard__MasterAnswer *answer = (const Shard__MasterAnswer *)reply;
     if (answer == NULL)
-        cluster_fail_waiting(c, "%s: expected an answer; got none in time",
-                             client_operation(c, "adm"));
+        client_fail_unanswered(c, "adm");
     if (answer->status != SHARD__MASTER_STATUS__OK)
         cluster_fail(c, "%s: %s, and not OK", client_operation(c, "adm"),
                      master_status_name(answer->status));

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "grading/harness/check/expect.h"
 #include "grading/workload.h"
 
 // --- One value in each shard -----------------------------------------------
@@ -93,10 +94,8 @@ void expect_large(struct cluster *c, const char *client, const char *key,
     const char *data = (const char *)answer->value.data;
     if (answer->value.len != size || data[0] != fill || data[size - 1] != fill)
         cluster_fail_answer(
-            c,
-            "the value of %s: expected %zu bytes of '%c'; got %zu "
-            "bytes that differ",
-            key, size, fill, answer->value.len);
+            c, "the value of %s: expected %zu bytes of '%c'; got %s", key, size,
+            fill, unit_bytes(slice_of(data, answer->value.len)));
 }
 
 static char fill_of(unsigned i)

@@ -11,8 +11,8 @@ enum {
 
 extern const struct cluster_lab lab4;
 
-// For cluster_describe: the state of m1 to m5; of m1 to m3, a1 to a3, b1 to b3
-// and c1 to c3. The test must declare all of these nodes.
+// For cluster_describe: the state of the masters; of those and of the groups'
+// servers.
 void describe_masters(struct cluster *c, FILE *out);
 void describe_groups(struct cluster *c, FILE *out);
 

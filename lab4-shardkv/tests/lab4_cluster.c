@@ -28,6 +28,14 @@ static const struct cluster_role roles[] = {
 
 // --- The state of the nodes, for a failure ---------------------------------
 
+static void print_config(const Shard__Config *config, FILE *out)
+{
+    if (config != NULL)
+        fprintf(out, "configuration %" PRIu64, config->number);
+    else
+        fprintf(out, "its Status has no configuration");
+}
+
 static void print_master(struct cluster *c, const char *name, FILE *out)
 {
     struct rpc_method method = {&shard__master_inspect__descriptor, "Status"};
@@ -36,27 +44,35 @@ static void print_master(struct cluster *c, const char *name, FILE *out)
     if (cluster_peek(c, name, &method, &request.base, &answer) == RPC_OK) {
         const Shard__MasterStatusReply *r =
             (const Shard__MasterStatusReply *)answer.reply;
-        fprintf(out, "slot %" PRId64 ", configuration %" PRIu64, r->next,
-                r->newest == NULL ? 0 : r->newest->number);
+        fprintf(out, "slot %" PRId64 ", ", r->next);
+        print_config(r->newest, out);
     } else {
         fprintf(out, "does not answer");
     }
     rpc_answer_release(&answer);
 }
 
+static void print_incoming(size_t shard, const Shard__ShardStatus *s, FILE *out)
+{
+    fprintf(out, ", waits for %zu", shard);
+    if (s->donor != 0) // optional in the open form
+        fprintf(out, " of group %" PRIu64, s->donor);
+}
+
 static void print_shards(const Shard__ShardsStatusReply *r, FILE *out)
 {
     if (r->next > 0) // optional in the open form
         fprintf(out, "slot %" PRId64 ", ", r->next);
-    fprintf(out, "configuration %" PRIu64 ", serves",
-            r->config == NULL ? 0 : r->config->number);
+    print_config(r->config, out);
+    size_t served = 0;
     for (size_t i = 0; i < r->n_shards; i++)
         if (r->shards[i]->state == SHARD__SHARD_STATUS__STATE__SERVING)
-            fprintf(out, " %zu", i);
+            fprintf(out, "%s %zu", served++ == 0 ? ", serves" : "", i);
+    if (served == 0)
+        fprintf(out, ", serves no shard");
     for (size_t i = 0; i < r->n_shards; i++)
         if (r->shards[i]->state == SHARD__SHARD_STATUS__STATE__INCOMING)
-            fprintf(out, ", waits for %zu of group %" PRIu64, i,
-                    r->shards[i]->donor);
+            print_incoming(i, r->shards[i], out);
     if (r->frozen > 0)
         fprintf(out, ", %u frozen shards", r->frozen);
     if (r->pending_deletes > 0)
@@ -80,35 +96,15 @@ static void print_server(struct cluster *c, const char *name, FILE *out)
     rpc_answer_release(&answer);
 }
 
-// `group` is the letter of the names: 'm' for the masters.
-static void print_group(struct cluster *c, char group, int count, FILE *out)
-{
-    for (int i = 1; i <= count; i++) {
-        const char name[] = {group, (char)('0' + i), '\0'};
-        if (cluster_starts(c, name) == 0)
-            continue;
-        fprintf(out, "%s: ", name);
-        if (cluster_has_ended(c, name))
-            fprintf(out, "has ended");
-        else if (cluster_is_paused(c, name))
-            fprintf(out, "is paused");
-        else if (group == 'm')
-            print_master(c, name, out);
-        else
-            print_server(c, name, out);
-        fprintf(out, "\n");
-    }
-}
-
 void describe_masters(struct cluster *c, FILE *out)
 {
-    print_group(c, 'm', 5, out);
+    cluster_describe_role(c, "masterd", print_master, out);
 }
 
 void describe_groups(struct cluster *c, FILE *out)
 {
-    for (const char *group = "mabc"; *group != '\0'; group++)
-        print_group(c, *group, 3, out);
+    describe_masters(c, out);
+    cluster_describe_role(c, "shardkvd", print_server, out);
 }
 
 void expect_range(struct cluster *c, const char *what, uint64_t least,

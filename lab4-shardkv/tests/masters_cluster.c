@@ -153,8 +153,7 @@ await_answer(struct cluster *c, const char *client, Shard__MasterStatus status)
     client_result(c, client, &reply);
     const Shard__MasterAnswer *answer = (const Shard__MasterAnswer *)reply;
     if (answer == NULL)
-        cluster_fail_waiting(c, "%s: expected an answer; got none in time",
-                             client_operation(c, client));
+        client_fail_unanswered(c, client);
     if (answer->status != status)
         cluster_fail(c, "%s: %s, and not %s", client_operation(c, client),
                      master_status_name(answer->status),
@@ -246,9 +245,10 @@ void expect_balanced(struct cluster *c, const Shard__Config *config,
 {
     if (config->number != number || config->n_groups != groups)
         cluster_fail_answer(c,
-                            "configuration %" PRIu64
-                            " of %zu groups, and not %" PRIu64 " of %zu",
-                            config->number, config->n_groups, number, groups);
+                            "expected configuration %" PRIu64
+                            " with %zu groups; "
+                            "got configuration %" PRIu64 " with %zu",
+                            number, groups, config->number, config->n_groups);
     size_t least = config->n_owners;
     size_t most = 0;
     for (size_t i = 0; i < groups; i++) {

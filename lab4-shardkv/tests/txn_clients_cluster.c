@@ -110,7 +110,7 @@ const Txn__Answer *txn_answer(struct cluster *c, const char *client)
 {
     const Txn__Answer *answer = txn_end(c, client);
     if (answer == NULL)
-        cluster_fail_waiting(c, "the transaction of %s has no answer", client);
+        client_fail_unanswered(c, client);
     return answer;
 }
 
