@@ -1,10 +1,14 @@
-"""Draws the pages of simulated runs, for tests."""
+"""Copies the tree, runs commands in it and draws pages, for tests."""
+import contextlib
+import glob
 import json
+import os
+import pty
 import re
 import subprocess
 from pathlib import Path
 
-from grading.support import suites
+from grading.support import suites, workbench
 
 
 def run(*words, cwd=None, **env):
@@ -16,6 +20,37 @@ def run(*words, cwd=None, **env):
         text=True,
         check=False,
     )
+
+
+def on_terminal(tree, *words, **env):
+    """What a command prints on a terminal of 80 columns."""
+    ours, theirs = pty.openpty()
+    said = b""
+    with subprocess.Popen(
+        words,
+        cwd=tree,
+        stdout=theirs,
+        stderr=theirs,
+        env={**suites.environment(), "TERM": "xterm", **env},
+    ):
+        os.close(theirs)
+        with contextlib.suppress(OSError):  # at the end of the output
+            while more := os.read(ours, 65536):
+                said += more
+    os.close(ours)
+    return said.decode(errors="replace")
+
+
+def copy_tree(tree, labs):
+    """Copies the sources, and the objects of the course and of the labs whose
+    digit matches the pattern."""
+    built = [
+        path
+        for path in glob.glob(f"{suites.OUT}/*")
+        if not re.search(rf"/(tests|bench|lab(?!{labs}).*)$", path)
+    ]
+    sources = [path for path in workbench.checkout() if path != suites.OUT]
+    workbench.copy(".", str(tree), sources + built)
 
 
 def show(lab, test, *more, cwd="."):

@@ -3,7 +3,6 @@
 The mistakes are in data/crashes/. A copy of lab 0 makes each one in a unit test,
 in a server's process, and in a simulated server.
 """
-import glob
 import platform
 import re
 from pathlib import Path
@@ -11,8 +10,8 @@ from typing import Iterator, NamedTuple
 
 import pytest
 
-from grading.staff.tests.builders import run
-from grading.support import suites, workbench
+from grading.staff.tests.builders import copy_tree, run
+from grading.support import workbench
 
 pytestmark = pytest.mark.slow
 DATA = Path(__file__).parent / "data/crashes"
@@ -68,13 +67,7 @@ class Build(NamedTuple):
 @pytest.fixture(scope="module")
 def tree(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     root = tmp_path_factory.mktemp("crashes")
-    built = [
-        path
-        for path in glob.glob(f"{suites.OUT}/*")
-        if not re.search("/(tests|bench|lab[1-9].*)$", path)
-    ]
-    sources = [path for path in workbench.checkout() if path != suites.OUT]
-    workbench.copy(".", str(root), sources + built)
+    copy_tree(root, "0")
     for path in DATA.iterdir():
         directory = "lab0-echo/tests" if "_test" in path.name else "lab0-echo"
         (root / directory / path.stem).write_text(path.read_text())

@@ -4,7 +4,6 @@ import glob
 import html
 import http.client
 import os
-import pty
 import random
 import re
 import runpy
@@ -16,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.staff.tests.builders import changes_of, run, show
+from grading.staff.tests.builders import changes_of, copy_tree, on_terminal, run, show
 from grading.support import suites, workbench
 from handout.manual import website
 
@@ -111,16 +110,7 @@ def edited(path, pattern, replacement):
 def broken(tmp_path_factory):
     """A copy of the tree whose backup does not apply what it acknowledges."""
     tree = tmp_path_factory.mktemp("broken")
-    workbench.copy(
-        ".",
-        str(tree),
-        [path for path in workbench.checkout() if path != suites.OUT]
-        + [
-            path
-            for path in glob.glob(f"{suites.OUT}/*")
-            if not re.search("/(tests|bench|lab[13-9].*)$", path)
-        ],
-    )
+    copy_tree(tree, "[02]")
     with edited(
         tree / "lab2-pbservice/forward.c",
         r"(void handle_forward.*?)group_commit_apply_locked\([^;]*",
@@ -244,7 +234,7 @@ def test_a_call_without_progress_is_named(broken):
 
 def test_the_page_is_of_the_repetition_that_is_shown(broken):
     said, top, _ = lead_of(broken, "lab2 load sim: anything happens")
-    assert "failed, too" in said
+    assert "it failed also with SEED=" in said
     assert (
         re.search(r"again .*SEED=(\d+)", said)[1]
         == re.search(r"again .*SEED=(\d+)", top)[1]
@@ -272,31 +262,14 @@ def test_a_faulty_status_handler_only_loses_the_states(broken, code):
     assert "This run passes" in page.read_text() and not changes_of(page)
 
 
-def on_terminal(tree, *words, **env):
-    ours, theirs = pty.openpty()
-    said = b""
-    with subprocess.Popen(
-        ["make", "test", "LAB=2", "SIM=1", "T=lab2 sim: the", "SEED=1", *words],
-        cwd=tree,
-        stdout=theirs,
-        stderr=theirs,
-        env={**suites.environment(), "TERM": "xterm", **env},
-    ):
-        os.close(theirs)
-        with contextlib.suppress(OSError):  # at the end of the output
-            while more := os.read(ours, 65536):
-                said += more
-    os.close(ours)
-    return said.decode()
-
-
 def test_a_terminal_is_quiet(broken):
-    quiet = on_terminal(broken, NO_COLOR="1")
+    words = ["make", "test", "LAB=2", "SIM=1", "T=lab2 sim: the", "SEED=1"]
+    quiet = on_terminal(broken, *words, NO_COLOR="1")
     failed = int(re.search(r"passed, (\d+) failed", quiet)[1])
-    assert quiet.count("must hold") == 2 < failed == quiet.count("failed  2b")
+    assert quiet.count(". FAILED") == 1 < quiet.count("failed  2b") == failed - 1
     assert "next    look" in quiet and not re.search(r"\033\[\d+m", quiet)
-    loud = on_terminal(broken, "V=1", NO_COLOR="")
-    assert loud.count("must hold") == failed and "\033[31m" in loud
+    loud = on_terminal(broken, *words, "V=1", NO_COLOR="")
+    assert loud.count(". FAILED") == failed and "\033[31m" in loud
 
 
 # --- Steering ----------------------------------------------------------------

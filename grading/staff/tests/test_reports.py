@@ -1,0 +1,243 @@
+"""Tests the failure that a terminal shows, with seeded bugs.
+
+What it calls outstanding or failing is compared with the frames that the
+simulator's transport carried. The report is made from the nodes' own traces.
+REPORT_BUGS sets how many bugs of each table are drawn, and SEED which ones.
+"""
+import contextlib
+import os
+import random
+import re
+import shlex
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+
+from grading.staff.bugs import tables
+from grading.staff.tests.builders import copy_tree, on_terminal, run
+from grading.support import workbench
+
+pytestmark = pytest.mark.slow
+ROWS, COLUMNS = 40, 80
+IN_FLIGHT_MS = 20  # a reply that is younger may not have reached its caller
+LABS = {
+    "lab1": "1",
+    "lab2": "2",
+    "lab2-open": "2-open",
+    "lab3": "3",
+    "raft": "3-raft",
+    "lab3-open": "3-open",
+    "lab4": "4",
+    "lab4-open": "4-open",
+    "transactions": "4-transactions",
+    "lab5": "5",
+}
+# Whether a reply is a refusal, by its method and its numeric fields.
+REFUSALS = {
+    r"KeyValue\.": lambda reply: reply.get(1, 0) > 1,
+    r"Replica\.|Mirror\.|Handoff\.|Raft.Confirm": lambda reply: not reply.get(1),
+    r"Raft.(AppendEntries|.*Vote)": lambda reply: not reply.get(2),
+    r"Paxos\.": lambda reply: reply.get(1) in (1, 3),
+    r"Master.(Query|Join|Leave|Move)|Shards.Fetch": lambda reply: 1 in reply,
+    r"Transactions\.|Groups\.": lambda reply: reply.get(1, 0) not in (0, 1, 8),
+    r"Store\.": lambda reply: 1 in reply,
+}
+
+
+# --- The simulator's record --------------------------------------------------
+
+
+class Call(NamedTuple):
+    caller: str
+    server: str
+    method: str
+    sent_ms: float
+
+
+def varint(data, at):
+    value = shift = 0
+    while data[at] & 128:
+        value, shift, at = value | (data[at] & 127) << shift, shift + 7, at + 1
+    return value | data[at] << shift, at + 1
+
+
+def fields_of(data):
+    """The fields of a message, as far as its bytes go."""
+    fields, at = {}, 0
+    with contextlib.suppress(IndexError):
+        while at < len(data):
+            tag, at = varint(data, at)
+            size = {1: 8, 5: 4}.get(tag & 7)
+            if size is None:
+                size, at = varint(data, at)
+            fields[tag >> 3] = data[at : at + size] if tag & 7 else size
+            at += size if tag & 7 else 0
+    return fields
+
+
+def is_refusal(method, reply):
+    return any(re.match(m, method) and says(reply) for m, says in REFUSALS.items())
+
+
+def read_record(notes):
+    """Returns when each call was accepted by a reply, or None."""
+    calls, accepted = {}, {}
+    for time, server, what, text in re.findall(
+        r"frame at (\d+) us, \S+>(\S+) (\w+): (\w+)", notes
+    ):
+        frame, ms = bytes.fromhex(text), int(time) / 1000
+        end = 4 + int.from_bytes(frame[:4], "little")
+        head = fields_of(frame[4:end])
+        key = head.get(1), server
+        if what != "reply":
+            calls[key] = Call(head[2].decode(), server, head[3].decode(), ms)
+            accepted[calls[key]] = None
+        elif not is_refusal(calls[key].method, fields_of(frame[end:])):
+            accepted[calls[key]] = ms
+    return accepted
+
+
+# --- The report --------------------------------------------------------------
+
+
+def links_of(waits):
+    """The calls that the report names, each with the time since which it fails."""
+    for caller, servers, method, outcomes in re.findall(
+        r"(\S+) asks ([^:]+): (\S+) .*\n((?: {6,}(?!meanwhile)\S.*\n)+)", waits
+    ):
+        times = re.findall(r"(?m)^ +(?:\S+: )?(?:\d+ times )?since (\d+) ms", outcomes)
+        for server, since in zip(servers.split(), times, strict=True):
+            yield Call(caller, server, method, int(since))
+
+
+def check_link(link, record, story):
+    failed_ms = float(re.search(r"([\d.]+) ms  FAILED", story)[1])
+    replies = [
+        accepted
+        for call, accepted in record.items()
+        if call[:3] == link[:3] and link.sent_ms - 0.5 <= call.sent_ms <= failed_ms
+    ]
+    # A call into a partition does not reach the transport.
+    cuts = [set(line.replace(",", "").split()) for line in story.splitlines()]
+    is_cut = any({"cut", link.caller, link.server} <= words for words in cuts)
+    assert None in replies or is_cut, f"there is no such call: {link}"
+    # The times are rounded, so one call may be of the instant before.
+    early = [ms for ms in replies if ms is not None and ms < failed_ms - IN_FLIGHT_MS]
+    assert all(ms < link.sent_ms + 1 for ms in early), f"{link} was accepted: {early}"
+
+
+def check_links(tree, screen, again):
+    """Returns how many calls the report names as outstanding or failing."""
+    page = re.search(r"page +(\S+)/page.html", screen)
+    waits = tree / page[1] / "waits" if page else None
+    if waits is None or not waits.exists() or "to replay" in screen:
+        return 0
+    links = list(links_of(waits.read_text()))
+    assert len(links) == len(re.findall(r"since \d+ ms", waits.read_text()))
+    story = (waits.parent / "log/harness").read_text()
+    if not links or "violated" in screen:
+        return 0
+    notes = tree / "build/notes"
+    words = [word for word in again[2:] if word != "SIM=1"]
+    run("make", "show", *words, cwd=tree, SIM_NOTES_TO=str(notes))
+    record = read_record(notes.read_text())
+    for link in links:
+        check_link(link, record, story)
+    return len(links)
+
+
+def rows_of_failure(screen):
+    failure = re.search(
+        r"(?ms)^[^\n]*\. FAILED .*?(?=^(points|to do|next|\d+ passed)\b)", screen
+    )[0]
+    return sum(1 + max(len(line) - 1, 0) // COLUMNS for line in failure.splitlines())
+
+
+@pytest.fixture(scope="module")
+def tree(tmp_path_factory):
+    root = tmp_path_factory.mktemp("reports")
+    copy_tree(root, r"\d")
+    yield root
+    workbench.remove(str(root))
+
+
+@contextlib.contextmanager
+def changed(tree, files):
+    workbench.lay({path: text.encode() for path, text in files.items()}, tree)
+    try:
+        yield
+    finally:
+        workbench.lay({path: Path(path).read_bytes() for path in files}, tree)
+
+
+def screen_of(tree, lab, text, *more):
+    """The output without its line of progress, and the words of `next`."""
+    words = ["make", "-s", "test", f"LAB={lab}", "SIM=1", f"T={text}", "SEED=1"]
+    screen = on_terminal(tree, *words, *more, NO_COLOR="1", UNIT_COMMAND="make test")
+    screen = re.sub(r"(?m)^.*\x1b\[K", "", screen.replace("\r\n", "\n"))
+    commands = re.findall(r"again +(make .*)", screen)
+    return screen, shlex.split(commands[-1]) if commands else None
+
+
+def bug_of(table, id_):
+    return next(bug for bug in tables.read(table)[0] if bug.id == id_)
+
+
+def simulated_test(bug):
+    """The name of a simulated cluster test that the bug's entry lists, or None."""
+    names = [text.partition(" sim: ")[2] for _, text in bug.wanted]
+    return None if bug.simulation else next(filter(None, names), None)
+
+
+def check_bug(tree, bug):
+    """Returns how many links were compared; None if the bug's test passes."""
+    # The tests of a lab share many first words, so several fail.
+    text = "sim: " + " ".join(simulated_test(bug).split()[:2])
+    with changed(tree, tables.plant(bug)):
+        screen, again = screen_of(tree, LABS[bug.lab], text)
+        if again is None:
+            assert re.search(r"(?m)^[1-9]\d* passed, 0 failed", screen), screen
+            return None
+        assert screen.count(". FAILED") == 1, screen
+        assert set(re.findall(r"again +(make .*)", screen)) == {
+            re.search(r"again +(make .*)", screen)[1]
+        }
+        repeated = run(*again, cwd=tree)
+        assert repeated.returncode != 0 and ". FAILED" in repeated.stdout, again
+        # The output of a test that is picked comes before its failure, whole.
+        block = re.sub(r"(?ms)(\. FAILED [^\n]*\n).*?^\n", r"\1\n", screen, count=1)
+        assert rows_of_failure(block) <= ROWS, screen
+        return check_links(tree, screen, again)
+
+
+def test_a_lasting_refusal_is_in_the_record(tree):
+    assert check_bug(tree, bug_of("lab2", "P48")) > 0
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("table", LABS)
+def test_reports_of_seeded_bugs_are_true(tree, table):
+    bugs = [bug for bug in tables.read(table)[0] if simulated_test(bug)]
+    random.Random(int(os.environ.get("SEED") or 1)).shuffle(bugs)
+    count = int(os.environ.get("REPORT_BUGS") or 2)
+    results = {bug.id: check_bug(tree, bug) for bug in bugs[:count]}
+    print("links compared:", table, results)
+    assert any(links is not None for links in results.values())
+
+
+@pytest.mark.long
+def test_a_clerk_that_gives_up_is_not_called_late(tree):
+    path = "lab3-paxos/clerk.c"
+    once = Path(path).read_text().replace("while (caller_has", "while (0 && caller_has")
+    with changed(tree, {path: once}):
+        screen, _ = screen_of(tree, "3", "kv sim: a retry at another server runs once")
+    assert re.search(r"its clerk gave up after \d+ of its", " ".join(screen.split()))
+    assert "in time" not in screen
+
+
+def test_an_append_that_ran_twice_is_called_that(tree):
+    with changed(tree, tables.plant(bug_of("lab2", "P45"))):
+        screen, _ = screen_of(tree, "2", "lab2 sim: late requests do not run")
+    assert "ran twice" in screen
+    assert re.search(r"Append has \d+ attempts?", screen)
