@@ -123,6 +123,22 @@ static void put_waits(const struct page *p)
     fputs("</details>\n", p->out);
 }
 
+// The first and the last paragraph are text, which wraps. Those between them
+// are a history's picture.
+static void put_paragraphs(FILE *out, const char *text)
+{
+    for (const char *at = text; at != NULL;) {
+        const char *end = strstr(at, "\n\n");
+        char *paragraph =
+            end != NULL ? xasprintf("%.*s", (int)(end - at), at) : xstrdup(at);
+        fputs(at == text || end == NULL ? "<pre class=wraps>" : "<pre>", out);
+        put_lines(out, paragraph);
+        fputs("</pre>", out);
+        free(paragraph);
+        at = end != NULL ? end + 2 : NULL;
+    }
+}
+
 void page_put_explanation(const struct page *p)
 {
     if (p->lead[0] != '\0') {
@@ -137,10 +153,10 @@ void page_put_explanation(const struct page *p)
     }
     const char *more = strchrnul(p->scene.verdict.message, '\n');
     if (more[0] != '\0' && more[1] != '\0') {
-        fprintf(p->out, "<details%s><summary>what the test saw</summary><pre>",
+        fprintf(p->out, "<details%s><summary>what the test saw</summary>",
                 p->lead[0] != '\0' ? "" : " open");
-        put_lines(p->out, more + 1);
-        fputs("</pre></details>\n", p->out);
+        put_paragraphs(p->out, more + 1);
+        fputs("</details>\n", p->out);
     }
     put_waits(p);
 }

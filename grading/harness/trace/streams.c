@@ -250,7 +250,8 @@ bool streams_is_outstanding(const struct streams *x, const struct scene_call *c)
            until_ns - items[c->send].time_ns >= LONG_NS;
 }
 
-// A client retries at any server, and a server at the same one.
+// A client retries at any server, and a server at the same one. All calls to a
+// peer that cannot be reached fail, so they are no sign of a retry.
 void streams_find_retries(struct scene *s)
 {
     struct streams x = {.scene = s,
@@ -265,7 +266,8 @@ void streams_find_retries(struct scene *s)
         ends.target = s->is_client[c->source] ? -1 : c->target;
         struct stream *t = stream_of(&x, &table, &ends);
         if (t->last != NULL && t->last->end < c->send &&
-            outcome_of(&x, t->last) == BAD)
+            outcome_of(&x, t->last) == BAD &&
+            (s->is_client[c->source] || t->last->arrived != SCENE_NONE))
             s->items[c->send].retries = t->last->send;
         t->last = c;
     }
