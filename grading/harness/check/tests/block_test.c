@@ -1,0 +1,95 @@
+// block_test.c - tests which rule and which commands a failure names.
+#include <stdlib.h>
+#include <string.h>
+
+#include "grading/harness/check/block.h"
+#include "grading/harness/check/unit.h"
+
+static void expect_in_block(const char *program, struct graded_test test,
+                            struct trial trial, const char *wanted)
+{
+    test.name = "one log";
+    trial.message = (char[]){"no"};
+    const struct block b = {.suite = "s",
+                            .test = &test,
+                            .trial = &trial,
+                            .program = program,
+                            .folder = "nowhere",
+                            .kept = true,
+                            .seed = 7};
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    ck_assert_ptr_nonnull(out);
+    block_print(out, &b);
+    fclose(out);
+    ck_assert_msg(strstr(text, wanted) != NULL, "no \"%s\" in:\n%s", wanted,
+                  text);
+    free(text);
+}
+
+static void expect_command(const char *program, int faults, const char *command)
+{
+    expect_in_block(program, (struct graded_test){.faults = faults},
+                    (struct trial){.verdict = VERDICT_FAIL}, command);
+}
+
+START_TEST(a_rule_is_cited_only_for_its_own_checks)
+{
+    static const char rule[] = "no\n\n    must hold  X.\n";
+    static const char aim[] = "no\n\n    test's aim X.\n";
+    static const char none[] = "no\n\n    seed";
+    static const struct {
+        enum graded_kind kind;
+        enum cause cause;
+        bool wrong_answer;
+        const char *text;
+    } cases[] = {
+        {GRADED_SAFETY, CAUSE_CHECK, true, rule},
+        {GRADED_SAFETY, CAUSE_WAIT, false, aim},
+        {GRADED_SAFETY, CAUSE_CRASH, false, none},
+        {GRADED_PROGRESS, CAUSE_WAIT, false, rule},
+        {GRADED_PROGRESS, CAUSE_CHECK, true, aim},
+        {GRADED_LIMIT, CAUSE_CHECK, false, rule},
+        {GRADED_LIMIT, CAUSE_OTHER, false, none},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        expect_in_block(
+            "test", (struct graded_test){.kind = cases[i].kind, .claim = "X."},
+            (struct trial){.cause = cases[i].cause,
+                           .wrong_answer = cases[i].wrong_answer},
+            cases[i].text);
+}
+END_TEST
+
+START_TEST(command_for_gdb_fits_the_test)
+{
+    setenv("UNIT_COMMAND", "make test", 1);
+    expect_command("build/debug/tests/lab3-paxos/rsm_test", 0,
+                   "make gdb LAB=3 T='s: one log' SEED=7\n");
+    expect_command("build/debug/tests/lab3-paxos/rsm_test-sim", 0,
+                   "make gdb LAB=3 T='s: one log' SEED=7\n");
+    expect_command("build/debug/tests/lab3-paxos/kv_cluster_test-sim", 0,
+                   "make gdb LAB=3 T='s: one log' SEED=7\n");
+}
+END_TEST
+
+START_TEST(failed_search_names_make_search)
+{
+    expect_command("build/debug/tests/lab2-pbservice/search_cluster_test-sim",
+                   2, "to replay  make search K=2 LAB=2 T='s: one log'\n");
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    const struct unit_test tests[] = {
+        {"check", "a rule is cited only for its own checks",
+         a_rule_is_cited_only_for_its_own_checks, 0},
+        {"check", "the command for gdb fits the test",
+         command_for_gdb_fits_the_test, 0},
+        {"check", "a failed search names the command that keeps its logs",
+         failed_search_names_make_search, 0},
+    };
+    return unit_main(argc, argv, "block", tests, sizeof tests / sizeof *tests);
+}
