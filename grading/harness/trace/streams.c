@@ -86,12 +86,12 @@ static bool status_refuses(const ProtobufCEnumDescriptor *type, uint64_t value)
 
 static bool flag_refuses(const char *name, bool value)
 {
-    static const char *const yes[] = {"ok",      "success",      "done",
-                                      "granted", "vote_granted", "accepted",
-                                      "stored",  "leads",        NULL};
+    static const char *const yes[] = {"ok",       "success", "done",  "granted",
+                                      "accepted", "stored",  "leads", NULL};
     static const char *const no[] = {"refused", "rejected", "stale", "behind",
                                      NULL};
-    return is_listed(name, value ? no : yes);
+    const char *blank = strrchr(name, '_'); // only the last word counts
+    return is_listed(blank != NULL ? blank + 1 : name, value ? no : yes);
 }
 
 // Is the reply a refusal? Protobuf omits fields whose value is 0.
