@@ -88,13 +88,13 @@ char *again_replay(const struct block *b)
 {
     struct command c;
     begin_make(&c, "replay");
-    put_lab(c.out, b);
     fputs(" FILE=", c.out);
     if (strpbrk(b->folder, " \t\n'\"`\\$&;|<>()*?[]{}!#~") != NULL)
         put_quoted(c.out, b->folder);
     else
         fputs(b->folder, c.out);
     fputs("/run.trace", c.out);
+    put_lab(c.out, b);
     return finish(&c);
 }
 
