@@ -3,6 +3,7 @@ import copy
 import os
 import re
 import shutil
+import signal
 import tempfile
 from pathlib import Path
 
@@ -138,4 +139,5 @@ def test_nothing_runs_as_root_when_root_falls_back(place, kind):
 
     *ids, _, ignored = Machine(**DOCKER).output_of(probe).split()
     assert ids == [str(bubblewrap.NOBODY)] * 2
-    assert not int(ignored, 16) >> 12, "SIGPIPE and SIGXFSZ end a program, as usual"
+    for number in signal.SIGPIPE, signal.SIGXFSZ:  # Python ignores them
+        assert not int(ignored, 16) & 1 << number - 1, number

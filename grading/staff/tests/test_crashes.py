@@ -129,7 +129,7 @@ def test_a_failure_marks_the_line(build: Build, suite: str, mistake: str) -> Non
     if (suite, mistake) == ("unit", "left_locked"):  # no handler ends here
         marked = re.findall(rf"the mutex was locked at {FILE}:(\d+)", said)
     assert len(marked) == 1 and int(marked[0]) in lines_of(mistake)
-    assert re.search(WORDS[mistake], said)
+    assert re.search(WORDS[mistake], " ".join(said.split()))  # lines wrap
     assert len(STACK_LINE.findall(said)) <= LINES_MAX
     if mistake != "thread_left_locked":
         assert "addr2line" not in said

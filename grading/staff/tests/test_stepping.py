@@ -128,10 +128,12 @@ def test_the_first_view_shows_a_lost_put(broken):
     first = page.read_text().split("</section>")[0]
     assert "c1 asks s1: Put" in first
     assert "server 0 0 s2" in (page.parent / "log/.focus").read_text()
-    assert re.search(r"Forward.*operations: \[{kind: PUT", first)
+    assert re.search(
+        r"Forward.*operations: \[{kind: PUT", re.sub("<[^>]*> *", "", first)
+    )
     assert re.search(r'class="r fail".*NO_KEY', first)
-    time = re.search(r"(\d+\.\d)\d+ ms  kill s1", said)[1]
-    assert re.search(rf">{time}\d</text>.*kill s1", first)
+    time = re.search(r"(\d+) ms: kill s1", said)[1]
+    assert abs(float(re.search(r">([\d.]+)</text>.*kill s1", first)[1]) - int(time)) < 1
     path, line = re.search(r"rule +(\S+):(\d+)", said).groups()
     heading = Path(path).read_text().splitlines()[int(line) - 1]
     assert f"section {heading.lstrip('# ')}</summary>" in first
@@ -192,7 +194,7 @@ def test_a_failure_leads_to_the_line(broken, suite, code, words):
         line = path.read_text().splitlines().index(f"{code};") + 1
         said, top, page = lead_of(broken, f"{suite}: the backup takes over")
     for text in said, top:
-        assert words in html.unescape(text)
+        assert words in " ".join(html.unescape(text).split())  # lines wrap
         assert f"lab2-pbservice/viewd.c:{line} (view_ping)" in text
         assert code[:20] in html.unescape(text)
     if "crashes" in top:

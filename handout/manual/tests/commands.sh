@@ -75,7 +75,7 @@ broken() { # COMMAND...
 # Runs the replay command that a hunt prints, from a lab's own directory.
 replay() {
     cd lab0-echo && says 'make replay' make hunt T='a call is answered' &&
-        eval "says 'expected the text' $(grep -m 1 -o 'make replay FILE=.*run.trace' ~/said)" &&
+        eval "says 'the text from the Say' $(grep -m 1 -o 'make replay FILE=.*' ~/said)" &&
         cd .. || return
 }
 
