@@ -50,7 +50,8 @@ bool sum_parts(FILE *out, const struct run *run, bool brief);
 // the array is owned. The order is: the earliest part; in it, unit tests,
 // simulated tests, tests with processes, and last those that reach an unwritten
 // function; then by cause (row.h); scripted tests before generated ones and
-// searches; then as in the assignment. It is the same in each run.
+// searches; then unit tests by section, and others as in their programs. It is
+// the same in each run.
 const struct test **sum_order(const struct run *run);
 
 #endif

@@ -179,6 +179,8 @@ static int compare_tests(const void *left, const void *right)
         rank_of(a) - rank_of(b),
         (int)a->cause - (int)b->cause,
         is_scripted(b) - is_scripted(a),
+        // A program of scenarios begins with the simplest, of any section.
+        rank_of(a) > 0 ? (int)a->about.index - (int)b->about.index : 0,
         has_section(b) - has_section(a),
         strverscmp(a->about.section, b->about.section),
         (int)a->about.index - (int)b->about.index,
