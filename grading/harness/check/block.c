@@ -22,8 +22,10 @@ enum {
     WIDE_COLUMNS = 100, // without a terminal
     STORY_LINES = 24,
     THREAD_LINES = 24,
-    FILE_BYTES = 16384, // of the end of a file
-    LOCK_LINES = 4,     // of what nodes say of their locks
+    VERDICT_BYTES = 400, // on a terminal
+    PRINTED_BYTES = 200, // of a line
+    FILE_BYTES = 16384,  // of the end of a file
+    LOCK_LINES = 4,      // of what nodes say of their locks
 };
 
 void line_print(FILE *out, const char *head, int columns, const char *word,
@@ -51,9 +53,19 @@ bool block_is_simulated_cluster(const struct block *b)
 
 // --- Files ------------------------------------------------------------------
 
-// The whole lines at the end of a file; owned, and "" if there is no file.
+// Code under test may print anything, also what would control the terminal.
+static void make_printable(char *text, size_t size)
+{
+    for (size_t i = 0; i < size; i++)
+        if (iscntrl((unsigned char)text[i]) && text[i] != '\n')
+            text[i] = text[i] == '\t' || text[i] == '\r' ? ' ' : '?';
+}
+
+// The end of a file, after a line "..." if there is more. Owned, and "" if
+// there is no file.
 static char *read_end(const char *path)
 {
+    static const char gap[] = "...\n";
     char *text = xcalloc(FILE_BYTES + 1, 1);
     FILE *file = fopen(path, "re");
     if (file == NULL)
@@ -61,11 +73,10 @@ static char *read_end(const char *path)
     bool is_long = fseek(file, -FILE_BYTES, SEEK_END) == 0;
     if (!is_long)
         rewind(file);
-    size_t size = fread(text, 1, FILE_BYTES, file);
+    make_printable(text, fread(text, 1, FILE_BYTES, file));
     fclose(file);
-    const char *second = is_long ? memchr(text, '\n', size) : NULL;
-    if (second != NULL)
-        memmove(text, second + 1, strlen(second));
+    if (is_long)
+        memcpy(text, gap, sizeof gap - 1);
     return text;
 }
 
@@ -116,11 +127,15 @@ static char *verdict_of(const struct block *b)
     // After a signal's name comes its usual cause; the lead has the real one.
     bool is_explained =
         t->behind && t->cause == CAUSE_CRASH && block_has_file(b, ".", "lead");
-    int size = (int)strcspn(t->message, is_explained ? ":\n" : "\n");
-    if (t->where == NULL)
-        return xasprintf("%.*s", size, t->message);
-    return xasprintf("%.*s\nat %s%s", size, t->message,
-                     t->behind ? "or after " : "", t->where);
+    size_t size = strcspn(t->message, is_explained ? ":\n" : "\n");
+    bool is_cut = b->rows > 0 && size > VERDICT_BYTES;
+    char *text = xasprintf("%.*s%s%s%s%s", is_cut ? VERDICT_BYTES : (int)size,
+                           t->message, is_cut ? "..." : "",
+                           t->where != NULL ? "\nat " : "",
+                           t->where != NULL && t->behind ? "or after " : "",
+                           t->where != NULL ? t->where : "");
+    make_printable(text, strlen(text));
+    return text;
 }
 
 // The lines of the lab's code that the failure leads to.
@@ -144,8 +159,31 @@ static char *details_of(const struct block *b)
     const char *rest = strchrnul(b->trial->message, '\n');
     rest += strspn(rest, "\n");
     const char *end = b->rows > 0 ? strstr(rest, "\n\n") : NULL;
-    return end != NULL ? xasprintf("%.*s", (int)(end - rest), rest)
-                       : xstrdup(rest);
+    char *text = end != NULL ? xasprintf("%.*s", (int)(end - rest), rest)
+                             : xstrdup(rest);
+    make_printable(text, strlen(text));
+    return text;
+}
+
+// The test's output, in lines that are short and each an entry of the screen.
+// If all of it stands above the block, only a sanitizer's summary is repeated.
+static char *printed_of(const struct block *b)
+{
+    if (b->output == NULL)
+        return NULL;
+    char *all = read_end(b->output);
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    char *rest = all;
+    for (char *line = strtok_r(all, "\n", &rest); line != NULL;
+         line = strtok_r(NULL, "\n", &rest))
+        if (!b->follows_output || strncmp(line, "SUMMARY: ", 9) == 0)
+            fprintf(out, "%.*s%s\n", PRINTED_BYTES, line,
+                    strlen(line) > PRINTED_BYTES ? "..." : "");
+    fclose(out);
+    free(all);
+    return text;
 }
 
 // What a node has said of a lock that nobody gives back (mutex.h): the reason
@@ -348,7 +386,7 @@ void block_print(FILE *out, const struct block *b)
 {
     bool has_waits = block_has_file(b, ".", "waits");
     struct screen_section sections[] = {
-        {.text = verdict_of(b), .weight = 99, .is_prose = true},
+        {.text = verdict_of(b), .is_prose = true},
         {.text = details_of(b),
          .weight = b->trial->cause == CAUSE_CRASH ? 12 : 4,
          .is_attached = true},
@@ -359,7 +397,8 @@ void block_print(FILE *out, const struct block *b)
         {.text = shorten(read_kept(b, "log/waits"), THREAD_LINES, 0),
          .weight = 3},
         {.label = "printed",
-         .text = b->output != NULL ? read_end(b->output) : NULL,
+         .text = printed_of(b),
+         .is_by_line = true,
          .weight = 2,
          .keeps_end = true},
         {.label = "must hold", .text = claim_of(b), .is_prose = true},

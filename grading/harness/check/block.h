@@ -27,7 +27,8 @@ struct block {
     // For a terminal: the block fits into so many rows. 0: it is printed whole.
     int rows;
     int columns;
-    const char *output; // a file with what the test has printed, or NULL
+    const char *output;  // a file with what the test has printed, or NULL
+    bool follows_output; // all of that stands above the block
 };
 
 // Where, why, the calls that tell most, the rule if the failed check belongs to

@@ -105,7 +105,8 @@ static const char *cause_of(int number)
 {
     switch (number) {
     case SIGABRT:
-        return "the code under test called abort(); its output says why";
+        return "aborted by a check of the runtime or the C library, or by "
+               "abort(); the output says why";
     case SIGSEGV:
     case SIGBUS:
         return "the code under test used an invalid pointer; run make asan";

@@ -71,13 +71,14 @@ static off_t write_part(int out, const char *bytes, size_t size)
     return write(out, bytes, size) == (ssize_t)size ? (off_t)size : -1;
 }
 
-// The bytes that were written.
+// The bytes that were written; -1: not all could be.
 static off_t copy_file(const char *from, const char *to)
 {
     int in = open(from, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (in < 0)
         return 0;
     off_t total = 0;
+    bool is_full = false;
     int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     char *bytes = xmalloc(COPY_BYTES);
     for (ssize_t n = 1; n > 0 && out >= 0;) {
@@ -88,8 +89,9 @@ static off_t copy_file(const char *from, const char *to)
             lseek(out, data, SEEK_SET);
         n = read(in, bytes, COPY_BYTES);
         off_t written = n > 0 ? write_part(out, bytes, (size_t)n) : 0;
-        if (written < 0)
-            break; // the disk is full: what there is must do
+        is_full = written < 0;
+        if (is_full)
+            break;
         total += written;
     }
     free(bytes);
@@ -100,17 +102,20 @@ static off_t copy_file(const char *from, const char *to)
             total = 0;
         close(out);
     }
-    return total;
+    return is_full ? -1 : total;
 }
 
-static void copy_all(const char *from, const char *to)
+// False: a file could not be written whole.
+static bool copy_all(const char *from, const char *to)
 {
     char *roots[] = {(char *)from, NULL};
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     if (walk == NULL)
-        return;
+        return false;
     off_t left = KEPT_MAX;
-    for (FTSENT *e = fts_read(walk); e != NULL; e = fts_read(walk)) {
+    off_t size = 0;
+    for (FTSENT *e = fts_read(walk); e != NULL && size >= 0;
+         e = fts_read(walk)) {
         if (e->fts_info == FTS_F && e->fts_statp->st_size == 0 &&
             e->fts_statp->st_nlink > 1)
             continue; // a link to a simulated socket
@@ -119,10 +124,11 @@ static void copy_all(const char *from, const char *to)
             mkdir(target, 0755);
         else if (e->fts_info == FTS_F && e->fts_statp->st_size <= KEPT_MAX &&
                  e->fts_statp->st_blocks * 512 <= left)
-            left -= copy_file(e->fts_path, target);
+            left -= size = copy_file(e->fts_path, target);
         free(target);
     }
     fts_close(walk);
+    return size >= 0;
 }
 
 // Repetitions of a test may fail at the same time: they take turns.
@@ -205,12 +211,15 @@ char *kept_copy(const char *base, const char *suite, const char *name,
 {
     char *place = await_place(base, suite, name);
     folder_remove(place);
-    if (!make_folders(place)) {
-        free(place);
-        return NULL;
-    }
-    copy_all(folder, place);
-    return place;
+    bool is_made = make_folders(place);
+    if (is_made && copy_all(folder, place))
+        return place;
+    fprintf(stderr, "cannot keep the failure's files in %s: %s\n", place,
+            is_made ? "a file cannot be written (is the disk full?)"
+                    : strerror(errno));
+    folder_remove(place);
+    free(place);
+    return NULL;
 }
 
 void kept_draw(const char *program, const char *folder, const char *passes,

@@ -120,8 +120,9 @@ static void layout_init(struct layout *l, const struct screen_section *section,
     while (at[strspn(at, "\n")] != '\0') {
         l->entries = xrealloc(l->entries, (l->count + 1) * sizeof *l->entries);
         struct entry *e = &l->entries[l->count++];
-        *e =
-            (struct entry){.text = at, .size = (size_t)(end_of_entry(at) - at)};
+        const char *end =
+            section->is_by_line ? next_line(at) : end_of_entry(at);
+        *e = (struct entry){.text = at, .size = (size_t)(end - at)};
         e->rows = put_entry(NULL, columns, section, NULL, e);
         at += e->size;
     }

@@ -22,6 +22,7 @@ struct screen_section {
     char *text;        // lines, not yet wrapped; NULL or "": no such section
     int weight;        // 0: the section is never shortened
     bool keeps_end;    // if shortened, it has its first entry and the last ones
+    bool is_by_line;   // each line is an entry
     bool is_attached;  // no empty line comes before it
     bool is_literal;   // commands and paths: lines are not wrapped
     bool is_prose;     // it stays narrow, also on a wide screen

@@ -48,18 +48,20 @@ struct run {
     uint64_t seed;
     double time_scale;
     double machine_factor;
-    bool fork;     // false: CK_FORK=no
-    bool keep;     // UNIT_KEEP=1
-    bool once;     // UNIT_ONCE
-    char *list;    // UNIT_LIST; NULL: not wanted
-    char *one;     // UNIT_RUN; NULL: all that T and PART leave
-    size_t index;  // its number
-    char *result;  // UNIT_RESULT; NULL: not wanted
-    int result_fd; // what it names by fd:N; -1: it is a file
-    int page_fd;   // UNIT_PAGE; -1: not wanted
-    char *screen;  // UNIT_SCREEN; NULL: failures are printed whole
-    char *kept;    // UNIT_FAILED; NULL: nothing is kept
-    char *tmp;     // tests get their folders in it
+    bool fork;          // false: CK_FORK=no
+    bool keep;          // UNIT_KEEP=1
+    bool is_under_tool; // UNIT_UNDER
+    bool once;          // UNIT_ONCE
+    char *list;         // UNIT_LIST; NULL: not wanted
+    char *one;          // UNIT_RUN; NULL: all that T and PART leave
+    size_t index;       // its number
+    char *result;       // UNIT_RESULT; NULL: not wanted
+    int result_fd;      // what it names by fd:N; -1: it is a file
+    int page_fd;        // UNIT_PAGE; -1: not wanted
+    char *screen;       // UNIT_SCREEN; NULL: failures are printed whole
+    char *kept;         // UNIT_FAILED; NULL: nothing is kept
+    char *tmp;          // tests get their folders in it
+    bool cannot_keep;   // there, so the test's own directory has to do
     int passed;
     int failed;
     char *to_do; // owned; what the last test found unsolved; NULL: nothing
@@ -144,23 +146,28 @@ static void print_line(const struct graded_test *test, const struct trial *t)
     free(head);
 }
 
+// Only programs with a sanitizer have it.
+// NOLINTNEXTLINE(bugprone-reserved-identifier)
+void __sanitizer_print_stack_trace(void) __attribute__((weak));
+
 // A terminal gets the block in so many rows. What the test has printed becomes
-// a part of it, unless the user has picked the test, or a tool has reported
-// there and ended it.
+// a part of it, unless the user has picked the test, or a tool may have
+// reported there.
 static void print_on_screen(const struct run *run, struct block block)
 {
     char *path = NULL;
     block.rows = (int)strtol(run->screen, &path, 10);
     block.columns = (int)strtol(path, &path, 10);
-    if (setting("T") == NULL && block.trial->exit_status == 0)
-        block.output = path + 1;
+    block.output = path + 1;
+    block.follows_output = setting("T") != NULL || run->is_under_tool ||
+                           __sanitizer_print_stack_trace != NULL;
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     fflush(stdout);
     block_print(out, &block);
     fclose(out);
-    if (block.output != NULL && ftruncate(STDOUT_FILENO, 0) == 0)
+    if (!block.follows_output && ftruncate(STDOUT_FILENO, 0) == 0)
         rewind(stdout);
     fputs(text, stdout);
     free(text);
@@ -170,7 +177,7 @@ static void print_on_screen(const struct run *run, struct block block)
 // the block, and the block then names the page.
 static void tell_failure(const struct run *run, const struct block *block)
 {
-    if (block->kept || run->page_fd >= 0) {
+    if (block->kept || run->cannot_keep || run->page_fd >= 0) {
         block_save(block);
         kept_draw(run->program, block->folder, NULL, block->kept);
         block_save(block);
@@ -206,7 +213,7 @@ static void add_row(struct run *run, const struct graded_test *test,
 #pragma weak states_add_to_test
 
 // A run that a search has saved took long to find, so it stays.
-static char *keep(const struct run *run, const struct graded_test *test,
+static char *keep(struct run *run, const struct graded_test *test,
                   const struct trial *t, uint64_t seed, const char *folder)
 {
     bool is_taken = kept_has_trace(run->kept, run->suite, test->name);
@@ -217,6 +224,7 @@ static char *keep(const struct run *run, const struct graded_test *test,
         if (states_add_to_test != NULL && run->fork)
             states_add_to_test(test, t, seed, folder);
         kept = kept_copy(run->kept, run->suite, name, folder);
+        run->cannot_keep = kept == NULL;
     }
     free(name);
     return kept;
@@ -393,6 +401,9 @@ static void read_settings(struct run *run)
     run->page_fd = seal_descriptor(page);
     free(page);
     run->screen = setting_take("UNIT_SCREEN");
+    char *under = setting_take("UNIT_UNDER");
+    run->is_under_tool = under != NULL;
+    free(under);
     run->kept = setting_take("UNIT_FAILED");
     const char *tmp = setting("TMPDIR");
     run->tmp = tmp != NULL ? xstrdup(tmp) : NULL; // each test changes TMPDIR

@@ -48,6 +48,7 @@
 //                   to it nor read the memory of the process that does
 //   UNIT_SCREEN="ROWS COLUMNS FILE"  a failure is shortened to fit a terminal;
 //                   FILE is where standard output goes
+//   UNIT_UNDER=1    the program runs under a tool such as valgrind
 //   UNIT_PAGE=fd:N  the page of a failed test (kept.h) goes there, as HTML
 #ifndef COMMON_CHECK_UNIT_H
 #define COMMON_CHECK_UNIT_H

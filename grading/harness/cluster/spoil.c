@@ -210,6 +210,7 @@ static void add_point(struct cluster *c, const char *name, enum crash_kind kind,
     cluster_log_fault(c, "%s %s %s %s%s", holds ? "hold" : "crash", name,
                       crash_kind_text(kind), what != NULL ? what : "anything",
                       passing);
+    cluster_fact(c, FACT_PLAN, 0, 0, "");
     cluster_allow_ahead(c, m, holds ? ALLOW_PAUSE : ALLOW_KILL,
                         holds ? "hold" : "crash");
     if (what != NULL && crash_is_in_call(kind))

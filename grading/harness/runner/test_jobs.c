@@ -55,6 +55,8 @@ static struct job *next_test(struct run *run, bool alone)
         job_set(job, xasprintf("UNIT_RUN=%zu", test->about.index));
         job_set(job, xasprintf("UNIT_REPETITION=%d", repetition));
         job_set(job, show_screen_setting(run, job->output));
+        job_set(job,
+                xasprintf("UNIT_UNDER=%s", run->under_count > 0 ? "1" : ""));
         return job;
     }
     return NULL;

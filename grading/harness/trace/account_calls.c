@@ -93,6 +93,16 @@ static bool is_telling(const struct scene *s, const struct scene_call *c,
            !scene_is_same_message(s, c->send, next->send);
 }
 
+static bool has_changed(const struct scene *s, const struct subject *op,
+                        const struct scene_call *last)
+{
+    for (const struct scene_call *c = s->calls; c < last; c++)
+        if (is_attempt(s, c, op, last) &&
+            !scene_is_same_message(s, c->send, last->send))
+            return true;
+    return false;
+}
+
 static void print_attempts(const struct scene *s, const struct printer *p,
                            const struct subject *op,
                            const struct scene_call *last)
@@ -236,7 +246,10 @@ static void print_series(const struct scene *s, const struct printer *p,
         last--;
     print_call(s, p, c, call_text_message(s, p, c->send));
     if (last->same > c->same + 1)
-        fprintf(p->out, "; the same %zu more times, up to %.0f ms",
+        fprintf(p->out, "; %s %zu more times, up to %.0f ms",
+                scene_is_whole(s, c->send) && scene_is_whole(s, c->end)
+                    ? "the same"
+                    : "the like",
                 last->same - c->same, call_text_ms(p, sent_ns(s, last)));
     fputc('\n', p->out);
 }
@@ -263,7 +276,8 @@ void account_print_calls(const struct scene *s, const struct printer *p)
                            .log = matters_find_log_beneath(s),
                            .end_ns = end != NULL ? end->until_ns : INT64_MAX};
     l.last = last_attempt(s, l.op);
-    if (l.last != NULL && !is_in_chain(s, l.last))
+    if (l.last != NULL &&
+        (!is_in_chain(s, l.last) || has_changed(s, l.op, l.last)))
         print_attempts(s, p, l.op, l.last);
     find_last_calls(s, &l);
     if (l.count > 0)

@@ -13,9 +13,9 @@ static bool has_fact(const struct facts *facts, size_t first,
 }
 
 static void print_line(const struct printer *p, int64_t time_ns,
-                       const char *text)
+                       const char *note, const char *text)
 {
-    fprintf(p->out, "%.0f ms: %s\n", call_text_ms(p, time_ns), text);
+    fprintf(p->out, "%.0f ms: %s%s\n", call_text_ms(p, time_ns), note, text);
 }
 
 // Prints the chosen events from *next on, up to a time. False: there is none.
@@ -25,7 +25,7 @@ static bool print_events(const struct scene *s, const struct printer *p,
     size_t first = *next;
     const struct chosen_event *all = s->chosen.all;
     for (; *next < s->chosen.count && all[*next].time_ns < until_ns; ++*next)
-        print_line(p, all[*next].time_ns, all[*next].text);
+        print_line(p, all[*next].time_ns, "", all[*next].text);
     return *next > first;
 }
 
@@ -45,7 +45,9 @@ void account_print_story(const struct scene *s, const struct printer *p)
         has_begun = print_events(s, p, &next, f->time_ns) || has_begun ||
                     !has_fact(facts, i, FACT_START);
         if (has_begun)
-            print_line(p, f->time_ns, f->text);
+            print_line(p, f->time_ns,
+                       has_fact(facts, i, FACT_PLAN) ? "plan to " : "",
+                       f->text);
     }
     print_events(s, p, &next, end_ns);
 }

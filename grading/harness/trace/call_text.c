@@ -12,7 +12,8 @@ enum {
 
 double call_text_ms(const struct printer *p, int64_t time_ns)
 {
-    return (double)(time_ns - p->first_ns) / 1e6;
+    int64_t whole_ms = (time_ns - p->first_ns) / 1000000; // as everywhere else
+    return (double)whole_ms;
 }
 
 char *call_text_message(const struct scene *s, const struct printer *p,
@@ -31,8 +32,11 @@ char *call_text_message(const struct scene *s, const struct printer *p,
 char *call_text_changes(const struct scene *s, const struct printer *p,
                         size_t before, size_t item)
 {
+    bool is_whole = scene_is_whole(s, item);
     if (scene_is_same_message(s, before, item))
-        return xstrdup("with the same request");
+        return is_whole
+                   ? xstrdup("with the same request")
+                   : xasprintf("with the same first %d bytes", TRACE_BYTES);
     struct printing both[2];
     for (int i = 0; i < 2; i++) {
         printing_init(&both[i], WHOLE_BYTES);
@@ -52,7 +56,7 @@ char *call_text_changes(const struct scene *s, const struct printer *p,
                     f->path, (int)(f->end - f->begin),
                     (const char *)now->text.data + f->begin);
     fclose(out);
-    bool says_all = changed > 0 && size <= TEXT_BYTES &&
+    bool says_all = is_whole && changed > 0 && size <= TEXT_BYTES &&
                     now->field_count == both[0].field_count;
     printing_release(&both[0]);
     printing_release(&both[1]);

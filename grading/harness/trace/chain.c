@@ -54,6 +54,7 @@ static struct scene_link link_of(const struct search *x, const struct stream *t,
             continue;
         if (link.count++ == 0)
             link.first = c;
+        link.changes |= !scene_is_same_message(x->s, c->send, t->last->send);
         link.unanswered += !streams_is_answered(&x->streams, c);
     }
     return link;
@@ -86,22 +87,30 @@ static bool has_quorum(const struct search *x, const struct scene_call *c)
 }
 
 // Is the stream's last call outstanding, or does the stream keep failing?
-static bool is_stuck(const struct search *x, const struct stream *t,
-                     int64_t since_ns, bool is_awaited)
+static bool is_failing(const struct search *x, const struct stream *t,
+                       int64_t since_ns, bool is_awaited)
 {
-    if (t->used || t->failed == 0 || is_gone(x->s, t->source) ||
-        (!is_awaited && x->streams.end_ns - t->active_ns > RECENT_NS))
+    bool is_recent = x->streams.end_ns - t->active_ns <= RECENT_NS;
+    if (t->failed == 0 || is_gone(x->s, t->source) || t->active_ns < since_ns ||
+        (!is_awaited && !is_recent))
         return false;
     struct scene_link link = link_of(x, t, is_awaited ? since_ns : 0);
-    if (link.count == 0 || t->active_ns < since_ns || has_quorum(x, t->last))
+    if (link.count == 0)
         return false;
-    if (streams_is_outstanding(&x->streams, t->last) &&
-        x->streams.end_ns - t->active_ns <= RECENT_NS)
+    if (is_recent && streams_is_outstanding(&x->streams, t->last))
         return true;
     if (is_awaited)
         return link.count >= AWAITED_FAILED_MIN;
     return link.count >= FAILED_MIN &&
            t->active_ns - sent_ns(x->s, link.first) >= LASTING_NS;
+}
+
+// A caller with a quorum may have gone on, which the record does not show.
+static bool is_stuck(const struct search *x, const struct stream *t,
+                     int64_t since_ns, bool is_awaited)
+{
+    return !t->used && is_failing(x, t, since_ns, is_awaited) &&
+           !has_quorum(x, t->last);
 }
 
 // Streams that no fault explains come first, then those with more failures.
@@ -200,5 +209,7 @@ void chain_find(struct scene *s)
     s->is_awaited = s->link_count > 0;
     if (!s->is_awaited)
         follow(&x, ANY, 0, 0);
+    for (size_t i = 0; i < x.streams.count && s->link_count == 0; i++)
+        s->has_stuck_minority |= is_failing(&x, &x.streams.all[i], 0, false);
     streams_release(&x.streams);
 }

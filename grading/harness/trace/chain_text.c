@@ -50,6 +50,14 @@ char *chain_call_text(const struct scene *s, const struct printer *p,
     return text;
 }
 
+// The link's first line has only the last request.
+static const char *noun_of(const struct scene *s, const struct scene_link *link)
+{
+    if (link->changes)
+        return "calls with differing requests";
+    return scene_is_whole(s, link->last->send) ? "times" : "such calls";
+}
+
 char *chain_outcome_text(const struct scene *s, const struct printer *p,
                          const struct scene_link *link)
 {
@@ -59,9 +67,9 @@ char *chain_outcome_text(const struct scene *s, const struct printer *p,
     char to[NODE_NAME_MAX + 3] = "";
     if (one_of_many)
         snprintf(to, sizeof to, "%s: ", print_node(p, link->last->target));
-    char times[32] = "";
+    char times[80] = "";
     if (link->count > 1)
-        snprintf(times, sizeof times, "%zu times ", link->count);
+        snprintf(times, sizeof times, "%zu %s ", link->count, noun_of(s, link));
     char mixed[64] = "";
     if (link->unanswered > 0 && link->unanswered < link->count)
         snprintf(mixed, sizeof mixed, ", %zu of them unanswered; the last",
@@ -84,8 +92,13 @@ const char *chain_title(const struct scene *s)
 {
     if (s->is_awaited)
         return "what the test waited for:";
-    return s->link_count > 0 ? "calls that are outstanding or keep failing:"
-                             : "no call is outstanding or keeps failing";
+    if (s->link_count > 0)
+        return "calls that are outstanding or keep failing:";
+    return s->has_stuck_minority
+               ? "the only calls that are outstanding or keep failing have "
+                 "been "
+                 "accepted by a quorum"
+               : "no call keeps failing or has been outstanding for 100 ms";
 }
 
 void chain_print(const struct scene *s, const struct printer *p)

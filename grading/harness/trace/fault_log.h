@@ -25,6 +25,7 @@ enum fact_kind {
     FACT_FAULT = 9,   // the step is a fault, and not a start or a repair
     FACT_START = 10,  // the step starts nodes
     FACT_DETAIL = 11, // the step does nothing to a node: a choice, or a count
+    FACT_PLAN = 12,   // the step happens only if a node reaches a point
     FACT_KINDS,
 };
 

@@ -36,6 +36,12 @@ uint32_t scene_place(const struct scene_item *item)
     return scene_row(item)->has_place ? item->step->event->head.reason : 0;
 }
 
+bool scene_is_whole(const struct scene *s, size_t item)
+{
+    const struct trace_event *e = s->items[item].step->event;
+    return e->kept >= e->head.length;
+}
+
 bool scene_is_same_message(const struct scene *s, size_t a, size_t b)
 {
     if (a == SCENE_NONE || b == SCENE_NONE)

@@ -66,6 +66,7 @@ struct scene_link {
     const struct scene_call *last;
     size_t count;      // number of calls in the series
     size_t unanswered; // number of calls without a reply
+    bool changes;      // their requests differ
 };
 
 enum band_kind { BAND_DEAD, BAND_PAUSED, BAND_CUT, BAND_OPERATION };
@@ -106,6 +107,7 @@ struct scene {
     size_t link_count; // 0 if no call was outstanding or failing
     bool has_waited;   // the test has failed because a wait timed out
     bool is_awaited;   // the links begin at a client that the test waited for
+    bool has_stuck_minority; // calls are no links since others accepted them
     struct chosen chosen;
     size_t failure;     // the item where the failure appears, or SCENE_NONE
     char *text;         // the test's failure message, or ""; owned
@@ -129,7 +131,10 @@ const struct trace_row *scene_row(const struct scene_item *item); // its kind's
 uint32_t scene_place(const struct scene_item *item);
 // Is the item a request, a reply or a call's outcome?
 bool scene_is_call(const struct scene_item *item);
-// Do two items have the same message? SCENE_NONE equals only itself.
+// Does the record have all bytes of the item's message?
+bool scene_is_whole(const struct scene *s, size_t item);
+// Do two items have the same message, as far as it is recorded? SCENE_NONE
+// equals only itself.
 bool scene_is_same_message(const struct scene *s, size_t a, size_t b);
 
 // "Service.Method" of an item of a call; borrowed.

@@ -38,6 +38,13 @@ static void add_stack(struct story *s, int node, const struct trace_event *e)
     n->handles[sizeof n->handles - 1] = n->cause[sizeof n->cause - 1] = '\0';
 }
 
+// A node may have written anything. -1: the caller or server is not known.
+static bool has_possible_ends(const struct trace_head *head)
+{
+    return head->source >= -1 && head->source < FAULT_NODES_MAX &&
+           head->target >= -1 && head->target < FAULT_NODES_MAX;
+}
+
 // Copies what the ring holds. A node that lives goes on writing: what is
 // overwritten meanwhile is gone, what comes meanwhile is not looked for.
 static void read_ring(struct story *s, struct story_node *n)
@@ -53,7 +60,7 @@ static void read_ring(struct story *s, struct story_node *n)
             n->gone = n->count == 0 ? i + 1 : n->gone;
         else if (e->head.kind == TRACE_STACK)
             add_stack(s, (int)(n - s->nodes), e);
-        else
+        else if (has_possible_ends(&e->head))
             n->count++;
     }
 }

@@ -76,12 +76,11 @@ static bool is_listed(const char *name, const char *const *names)
 static bool status_refuses(const ProtobufCEnumDescriptor *type, uint64_t value)
 {
     // These are results, although they are not OK.
-    static const char *const results[] = {"OK",     "NO_KEY", "DECIDED",
-                                          "FAILED", "YES",    NULL};
+    static const char *const results[] = {"OK", "NO_KEY", "DECIDED", "YES",
+                                          NULL};
     const ProtobufCEnumValue *status =
         protobuf_c_enum_descriptor_get_value(type, (int)value);
-    return protobuf_c_enum_descriptor_get_value_by_name(type, "OK") != NULL &&
-           status != NULL && !is_listed(status->name, results);
+    return status != NULL && !is_listed(status->name, results);
 }
 
 static bool flag_refuses(const char *name, bool value)
@@ -108,7 +107,8 @@ static bool says_no(const struct story *s, const struct story_step *answer)
     }
     const ProtobufCFieldDescriptor *field =
         first_field(type, PROTOBUF_C_TYPE_ENUM);
-    if (field == NULL)
+    if (field == NULL || protobuf_c_enum_descriptor_get_value_by_name(
+                             field->descriptor, "OK") == NULL)
         field = first_field(type, PROTOBUF_C_TYPE_BOOL);
     if (field == NULL || (!wire_find_number(bytes, field->id, &value) &&
                           e->kept < e->head.length))

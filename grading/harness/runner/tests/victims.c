@@ -174,7 +174,7 @@ static int plain_main(int argc, char **argv, const char *suite)
 static void talks_and_fails(void *arg)
 {
     for (int i = 1; i <= 100; i++)
-        printf("line %d\n", i);
+        printf("line %d:%c\033[8m\n", i, 0);
     fails(arg);
 }
 

@@ -11,22 +11,33 @@ static const char first[] = "\x0a\x01k\x18\x01"; // text "k", number 1
 static const char second[] = "\x0a\x01k\x18\x02";
 static const char fine[] = "\x12\x02ok";
 
+// Releases the fiction. The text is owned.
+static char *account_of(struct fiction *f,
+                        void (*print)(const struct scene *,
+                                      const struct printer *))
+{
+    struct scene s;
+    struct printer p;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    scene_init(&s, &f->story, f->folder);
+    printer_init(&p, out, &f->story, s.steps, s.step_count);
+    print(&s, &p);
+    fclose(out);
+    scene_release(&s);
+    story_release(&f->story);
+    return text;
+}
+
 static void expect_account(struct fiction *f,
                            void (*print)(const struct scene *,
                                          const struct printer *),
                            const char *expected)
 {
-    struct scene s;
-    struct printer p;
-    char text[1024] = "";
-    FILE *out = fmemopen(text, sizeof text, "w");
-    scene_init(&s, &f->story, f->folder);
-    printer_init(&p, out, &f->story, s.steps, s.step_count);
-    print(&s, &p);
-    fclose(out);
+    char *text = account_of(f, print);
     ck_assert_str_eq(text, expected);
-    scene_release(&s);
-    story_release(&f->story);
+    free(text);
 }
 
 // The reply to the first attempt is lost, and the retry has another number.
@@ -58,6 +69,36 @@ START_TEST(attempts_show_what_changed)
         "number: 2 -> {executed: 2, total: 0}\n"
         "some calls, one for each method:\n"
         "  7 ms: s1 asks s2: Strange.Ask {1: \"z\"} -> {2: \"ok\"}\n");
+}
+END_TEST
+
+START_TEST(a_cut_request_is_not_called_the_same)
+{
+    struct fiction f;
+    retry_with_another_number(&f);
+    for (size_t i = 0; i < f.story.nodes[CLIENT].count; i++) {
+        struct trace_event *e = &f.story.nodes[CLIENT].events[i];
+        if (e->head.kind == TRACE_SEND)
+            e->kept = 3; // the number is not recorded
+    }
+    char *text = account_of(&f, account_print_calls);
+    ck_assert_msg(strstr(text, "with the same first 512 bytes") != NULL, "%s",
+                  text);
+    free(text);
+}
+END_TEST
+
+START_TEST(changing_retries_are_shown_after_a_timeout)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_write("log/.focus", "operation 0 9000000000 c1\nwaited 0 0 \n");
+    call_between(&f, CLIENT, SERVER, 1, first, "\x08\x01");
+    call_between(&f, CLIENT, SERVER, 2, second, "\x08\x01");
+    char *text = account_of(&f, account_print_calls);
+    ck_assert_msg(strstr(text, "c1's operation has 2 attempts") != NULL, "%s",
+                  text);
+    free(text);
 }
 END_TEST
 
@@ -109,10 +150,12 @@ START_TEST(the_story_begins_at_the_first_fault)
     fiction_fact(&f, "drawn: keys: 3", FACT_DETAIL, 0, 0);
     fiction_fact(&f, "kill s1", FACT_DEAD, SERVER, 0);
     fiction_fact(&f, "start s2", FACT_START, 0, 0);
+    fiction_fact(&f, "crash s2", FACT_PLAN, 0, 0);
     fiction_fact(&f, "FAILED: no", FACT_FAILED, 0, 0);
     fiction_write("log/.chosen", "1003400000 - stall s2/pinger #1\n");
     expect_account(&f, account_print_story,
-                   "3 ms: kill s1\n3 ms: stall s2/pinger #1\n4 ms: start s2\n");
+                   "3 ms: kill s1\n3 ms: stall s2/pinger #1\n4 ms: start s2\n"
+                   "5 ms: plan to crash s2\n");
 }
 END_TEST
 
@@ -144,6 +187,10 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"grading", "attempts show what changed", attempts_show_what_changed,
          0},
+        {"grading", "a cut request is not called the same",
+         a_cut_request_is_not_called_the_same, 0},
+        {"grading", "changing retries are shown after a timeout",
+         changing_retries_are_shown_after_a_timeout, 0},
         {"grading", "the page marks what a retry changed",
          the_page_marks_what_a_retry_changed, 0},
         {"grading", "the page wraps a long message",

@@ -86,10 +86,10 @@ START_TEST(unanswered_calls_are_counted_apart)
     happens_between(&f, SERVER, TRACE_SEND, SERVER, BACKUP, 3, "x");
     happens_between(&f, SERVER, TRACE_UNKNOWN, SERVER, BACKUP, 3, "");
     call_between(&f, SERVER, BACKUP, 4, "x", refused);
-    expect_lines(chain_of(&f),
-                 (const char *const[]){"22 times since ",
-                                       "1 of them unanswered; the last: {1: 1}",
-                                       NULL});
+    expect_lines(
+        chain_of(&f),
+        (const char *const[]){"22 calls with differing requests since ",
+                              "1 of them unanswered; the last: {1: 1}", NULL});
     story_release(&f.story);
 }
 END_TEST
@@ -160,7 +160,8 @@ START_TEST(background_calls_are_not_awaited)
     for (uint64_t id = PINGS; id < PINGS + 4; id++)
         call_between(&f, BACKUP, SERVER, id, "\x0a\x04vote", refused);
     char *text = chain_of(&f);
-    ck_assert_str_eq(text, "no call is outstanding or keeps failing\n");
+    ck_assert_str_eq(
+        text, "no call keeps failing or has been outstanding for 100 ms\n");
     free(text);
     story_release(&f.story);
 }
