@@ -26,9 +26,10 @@ static void begin_job(uint32_t maps, uint32_t reduces)
     now_ms = BEGIN_MS;
 }
 
-static int age_ms(void)
+// As the student's function gets it: the clock does not begin at 0.
+static int shown_ms(void)
 {
-    return (int)(now_ms - BEGIN_MS);
+    return (int)now_ms;
 }
 
 static const char *shown_work(struct assignment work)
@@ -52,7 +53,7 @@ static const char *answer_text(struct job_answer answer)
 // Each question to the job is followed by a check of its invariants.
 static struct job_answer ask(const char *worker)
 {
-    unit_call("job_request(%s, at %d ms)", worker, age_ms());
+    unit_call("job_request(%s, at %d ms)", worker, shown_ms());
     struct job_answer answer = job_request(job, worker, now_ms);
     unit_result("%s", answer_text(answer));
     job_check(job);
@@ -85,7 +86,7 @@ static struct assignment expect_work_at(int line, const char *worker,
 static void done(const char *worker, struct assignment work)
 {
     unit_call("job_report(%s, %s, done, at %d ms)", worker, shown_work(work),
-              age_ms());
+              shown_ms());
     job_report(job, worker, &work, NULL, now_ms);
     job_check(job);
 }
@@ -94,7 +95,7 @@ static void failed_by(const char *worker, struct assignment work,
                       const char *why)
 {
     unit_call("job_report(%s, %s, failure \"%s\", at %d ms)", worker,
-              shown_work(work), why, age_ms());
+              shown_work(work), why, shown_ms());
     job_report(job, worker, &work, why, now_ms);
     job_check(job);
 }
@@ -107,7 +108,7 @@ static void failed(const char *worker, struct assignment work)
 static bool heard(const char *worker, struct assignment work)
 {
     unit_call("job_heartbeat(%s, %s, at %d ms)", worker, shown_work(work),
-              age_ms());
+              shown_ms());
     bool wanted = unit_truth(job_heartbeat(job, worker, &work, now_ms));
     job_check(job);
     return wanted;
@@ -115,7 +116,7 @@ static bool heard(const char *worker, struct assignment work)
 
 static bool tick(void)
 {
-    unit_call("job_tick(at %d ms)", age_ms());
+    unit_call("job_tick(at %d ms)", shown_ms());
     bool any = unit_truth(job_tick(job, now_ms));
     job_check(job);
     return any;
@@ -127,7 +128,7 @@ static void pass(int64_t ms, const char *worker, struct assignment work)
     int64_t until_ms = now_ms + ms;
     unit_calls_begin(
         "every 100 ms until %d ms: job_heartbeat(%s, %s), job_tick",
-        age_ms() + (int)ms, worker, shown_work(work));
+        shown_ms() + (int)ms, worker, shown_work(work));
     while (now_ms < until_ms) {
         now_ms += 100;
         heard(worker, work);
@@ -143,7 +144,7 @@ static void pass_both(int64_t ms, struct assignment of_ann,
     int64_t until_ms = now_ms + ms;
     unit_calls_begin("every 100 ms until %d ms: job_heartbeat(ann, %s), "
                      "job_heartbeat(bob, %s), job_tick",
-                     age_ms() + (int)ms, shown_work(of_ann),
+                     shown_ms() + (int)ms, shown_work(of_ann),
                      shown_work(of_bob));
     while (now_ms < until_ms) {
         now_ms += 100;
@@ -276,10 +277,10 @@ static void expect_forgotten_worker_to_be_dismissed(void)
     done("old", r0);
     ask_as_others(JOB_WORKERS_MAX);
     expect_eq(job_workers_to_dismiss(job, now_ms), 0,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     done("old", r0); // it repeats its report
     expect_eq(job_workers_to_dismiss(job, now_ms), 1,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     job_free(job);
 }
 
@@ -294,7 +295,7 @@ static void expect_waiting_worker_to_be_dismissed(void)
     expect_order("ann", JOB_EXIT);
     now_ms += JOB_LEAVE_MS - 1;
     expect_eq(job_workers_to_dismiss(job, now_ms), 1,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     job_free(job);
 }
 
@@ -303,13 +304,13 @@ static void expect_dismissed_worker_to_stay_so(void)
     begin_job(2, 1);
     do_task("ann");
     expect_eq(job_workers_to_dismiss(job, now_ms), 1,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     do_task("ann");
     do_task("ann");
     expect_order("ann", JOB_EXIT);
     done("ann", (struct assignment){TASK_REDUCE, 0, 1}); // arrives late
     expect_eq(job_workers_to_dismiss(job, now_ms), 0,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     job_free(job);
 }
 
@@ -323,18 +324,18 @@ START_TEST(each_worker_is_told_to_exit)
     now_ms += JOB_LEAVE_MS / 2; // since bob has asked
     done("bob", r0);
     expect_eq(job_workers_to_dismiss(job, now_ms), 2,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     expect_order("bob", JOB_EXIT);
     now_ms += JOB_LEAVE_MS / 2 - 1;
     expect_eq(job_workers_to_dismiss(job, now_ms), 1,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     now_ms += 1; // cid is dead, it seems
     expect_eq(job_workers_to_dismiss(job, now_ms), 0,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     for (int i = 0; i < 2; i++) { // its first answer may have been lost
         expect_order("new", JOB_EXIT);
         expect_eq(job_workers_to_dismiss(job, now_ms), 0,
-                  "job_workers_to_dismiss(at %d ms)", age_ms());
+                  "job_workers_to_dismiss(at %d ms)", shown_ms());
     }
     job_free(job);
     expect_forgotten_worker_to_be_dismissed();
@@ -441,19 +442,19 @@ static void expect_last_heartbeats_to_count(void)
     done("bob", expect_work("bob", TASK_REDUCE, 0, 2));
     expect_order("bob", JOB_EXIT);
     expect_eq(job_workers_to_dismiss(job, now_ms), 1,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     now_ms += JOB_LEAVE_MS - 1;
     expect_false(heard("ann", slow)); // so it learns that the job is over
     now_ms += JOB_LEAVE_MS - 1;
     expect_eq(job_workers_to_dismiss(job, now_ms), 1,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     done("ann", slow);
     now_ms += JOB_LEAVE_MS - 1;
     expect_eq(job_workers_to_dismiss(job, now_ms), 1,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     expect_order("ann", JOB_EXIT);
     expect_eq(job_workers_to_dismiss(job, now_ms), 0,
-              "job_workers_to_dismiss(at %d ms)", age_ms());
+              "job_workers_to_dismiss(at %d ms)", shown_ms());
     job_free(job);
 }
 
@@ -1001,7 +1002,7 @@ START_TEST(task_that_always_fails_ends_the_job)
     ck_assert_uint_eq(job_status(job).live, 0);
     expect_order("ann", JOB_EXIT);
     expect_eq(job_workers_to_dismiss(job, now_ms), 1,
-              "job_workers_to_dismiss(at %d ms)", age_ms()); // "bob"
+              "job_workers_to_dismiss(at %d ms)", shown_ms()); // "bob"
     done("bob", (struct assignment){TASK_MAP, 0, 1});
     ck_assert_uint_eq(job_status(job).maps_done, 0);
     job_free(job);

@@ -89,6 +89,7 @@ void txn_begin_for(struct cluster *c, const char *client,
     request.timeout_ms = (uint32_t)(ticks * cluster_tick_ms());
     request.report_not_run = true;
     client_begin(c, client, &method, &request.base);
+    client_describe(c, client, "the transaction");
 }
 
 bool txn_did_not_run(struct cluster *c, const char *client)

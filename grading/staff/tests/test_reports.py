@@ -40,7 +40,7 @@ REFUSALS = {
     r"Raft.(AppendEntries|.*Vote)": lambda reply: not reply.get(2),
     r"Paxos\.": lambda reply: reply.get(1) in (1, 3),
     r"Master.(Query|Join|Leave|Move)|Shards.Fetch": lambda reply: 1 in reply,
-    r"Transactions\.|Groups\.": lambda reply: reply.get(1, 0) not in (0, 1, 8),
+    r"Transactions\.|Groups\.": lambda reply: reply.get(1, 0) not in (0, 8),
     r"Store\.": lambda reply: 1 in reply,
 }
 
@@ -106,7 +106,7 @@ def links_of(waits):
     for caller, servers, method, outcomes in re.findall(
         r"(\S+) asks ([^:]+): (\S+) .*\n((?: {6,}(?!meanwhile)\S.*\n)+)", waits
     ):
-        times = re.findall(r"(?m)^ +(?:\S+: )?(?:\d+ times )?since (\d+) ms", outcomes)
+        times = re.findall(r"(?m)^ +(?:\S+: )?(?:\d+ [a-z ]+)?since (\d+) ms", outcomes)
         for server, since in zip(servers.split(), times, strict=True):
             yield Call(caller, server, method, int(since))
 
@@ -116,15 +116,15 @@ def check_link(link, record, story):
     replies = [
         accepted
         for call, accepted in record.items()
-        if call[:3] == link[:3] and link.sent_ms - 0.5 <= call.sent_ms <= failed_ms
+        if call[:3] == link[:3] and link.sent_ms <= call.sent_ms <= failed_ms
     ]
     # A call into a partition does not reach the transport.
     cuts = [set(line.replace(",", "").split()) for line in story.splitlines()]
     is_cut = any({"cut", link.caller, link.server} <= words for words in cuts)
     assert None in replies or is_cut, f"there is no such call: {link}"
-    # The times are rounded, so one call may be of the instant before.
+    # The times are rounded down, so one call may be of the instant before.
     early = [ms for ms in replies if ms is not None and ms < failed_ms - IN_FLIGHT_MS]
-    assert all(ms < link.sent_ms + 1 for ms in early), f"{link} was accepted: {early}"
+    assert all(ms < link.sent_ms + 2 for ms in early), f"{link} was accepted: {early}"
 
 
 def check_links(tree, screen, again):
