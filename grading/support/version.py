@@ -18,7 +18,15 @@ def current() -> str:
 
 def commit_named(name: str) -> str:
     """Returns the commit that has this name or number in releases(), or ""."""
-    return {title: commit for commit, title in releases().items()}.get(name, "")
+    for commit, title in releases().items():
+        if is_same(title, name):
+            return commit
+    return ""
+
+
+def is_same(one: str, other: str) -> bool:
+    """Whether two names mean one version, as 5 and 5.0 do."""
+    return one.removesuffix(".0") == other.removesuffix(".0")
 
 
 def releases() -> dict[str, str]:

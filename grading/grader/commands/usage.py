@@ -1,6 +1,7 @@
 """Declares the grader's commands, their options and their help, and parses a
 command line."""
 import argparse
+import difflib
 import os
 import textwrap
 from collections.abc import Iterator
@@ -530,11 +531,22 @@ def parse_term(words: list[str]) -> argparse.Namespace:
     return args
 
 
+def refuse_misspelled(word: str) -> None:
+    """A first word that is nearly a command is not meant as a lab, whose name
+    begins with a digit."""
+    if not word[:1].isalpha():
+        return
+    close = difflib.get_close_matches(word, [*COMMANDS, "term", "--help"], 1, 0.8)
+    if close:
+        raise Fatal(f"there is no command {word}: did you mean `{COMMAND} {close[0]}`?")
+
+
 def parse_command(words: list[str]) -> tuple[str, argparse.Namespace]:
     action, rest = words[0] if words else "", words[1:]
     if action == "term":
         return action, parse_term(rest)
     if action not in COMMANDS:
+        refuse_misspelled(action)
         return "grade", main_parser().parse_args(words)
     parser = parser_of(f"{COMMAND} {action}", COMMANDS[action])
     if action == "withdraw":  # its optional operand may follow an option

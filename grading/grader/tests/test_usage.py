@@ -156,3 +156,9 @@ def test_the_help_is_the_same_on_any_terminal(capsys, monkeypatch):
     wide = help_of(capsys)
     monkeypatch.setenv("COLUMNS", "40")
     assert help_of(capsys) == wide
+
+
+@pytest.mark.parametrize("word, meant", [("docter", "doctor"), ("help", "--help")])
+def test_a_misspelled_command_is_not_taken_for_a_lab(word, meant):
+    with pytest.raises(Fatal, match=f"did you mean .* {meant}`"):
+        usage.arguments([word])
