@@ -66,8 +66,9 @@ static void add_bytes(struct printing *p, const void *data, size_t size)
     struct buf *out = &p->text;
     if (buf_append(out, data, size) == ERR_OK || out->max < 3)
         return;
-    if (out->size > out->max - 3)
-        out->size = out->max - 3;
+    if (out->size < out->max - 3)
+        buf_append(out, data, out->max - 3 - out->size);
+    out->size = out->max - 3;
     memcpy(buf_reserve(out, 3), "...", 3);
     out->size = out->max;
 }

@@ -211,6 +211,19 @@ START_TEST(only_declared_bytes_are_unpacked)
 }
 END_TEST
 
+START_TEST(a_cut_text_is_the_beginning_of_the_whole)
+{
+    Things__Pair pair = THINGS__PAIR__INIT;
+    pair.value = binary("\x10\x07", 2);
+    static const char whole[] = "{value: <10 07>}";
+    for (int max = 4; max < (int)strlen(whole); max++) {
+        char expected[sizeof whole];
+        snprintf(expected, sizeof expected, "%.*s...", max - 3, whole);
+        ck_assert_str_eq(printed(&pair.base, (size_t)max), expected);
+    }
+}
+END_TEST
+
 START_TEST(numbers_that_mean_none_are_left_out)
 {
     Things__Vote vote = THINGS__VOTE__INIT;
@@ -303,6 +316,8 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
+        {"grading", "a cut text is the beginning of the whole",
+         a_cut_text_is_the_beginning_of_the_whole, 0},
         {"grading", "numbers are always shown", numbers_are_always_shown, 0},
         {"grading", "each kind of field is shown", each_kind_of_field_is_shown,
          0},
