@@ -114,7 +114,7 @@ static void a_server_that_was_cut_off_catches_up(struct cluster *c)
 
 static void leaders_crash_under_load(struct cluster *c)
 {
-    struct load *l = begin_raft_load(c, 5);
+    struct load *l = begin_load_without_snapshots(c, 5);
     load_run(l, 2 * SOME, KV_SOON);
     cluster_kill(c, await_leader(c, NULL).leader);
     load_run(l, SOME, KV_SOON);
@@ -125,7 +125,7 @@ static void leaders_crash_under_load(struct cluster *c)
 
 static void messages_are_lost_and_late(struct cluster *c)
 {
-    struct load *l = begin_raft_load(c, 3);
+    struct load *l = begin_load_without_snapshots(c, 3);
     cluster_inject(c, &(struct cluster_rule){.at = "s1 s2 s3",
                                              .lose_request_percent = 10,
                                              .lose_reply_percent = 10,
@@ -170,7 +170,7 @@ static void servers_pause_and_are_partitioned(struct cluster *c)
         .lasts = SHORT,
         .every_kind = true,
     };
-    struct load *l = begin_raft_load(c, 5);
+    struct load *l = begin_load_without_snapshots(c, 5);
     cut_off_two(c, l);
     load_shorten_deadlines(l, "c3");
     nemesis_run(c, l, &faults);

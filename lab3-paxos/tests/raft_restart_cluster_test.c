@@ -128,7 +128,7 @@ static void hold_all_disks(struct cluster *c, enum crash_kind where)
 
 static void all_servers_crash_under_load(struct cluster *c)
 {
-    struct load *l = begin_raft_load(c, 3);
+    struct load *l = begin_load_without_snapshots(c, 3);
     for (int i = 0; i < 4; i++) {
         load_run(l, SOME / 2, KV_SOON);
         hold_all_disks(c, i % 2 == 0 ? CRASH_BEFORE_PUT : CRASH_BEFORE_COMMIT);
@@ -154,7 +154,7 @@ static void the_service_is_linearizable_under_random_faults(struct cluster *c)
         .work = watch_terms,
         .arg = &terms,
     };
-    struct load *l = begin_raft_load(c, 5);
+    struct load *l = begin_load_without_snapshots(c, 5);
     load_shorten_deadlines(l, "c3");
     nemesis_run(c, l, &faults);
     nemesis_mend(c, &faults);

@@ -30,6 +30,8 @@ void begin_raft(struct cluster *c);
 #define RAFT_CLIENTS "c1 c2 c3 c4 c5 c6"
 #define RAFT_READER "c7"
 struct load *begin_raft_load(struct cluster *c, int count);
+// For the parts before R4: on a fast machine, a load fills the usual log.
+struct load *begin_load_without_snapshots(struct cluster *c, int count);
 
 // Cuts power to all servers at once.
 void kill_all(struct cluster *c, int count);
@@ -77,6 +79,8 @@ void watch_terms(void *terms);
 #ifndef CLUSTER_NO_PLACES
 #define start_on_raft(...) CLUSTER_AT(start_on_raft(__VA_ARGS__))
 #define begin_raft(...) CLUSTER_AT(begin_raft(__VA_ARGS__))
+#define begin_load_without_snapshots(...)                                      \
+    CLUSTER_AT(begin_load_without_snapshots(__VA_ARGS__))
 #define begin_raft_load(...) CLUSTER_AT(begin_raft_load(__VA_ARGS__))
 #define raft_view(...) CLUSTER_AT(raft_view(__VA_ARGS__))
 #define await_leader(...) CLUSTER_AT(await_leader(__VA_ARGS__))

@@ -189,14 +189,25 @@ void begin_raft(struct cluster *c)
     start_clerks(c, "c2", "s2,s3,s1");
 }
 
-struct load *begin_raft_load(struct cluster *c, int count)
+static struct load *begin_load(struct cluster *c, int count,
+                               const char *options)
 {
-    start_on_raft(c, count);
+    start_on_raft_with(c, count, options);
     start_clerks(c, "c1 c2", "s1,s2,s3");
     start_clerks(c, "c3 c4", "s2,s3,s1");
     start_clerks(c, "c5 c6 " RAFT_READER, "s3,s1,s2");
     return load_begin(
         c, &(struct load_spec){.clients = RAFT_CLIENTS, .reader = RAFT_READER});
+}
+
+struct load *begin_raft_load(struct cluster *c, int count)
+{
+    return begin_load(c, count, "");
+}
+
+struct load *begin_load_without_snapshots(struct cluster *c, int count)
+{
+    return begin_load(c, count, " --log-bytes 67108864");
 }
 
 void kill_all(struct cluster *c, int count)
