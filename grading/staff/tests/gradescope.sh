@@ -10,7 +10,8 @@ has_points() { # POINTS RESULTS
     python3 -c '
 import json, sys
 found = json.load(open(sys.argv[2]))
-sums = [sum(t[key] for t in found["tests"]) for key in ("score", "max_score")]
+keys = "score", "max_score"  # in hundredths, which floats do not add exactly
+sums = [round(sum(t[key] for t in found["tests"]), 6) for key in keys]
 assert sums == [int(sys.argv[1]), 100], found' "$@"
 }
 

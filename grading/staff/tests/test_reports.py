@@ -40,7 +40,7 @@ REFUSALS = {
     r"Raft.(AppendEntries|.*Vote)": lambda reply: not reply.get(2),
     r"Paxos\.": lambda reply: reply.get(1) in (1, 3),
     r"Master.(Query|Join|Leave|Move)|Shards.Fetch": lambda reply: 1 in reply,
-    r"Transactions\.|Groups\.": lambda reply: reply.get(1, 0) not in (0, 8),
+    r"Transactions\.|Groups\.": lambda reply: reply.get(1, 0) not in (0, 7),
     r"Store\.": lambda reply: 1 in reply,
 }
 
