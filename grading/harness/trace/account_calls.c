@@ -13,18 +13,13 @@ enum {
     LAST_CALLS = 5,
 };
 
-static int64_t sent_ns(const struct scene *s, const struct scene_call *c)
-{
-    return s->items[c->send].time_ns;
-}
-
 // Prints a call's line without its end, and frees `request`.
 static void print_call(const struct scene *s, const struct printer *p,
                        const struct scene_call *c, char *request)
 {
     char *outcome = call_text_outcome(s, p, c);
     fprintf(p->out, "  %.0f ms: %s asks %s: %s %s -> %s",
-            call_text_ms(p, sent_ns(s, c)), print_node(p, c->source),
+            call_text_ms(p, scene_sent_ns(s, c)), print_node(p, c->source),
             print_node(p, c->target), scene_method(s, c->send), request,
             outcome);
     free(outcome);
@@ -87,9 +82,7 @@ static const struct scene_call *next_attempt(const struct scene *s,
 static bool is_telling(const struct scene *s, const struct scene_call *c,
                        const struct scene_call *next)
 {
-    bool is_answered =
-        c->end != SCENE_NONE && scene_kind(&s->items[c->end]) == TRACE_ANSWER;
-    return (c->ran != SCENE_NONE && !is_answered) ||
+    return (c->ran != SCENE_NONE && !scene_is_answered(s, c)) ||
            !scene_is_same_message(s, c->send, next->send);
 }
 
@@ -194,7 +187,7 @@ static bool may_be_shown(const struct scene *s, const struct last_calls *l,
 {
     bool is_cut_short = s->crash != NULL && c->ran != SCENE_NONE;
     return c->send != SCENE_NONE && (c->end != SCENE_NONE || is_cut_short) &&
-           sent_ns(s, c) <= l->end_ns &&
+           scene_sent_ns(s, c) <= l->end_ns &&
            (is_for_the_attempt(l, c) ||
             (c->same == 0 && (s->items[c->send].matters || s->has_waited))) &&
            !scene_is_of_operation(s, c, l->op) && !is_in_chain(s, c) &&
@@ -250,7 +243,7 @@ static void print_series(const struct scene *s, const struct printer *p,
                 scene_is_whole(s, c->send) && scene_is_whole(s, c->end)
                     ? "the same"
                     : "the like",
-                last->same - c->same, call_text_ms(p, sent_ns(s, last)));
+                last->same - c->same, call_text_ms(p, scene_sent_ns(s, last)));
     fputc('\n', p->out);
 }
 

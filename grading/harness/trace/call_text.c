@@ -101,7 +101,7 @@ char *call_text_outcome(const struct scene *s, const struct printer *p,
 {
     if (c->end == SCENE_NONE)
         return progress_of(s, p, c);
-    if (scene_kind(&s->items[c->end]) == TRACE_ANSWER ||
+    if (scene_is_answered(s, c) ||
         (c->arrived == SCENE_NONE && c->lost == SCENE_NONE))
         return call_text_message(s, p, c->end);
     if (c->arrived != SCENE_NONE &&

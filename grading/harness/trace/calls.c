@@ -111,12 +111,6 @@ static void make_calls(struct scene *s, size_t *of)
     free(all);
 }
 
-static bool is_answered(const struct scene *s, const struct scene_call *c)
-{
-    return c->end != SCENE_NONE &&
-           scene_kind(&s->items[c->end]) == TRACE_ANSWER;
-}
-
 // Marks `c` as a retry or a poll if it repeats `before`, the previous call of
 // the same method between the same nodes.
 static void compare(struct scene *s, struct scene_call *c,
@@ -124,7 +118,7 @@ static void compare(struct scene *s, struct scene_call *c,
 {
     if (!scene_is_same_message(s, c->send, before->send))
         return;
-    bool answered = is_answered(s, c) && is_answered(s, before);
+    bool answered = scene_is_answered(s, c) && scene_is_answered(s, before);
     s->items[c->send].again = !answered;
     if (!answered || !scene_is_same_message(s, c->end, before->end))
         return;

@@ -24,11 +24,6 @@ struct search {
     bool visited[FAULT_NODES_MAX];
 };
 
-static int64_t sent_ns(const struct scene *s, const struct scene_call *c)
-{
-    return s->items[c->send].time_ns;
-}
-
 static bool is_gone(const struct scene *s, int node)
 {
     return node >= 0 && (fate_at_end(s, BAND_DEAD, node) != SCENE_NONE ||
@@ -50,7 +45,8 @@ static struct scene_link link_of(const struct search *x, const struct stream *t,
          c++) {
         if (c->send == SCENE_NONE || c->source != t->source ||
             c->target != t->target || c->method != t->last->method ||
-            sent_ns(x->s, c) < since_ns || streams_is_well(&x->streams, c))
+            scene_sent_ns(x->s, c) < since_ns ||
+            streams_is_well(&x->streams, c))
             continue;
         if (link.count++ == 0)
             link.first = c;
@@ -102,7 +98,7 @@ static bool is_failing(const struct search *x, const struct stream *t,
     if (is_awaited)
         return link.count >= AWAITED_FAILED_MIN;
     return link.count >= FAILED_MIN &&
-           t->active_ns - sent_ns(x->s, link.first) >= LASTING_NS;
+           t->active_ns - scene_sent_ns(x->s, link.first) >= LASTING_NS;
 }
 
 // A caller with a quorum may have gone on, which the record does not show.
@@ -183,7 +179,7 @@ static void follow(struct search *x, int node, int depth, int64_t since_ns)
             if (s->links[k].last->arrived != SCENE_NONE &&
                 s->links[k].last->target >= 0)
                 follow(x, s->links[k].last->target, depth + 1,
-                       sent_ns(s, s->links[k].first));
+                       scene_sent_ns(s, s->links[k].first));
     }
 }
 

@@ -36,6 +36,17 @@ uint32_t scene_place(const struct scene_item *item)
     return scene_row(item)->has_place ? item->step->event->head.reason : 0;
 }
 
+int64_t scene_sent_ns(const struct scene *s, const struct scene_call *c)
+{
+    return s->items[c->send].time_ns;
+}
+
+bool scene_is_answered(const struct scene *s, const struct scene_call *c)
+{
+    return c->end != SCENE_NONE &&
+           scene_kind(&s->items[c->end]) == TRACE_ANSWER;
+}
+
 bool scene_is_whole(const struct scene *s, size_t item)
 {
     const struct trace_event *e = s->items[item].step->event;

@@ -137,6 +137,10 @@ bool scene_is_whole(const struct scene *s, size_t item);
 // equals only itself.
 bool scene_is_same_message(const struct scene *s, size_t a, size_t b);
 
+// The call must have a `send`.
+int64_t scene_sent_ns(const struct scene *s, const struct scene_call *c);
+// Did the caller get a reply?
+bool scene_is_answered(const struct scene *s, const struct scene_call *c);
 // "Service.Method" of an item of a call; borrowed.
 const char *scene_method(const struct scene *s, size_t item);
 // Did the client that `op` names send this call during that operation?

@@ -238,8 +238,7 @@ bool streams_is_well(const struct streams *x, const struct scene_call *c)
 
 bool streams_is_answered(const struct streams *x, const struct scene_call *c)
 {
-    return has_ended(x, c) &&
-           scene_kind(&x->scene->items[c->end]) == TRACE_ANSWER;
+    return has_ended(x, c) && scene_is_answered(x->scene, c);
 }
 
 bool streams_is_outstanding(const struct streams *x, const struct scene_call *c)

@@ -12,27 +12,14 @@ static const char second[] = "\x0a\x01k\x18\x02";
 static const char fine[] = "\x12\x02ok";
 
 // Releases the fiction. The text is owned.
-static char *account_of(struct fiction *f,
-                        void (*print)(const struct scene *,
-                                      const struct printer *))
+static char *account_of(struct fiction *f, fiction_printer *print)
 {
-    struct scene s;
-    struct printer p;
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    scene_init(&s, &f->story, f->folder);
-    printer_init(&p, out, &f->story, s.steps, s.step_count);
-    print(&s, &p);
-    fclose(out);
-    scene_release(&s);
+    char *text = fiction_text(f, print);
     story_release(&f->story);
     return text;
 }
 
-static void expect_account(struct fiction *f,
-                           void (*print)(const struct scene *,
-                                         const struct printer *),
+static void expect_account(struct fiction *f, fiction_printer *print,
                            const char *expected)
 {
     char *text = account_of(f, print);

@@ -1,5 +1,4 @@
 // chain_test.c - tests finding the chain of calls that blocked a test.
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,22 +16,6 @@ static const char fine[] = "\x12\x02ok";
 static const char refused[] = "\x08\x01";
 
 static const char waited[] = "node 0 0 c1\nwaited 0 0 \n";
-
-// The text of the chain; owned.
-static char *chain_of(const struct fiction *f)
-{
-    struct scene s;
-    struct printer p;
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    scene_init(&s, &f->story, f->folder);
-    printer_init(&p, out, &f->story, s.steps, s.step_count);
-    chain_print(&s, &p);
-    scene_release(&s);
-    fclose(out);
-    return text;
-}
 
 // Expects `text` to contain the lines in order, and frees it.
 static void expect_lines(char *text, const char *const *lines)
@@ -70,11 +53,12 @@ START_TEST(a_refused_forward_explains_the_client)
 {
     struct fiction f;
     refuse_forwards(&f);
-    expect_lines(chain_of(&f), (const char *const[]){
-                                   "  c1 asks s1: Echo.Say {text: \"k\"",
-                                   "since 5 ms: it arrived, and has no reply",
-                                   "    meanwhile s1 asks s2: Strange.Ask ",
-                                   "20 times since ", " ms: {1: 1}", NULL});
+    expect_lines(
+        fiction_text(&f, chain_print),
+        (const char *const[]){"  c1 asks s1: Echo.Say {text: \"k\"",
+                              "since 5 ms: it arrived, and has no reply",
+                              "    meanwhile s1 asks s2: Strange.Ask ",
+                              "20 times since ", " ms: {1: 1}", NULL});
     story_release(&f.story);
 }
 END_TEST
@@ -87,7 +71,7 @@ START_TEST(unanswered_calls_are_counted_apart)
     happens_between(&f, SERVER, TRACE_UNKNOWN, SERVER, BACKUP, 3, "");
     call_between(&f, SERVER, BACKUP, 4, "x", refused);
     expect_lines(
-        chain_of(&f),
+        fiction_text(&f, chain_print),
         (const char *const[]){"22 calls with differing requests since ",
                               "1 of them unanswered; the last: {1: 1}", NULL});
     story_release(&f.story);
@@ -98,7 +82,7 @@ START_TEST(what_goes_well_is_not_in_the_chain)
 {
     struct fiction f;
     refuse_forwards(&f);
-    char *text = chain_of(&f);
+    char *text = fiction_text(&f, chain_print);
     ck_assert_msg(strstr(text, "ping") == NULL, "%s", text);
     free(text);
     struct scene s;
@@ -141,7 +125,7 @@ START_TEST(a_dead_server_is_named_as_such)
         happens(&f, CLIENT, TRACE_SEND, id, "\x0a\x01k");
         happens(&f, CLIENT, TRACE_REFUSED, id, "");
     }
-    expect_lines(chain_of(&f),
+    expect_lines(fiction_text(&f, chain_print),
                  (const char *const[]){"c1 asks s1: ", "3 times since ",
                                        ": that node is dead", NULL});
     story_release(&f.story);
@@ -159,7 +143,7 @@ START_TEST(background_calls_are_not_awaited)
         call_between(&f, SERVER, BACKUP, id, "\x0a\x04ping", fine);
     for (uint64_t id = PINGS; id < PINGS + 4; id++)
         call_between(&f, BACKUP, SERVER, id, "\x0a\x04vote", refused);
-    char *text = chain_of(&f);
+    char *text = fiction_text(&f, chain_print);
     ck_assert_str_eq(
         text, "no call keeps failing or has been outstanding for 100 ms\n");
     free(text);
@@ -172,9 +156,10 @@ START_TEST(failing_calls_of_servers_are_not_called_awaited)
     struct fiction f;
     refuse_forwards(&f);
     fiction_write("log/.focus", "node 0 0 s1\nwaited 0 0 \n");
-    expect_lines(chain_of(&f), (const char *const[]){
-                                   "calls that are outstanding or keep fail",
-                                   "  s1 asks s2: ", NULL});
+    expect_lines(
+        fiction_text(&f, chain_print),
+        (const char *const[]){"calls that are outstanding or keep fail",
+                              "  s1 asks s2: ", NULL});
     story_release(&f.story);
 }
 END_TEST
@@ -185,7 +170,7 @@ START_TEST(without_waiting_there_is_no_chain)
     refuse_forwards(&f);
     fiction_write("log/.focus", "key 0 0 k\n");
     fiction_write("failure", "a: b\n\n    not within the limit\n\n");
-    char *text = chain_of(&f);
+    char *text = fiction_text(&f, chain_print);
     ck_assert_str_eq(text, "");
     free(text);
     story_release(&f.story);

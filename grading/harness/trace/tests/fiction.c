@@ -135,3 +135,18 @@ void call_between(struct fiction *f, int source, int target, uint64_t id,
     happens_between(f, target, TRACE_REPLY, source, target, id, reply);
     happens_between(f, source, TRACE_ANSWER, source, target, id, reply);
 }
+
+char *fiction_text(const struct fiction *f, fiction_printer *print)
+{
+    struct scene s;
+    struct printer p;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    scene_init(&s, &f->story, f->folder);
+    printer_init(&p, out, &f->story, s.steps, s.step_count);
+    print(&s, &p);
+    scene_release(&s);
+    fclose(out);
+    return text;
+}

@@ -4,6 +4,8 @@
 
 #include <stdint.h>
 
+#include "grading/harness/trace/print.h"
+#include "grading/harness/trace/scene.h"
 #include "grading/harness/trace/story.h"
 
 enum {
@@ -46,5 +48,10 @@ void call(struct fiction *f, uint64_t id, const char *request,
           const char *reply);
 void call_between(struct fiction *f, int source, int target, uint64_t id,
                   const char *request, const char *reply);
+
+typedef void fiction_printer(const struct scene *s, const struct printer *p);
+
+// What `print` says about the trace; owned.
+char *fiction_text(const struct fiction *f, fiction_printer *print);
 
 #endif
