@@ -52,6 +52,7 @@ void crash_note_timeout(void)
     sigaction(SIGPROF, &(struct sigaction){.sa_handler = note_timeout}, NULL);
     setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_usec = BUSY_US},
               NULL);
+    // If all threads are blocked, no signal comes, and the first note stands.
     nanosleep(&(struct timespec){.tv_nsec = BUSY_WATCH_NS}, NULL);
 }
 

@@ -94,7 +94,8 @@ bool serves(uint64_t gid, unsigned shard);
     ck_assert_msg(serves(gid, shard) == (wanted),                              \
                   "shard %d has %s group %d; expected that %s", shard,         \
                   (wanted) ? "left" : "not left", gid,                         \
-                  (wanted) ? "it stays for now" : "moves_adopt lets it go")
+                  (wanted) ? "the group still serves it"                       \
+                           : "moves_adopt gives it up")
 
 const char *key_name(unsigned key);
 Txn__Transaction *parse_ops(const char *ops); // owned; without a session
