@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 Row = dict[str, Any]  # what a test program lists: grading/harness/check/row.h
+Key = tuple[str, str]
 
 
 def from_hundredths(hundredths: int) -> float:
@@ -40,14 +41,17 @@ def divide(points: float, weights: Sequence[int]) -> list[float]:
 
 def with_points(rows: Iterable[Row]) -> list[Row]:
     """Fills in the `points` of tests that have a weight. They are right only if
-    `rows` has each test of their section, once."""
+    `rows` has each test of their section. A test's repetitions count once."""
     copies = [dict(row) for row in rows]
-    sections = collections.defaultdict(list)
+    sections: dict[Key, dict[Key, list[Row]]] = collections.defaultdict(dict)
     for row in sorted(copies, key=lambda row: (row["suite"], row["name"])):
         if row.get("weight"):
-            sections[row["part"], row["section"]].append(row)
-    for sharing in sections.values():
-        weights = [row["weight"] for row in sharing]
-        for row, amount in zip(sharing, divide(sharing[0]["section_points"], weights)):
-            row["points"] = amount
+            tests = sections[row["part"], row["section"]]
+            tests.setdefault((row["suite"], row["name"]), []).append(row)
+    for tests in sections.values():
+        firsts = [repetitions[0] for repetitions in tests.values()]
+        amounts = divide(firsts[0]["section_points"], [row["weight"] for row in firsts])
+        for repetitions, amount in zip(tests.values(), amounts):
+            for row in repetitions:
+                row["points"] = amount
     return copies
