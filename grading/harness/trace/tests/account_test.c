@@ -122,9 +122,11 @@ START_TEST(the_page_wraps_a_long_message)
     call(&f, 1, request, fine);
     char *page = page_of(&f);
     const char *begin = strstr(page, "<text class=what");
-    const char *end = strstr(begin, "number: 7}");
+    const char *end = strstr(begin, "number: 7}</text>");
     ck_assert_ptr_nonnull(end);
-    ck_assert(strstr(begin, "</text><text class=what") < end);
+    const char *wrap = strstr(begin, "</text><text class=what");
+    ck_assert_ptr_nonnull(wrap);
+    ck_assert(wrap < end);
     free(page);
 }
 END_TEST
