@@ -3,6 +3,8 @@ import errno
 import fcntl
 import os
 import zoneinfo
+from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -10,7 +12,7 @@ from grading.grader.base import disk_space
 from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes
 from grading.grader.intake import intake
-from grading.grader.judging import runs, symbol_check
+from grading.grader.judging import memory_check, runs, sim_checks, symbol_check
 from grading.grader.records import grading_dir
 from grading.grader.tests import archive_builders
 from grading.grader.tests.builders import ONE, error_of
@@ -59,6 +61,19 @@ def test_only_tampering_makes_a_result_empty(place, monkeypatch):
 def test_a_failure_of_nm_does_not_turn_off_the_check_of_symbols(place):
     with pytest.raises(Fatal, match="cannot list the course's symbols: .*posix.a"):
         symbol_check.names_of_the_system(place)
+
+
+@pytest.mark.parametrize("status", [1, None])
+def test_unread_object_files_are_not_called_clean(place, status):
+    box = mock.Mock(**{"run.return_value": status})
+    assert symbol_check.direct_calls(place, place, ["a.o"], box) == [
+        symbol_check.UNREAD
+    ]
+    with sim_checks.Tree(memory_check.Memory, box, place, {"a.c": b""}, 1) as tree:
+        os.makedirs(f"{tree.folder}/{memory_check.OUT}")
+        Path(tree.folder, memory_check.OUT, "a.o").touch()
+        assert memory_check.evasion(tree) == "", "the student loses no point"
+        assert not tree.settled and "did not finish" in tree.remarks[0]
 
 
 @pytest.mark.parametrize("has_legacy", [False, True])
