@@ -103,9 +103,8 @@ static Mr__StatusReply status(struct cluster *c)
                                              "Status"};
     Mr__StatusRequest request = MR__STATUS_REQUEST__INIT;
     struct rpc_answer answer;
-    enum rpc_outcome outcome =
-        cluster_ask(c, "master", &method, &request.base, &answer);
-    ck_assert_msg(outcome == RPC_OK, "the master does not answer Status");
+    if (cluster_ask(c, "master", &method, &request.base, &answer) != RPC_OK)
+        cluster_fail_waiting(c, "the master does not answer Status");
     Mr__StatusReply s = *(const Mr__StatusReply *)answer.reply;
     s.failure = (ProtobufCBinaryData){0};
     rpc_answer_release(&answer);
@@ -464,9 +463,8 @@ static void read_failure(struct cluster *c, char *text, size_t size)
                                              "Status"};
     Mr__StatusRequest request = MR__STATUS_REQUEST__INIT;
     struct rpc_answer answer;
-    ck_assert_msg(cluster_ask(c, "master", &method, &request.base, &answer) ==
-                      RPC_OK,
-                  "the master does not answer Status");
+    if (cluster_ask(c, "master", &method, &request.base, &answer) != RPC_OK)
+        cluster_fail_waiting(c, "the master does not answer Status");
     const Mr__StatusReply *s = (const Mr__StatusReply *)answer.reply;
     snprintf(text, size, "%.*s", (int)s->failure.len,
              (const char *)s->failure.data);

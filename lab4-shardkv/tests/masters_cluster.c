@@ -222,7 +222,7 @@ Shard__MasterStatusReply master_status(struct cluster *c, const char *name)
     Shard__MasterStatusRequest request = SHARD__MASTER_STATUS_REQUEST__INIT;
     struct rpc_answer answer;
     if (cluster_ask(c, name, &method, &request.base, &answer) != RPC_OK)
-        cluster_fail(c, "%s does not answer", name);
+        cluster_fail_waiting(c, "%s does not answer", name);
     Shard__MasterStatusReply status =
         *(const Shard__MasterStatusReply *)answer.reply;
     status.newest = NULL;

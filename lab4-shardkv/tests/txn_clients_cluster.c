@@ -545,8 +545,9 @@ void bank_close(struct bank *b)
     begin_audit(b, auditor);
     txn_end(b->cluster, auditor->name);
     const Txn__Answer *answer = returned(b, auditor);
-    ck_assert_msg(answer != NULL, "%s's last audit has no answer",
-                  auditor->name);
+    if (answer == NULL)
+        cluster_fail_waiting(b->cluster, "%s's last audit has no answer",
+                             auditor->name);
     check_audit(b, answer);
     recorder_end(b->recorder);
     free(b->names);

@@ -27,7 +27,8 @@ FLAKY = [
     ending | {"once": True}
     for ending in (
         FAIL,
-        FAIL | {"message": "s1 serves: not within 40 ticks"},
+        FAIL | {"waited": True},
+        FAIL | {"message": "it is 'not within 40 ticks'", "waited": False},
         FAIL | {"verdict": "timeout"},
     )
 ]
@@ -76,7 +77,7 @@ def random_lab(dice):
     lab = {kind: [] for kind in PROGRAMS}
     for part in PARTS:
         for about in graded_tests(dice, part):
-            ends = dice.choices([PASS, FAIL, WRONG, *FLAKY], [40, 1, 1, 1, 1, 1])[0]
+            ends = dice.choices([PASS, FAIL, WRONG, *FLAKY], [40, 1, 1, 1, 1, 1, 1])[0]
             lab["graded"].append(about | {"ends": ends})
             ends = dice.choices([PASS, FAIL, WRONG, MEMORY_ERROR], [20, 1, 1, 2])[0]
             lab["sanitized"].append(listed("s sim", about["name"], part, ends=ends))

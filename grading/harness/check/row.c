@@ -141,6 +141,7 @@ char *row_make(const char *about, const struct row_end *end)
     fprintf(out, "{%s, \"repetition\": %d, ", about, end->repetition);
     fprintf(out, "\"verdict\": \"%s\", \"wrong_answer\": %s, ",
             verdict_text(end->verdict), end->wrong_answer ? "true" : "false");
+    fprintf(out, "\"waited\": %s, ", end->waited ? "true" : "false");
     fprintf(out, "\"cause\": \"%s\", ",
             end->verdict != VERDICT_PASS ? causes[end->cause] : "");
     fprintf(out, "\"exit_status\": %d, \"seconds\": %.3f, ", end->exit_status,
@@ -247,4 +248,9 @@ bool row_has_folder(const char *row)
 bool row_has_wrong_answer(const char *row)
 {
     return field_is(row, "wrong_answer", "true");
+}
+
+bool row_has_waited(const char *row)
+{
+    return field_is(row, "waited", "true");
 }

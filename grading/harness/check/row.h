@@ -3,8 +3,9 @@
 // A row of build/tests-debug.jsonl has these fields, in this order:
 //   suite program part name claim section kind evidence points weight
 //   section_points wrong_answer_cap published_seeds hidden repetitions: what
-//   the registry says; repetition verdict wrong_answer cause exit_status
-//   seconds seed scale machine_factor message where folder: how it went.
+//   the registry says; repetition verdict wrong_answer waited cause
+//   exit_status seconds seed scale machine_factor message where folder: how it
+//   went.
 // `points` are those that the test or a term states. Otherwise the tests of a
 // part's section share `section_points` by `weight` (runner/points.h).
 // `where` is "file:line", `folder` what was kept of a failure; both and the
@@ -50,6 +51,7 @@ struct row_end {
     enum verdict verdict;
     enum cause cause;  // only of a test that has not passed
     bool wrong_answer; // see rule.h
+    bool waited;       // see trial.h
     int exit_status;   // see trial.h
     double seconds;
     uint64_t seed;
@@ -64,6 +66,7 @@ struct row_end {
 char *row_make(const char *about, const struct row_end *end);
 bool row_has_folder(const char *row);       // were the test's files kept?
 bool row_has_wrong_answer(const char *row); // also for a row of a seed
+bool row_has_waited(const char *row);
 enum cause row_cause(const char *row);
 
 // A test as its program lists it for run-tests: `index`, `marks`,

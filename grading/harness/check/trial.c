@@ -47,6 +47,7 @@ struct page {
     bool searches;       // its children run a small world
     bool checks_answers; // between unit_answers_begin and unit_answers_end
     enum cause cause;    // of a check that fails
+    bool waited;         // see trial_waited_outside
     struct crash crash;
     struct scenario scenario;
     struct focus focus;
@@ -96,6 +97,13 @@ void trial_cause(enum cause cause)
 {
     if (page != NULL)
         page->cause = cause;
+}
+
+void trial_waited_outside(void)
+{
+    trial_cause(CAUSE_OTHER);
+    if (page != NULL)
+        page->waited = true;
 }
 
 void trial_fail_as(const struct trial *t, const char *message)
@@ -329,6 +337,8 @@ static void keep_check(struct trial *t)
     memcpy(t->rule.sentence, page->rule.sentence, sizeof t->rule.sentence - 1);
     t->stack = page->crash.stack;
     t->wrong_answer = page->checks_answers && t->verdict == VERDICT_FAIL;
+    t->waited =
+        t->cause == CAUSE_WAIT || (t->cause == CAUSE_OTHER && page->waited);
     if (t->verdict == VERDICT_TIMEOUT)
         focus_add(&page->focus, FOCUS_WAITED, slice_text(""));
     if (setting("TMPDIR") != NULL)

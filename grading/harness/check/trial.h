@@ -26,6 +26,7 @@ struct trial {
     char *where;       // owned; "file:line", or NULL if that says nothing
     bool behind;       // somewhere behind that line
     bool wrong_answer; // it has failed, since a client got one: rule.h
+    bool waited;       // it has failed only since it waited too long
     int exit_status;   // of a test's process that has exited early; else 0
     char *to_do; // owned; "II job_request" is not implemented; NULL: all is
     struct trial_rule rule;  // of the check that failed: rule.h
@@ -50,6 +51,11 @@ void trial_release(struct trial *t);
 // In the test's process: if a check fails from now on, that is the cause. No
 // rule of the assignment is cited for CAUSE_CRASH and CAUSE_OTHER.
 void trial_cause(enum cause cause);
+
+// In the test's process: the check that fails next has waited too long for a
+// node to start or exit, or for its sandbox. Its cause is CAUSE_OTHER, but as
+// with CAUSE_WAIT, a slow machine may be at fault.
+void trial_waited_outside(void);
 
 // In the test's process: fails with the place, cause and rule of `t`, a run
 // that the test has made itself, and with this message.

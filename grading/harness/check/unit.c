@@ -201,6 +201,7 @@ static void add_row(struct run *run, const struct graded_test *test,
     end->message = t->message;
     end->where = t->where;
     end->wrong_answer = t->wrong_answer;
+    end->waited = t->waited;
     end->exit_status = t->exit_status;
     char *about = row_about(run->suite, run->program, test);
     char *row = row_make(about, end);

@@ -21,6 +21,7 @@
 #include "common/runtime/thread.h"
 #include "common/runtime/world.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/check/trial.h"
 #include "grading/harness/cluster/cluster_private.h"
 #include "grading/harness/cluster/sandbox_entry.h"
 
@@ -150,8 +151,10 @@ static void await_keeper(struct cluster *c, const struct member *home,
     while (name != NULL ? !is_called(home->keeper, name)
                         : !is_called(home->keeper, INSIDE_RESUMED) &&
                               !is_called(home->keeper, INSIDE_PAUSED)) {
-        if (clock_now_ms() > give_up_ms)
+        if (clock_now_ms() > give_up_ms) {
+            trial_waited_outside();
             cluster_fail(c, "the sandbox of %s does not respond", home->name);
+        }
         clock_sleep_ms(1);
     }
 }

@@ -1,6 +1,5 @@
 #include "grading/harness/runner/grade.h"
 
-#include <regex.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -143,26 +142,12 @@ static void run_once_and_slowly(struct run *run)
 }
 
 // Tests of safety wait, too, and a slow machine fails them so.
-static bool has_waited(const char *message)
-{
-    static const char pattern[] =
-        "^[^\n]*((not within|ready after|ended within|no service|under way) "
-        "[0-9]+ ticks|the sandbox of [[:alnum:]_]+ does not answer)";
-    regex_t waited;
-    if (regcomp(&waited, pattern, REG_EXTENDED | REG_NOSUB) != 0)
-        abort();
-    bool matches = regexec(&waited, message, 0, NULL, 0) == 0;
-    regfree(&waited);
-    return matches;
-}
-
 static bool may_be_the_machine(const struct grading *g, const struct test *test)
 {
     if (!is_graded(g, test) || test->failed == 0 || test->wrong_answer ||
         test->to_do != NULL)
         return false;
-    return !test->about.is_safety || !test->has_failed_check ||
-           has_waited(test->message);
+    return !test->about.is_safety || !test->has_failed_check || test->waited;
 }
 
 // `again` counts the repetitions of a failure. A wrong answer decides at once.

@@ -216,6 +216,7 @@ static void note_end(struct test *test, struct job *job, bool failed,
     }
     if (is_shown) {
         test->wrong_answer = row != NULL && row_has_wrong_answer(row);
+        test->waited = row != NULL && row_has_waited(row);
         test->cause = row != NULL ? row_cause(row) : CAUSE_OTHER;
         test->exit_status =
             row != NULL ? (int)json_number(row, "exit_status") : 0;

@@ -33,6 +33,7 @@ struct test {
     int failed;
     bool has_own_seed;     // `seed` is set beforehand, in place of the run's
     bool wrong_answer;     // in the failure that is shown
+    bool waited;           // that failure: trial.h
     int exit_status;       // of that failure: trial.h
     enum cause cause;      // of that failure
     bool has_failed_check; // that failure is not a timeout or an error
