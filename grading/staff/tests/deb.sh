@@ -1,6 +1,6 @@
 #!/bin/sh
-# Tests that the packages work where nothing else is installed: make
-# fresh GOALS=package
+# Tests that the packages work where nothing else is installed:
+# make test-debian GOALS=package
 #
 #     deb.sh LINEAR COURSE
 #
@@ -12,6 +12,7 @@ set -eu
 package=$(realpath "${1:?deb.sh: expected the linear package}")
 course=$(realpath "${2:?deb.sh: expected the course package}")
 cd "$(mktemp -d)"
+set -x # so that the log names the command that fails
 
 ends_with() { # STATUS COMMAND...
     expected=$1
@@ -33,7 +34,7 @@ linear gen --ops 300000 >large
 ends_with 2 sh -c 'ulimit -v 40000; exec linear check large'
 ends_with 1 linear explain --html page.html bad
 grep -q '<svg' page.html
-gzip -dc /usr/share/man/man1/linear.1.gz | grep '^\.TH LINEAR 1'
+gzip -dc /usr/share/man/man1/linear.1.gz | grep '^\.TH LINEAR "1"'
 # shellcheck disable=SC2016 # for bash, which has completions
 ends_with 0 bash -c '
     . /usr/share/bash-completion/completions/linear
