@@ -30,6 +30,7 @@ static void expect_in_block(const char *program, struct graded_test test,
 
 static void expect_command(const char *program, int faults, const char *command)
 {
+    setenv("UNIT_COMMAND", "make test", 1);
     expect_in_block(program, (struct graded_test){.faults = faults},
                     (struct trial){.verdict = VERDICT_FAIL}, command);
 }
@@ -64,7 +65,6 @@ END_TEST
 
 START_TEST(command_for_gdb_fits_the_test)
 {
-    setenv("UNIT_COMMAND", "make test", 1);
     expect_command("build/debug/tests/lab3-paxos/rsm_test", 0,
                    "make gdb LAB=3 T='s: one log' SEED=7\n");
     expect_command("build/debug/tests/lab3-paxos/rsm_test-sim", 0,

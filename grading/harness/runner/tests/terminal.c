@@ -28,7 +28,8 @@ void terminal_start(struct terminal *t, const char *const *argv)
     if (t->pid == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         setenv("TERM", "dumb", 1);
-        unsetenv("PART"); // PART was meant for the calling test
+        unsetenv("PART"); // these were meant for the calling test
+        unsetenv("UNIT_COMMAND");
         execv(argv[0], (char *const *)argv);
         _exit(127);
     }

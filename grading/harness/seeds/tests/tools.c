@@ -106,9 +106,9 @@ int deal(char text[TEXT_MAX], const char *program, const char *settings,
 {
     char *own = process_own_path();
     char *folder = variant_folder();
-    char *command =
-        xasprintf("env -u PART -u T VICTIMS=1 %s '%s'/bin/%s %s '%s' 2>&1",
-                  settings, folder, program, options, own);
+    char *command = xasprintf("env -u PART -u T -u UNIT_COMMAND VICTIMS=1 "
+                              "%s '%s'/bin/%s %s '%s' 2>&1",
+                              settings, folder, program, options, own);
     int status = shell(text, command);
     free(command);
     free(folder);
