@@ -11,9 +11,10 @@ import pytest
 from grading.grader.base import disk_space
 from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes
-from grading.grader.intake import intake
-from grading.grader.judging import memory_check, runs, sim_checks, symbol_check
+from grading.grader.intake import intake, lab_releases
+from grading.grader.judging import memory_check, runs, sim_checks, symbol_check, trees
 from grading.grader.records import grading_dir
+from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.tests import archive_builders
 from grading.grader.tests.builders import ONE, error_of
 from grading.support import record
@@ -74,6 +75,35 @@ def test_unread_object_files_are_not_called_clean(place, status):
         Path(tree.folder, memory_check.OUT, "a.o").touch()
         assert memory_check.evasion(tree) == "", "the student loses no point"
         assert not tree.settled and "did not finish" in tree.remarks[0]
+
+
+def hide_program(name, place, monkeypatch):
+    """Leaves in PATH only a directory with links to all other programs."""
+    for program in {*os.listdir("/usr/bin")} - {name}:
+        os.symlink(f"/usr/bin/{program}", f"{place}/{program}")
+    monkeypatch.setenv("PATH", place)
+
+
+@pytest.mark.parametrize("name", ["gcc", "make"])
+def test_a_missing_package_is_named_before_a_build(place, lab, monkeypatch, name):
+    hide_program(name, place, monkeypatch)
+    monkeypatch.setattr(trees, "expect_packages", trees.expect_packages.__wrapped__)
+    why = error_of(trees.Course, lab, f"{place}/course", 1)
+    assert f"Missing: {name}\n" in why and "with-conda" not in why
+    assert not os.path.exists(f"{place}/course")
+
+
+def test_a_missing_git_is_not_an_unknown_release(place, monkeypatch):
+    os.mkdir(f"{place}/.git")
+    monkeypatch.setattr(lab_releases, "TOP", place)
+    monkeypatch.setenv("PATH", place)
+    assert "git is not installed" in error_of(lab_releases.git, "rev-parse", "HEAD")
+
+
+@pytest.mark.slow
+def test_a_path_that_the_sandbox_hides_does_not_break_it(place, monkeypatch):
+    hide_program("", place, monkeypatch)
+    assert Sandbox().guards_nodes
 
 
 @pytest.mark.parametrize("has_legacy", [False, True])
