@@ -48,13 +48,14 @@ char *call_text_changes(const struct scene *s, const struct printer *p,
     size_t size = 0;
     size_t changed = 0;
     FILE *out = open_memstream(&text, &size);
-    for (const struct printed_field *f = now->fields;
-         f < now->fields + now->field_count; f++)
+    for (size_t k = 0; k < now->field_count; k++) {
+        const struct printed_field *f = &now->fields[k];
         if (!printing_has_field(&both[0], now, f))
             fprintf(out, "%s %s: %.*s",
                     changed++ > 0 ? "," : "with the same request, except for",
                     f->path, (int)(f->end - f->begin),
                     (const char *)now->text.data + f->begin);
+    }
     fclose(out);
     bool says_all = is_whole && changed > 0 && size <= TEXT_BYTES &&
                     now->field_count == both[0].field_count;

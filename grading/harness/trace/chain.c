@@ -141,8 +141,8 @@ static void add_links(struct search *x, struct stream *t, int depth,
     bool is_awaited = depth == 0 && s->is_awaited;
     bool beside = false;
     const struct scene_call *last = t->last;
-    for (struct stream *o = x->streams.all;
-         o < x->streams.all + x->streams.count; o++) {
+    for (size_t i = 0; i < x->streams.count; i++) {
+        struct stream *o = &x->streams.all[i];
         if (s->link_count == SCENE_LINKS_MAX ||
             !is_stuck(x, o, since_ns, is_awaited))
             continue;

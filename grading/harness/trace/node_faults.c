@@ -90,8 +90,10 @@ bool fate_is_cut(const struct scene *s, int from, int to)
 
 bool fate_has_died(const struct scene *s, int node, size_t item)
 {
-    for (const struct fate *f = s->fates; f < s->fates + s->fate_count; f++)
+    for (size_t i = 0; i < s->fate_count; i++) {
+        const struct fate *f = &s->fates[i];
         if (f->kind == BAND_DEAD && f->node == node && f->first > item)
             return true;
+    }
     return false;
 }

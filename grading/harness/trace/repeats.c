@@ -31,10 +31,12 @@ static bool is_recent(const struct streams *x, const struct stream *t)
 
 static bool has_alternative(const struct streams *x, const struct stream *t)
 {
-    for (const struct stream *o = x->all; o < x->all + x->count; o++)
+    for (size_t i = 0; i < x->count; i++) {
+        const struct stream *o = &x->all[i];
         if (o != t && o->source == t->source && is_recent(x, o) &&
             o->last->method == t->last->method)
             return true;
+    }
     return false;
 }
 
@@ -69,19 +71,23 @@ void scene_find_repeats(struct scene *s)
     streams_init(&x, s);
     while (s->repeat_count < SCENE_REPEATS_MAX) {
         const struct stream *best = NULL;
-        for (const struct stream *t = x.all; t < x.all + x.count; t++)
+        for (size_t i = 0; i < x.count; i++) {
+            const struct stream *t = &x.all[i];
             if (judge(&x, t) > (best != NULL ? judge(&x, best) : HEALTHY))
                 best = t;
+        }
         if (best == NULL)
             break;
         s->repeats[s->repeat_count++] = (struct scene_link){
             .first = best->failed > 0 ? best->first : best->last->first,
             .last = best->last,
             .count = repeats_of(best)};
-        for (struct stream *t = x.all; t < x.all + x.count; t++)
+        for (size_t k = 0; k < x.count; k++) {
+            struct stream *t = &x.all[k];
             t->used |= t->last != NULL &&
                        strcmp(scene_method(s, t->last->send),
                               scene_method(s, best->last->send)) == 0;
+        }
     }
     streams_release(&x);
 }

@@ -60,7 +60,8 @@ static void apply(struct states *x, const struct record *r)
 {
     bool is_note = strcmp(r->package, "-") == 0;
     struct state *own = NULL;
-    for (struct state *s = x->all; s < x->all + x->count; s++) {
+    for (size_t i = 0; i < x->count; i++) {
+        struct state *s = &x->all[i];
         if (strcmp(s->last.node, r->node) != 0)
             continue;
         if (is_note) {

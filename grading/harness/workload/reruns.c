@@ -82,13 +82,16 @@ char *reruns_find_in_value(const char *client, struct slice expected,
                            struct slice got)
 {
     const struct note *read = NULL;
-    for (const struct note *n = notes; n < notes + note_count; n++)
+    for (size_t i = 0; i < note_count; i++) {
+        const struct note *n = &notes[i];
         if (strcmp(n->client, client) == 0)
             read = n;
+    }
     if (is_incomplete || read == NULL)
         return NULL;
     const struct note *append = NULL;
-    for (const struct note *n = notes; n < notes + note_count; n++) {
+    for (size_t k = 0; k < note_count; k++) {
+        const struct note *n = &notes[k];
         if (n->appended[0] == '\0' || strcmp(n->key, read->key) != 0 ||
             !has_once_more(expected, got, slice_text(n->appended)))
             continue;
@@ -128,7 +131,8 @@ static bool is_written_once(const struct linear_history *h,
                             const struct linear_op *append)
 {
     size_t count = 0;
-    for (const struct linear_op *op = h->ops; op < h->ops + h->count; op++) {
+    for (size_t i = 0; i < h->count; i++) {
+        const struct linear_op *op = &h->ops[i];
         size_t at = 0;
         count += op->key == append->key &&
                  find_text(op->argument, append->argument, &at);
@@ -164,7 +168,8 @@ static bool find_rerun(const struct linear_history *h,
 {
     *r = (struct rerun){.append = append, .is_certain = true};
     bool has_first = false;
-    for (const struct linear_op *op = h->ops; op < h->ops + h->count; op++) {
+    for (size_t i = 0; i < h->count; i++) {
+        const struct linear_op *op = &h->ops[i];
         if (op->key != append->key || op->outcome != LINEAR_OK)
             continue;
         for (size_t at = 0; find_text(op->result, append->argument, &at); at++)
