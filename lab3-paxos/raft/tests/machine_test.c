@@ -352,6 +352,15 @@ START_TEST(the_others_go_on_without_the_leader)
 }
 END_TEST
 
+// Another thread writes the snapshot, and the log grows until it is done.
+static void await_compaction(size_t server)
+{
+    int64_t deadline_ms = clock_now_ms() + SOON_MS;
+    while (raft_status(server).log_bytes >= LOG_BYTES_MIN &&
+           clock_now_ms() < deadline_ms)
+        clock_sleep_ms(1);
+}
+
 // The log stays short while a server is down, and a snapshot brings it back.
 START_TEST(a_server_that_was_down_gets_a_snapshot)
 {
@@ -363,6 +372,7 @@ START_TEST(a_server_that_was_down_gets_a_snapshot)
     for (uint64_t i = 1; i <= 20; i++) {
         ck_assert_int_eq(submit(i % 2, slice_of(bytes, BIG), SOON_MS, &number),
                          ERR_OK);
+        await_compaction(i % 2);
         Raft__RaftStatusReply log = raft_status(i % 2);
         ck_assert_uint_le(log.log_bytes, LOG_BYTES_MIN + 3 * BIG);
         ck_assert_uint_le(log.disk_bytes, 2 * LOG_BYTES_MIN + 3 * BIG);
