@@ -11,6 +11,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "common/runtime/sanitizer.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/runner/machine.h"
@@ -380,8 +381,10 @@ START_TEST(terminal_shows_the_most_basic_failure_last)
         "I    ordered: generated\r\n",
         "II   ordered: later part\r\n",
         "ordered  I   basic ...",
+#ifndef WITH_SANITIZER // with one, the output stands whole above the failure
         "printed    line 1:??[8m\r\n",
         "line 100:??[8m\r\n",
+#endif
         "V=1 prints all of this failure",
         "next    look into the failure above",
         "T='ordered: basic'",
@@ -394,11 +397,13 @@ START_TEST(terminal_shows_the_most_basic_failure_last)
         at = strstr(at, *part);
     }
     assert_not_said(strstr(text, "two are not three") + 1, "two are not three");
+#ifndef WITH_SANITIZER
     int rows = 0;
     for (at = strstr(text, "ordered  I   basic"); at < strstr(text, "next  ");
          at++)
         rows += *at == '\n';
     ck_assert_int_le(rows, 40);
+#endif
 }
 END_TEST
 

@@ -9,6 +9,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/process.h"
+#include "common/runtime/sanitizer.h"
 #include "grading/swarm.h"
 #include "lab0-echo/api.pb-c.h"
 
@@ -211,16 +212,17 @@ static void a_stall_fails(struct cluster *c)
     expect_failure("stalls", "this fault lasts: pause s1");
 }
 
-static void too_much_memory_fails(struct cluster *c)
-{
-    (void)c;
-    expect_failure("needs memory", "in memory: expected at most 0");
-}
-
 static void too_much_traffic_fails(struct cluster *c)
 {
     (void)c;
     expect_failure("sends too much", "bytes of calls from c2 to s1");
+}
+
+#ifndef WITH_SANITIZER // with one, memory is not measured
+static void too_much_memory_fails(struct cluster *c)
+{
+    (void)c;
+    expect_failure("needs memory", "in memory: expected at most 0");
 }
 
 static void a_retired_test_needs_its_whole_name(struct cluster *c)
@@ -231,6 +233,7 @@ static void a_retired_test_needs_its_whole_name(struct cluster *c)
     ck_assert_msg(strstr(output, "in memory") == NULL, "%.2000s", output);
     expect_failure("a victim is retired", "in memory");
 }
+#endif
 
 #define TEST(...)                                                              \
     CLUSTER_TEST("harness", 60, "s1 s2 s3 s4 c1 c2", NULL, 0, GRADED_SAFETY,   \
@@ -246,10 +249,12 @@ static const struct cluster_test tests[] = {
          draws_are_independent_and_spread, NULL),
     TEST("every kind of fault occurs", every_kind_occurs, NULL),
     TEST("a stall fails, and names the fault that lasts", a_stall_fails, NULL),
-    TEST("too much memory fails", too_much_memory_fails, NULL),
     TEST("too much traffic fails", too_much_traffic_fails, NULL),
+#ifndef WITH_SANITIZER
+    TEST("too much memory fails", too_much_memory_fails, NULL),
     TEST("a retired test runs only by its whole name",
          a_retired_test_needs_its_whole_name, NULL),
+#endif
 };
 
 static const struct cluster_test victims[] = {
