@@ -384,8 +384,8 @@ START_TEST(terminal_shows_the_most_basic_failure_last)
 #ifndef WITH_SANITIZER // with one, the output stands whole above the failure
         "printed    line 1:??[8m\r\n",
         "line 100:??[8m\r\n",
-#endif
         "V=1 prints all of this failure",
+#endif
         "next    look into the failure above",
         "T='ordered: basic'",
         NULL};
