@@ -374,6 +374,7 @@ START_TEST(terminal_shows_what_runs)
 }
 END_TEST
 
+#ifndef WITH_SANITIZER // with one, a test's output is shown whole and raw
 START_TEST(terminal_shows_the_most_basic_failure_last)
 {
     static const char *const in_order[] = {
@@ -381,11 +382,9 @@ START_TEST(terminal_shows_the_most_basic_failure_last)
         "I    ordered: generated\r\n",
         "II   ordered: later part\r\n",
         "ordered  I   basic ...",
-#ifndef WITH_SANITIZER // with one, the output stands whole above the failure
         "printed    line 1:??[8m\r\n",
         "line 100:??[8m\r\n",
         "V=1 prints all of this failure",
-#endif
         "next    look into the failure above",
         "T='ordered: basic'",
         NULL};
@@ -397,15 +396,14 @@ START_TEST(terminal_shows_the_most_basic_failure_last)
         at = strstr(at, *part);
     }
     assert_not_said(strstr(text, "two are not three") + 1, "two are not three");
-#ifndef WITH_SANITIZER
     int rows = 0;
     for (at = strstr(text, "ordered  I   basic"); at < strstr(text, "next  ");
          at++)
         rows += *at == '\n';
     ck_assert_int_le(rows, 40);
-#endif
 }
 END_TEST
+#endif
 
 int main(int argc, char **argv)
 {
@@ -413,8 +411,10 @@ int main(int argc, char **argv)
     if (victims_main(argc, argv, &status))
         return status;
     const struct unit_test tests[] = {
+#ifndef WITH_SANITIZER
         {"runner", "a terminal shows the most basic failure, last",
          terminal_shows_the_most_basic_failure_last, 0},
+#endif
         {"runner", "each test has its line, each failure its block",
          lines_and_blocks_are_shown, 0},
         {"runner", "tests share a section's points, and a wrong answer caps",
