@@ -6,8 +6,6 @@
 #                               installs only if a package with one of these marks
 #                               or names is missing. Makes the file STAMP if it is
 #                               not there, after a try of the programs that compile
-#   deps.sh check 'MARK ...'    installs nothing: names what is missing, and exits
-#                               with 2
 #   deps.sh library OPTION NAME what pkg-config says of a library
 #
 # grading/make/deps.list says what is needed and how to see that it is there: a
@@ -172,13 +170,6 @@ fi
 if [ "$(uname -s)" != Linux ]; then
     echo "The course needs Linux: docs/learn/setup.md says how to get it" \
         "on macOS and Windows." >&2
-    exit 2
-fi
-if [ "$1" = check ]; then
-    goal=check
-    packages=$(missing "$2")
-    [ -n "$packages" ] || exit 0
-    advise "$packages" >&2
     exit 2
 fi
 goal=${2:-staff}

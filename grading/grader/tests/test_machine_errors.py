@@ -78,8 +78,9 @@ def test_unread_object_files_are_not_called_clean(place, status):
 
 
 def hide_program(name, place, monkeypatch):
-    """Leaves in PATH only a directory with links to all other programs."""
-    for program in {*os.listdir("/usr/bin")} - {name}:
+    """Leaves in PATH only a directory with links to all other programs, except
+    apt-get: nothing is to be installed."""
+    for program in {*os.listdir("/usr/bin")} - {name, "apt-get"}:
         os.symlink(f"/usr/bin/{program}", f"{place}/{program}")
     monkeypatch.setenv("PATH", place)
 
