@@ -142,6 +142,11 @@ static void victim_stalls(struct cluster *c)
     swarm_run(c, &promise, start(c, ALLOW_PAUSE));
 }
 
+static void victim_fails(struct cluster *c)
+{
+    cluster_fail(c, "the victim ran");
+}
+
 static void victim_needs_memory(struct cluster *c)
 {
     struct swarm_promise promise = kept;
@@ -224,16 +229,16 @@ static void too_much_memory_fails(struct cluster *c)
     (void)c;
     expect_failure("needs memory", "in memory: expected at most 0");
 }
+#endif
 
 static void a_retired_test_needs_its_whole_name(struct cluster *c)
 {
     (void)c;
     static char output[OUTPUT_MAX];
     run_victims("", "is retired", output);
-    ck_assert_msg(strstr(output, "in memory") == NULL, "%.2000s", output);
-    expect_failure("a victim is retired", "in memory");
+    ck_assert_msg(strstr(output, "the victim ran") == NULL, "%.2000s", output);
+    expect_failure("a victim is retired", "the victim ran");
 }
-#endif
 
 #define TEST(...)                                                              \
     CLUSTER_TEST("harness", 60, "s1 s2 s3 s4 c1 c2", NULL, 0, GRADED_SAFETY,   \
@@ -252,9 +257,9 @@ static const struct cluster_test tests[] = {
     TEST("too much traffic fails", too_much_traffic_fails, NULL),
 #ifndef WITH_SANITIZER
     TEST("too much memory fails", too_much_memory_fails, NULL),
+#endif
     TEST("a retired test runs only by its whole name",
          a_retired_test_needs_its_whole_name, NULL),
-#endif
 };
 
 static const struct cluster_test victims[] = {
@@ -267,7 +272,7 @@ static const struct cluster_test victims[] = {
     TEST("a victim needs memory", victim_needs_memory, NULL),
     TEST("a victim sends too much", victim_sends_too_much, NULL,
          .repetitions = FEW_SEEDS),
-    TEST("a victim is retired", victim_needs_memory, NULL, .retired = true),
+    TEST("a victim is retired", victim_fails, NULL, .retired = true),
 };
 
 int main(int argc, char **argv)
