@@ -129,10 +129,17 @@ START_TEST(a_transaction_names_the_silent_group)
 END_TEST
 // STAFF END
 
+// The playground shows the furthest server of each group. One that started late
+// has missed the first slots, and needs a few seconds to fill them.
 START_TEST(a_killed_server_is_shown_as_dead)
 {
     shell_begin("lab4");
     expect(playground,
+           "n=0; until lab4 status $o >status\n"
+           "  [ $(grep -c '^a.*configuration 1;' status) = 3 ]; do\n"
+           "  n=$((n + 1))\n"
+           "  [ $n -lt $((6 * PERCENT)) ] || { cat status; exit 1; }\n"
+           "  sleep 0.05; done\n"
            "pkill -KILL -P $p -f 'name a2 '\n"
            "pkill -STOP -P $p -f 'name m3 '\n"
            "await 'm3 silent  a2 dead' out\n"
