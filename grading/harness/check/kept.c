@@ -174,8 +174,6 @@ bool kept_has_trace(const char *base, const char *suite, const char *name)
     return has;
 }
 
-static bool read_title(const char *path, char title[KEPT_TITLE_MAX]);
-
 static char *await_place(const char *base, const char *suite, const char *name)
 {
     char *place = place_of(base, suite, "");
@@ -185,25 +183,28 @@ static char *await_place(const char *base, const char *suite, const char *name)
     return place_of(base, suite, name);
 }
 
+// Makes a mark in `run`. False: another process has made it already.
+static bool make_mark(const char *run, const char *kind, const char *suite,
+                      const char *name)
+{
+    char *base = xasprintf("%s/%s", run, kind);
+    char *mark = place_of(base, suite, name);
+    bool is_first = make_folders(mark) || errno != EEXIST;
+    free(mark);
+    free(base);
+    return is_first;
+}
+
 bool kept_claim(const char *base, const char *suite, const char *name,
-                const char *run, const char *folder)
+                const char *run, bool is_wrong_answer)
 {
     if (run == NULL)
         return true;
-    char *place = await_place(base, suite, name);
-    char *theirs = xasprintf("%s/.run", place);
-    char *ours = xasprintf("%s/.run", folder);
-    char text[KEPT_TITLE_MAX];
-    bool taken = read_title(theirs, text) && strcmp(text, run) == 0;
-    FILE *file = taken ? NULL : fopen(ours, "we");
-    if (file != NULL) {
-        fputs(run, file);
-        fclose(file);
-    }
-    free(ours);
-    free(theirs);
-    free(place);
-    return !taken;
+    free(await_place(base, suite, name));
+    bool is_first = make_mark(run, "kept-failures", suite, name);
+    if (is_wrong_answer)
+        return make_mark(run, "kept-wrong-answers", suite, name);
+    return is_first;
 }
 
 char *kept_copy(const char *base, const char *suite, const char *name,

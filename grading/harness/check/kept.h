@@ -18,10 +18,11 @@ char *kept_copy(const char *base, const char *suite, const char *name,
                 const char *folder);
 void kept_release(void);
 
-// Call it before kept_copy. False: another repetition with the same `run` has
-// been kept, and stays. `run` may be NULL.
+// Call it before kept_copy. False: another repetition has been kept, and stays.
+// The first failure is kept, until the first wrong answer takes its place.
+// `run` is a temporary directory that the repetitions share, or NULL.
 bool kept_claim(const char *base, const char *suite, const char *name,
-                const char *run, const char *folder);
+                const char *run, bool is_wrong_answer);
 
 // Has a search or a hunt saved a run of this test, with its run.trace?
 bool kept_has_trace(const char *base, const char *suite, const char *name);

@@ -221,7 +221,7 @@ static char *keep(struct run *run, const struct graded_test *test,
     char *name = xasprintf("%s%s", is_taken ? "test " : "", test->name);
     char *kept = NULL;
     // TMPDIR is different for each start of run-tests or of this program.
-    if (kept_claim(run->kept, run->suite, name, run->tmp, folder)) {
+    if (kept_claim(run->kept, run->suite, name, run->tmp, t->wrong_answer)) {
         if (states_add_to_test != NULL && run->fork)
             states_add_to_test(test, t, seed, folder);
         kept = kept_copy(run->kept, run->suite, name, folder);

@@ -193,13 +193,16 @@ static void write_row(struct run *run, const struct job *job, const char *row,
 // Whether this run is shown in place of an earlier one that has failed.
 static bool tells_more(const struct test *test, const char *row)
 {
-    if (row == NULL || test->wrong_answer)
+    if (row == NULL)
         return false;
-    return row_has_wrong_answer(row) || row_has_folder(row);
+    if (row_has_wrong_answer(row) != test->wrong_answer)
+        return !test->wrong_answer;
+    return row_has_folder(row);
 }
 
-// One failure is shown whole: a wrong answer, or the one whose files were kept,
-// or else the first. Of the others only the seeds are shown. `row` may be NULL.
+// One failure is shown whole: a wrong answer before any other, and among equals
+// the one whose files were kept (kept_claim), or else the first. Of the others
+// only the seeds are shown. `row` may be NULL.
 static void note_end(struct test *test, struct job *job, bool failed,
                      const char *row, char *complaint)
 {

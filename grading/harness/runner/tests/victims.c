@@ -1,5 +1,6 @@
 // victims.c - suites for run-tests to run.
 #include <check.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 #include "common/runtime/err.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/rule.h"
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/runner/tests/call.h"
 
@@ -31,6 +33,14 @@ static void note(const char *name, const char *line)
     ck_assert_ptr_nonnull(file);
     fprintf(file, "%s\n", line);
     fclose(file);
+    free(path);
+}
+
+// Makes an empty file there. Unlike `note`, it may be called outside of a test.
+static void touch(const char *name)
+{
+    char *path = in_folder(name);
+    close(open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
     free(path);
 }
 
@@ -289,6 +299,43 @@ static int repeated_main(int argc, char **argv, const char *suite)
     return graded_main(argc, argv, suite, tests, 1);
 }
 
+// The first repetition fails a check, and all others get a wrong answer.
+static void fails_and_then_answers_wrongly(void *arg)
+{
+    if (is_noted("failed"))
+        answers_wrongly(arg);
+    note("failed", "once");
+    fails(arg);
+}
+
+static int worsening_main(int argc, char **argv, const char *suite)
+{
+    const struct graded_test test = {.part = "I",
+                                     .name = "again",
+                                     .repetitions = 3,
+                                     .run = fails_and_then_answers_wrongly};
+    return graded_main(argc, argv, suite, &test, 1);
+}
+
+// Repetition 1 saves its files first, but ends after repetition 3 has started.
+// With two jobs at a time, run-tests has judged repetition 2 by then.
+static int overtaken_main(int argc, char **argv, const char *suite)
+{
+    const struct graded_test test = {
+        .part = "I", .name = "again", .repetitions = 3, .run = answers_wrongly};
+    int repetition = (int)setting_number("UNIT_REPETITION", 0);
+    while (repetition == 2 && !is_noted("saved"))
+        clock_sleep_ms(1);
+    if (repetition == 3)
+        touch("third");
+    int status = graded_main(argc, argv, suite, &test, 1);
+    if (repetition == 1)
+        touch("saved");
+    while (repetition == 1 && !is_noted("third"))
+        clock_sleep_ms(1);
+    return status;
+}
+
 static int limits_main(int argc, char **argv, const char *suite)
 {
     const char *a[] = {"a", "b"};
@@ -324,11 +371,12 @@ bool victims_main(int argc, char **argv, int *status)
         const char *name;
         int (*main)(int argc, char **argv, const char *suite);
     } suites[] = {
-        {"plain", plain_main},       {"dying", dying_main},
-        {"weighted", weighted_main}, {"sectionless", sectionless_main},
-        {"repeated", repeated_main}, {"limits", limits_main},
-        {"nodes", nodes_main},       {"unwritten", unwritten_main},
-        {"ordered", ordered_main},
+        {"plain", plain_main},         {"dying", dying_main},
+        {"weighted", weighted_main},   {"sectionless", sectionless_main},
+        {"repeated", repeated_main},   {"limits", limits_main},
+        {"nodes", nodes_main},         {"unwritten", unwritten_main},
+        {"ordered", ordered_main},     {"worsening", worsening_main},
+        {"overtaken", overtaken_main},
     };
     const char *wanted = getenv("VICTIMS");
     if (wanted == NULL || wanted[0] == '\0')
