@@ -252,12 +252,20 @@ static void a_move_outlasts_lost_replies(struct cluster *c)
     expect_values(c, shard, 'x', 1);
 }
 
-// A server completes the first step while others are at a later one.
+// A server completes the first step while others are at a later one. At first
+// only a1 and b1 can call the other group: a second caller could finish the
+// move before its calls are slowed down.
 static void repeat_during_a_move(struct cluster *c, unsigned shard)
 {
     write_values(c, shard, 'x', LARGE);
+    cluster_cut(c, "a2 a3", GROUP_B, CUT_REFUSE);
+    unsigned cut_of_a = cluster_last_fault(c);
+    cluster_cut(c, "b2 b3", GROUP_A, CUT_REFUSE);
+    unsigned cut_of_b = cluster_last_fault(c);
     struct straggler s = strand_caller(c, shard, 1, ANSWERED);
     delay_between(c, 3 * FLIGHT, 3 * FLIGHT);
+    cluster_undo(c, cut_of_a);
+    cluster_undo(c, cut_of_b);
     await_calls(c, VALUES);
     cluster_undo(c, s.from_peers);
     cluster_clear(c);
