@@ -129,8 +129,10 @@ enum frame_put frame_write(int fd, struct slice body, size_t *sent)
     for (int i = 0; i < HEAD; i++)
         whole[i] = (unsigned char)(body.size >> (8 * i));
     while (*sent < HEAD + body.size) {
-        ssize_t n = send(fd, whole + *sent, HEAD + body.size - *sent,
-                         MSG_DONTWAIT | MSG_NOSIGNAL);
+        // A socket takes little at a time, but valgrind checks every byte that
+        // is offered. Without a limit, its cost grows with the size squared.
+        size_t size = min_size(HEAD + body.size - *sent, CHUNK_MAX);
+        ssize_t n = send(fd, whole + *sent, size, MSG_DONTWAIT | MSG_NOSIGNAL);
         if (n >= 0)
             *sent += (size_t)n;
         else if (errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM)
