@@ -5,12 +5,11 @@ upload or an extension that no longer exists is ignored.
 """
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
-from grading.grader.ledger import decisions
+from grading.grader.ledger import decisions, line_memory
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Ledger
 from grading.grader.records import grading_dir, results
 from grading.grader.reports import derivation, report
-from grading.grader.scoring import decided
 from grading.grader.scoring.grades import Grade
 
 EVERYONE = "*"
@@ -30,7 +29,7 @@ def confirm(out: str, lab: str, students: list[str]) -> None:
             book.memory.lines |= grade.confirmable.lines
             book.memory.dismissed += grade.confirmable.evidence
         book.memory.dismissed = sorted(set(book.memory.dismissed))
-        decided.save(out, book.memory)
+        line_memory.save(out, book.memory)
         for grade in grades.values():
             terminal.say(*description(book, grade))
         report.show(report.again(out, lab), [])

@@ -8,13 +8,13 @@ from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.late_rules import Rules
 from grading.grader.formats.people import Person
 from grading.grader.judging.trees import write_whole
+from grading.grader.ledger.line_memory import Memory
 from grading.grader.ledger.roster import Roster
 from grading.grader.ledger.uploads import Uploads
 from grading.grader.records import grading_dir, hidden_tests
 from grading.grader.records.results import Result, complete
 from grading.grader.sandbox.bubblewrap import LEVELS
 from grading.grader.scoring import points
-from grading.grader.scoring.decided import Memory
 from grading.grader.scoring.doubts import GROUPS, STRANGERS, UNCLEAR, WAITING
 from grading.grader.scoring.grades import Attempt, Decision, Grade, Rated
 from grading.grader.scoring.points import Score

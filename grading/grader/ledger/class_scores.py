@@ -16,26 +16,32 @@ from grading.grader.formats import class_list, term_settings
 from grading.grader.formats.class_list import ClassList, Register
 from grading.grader.formats.people import Person
 from grading.grader.judging.trees import write_changed, write_whole
-from grading.grader.ledger import free_days, lateness, roster, uploads
+from grading.grader.ledger import (
+    free_days,
+    lateness,
+    line_memory,
+    point_files,
+    roster,
+    uploads,
+)
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.deadline_reader import DeadlineReader
 from grading.grader.ledger.roster import Kept, Roster
 from grading.grader.records import downloads, regrade, results
 from grading.grader.records.results import Result
-from grading.grader.scoring import decided, manual_items
 
 FILES = (
-    "overrides.csv",
+    point_files.OVERRIDES,
     "late.csv",
     class_list.FILE,
     class_list.WHO,
-    manual_items.FILE,
+    point_files.MANUAL,
 )
 # The grader's files that a deadline's grades depend on, besides the attempts.
 RECORDS = (
     roster.FILE,
     uploads.FILE,
-    decided.FILE,
+    line_memory.FILE,
     regrade.BEGUN,
     downloads.WITHDRAWING,
 )
@@ -244,7 +250,7 @@ class Ledger:
             self.listed,
             is_list_new=self.new is not None,
         )
-        book = Book(lab, people, rules, deadline, out, memory=decided.load(out))
+        book = Book(lab, people, rules, deadline, out, memory=line_memory.load(out))
         book.is_trial = bool(download)
         stored, new = self.old.get(place), self._new_for(place)
         if new and is_of_another_assignment(new, roster.read_kept(out) or Kept()):
@@ -273,7 +279,7 @@ class Ledger:
             self._write_learned(book)
         for book in books:
             if not book.is_trial:  # its grades are not shown
-                decided.save(book.out, book.memory)
+                line_memory.save(book.out, book.memory)
         self._write_lists()
 
     def _write_learned(self, book: Book) -> None:

@@ -2,10 +2,10 @@
 
     students/       the attempts: results.py
     uploads.json    what class lists have said about them: uploads.py
-    overrides.csv   points that a person has set, and excuses: overrides.py
+    overrides.csv   points that a person has set, and excuses: point_files.py
     late.csv        extensions, and what late work costs: lateness.py
-    manual.csv      points that no test gives: manual_items.py
-    decided.json    the facts that these lines were made for: decided.py
+    manual.csv      points that no test gives: point_files.py
+    decided.json    the facts that these lines were made for: line_memory.py
 """
 import collections
 import datetime

@@ -7,19 +7,21 @@ import collections
 import dataclasses
 import datetime
 import functools
+import os
 import re
 
 from grading.grader.base.errors import Fatal
+from grading.grader.formats.file_tree import stem_of
 from grading.grader.formats.people import Person, spellings
-from grading.grader.intake.intake import name_of
-from grading.grader.ledger import lateness
+from grading.grader.formats.submission_names import name_of
+from grading.grader.ledger import lateness, point_files
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.line_memory import LineMemory
 from grading.grader.records import results_v1
 from grading.grader.records.results import Outcome, Result
-from grading.grader.scoring import manual_items, overrides
-from grading.grader.scoring.grades import Attempt, Decision
-from grading.grader.scoring.overrides import close, names_of_student, plain
+from grading.grader.scoring import overrides
+from grading.grader.scoring.grades import Attempt, Decision, ManualEntry
+from grading.grader.scoring.overrides import close, plain
 
 ONLY = re.compile(r"only\s+(.+)", re.IGNORECASE | re.DOTALL)
 LABEL = re.compile(r".+@[0-9a-f]{6}")
@@ -132,14 +134,14 @@ class Reader:
     def all(self, late: list[lateness.Line]) -> dict[str, float]:
         """Reads the decisions; returns the maximum of each manual item."""
         out = self.book.out
-        file = overrides.read(f"{out}/overrides.csv")
+        file = point_files.read_overrides(out)
         if file.remark:
             self.book.remarks.append(file.remark)
         for line in file.lines:
             self.add_override(line)
         for late_line in late:
             self.add_late(late_line)
-        maximums, entries = manual_items.read(out, self.book.deadline)
+        maximums, entries = point_files.read_manual(out, self.book.deadline)
         for entry in entries:
             self.add_manual(entry)
         self.memory.recall()
@@ -214,7 +216,7 @@ class Reader:
                 "so it has no effect"
             )
 
-    def add_manual(self, entry: manual_items.Entry) -> None:
+    def add_manual(self, entry: ManualEntry) -> None:
         try:
             people = self.whom(entry.where, entry.student, "manual points", PASS_A_LIST)
         except Fatal as error:
@@ -263,6 +265,20 @@ class Reader:
                 "this line has no effect yet"
             )
         return None
+
+
+def names_of_student(result: Result) -> list[str]:
+    """Lists a student's names; the last is unique. Format 1 used the path."""
+    names = (
+        result.student,
+        result.called,
+        result.id,
+        f"{result.student} ({result.id or result.name})",
+        stem_of(os.path.basename(result.path)),
+        result.name,
+        f"{result.name}.html",
+    )
+    return [name for name in names if name]
 
 
 def empty(person: Person, team: list[str], like: Result) -> Attempt:

@@ -1,15 +1,75 @@
 """Recognizes each line of the instructor's files, and finds what it was made for.
 
+These files have no dates. So a line is taken to be about the facts that the grader
+had last shown when the line first appeared. DIR/decided.json remembers those facts,
+and scoring/outdated.py compares them with today's.
+
 A line stays the same if it moves, or if its reason, the spelling of its student
 or the format of its value changes. A line with another value is a new decision.
 """
 import collections
+import dataclasses
+import json
+import os
+import typing
 
-from grading.grader.scoring.decided import Facts, Memory
-from grading.grader.scoring.grades import Attempt, Decision
+from grading.grader.base.errors import Fatal
+from grading.grader.judging.runs import read_json
+from grading.grader.judging.trees import write_changed
+from grading.grader.scoring.grades import Attempt, Decision, Facts
 from grading.grader.scoring.overrides import plain
 
+FILE = "decided.json"
 SEPARATOR = "\t"  # of a key's content, student and number
+
+
+@dataclasses.dataclass
+class Memory:
+    """The contents of decided.json."""
+
+    lines: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by key
+    shown: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by person
+    # Evidence that `grade confirm` has declared void, by its id.
+    dismissed: list[str] = dataclasses.field(default_factory=list)
+    # An earlier release graded here, and did not record what lines were for.
+    is_of_earlier_release: bool = False
+
+
+def load(out: str) -> Memory:
+    path = f"{out}/{FILE}"
+    try:
+        stored = read_json(path)
+        if stored is None:
+            return Memory(is_of_earlier_release=os.path.exists(f"{out}/results.json"))
+        return Memory(
+            {key: facts_of(row) for key, row in stored["lines"].items()},
+            {person: facts_of(row) for person, row in stored["shown"].items()},
+            stored["dismissed"],
+        )
+    except (ValueError, TypeError, KeyError, AttributeError):
+        raise Fatal(
+            f"{path} is damaged: restore it from a backup, or delete it and confirm "
+            "the lines that are then in doubt"
+        ) from None
+
+
+def facts_of(row: dict[str, typing.Any]) -> Facts:
+    facts = Facts(**row)
+    return facts._replace(
+        attempts=tuple(facts.attempts),
+        marked_late=tuple(facts.marked_late),
+        dated=tuple(facts.dated),
+        people=tuple(facts.people),
+    )
+
+
+def save(out: str, memory: Memory) -> None:
+    stored = {
+        "lines": {key: facts._asdict() for key, facts in memory.lines.items()},
+        "shown": {person: facts._asdict() for person, facts in memory.shown.items()},
+        "dismissed": memory.dismissed,
+    }
+    write_changed(f"{out}/{FILE}", json.dumps(stored, indent=1).encode())
 
 
 class LineMemory:

@@ -4,7 +4,7 @@ docs/teach/grading.md has a table of these doubts and their remedies.
 """
 import collections
 import datetime
-import os
+from os.path import basename
 
 from grading.grader.scoring import outdated, points, rules
 from grading.grader.scoring.dating import Dating
@@ -198,7 +198,7 @@ class Doubts:
             return None
         if line.basis and line.basis.due and line.value.timestamp() > line.basis.due:
             return None  # the due date has moved since
-        text = TIME_IS_EARLY.format(line=os.path.basename(line.where))
+        text = TIME_IS_EARLY.format(line=basename(line.where))
         return Doubt(text, evidence=(evidence,))
 
     def listed_for(self, team: list[str]) -> list[ListedExtension]:
@@ -334,7 +334,7 @@ def about_repeated_files(grade: Grade, dismissed: list[str]) -> Doubt | None:
 def of_lines(lines: outdated.Lines) -> Doubt | None:
     if not lines:
         return None
-    places = dict.fromkeys(os.path.basename(line.where) for line in lines)
+    places = dict.fromkeys(basename(line.where) for line in lines)
     changes = dict.fromkeys(change.text for change in lines.values())
     text = OUTDATED.format(lines=", ".join(places), changes=", and ".join(changes))
     return Doubt(text, lines={line.key: change.facts for line, change in lines.items()})

@@ -9,7 +9,7 @@ import dataclasses
 import datetime
 from collections.abc import Iterable
 
-from grading.grader.intake.intake import name_of
+from grading.grader.formats.submission_names import name_of
 from grading.grader.scoring import adjustments, outdated, rules
 from grading.grader.scoring.dating import Dating
 from grading.grader.scoring.doubts import Doubts

@@ -10,7 +10,6 @@ from grading.grader.formats.late_rules import Rules
 from grading.grader.formats.people import Person
 from grading.grader.records.results import Result
 from grading.grader.scoring import points
-from grading.grader.scoring.decided import Facts
 from grading.grader.scoring.overrides import Applied, Line
 from grading.grader.scoring.points import Score
 
@@ -82,6 +81,32 @@ class ListedExtension(typing.NamedTuple):
     end: datetime.datetime | None  # None: its date is not understood
 
 
+class Facts(typing.NamedTuple):
+    """One person's or team's work at one time. Attempts are given by label."""
+
+    attempts: tuple[str, ...] = ()
+    marked_late: tuple[str, ...] = ()  # by the course system
+    # What a `days` or `uploaded` line is about. For a new line, that is the
+    # picked attempt or else the last one.
+    dated: tuple[str, ...] = ()
+    counted: str = ""
+    files: str = ""  # the hash of the attempt that counts
+    due: float | None = None  # Unix time
+    days: int | None = None  # late, of the attempt that counts
+    is_unclear: bool = False  # the line may have been made for other facts
+    people: tuple[str, ...] = ()  # whom a stored line is about
+
+
+@dataclasses.dataclass
+class ManualEntry:
+    """A row of manual.csv."""
+
+    where: str  # "DIR/manual.csv:2"
+    student: str
+    points: dict[str, float]  # by item, without the empty cells
+    comment: str
+
+
 @dataclasses.dataclass(eq=False)
 class Decision:
     """A line of an instructor's file.
@@ -92,7 +117,7 @@ class Decision:
     "uploaded"           the time of an upload
     "attempt"            the label of the attempt that counts
     "override", "excuse" an overrides.Line
-    "manual"             a manual_items.Entry
+    "manual"             a ManualEntry
     """
 
     kind: str

@@ -18,8 +18,7 @@ import typing
 from grading.grader.base.text import plural
 from grading.grader.scoring import adjustments, rules
 from grading.grader.scoring.dating import Dating
-from grading.grader.scoring.decided import Facts
-from grading.grader.scoring.grades import Deadline, Decision, Grade, Rated
+from grading.grader.scoring.grades import Deadline, Decision, Facts, Grade, Rated
 
 UNCLEAR = "it is unclear which attempt it was written for"
 

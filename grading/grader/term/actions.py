@@ -13,10 +13,9 @@ from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
 from grading.grader.judging.trees import write_whole
-from grading.grader.ledger import class_scores, lateness
+from grading.grader.ledger import class_scores, lateness, point_files
 from grading.grader.records import grading_dir, results
 from grading.grader.sandbox import solutions
-from grading.grader.scoring import manual_items
 from grading.grader.term import correction, editions, grades, publish, scheme
 from grading.grader.term import upgrade as upgrades
 from grading.grader.term.editions import Edition
@@ -79,7 +78,7 @@ def check_files(term: Term) -> None:
             )
     for deadline in term.deadlines:
         lateness.read(f"{deadline.out}/late.csv", deadline)
-        manual_items.read(deadline.out, deadline)
+        point_files.read_manual(deadline.out, deadline)
 
 
 @contextlib.contextmanager

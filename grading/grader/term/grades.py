@@ -12,12 +12,12 @@ from grading.grader.exports import course_systems
 from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
+from grading.grader.ledger import point_files
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.records import grading_dir, results
 from grading.grader.records.results import Result
 from grading.grader.reports import changes, gradebook, report
-from grading.grader.scoring import manual_items
 from grading.grader.term import correction, editions
 from grading.grader.term.table import Table
 
@@ -75,7 +75,7 @@ def unique_name(book: Book, result: Result) -> str:
 
 def start_manual(deadline: Deadline) -> None:
     """Writes an empty manual.csv, with a row for each student or team."""
-    path = f"{deadline.out}/{manual_items.FILE}"
+    path = f"{deadline.out}/{point_files.MANUAL}"
     if not deadline.manual or os.path.exists(path) or not graded([deadline]):
         return
     book = Ledger(deadline.out).book(deadline.out, deadline.number)

@@ -9,7 +9,8 @@ from grading.grader.formats.term_settings import (
     Term,
     nearest,
 )
-from grading.grader.scoring import overrides, renamed_tests
+from grading.grader.records import renamed_tests
+from grading.grader.scoring import overrides
 from grading.support import shares
 
 Row = dict[str, Any]  # the fields of a runs.Test

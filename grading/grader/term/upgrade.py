@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from grading.grader.base.text import plural
 from grading.grader.formats.term_settings import Term
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.scoring import renamed_tests
+from grading.grader.records import renamed_tests
 from grading.grader.term import editions, publish, scheme
 from grading.grader.term.editions import Edition
 

@@ -4,8 +4,8 @@ from pathlib import Path
 import pytest
 
 from grading.grader.formats import term_settings
+from grading.grader.records import renamed_tests
 from grading.grader.records.results import Outcome, Result, Test
-from grading.grader.scoring import renamed_tests
 from grading.grader.term import scheme
 from grading.grader.tests.builders import a_book, error_of, write
 
@@ -63,7 +63,7 @@ def test_points_of_a_term(place, written, stored):
 
 def test_each_row_names_a_test_that_exists():
     sources = [path.read_text() for path in Path().glob("lab*/**/tests/*_test.c")]
-    rows = renamed_tests.renames()
+    rows = renamed_tests.RENAMES
     assert len(rows) == renamed_tests.FILE.read_text().count("\n{")
     for suite, old, new in rows:
         assert any(f'"{suite}"' in text and f'"{new}"' in text for text in sources), old

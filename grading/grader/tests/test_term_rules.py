@@ -13,12 +13,13 @@ from hypothesis import strategies as st
 from grading.grader.base.errors import Fatal
 from grading.grader.commands import export
 from grading.grader.formats import people, submission_names, term_settings
+from grading.grader.ledger import point_files
 from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.records import results
 from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.grader.scoring import manual_items, overrides, points
+from grading.grader.scoring import overrides, points
 from grading.grader.term import actions, editions, grades, scheme
 from grading.grader.term.table import Table
 from grading.grader.tests.builders import (
@@ -412,9 +413,9 @@ def test_an_unreadable_directory_is_not_empty(scratch, closed, mode):
 def test_a_decimal_comma_does_not_become_a_comment(scratch):
     head = "student,style (10),comment\n"
     write(scratch, "manual.csv", head + "ann,6,5\n")
-    assert "manual.csv:2: " in error_of(manual_items.read, scratch, None)
+    assert "manual.csv:2: " in error_of(point_files.read_manual, scratch, None)
     write(scratch, "manual.csv", head + "ann,6.5,5 typos\n")
-    assert manual_items.read(scratch, None)[1][0].points == {"style": 6.5}
+    assert point_files.read_manual(scratch, None)[1][0].points == {"style": 6.5}
 
 
 def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from grading.grader.intake import lab_releases
-from grading.grader.scoring import renamed_tests
+from grading.grader.records import renamed_tests
 from grading.grader.term import upgrade
 from grading.grader.term.editions import Edition
 from grading.support import version, workbench
@@ -24,7 +24,7 @@ def edition_of(*tests):
 
 
 def test_tests_are_compared_under_their_current_names():
-    suite, old_name, new_name = renamed_tests.renames()[0]
+    suite, old_name, new_name = renamed_tests.RENAMES[0]
     same = "s", "same", 1, "safety"
     old = edition_of(same, (suite, old_name, 2, "safety"), ("s", "gone", 3, "limit"))
     new = edition_of(same, (suite, new_name, 1.5, "limit"), ("s", "fresh", 4, "limit"))

@@ -2,7 +2,7 @@
 import re
 from pathlib import Path
 
-from grading.grader.scoring import renamed_tests
+from grading.grader.records import renamed_tests
 
 RELEASED = Path(__file__).parent / "data/released-tests.txt"
 GONE = "gone: "
@@ -27,7 +27,7 @@ def source_of(path):
 
 
 def test_each_released_test_is_found_or_declared_gone():
-    current = {(suite, old): new for suite, old, new in renamed_tests.renames()}
+    current = {(suite, old): new for suite, old, new in renamed_tests.RENAMES}
     wrong = []
     for path, suite, line in released_tests():
         name = line.removeprefix(GONE)

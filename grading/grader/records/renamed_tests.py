@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 FILE = Path(__file__).parents[2] / "harness/check/renamed.def"
+ROW = re.compile(r'(?m)^\{"(.*)", "(.*)", "(.*)"\},$')
 
 
 class Rename(NamedTuple):
@@ -17,12 +18,9 @@ class Rename(NamedTuple):
     current: str
 
 
-@functools.cache
-def renames() -> list[Rename]:
-    """Reads the list of renamed tests."""
-    text = FILE.read_text(encoding="utf-8")
-    rows = re.findall(r'(?m)^\{"(.*)", "(.*)", "(.*)"\},$', text)
-    return [Rename(*row) for row in rows]
+# The list is part of the program, so it is loaded with it: scoring/ calls names(),
+# and must not touch a file.
+RENAMES = [Rename(*row) for row in ROW.findall(FILE.read_text(encoding="utf-8"))]
 
 
 @functools.cache
@@ -31,7 +29,7 @@ def names(title: str) -> list[str]:
     suite, _, name = title.partition(": ")
     current_of = {
         rename.old: rename.current
-        for rename in renames()
+        for rename in RENAMES
         if rename.suite == suite.removesuffix(" sim")
     }
     current = current_of.get(name, name)
