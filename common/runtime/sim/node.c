@@ -11,7 +11,6 @@
 #include "common/runtime/self.h"
 #include "common/runtime/sim/fatal.h"
 #include "common/runtime/sim/heap.h"
-#include "common/runtime/sim/libc.h"
 #include "common/runtime/sim/sim.h"
 
 static const struct process_end by_kill = {.exited = false, .signal = SIGKILL};
@@ -21,6 +20,7 @@ static void run_node(void *arg)
     struct process *p = arg;
     sim_libc_node_begins();
     int code = p->code.main(p->argc, p->argv);
+    sim_libc_node_exits(code);
     sim_node_end(p, (struct process_end){.exited = true, .code = code & 0xff});
 }
 
@@ -68,8 +68,7 @@ void process_kill(struct process *p)
 
 void process_terminate(struct process *p)
 {
-    p->asked = true;
-    if (!p->asks) // it would die by the signal
+    if (p->alive && !sim_libc_deliver_sigterm(p))
         sim_node_end(p, (struct process_end){.signal = SIGTERM});
     sim_yield(CALL_NODE, __builtin_return_address(0));
 }
@@ -167,6 +166,8 @@ void process_die(void)
 int process_interrupted(void)
 {
     struct process *p = sim_thread()->node;
+    if (!p->asks)
+        sim_libc_watch_sigterm();
     p->asks = true;
     return p->asked ? SIGTERM : 0;
 }

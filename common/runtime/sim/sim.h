@@ -20,6 +20,7 @@
 #include "common/runtime/self.h"
 #include "common/runtime/sim/code.h"
 #include "common/runtime/sim/coroutine.h"
+#include "common/runtime/sim/libc/libc.h"
 #include "common/runtime/sim/plan.h"
 #include "common/runtime/sim/timer.h"
 #include "common/runtime/stack.h"
@@ -45,6 +46,7 @@ struct process {
     int argc;
     char **argv;  // owned
     char *folder; // its working directory, owned; NULL: the test's
+    struct sim_libc libc;
 };
 
 // Ready or running, waiting, to be joined.
@@ -99,6 +101,8 @@ struct thread *sim_thread(void); // who runs
 int64_t sim_now_ns(void);
 int64_t sim_ns(int64_t ms);       // CLOCK_NEVER stays what it is
 int64_t sim_after_ns(int64_t ms); // so much after now
+// For a node's code that reads a clock at `where`: time passes if it polls.
+int64_t sim_read_clock_ns(const void *where);
 
 // In each call of the runtime, `where` from: another may go on.
 void sim_yield(enum sim_call call, const void *where);

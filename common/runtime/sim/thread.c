@@ -36,7 +36,7 @@ void thread_yield(void)
 
 // The clock stands still while code runs. A lab that does nothing but read it
 // is waiting for it, so time has to pass.
-static int64_t read_clock_ns(const void *where)
+int64_t sim_read_clock_ns(const void *where)
 {
     enum { READS_MAX = 1000000, READS_AGAIN = 1000 };
     static uint64_t calls; // of the runtime, at the last read
@@ -54,12 +54,12 @@ static int64_t read_clock_ns(const void *where)
 
 int64_t clock_now_ns(void)
 {
-    return read_clock_ns(__builtin_return_address(0));
+    return sim_read_clock_ns(__builtin_return_address(0));
 }
 
 int64_t clock_now_ms(void)
 {
-    return read_clock_ns(__builtin_return_address(0)) / 1000000;
+    return sim_read_clock_ns(__builtin_return_address(0)) / 1000000;
 }
 
 int64_t clock_system_ms(void)

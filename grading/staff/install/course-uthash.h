@@ -1,5 +1,5 @@
 // course-uthash.h - makes uthash.h abort when memory runs out, as alloc.h does.
-// By default it calls exit(), which simulated nodes must not do.
+// By default it calls exit(), which prints neither a message nor a stack.
 //
 // The flags of `pkg-config --cflags course` include this file first in each
 // source. They cannot define the macro itself, since pkg-config does not quote

@@ -4,103 +4,40 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
-#include "common/runtime/err.h"
 #include "common/runtime/process.h"
 #include "common/runtime/sim/heap.h"
-#include "common/runtime/sim/snapshot.h"
 #include "grading/harness/check/unit.h"
-#include "grading/harness/seeds/tests/tools.h"
-
-static char *folder;           // the nodes' working directory
-static char output[TEXT_MAX];  // of the last run
-static char message[TEXT_MAX]; // the last run's failure; "" if it passed
-
-static struct process *start_node(const char *function)
-{
-    char *program = xasprintf("%s/bin/plain", folder);
-    const char *argv[] = {program, function, NULL};
-    struct process_spec spec = {.argv = argv, .folder = folder};
-    struct process *p = NULL;
-    ck_assert_int_eq(process_spawn(&spec, &p), ERR_OK);
-    free(program);
-    return p;
-}
-
-static void await_success(struct process *p)
-{
-    struct process_end end;
-    ck_assert_int_eq(process_wait(p, CLOCK_NEVER, &end), ERR_OK);
-    ck_assert(end.exited && end.code == 0);
-}
-
-static void one_life(void *function)
-{
-    await_success(start_node(function));
-}
-
-// Runs body(function) as a simulated test.
-static void simulate(void (*body)(void *function), char *function)
-{
-    if (folder == NULL) {
-        folder = xstrdup(getenv("TMPDIR"));
-        compile_node("plain",
-                     "#include \"grading/harness/seeds/tests/nodes/plain.c\"");
-    }
-    setenv("TMPDIR", folder, 1);
-    struct graded_test test = {.part = "plain",
-                               .name = function,
-                               .limit_s = 30,
-                               .run = body,
-                               .arg = function};
-    char *nodes = xasprintf("%s/%s.out", folder, function);
-    struct seeds s;
-    struct trial t;
-    victim_begin(&s, RIGHT);
-    s.test = &test;
-    s.nodes = nodes;
-    seeds_run(&s, 1, &t, NULL, NULL);
-    read_text(nodes, output);
-    snprintf(message, sizeof message, "%s",
-             t.verdict == VERDICT_PASS ? "" : t.message);
-    trial_release(&t);
-    victim_end(&s);
-    free(nodes);
-}
-
-static void passes(void (*body)(void *function), char *function)
-{
-    simulate(body, function);
-    ck_assert_msg(message[0] == '\0', "%s\n%s", message, output);
-}
+#include "grading/harness/seeds/tests/one_run.h"
 
 static void fails(char *function, const char *with)
 {
-    simulate(one_life, function);
-    assert_said(message, with);
+    simulate(one_life, function, 1);
+    assert_said(last_run.failure, with);
 }
 
 // --- As in a process --------------------------------------------------------
 
 START_TEST(stacks_are_large)
 {
+    use_nodes("plain", "");
     passes(one_life, "large_arrays");
 }
 END_TEST
 
 START_TEST(errno_is_the_threads)
 {
+    use_nodes("plain", "");
     passes(one_life, "own_errno");
 }
 END_TEST
 
 START_TEST(threads_differ)
 {
+    use_nodes("plain", "");
     passes(one_life, "own_threads");
 }
 END_TEST
@@ -113,21 +50,24 @@ static void two_incarnations(void *function)
 
 START_TEST(streams_end_with_their_node)
 {
+    use_nodes("plain", "");
     passes(two_incarnations, "own_file");
-    char *path = xasprintf("%s/plain.log", folder);
-    read_text(path, output);
-    ck_assert_str_eq(output + strcspn(output, " "), " written at the end");
+    char *path = xasprintf("%s/plain.log", last_run.folder);
+    read_text(path, last_run.output);
+    ck_assert_str_eq(last_run.output + strcspn(last_run.output, " "),
+                     " written at the end");
     free(path);
 }
 END_TEST
 
 START_TEST(malloc_is_like_glibc)
 {
+    use_nodes("plain", "");
     passes(one_life, "allocations");
     fails("double_free", "signal 6");
-    assert_said(output, "free(): double free");
+    assert_said(last_run.output, "free(): double free");
     fails("foreign_free", "signal 6");
-    assert_said(output, "free(): invalid pointer");
+    assert_said(last_run.output, "free(): invalid pointer");
 }
 END_TEST
 
@@ -141,25 +81,29 @@ static void measure(void *function)
 
 START_TEST(untouched_memory_is_free)
 {
+    use_nodes("plain", "");
     passes(measure, "pool");
 }
 END_TEST
 
 START_TEST(a_watched_clock_goes_on)
 {
+    use_nodes("plain", "");
     passes(one_life, "watch_clock");
 }
 END_TEST
 
 START_TEST(printf_arrives)
 {
+    use_nodes("plain", "");
     fails("crash", "signal 6");
-    assert_said(output, "a line\nand half a line");
+    assert_said(last_run.output, "a line\nand half a line");
 }
 END_TEST
 
 START_TEST(an_overflow_is_named)
 {
+    use_nodes("plain", "");
     fails("huge_array", ": stack overflow: a thread has 8192 KB");
 }
 END_TEST
@@ -175,32 +119,16 @@ static void without_its_addresses(void *function)
 
 START_TEST(few_addresses_suffice)
 {
+    use_nodes("plain", "");
     passes(without_its_addresses, "few_addresses");
 }
 END_TEST
 
-static void run_thrice(void *arg)
-{
-    (void)arg;
-    for (int i = 0; i < 3; i++)
-        sim_snapshot_run();
-    _exit(42);
-}
-
-static void from_a_snapshot(void *function)
-{
-    struct process *p = start_node(function);
-    clock_sleep_ms(1);
-    prctl(PR_SET_DUMPABLE, 1);
-    sim_snapshot_take(run_thrice, NULL);
-    await_success(p);
-    sim_snapshot_leave();
-}
-
 START_TEST(a_snapshot_has_deep_frames)
 {
-    simulate(from_a_snapshot, "deep_snapshot");
-    assert_said(message, "return value 42");
+    use_nodes("plain", "");
+    simulate(from_a_snapshot, "deep_snapshot", 1);
+    assert_said(last_run.failure, SNAPSHOTS_PASSED);
 }
 END_TEST
 
@@ -219,6 +147,7 @@ static void prepares_heaps(void *function)
 
 START_TEST(unused_heaps_stay_untouched)
 {
+    use_nodes("plain", "");
     passes(prepares_heaps, "prepares_heaps");
 }
 END_TEST
@@ -235,8 +164,10 @@ static void unscaled(void *function)
 // The grader deducts no points for a failure with these words.
 START_TEST(limits_are_named)
 {
-    simulate(unscaled, "busy_wait");
-    assert_said(message, ": cannot be simulated: an endless loop, or a busy");
+    use_nodes("plain", "");
+    simulate(unscaled, "busy_wait", 1);
+    assert_said(last_run.failure,
+                ": cannot be simulated: an endless loop, or a busy");
     fails("no_memory", ": cannot be simulated: all nodes together need more");
 }
 END_TEST
@@ -245,8 +176,9 @@ static void check_names(const char *code, int expected, const char *said)
 {
     compile_node("it", code);
     int status =
-        shell(output, "grading/harness/seeds/check-names it $TMPDIR/it.o 2>&1");
-    assert_said(output, said);
+        shell(last_run.output,
+              "grading/harness/seeds/check-names it $TMPDIR/it.o 2>&1");
+    assert_said(last_run.output, said);
     ck_assert_int_eq(status, expected);
 }
 
@@ -261,8 +193,8 @@ START_TEST(calls_are_refused)
 {
     check_names("int __poll_chk(void); int f(void) { return __poll_chk(); }", 1,
                 "it: it.c: poll(): ");
-    check_names("int on_exit(void); int f(void) { return on_exit(); }", 1,
-                "it: it.c: on_exit(): ");
+    check_names("int fork(void); int f(void) { return fork(); }", 1,
+                "it: it.c: fork(): ");
 }
 END_TEST
 
@@ -277,7 +209,6 @@ END_TEST
 
 START_TEST(names_of_libraries_are_noticed)
 {
-    check_names("int access;", 1, "it: access: ");
     check_names("void accept(void) {}", 0, "it: warning: accept is a name of");
 }
 END_TEST
@@ -297,7 +228,7 @@ int main(int argc, char **argv)
          calls_are_refused, 0},
         {"plain", "constructors and destructors are refused",
          constructors_are_refused, 0},
-        {"plain", "a name of the C library is refused or gets a warning",
+        {"plain", "a name of the C library gets a warning",
          names_of_libraries_are_noticed, 0},
         {"plain", "a thread has room for 7 MB of local variables",
          stacks_are_large, 0},

@@ -429,7 +429,7 @@ START_TEST(forbidden_names_do_not_link)
     static char text[TEXT_MAX];
     compile_node("sleeps", "#include <unistd.h>\n"
                            "int node_main(int argc, char **argv)\n"
-                           "{ (void)argv; return usleep(argc); }");
+                           "{ (void)argv; return alarm(argc); }");
     compile_node("fine", "#include <string.h>\n"
                          "int node_main(int argc, char **argv)\n"
                          "{ (void)argc; return (int)strlen(argv[0]); }");
@@ -441,7 +441,7 @@ START_TEST(forbidden_names_do_not_link)
         "2>&1",
         getenv("PWD"));
     ck_assert_int_eq(shell(text, sleeps), 1);
-    assert_said(text, "usleep(): use clock_sleep_ms");
+    assert_said(text, "alarm(): use clock_now_ms");
     ck_assert_int_eq(shell(text, fine), 0);
     ck_assert_str_eq(text, "");
     free(sleeps);

@@ -87,16 +87,21 @@ int shell(char text[TEXT_MAX], const char *command)
 
 void compile_node(const char *name, const char *code)
 {
+    compile_node_with(name, code, "");
+}
+
+void compile_node_with(const char *name, const char *code, const char *options)
+{
     static char text[TEXT_MAX];
     char *command =
         xasprintf("exec 2>&1; n=%s; o=$TMPDIR/$n; mkdir -p $TMPDIR/sim && "
                   "cat >$o.c <<'END'\n%s\nEND\n"
                   "cd '%s' && ${CC:-cc} -D_GNU_SOURCE -I. -fPIC "
-                  "-fstack-clash-protection -c -o $o.o $o.c && "
+                  "-fstack-clash-protection %s -c -o $o.o $o.c && "
                   "${CC:-cc} -shared -Wl,-Bsymbolic -o $TMPDIR/sim/$n.so $o.o "
                   "-Wl,--version-script=grading/harness/seeds/names "
                   "-Wl,@grading/harness/seeds/wrapped",
-                  name, code, getenv("PWD"));
+                  name, code, getenv("PWD"), options);
     ck_assert_msg(shell(text, command) == 0, "%s", text);
     free(command);
 }

@@ -33,6 +33,7 @@ int sim(char text[TEXT_MAX], const char *settings, const char *options);
 // Builds TMPDIR/NAME.o and TMPDIR/sim/NAME.so as the Makefile would. The
 // simulation loads the latter when a test starts TMPDIR/bin/NAME.
 void compile_node(const char *name, const char *code);
+void compile_node_with(const char *name, const char *code, const char *options);
 
 char *variant_folder(void); // build/debug, owned
 
