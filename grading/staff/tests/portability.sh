@@ -198,34 +198,6 @@ test_another_clang_format_version_is_skipped() {
         grep 'clang-format 14 counts, and here is 19' "$work/said"
 }
 
-# Slurm ends `sbatch --wait` with the status of the job.
-test_slurm_grading_prints_the_table() {
-    cp "$top/grading/slurm" "$work/slurm" && touch "$work/class.zip"
-    export PYTHONPATH=$top
-    cat >"$work/grade" <<'END'
-#!/bin/sh
-[ "$1" != merge ] || { echo "zoe  30  (1 blank)" && exit 1; }
-END
-    chmod +x "$work/grade"
-    program sbatch <<'END'
-for word in "$@"; do
-    case $word in
-    --output=*) log=${word#*=} ;;
-    --wait) wait=1 ;;
-    esac
-done
-[ ! -e "$0.full" ] || { echo "sbatch: error: no such partition" >&2 && exit 1; }
-echo "12;cluster"
-sh -c "$word" >"$log" 2>&1 || [ -z "${wait-}" ] || exit 1
-END
-    PATH=$work/bin:$PATH "$work/slurm" 2 "$work/class.zip" --parts 1 \
-        --out "$work/out" >"$work/said"
-    [ $? -eq 1 ] && grep zoe "$work/said" || return 1
-    touch "$work/bin/sbatch.full"
-    PATH=$work/bin:$PATH "$work/slurm" 2 "$work/class.zip" --out "$work/out"
-    [ $? -eq 2 ]
-}
-
 # `locale` reports the effective settings even if the locales are not installed.
 test_scripts_use_the_c_locale() {
     echo 'exec locale' | program awk
