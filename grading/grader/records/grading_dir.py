@@ -1,6 +1,7 @@
 """Manages a grading directory's files other than runs and results.
 
     key       the secret that seeds derive from (0600)
+    key.first a directory with the key that the first batch proposed
     machine   the factor for all time limits, measured once
     options   --release, --parts and --reveal, kept for later invocations
     lock      held while grading
@@ -13,6 +14,7 @@ import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
+from pathlib import Path
 from typing import IO
 
 from grading.grader.base.errors import Fatal
@@ -20,7 +22,7 @@ from grading.grader.formats import term_settings
 from grading.grader.intake.lab_releases import TOP
 from grading.grader.judging.runs import Test, read_json
 from grading.grader.judging.trees import Course, write_whole
-from grading.support import record, suites
+from grading.support import record, suites, workbench
 
 DEFAULT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
 # The files that the first release wrote directly into DEFAULT.
@@ -111,12 +113,16 @@ def keep_options(out: str, **given: str | None) -> None:
         write_whole(os.path.join(out, "options"), json.dumps(new).encode())
 
 
+def new_key() -> bytes:
+    return os.urandom(32).hex().encode()
+
+
 def read_key(out: str, path: str | None) -> bytes:
     """Returns the course's key, generating one if needed. The key is saved, so
     a later invocation without --key uses the same seeds."""
     kept = os.path.join(out, "key")
     if path is None and not os.path.exists(kept):
-        write_whole(kept, os.urandom(32).hex().encode(), mode=0o600)
+        write_whole(kept, new_key(), mode=0o600)
     with open(path or kept, "rb") as file:
         key = file.read()
     if len(key) < KEY_BYTES_MIN:
@@ -133,17 +139,26 @@ def read_key(out: str, path: str | None) -> bytes:
 
 
 def share_key(out: str, batch: str) -> None:
-    """Gives a batch the key of `out`. The first batch supplies it: link()
-    publishes the key atomically."""
-    shared_key = os.path.join(out, "key")
-    batch_key = os.path.join(batch, "key")
-    if not os.path.exists(batch_key):
-        write_whole(batch_key, os.urandom(32).hex().encode(), mode=0o600)
-    try:
-        os.link(batch_key, shared_key)
-    except FileExistsError:  # another batch was first
-        with open(shared_key, "rb") as file:
-            write_whole(batch_key, file.read(), mode=0o600)
+    """Gives a batch the key of `out`. If that has none, the first batch supplies it."""
+    shared, own = Path(out, "key"), Path(batch, "key")
+    if shared.exists():
+        key = shared.read_bytes()
+    else:
+        key = first_key(out, own.read_bytes() if own.exists() else new_key())
+        # Batches on other machines may write the same key now, under our process id.
+        draft = f"{shared}.{os.path.basename(batch)}.tmp"
+        write_whole(draft, key, mode=0o600)
+        os.rename(draft, shared)
+    write_whole(str(own), key, mode=0o600)
+
+
+def first_key(out: str, proposed: bytes) -> bytes:
+    """Returns the first key that any batch has proposed. This needs no hard link and
+    no lock: a cluster's file system may lack the one, and keep the other local."""
+    first = Path(out, "key.first")
+    with workbench.new_directory(str(first), "key.") as draft:
+        write_whole(f"{draft}/key", proposed, mode=0o600)
+    return (first / "key").read_bytes()
 
 
 def time_factor(out: str, course: Course, test: Test) -> float:
