@@ -261,7 +261,9 @@ class Doubts:
         return self.deadline.has_listed_times and not upload.by_hand
 
     def about_free_days(self, counted: Rated, rivals: list[Rated]) -> Doubt | None:
-        if not self.rules.percent_a_day or not may_be_late(rivals):
+        """Only days that are known to be late cost free days. If unknown ones
+        matter, about_time() has the doubt."""
+        if not self.rules.percent_a_day or not any(rated.days for rated in rivals):
             return None
         for uid in counted.attempt.members:
             if earlier := self.deadline.unsure.get(uid):

@@ -332,10 +332,8 @@ class Work:
     def doubt_about_lateness(self) -> str:
         if self.lacks_time():
             return "days late are unknown"
-        may_be_late = self.counted_days() > 0 or any(
-            self.days(attempt) != 0 for attempt in self.rivals()
-        )
-        if may_be_late and self.are_free_days_open():
+        is_late = self.counted_days() > 0 or any(map(self.days, self.rivals()))
+        if is_late and self.are_free_days_open():
             return "its free days depend on"
         return ""
 

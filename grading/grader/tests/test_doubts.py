@@ -640,6 +640,26 @@ def test_free_days_wait_for_an_earlier_deadline(scratch):
         assert course.exported(deadline="b") == {"Ann": "30"}
 
 
+def test_work_without_any_time_does_not_wait_for_free_days(scratch):
+    with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 1") as term:
+        course = Course(term)
+        download = course.download({"Ann Ames/app_wc.c": "two"})
+        course.run("1-b", download, *course.roster(CLASS))
+        assert course.exported(deadline="b") == {"Ann": "30"}
+        term.write("grades/lab1-b/late.csv", f"{HEADERS['late']}\ndays,1,901")
+        assert course.exported(deadline="b") == {}
+        assert "depend on lab 1-a" in course.output
+
+
+def test_late_work_without_a_time_asks_for_the_time_first(scratch):
+    with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 1") as term:
+        course = Course(term)
+        download = course.download({"amesann_LATE_1_50_app_wc.c": "two"})
+        course.run("1-b", download, *course.roster(CLASS))
+        assert course.exported(deadline="b") == {}
+        assert "days late are unknown" in course.output
+
+
 # --- pages -------------------------------------------------------------------
 
 
