@@ -238,7 +238,8 @@ static void note_marks(struct cluster *c, int64_t behind)
         cluster_mark(c, "a client went on at its third server");
 }
 
-static void anything_happens(struct cluster *c)
+// Returns the servers' status before the last faults have ended.
+static struct survey run_with_bad_luck(struct cluster *c)
 {
     struct load *l = begin_at(c, 5);
     load_shorten_deadlines(l, "c8");
@@ -247,11 +248,22 @@ static void anything_happens(struct cluster *c)
     nemesis_mend(c, &bad_luck);
     load_run(l, SOME, SOON);
     load_end(l);
-    cluster_expect_role_memory(c, "kvd", 20 << 20);
+    return then;
+}
+
+static void anything_happens(struct cluster *c)
+{
+    struct survey then = run_with_bad_luck(c);
     // A server may take a tick or two for each slot that it has missed.
     struct survey now = survey(c);
     expect_equal_states(c, SOON + 2 * (int)(now.most - now.least));
     note_marks(c, then.most - then.least);
+}
+
+static void memory_is_small_after_faults(struct cluster *c)
+{
+    run_with_bad_luck(c);
+    cluster_expect_role_memory(c, "kvd", 20 << 20);
 }
 
 // --- The registry ----------------------------------------------------------
@@ -305,6 +317,10 @@ static const struct cluster_test tests[] = {
      .nodes = NODES,
      .simulated = 8,
      .run = anything_happens},
+    TEST("2.6", 1, GRADED_LIMIT, "memory is small after random faults",
+         memory_is_small_after_faults,
+         "After a run with random faults and small values, a server has at "
+         "most 20 MiB of memory."),
 };
 
 int main(int argc, char **argv)

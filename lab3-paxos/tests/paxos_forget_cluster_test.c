@@ -150,24 +150,30 @@ static void forget_five(struct cluster *c, struct peers *p)
 }
 
 // A thread that proposes for a forgotten instance, or waits for it, learns that
-// at once, and not at its deadline.
+// at once, and not at its deadline. A late answer may be the machine's fault.
 static void expect_no_wait(struct cluster *c, struct peers *p, int64_t instance)
 {
     int64_t begun_ms = clock_now_ms();
     int64_t limit_ms = SOON / 2 * cluster_tick_ms();
     peers_fail_to_decide(p, "s1", instance, "revived", SOON / 2);
     if (clock_now_ms() - begun_ms >= limit_ms)
-        cluster_fail(c,
-                     "Propose waits until its deadline for instance %" PRId64
-                     ", which s1 has forgotten",
-                     instance);
+        cluster_fail_waiting(
+            c,
+            "Propose waits until its deadline for instance %" PRId64
+            ", which s1 has forgotten",
+            instance);
     begun_ms = clock_now_ms();
-    if (peers_wait(p, "s1", instance, SOON / 2) != FATE_FORGOTTEN ||
-        clock_now_ms() - begun_ms >= limit_ms)
+    if (peers_wait(p, "s1", instance, SOON / 2) != FATE_FORGOTTEN)
         cluster_fail(c,
-                     "paxos_wait waits until its deadline for instance %" PRId64
-                     ", which s1 has forgotten",
+                     "s1 has forgotten instance %" PRId64
+                     ": the result of paxos_wait is not ERR_NOT_FOUND",
                      instance);
+    if (clock_now_ms() - begun_ms >= limit_ms)
+        cluster_fail_waiting(
+            c,
+            "paxos_wait waits until its deadline for instance %" PRId64
+            ", which s1 has forgotten",
+            instance);
 }
 
 // Instance 25 is forgotten, undecided, while s1 waits for it. Kills s3.

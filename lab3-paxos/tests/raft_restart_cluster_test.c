@@ -180,23 +180,36 @@ static void write_big_values(struct cluster *c, const char *client)
     free(bytes);
 }
 
+static bool has_short_log(struct cluster *c, const char *name)
+{
+    struct raft_view v = raft_view(c, name);
+    return v.log_bytes <= LOG_MAX && v.snapshot_index >= 3;
+}
+
+// A leader keeps entries while a follower lags (compaction.h), and a follower
+// that lags has no snapshot yet. So a log's size at one moment says nothing.
+static void await_short_log(struct cluster *c, const char *name)
+{
+    eventually(c, has_short_log(c, name), KV_SOON,
+               "%s has a snapshot, and at most %d bytes in its log", name,
+               LOG_MAX);
+}
+
 static void the_log_stays_short(struct cluster *c)
 {
     begin_raft(c);
     kv_put_awkward(c, "c1");
     for (int i = 0; i < 3; i++) {
         write_big_values(c, "c1");
-        struct raft_view v = raft_view(c, "s1");
-        cluster_expect_le(c, v.log_bytes, LOG_MAX, "bytes in the log of s1");
-        cluster_expect_ge(c, v.snapshot_index, 3, "snapshot_index of s1");
+        await_short_log(c, "s1");
     }
     kv_put(c, "c1", "a", "1");
     kill_all(c, 3);
     restart_all(c, 3); // from their snapshots
     kv_expect_awkward(c, "c2");
     kv_expect(c, "c2", "a", "1");
-    cluster_expect_ge(c, raft_view(c, "s3").snapshot_index, 3,
-                      "snapshot_index of s3 after its restart");
+    eventually(c, raft_view(c, "s3").snapshot_index >= 3, KV_SOON,
+               "s3 has a snapshot after its restart");
 }
 
 // s2 misses a write, and s1 crashes. So s3 is the only possible leader, and

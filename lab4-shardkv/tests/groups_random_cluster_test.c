@@ -93,10 +93,17 @@ static void anything_at_any_time(struct cluster *c)
         cluster_mark(c, "twenty pieces");
     // STAFF END
     load_end(l);
+}
+
+static void memory_is_small_after_faults(struct cluster *c)
+{
+    anything_at_any_time(c);
     cluster_expect_role_memory(c, "shardkvd", 20 << 20);
 }
 
 // --- The registry ----------------------------------------------------------
+
+#define NODES MASTERS " " ALL " adm " CLIENTS " " READER
 
 static const struct cluster_test tests[] = {
     {.about = {.part = "4b",
@@ -115,9 +122,15 @@ static const struct cluster_test tests[] = {
                .open.marks = "deed kill;deed pause;deed cut;deed part;"
                              "lose-reply KeyValue.Append;five configurations",
                .limit_s = 60},
-     .nodes = MASTERS " " ALL " adm " CLIENTS " " READER,
+     .nodes = NODES,
      .simulated = 4,
      .run = anything_at_any_time},
+    WEIGHTED_CLUSTER_TEST("4b", 60, NODES, "2.8", 1, GRADED_LIMIT,
+                          "memory is small after random faults",
+                          memory_is_small_after_faults,
+                          "After a run with random faults and small values, a "
+                          "server has at most 20 MiB of memory.",
+                          .open.section = "2.7"),
 };
 
 int main(int argc, char **argv)
