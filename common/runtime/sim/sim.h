@@ -74,6 +74,7 @@ struct thread {
     void (*fn)(void *arg);
     void *arg;
     struct thread *next; // of all that live
+    bool is_detached;    // it is freed at its end, without a join
 
     enum thread_state state;
     int priority;
@@ -95,6 +96,8 @@ struct thread {
     uint64_t calls[SIM_CALLS]; // so far
     char *who[SIM_CALLS];      // "s1/pinger.lock", owned; NULL: not yet
     uint64_t who_keys[SIM_CALLS];
+
+    struct sim_libc_thread libc;
 };
 
 struct thread *sim_thread(void); // who runs
@@ -120,6 +123,11 @@ bool sim_wait(const void *channel, int64_t deadline_ns, const char *what,
               const void *where);
 void sim_wake_one(const void *channel); // who has waited longest
 void sim_wake_all(const void *channel);
+// Like sim_wait, for a condition variable.
+bool sim_wait_for_condition(const void *channel, int64_t deadline_ns,
+                            const void *where);
+// The calling thread has unlocked a mutex: see sim_on_change (peek.h).
+void sim_has_unlocked(const void *where);
 
 // The calling thread has done `what` it had to do, such as the handler `of` a
 // call. A mutex that it still holds stays locked forever: the program ends, and
@@ -131,6 +139,7 @@ void sim_blame_abandoned_mutex(const void *place);
 // A thread of `node`, ready to run; NULL if memory is out.
 struct thread *sim_thread_new(struct process *node, const char *name,
                               void (*fn)(void *arg), void *arg);
+_Noreturn void sim_thread_end(void);    // as if its function had returned
 void sim_thread_free(struct thread *t); // it is done
 struct process *sim_node_new(struct process *parent);
 // Ends a node and those it spawned: their threads never run again. Returns

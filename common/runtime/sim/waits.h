@@ -29,6 +29,10 @@ void sim_explain(const char *what,
                  size_t (*explain)(const struct thread *t,
                                    struct wait_cause *out, size_t max));
 
+// Explains a wait for a mutex: by its holder (sim_lock_holder).
+size_t sim_explain_mutex(const struct thread *t, struct wait_cause *out,
+                         size_t max);
+
 // The graph, in text; the circle first, if there is one. Unless `all`, without
 // the threads that none of the test's own calls waits for.
 void sim_print_waits(FILE *out, bool all);

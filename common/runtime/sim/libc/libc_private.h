@@ -22,8 +22,18 @@
 // The running node's state. Abandons a peek (peek.h), which must not change it.
 struct sim_libc *sim_libc(void);
 
+// Whether a node's code has made the call that passes `callback`. After a tail
+// call, `where` alone would not show that.
+bool sim_libc_is_from_node(const void *where, const void *callback);
+
 // Sets errno and returns -1; if `error` is 0, only returns 0.
 int sim_libc_result(int error);
+
+// Translates 0 or an error number to thrd_success, thrd_busy and so on.
+int sim_libc_c11_result(int error);
+
+// The thread with this id; NULL: it has been freed, or its node has ended.
+struct thread *sim_libc_thread(int id);
 
 _Noreturn void sim_libc_exit(int status); // as exit() does
 

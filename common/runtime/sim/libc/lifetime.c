@@ -25,6 +25,13 @@ struct sim_libc *sim_libc(void)
     return &sim_thread()->node->libc;
 }
 
+bool sim_libc_is_from_node(const void *where, const void *callback)
+{
+    size_t offset;
+    return sim_code_find(where, &offset) != NULL ||
+           sim_code_find(callback, &offset) != NULL;
+}
+
 int sim_libc_result(int error)
 {
     if (error == 0)
@@ -41,6 +48,7 @@ void sim_libc_node_begins(void)
     sim_heap_use(heap);
     optind = 1;
     sim_libc()->started_ns = sim_now_ns();
+    sim_libc()->main_thread = sim_thread();
 }
 
 // --- Exit handlers ----------------------------------------------------------
@@ -77,7 +85,7 @@ int __wrap_atexit(void (*fn)(void))
 {
     // A compiler's library, such as the one for coverage, calls this while the
     // program is loaded, and means the end of the real process.
-    if (!sim_is_lab((const void *)fn) && !sim_is_lab(CALLER))
+    if (!sim_libc_is_from_node(CALLER, (const void *)fn))
         return atexit(fn);
     return add_handler(&sim_libc()->at_exit,
                        (struct exit_handler){.plain = fn});

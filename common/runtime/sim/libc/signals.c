@@ -55,6 +55,14 @@ static void run_handler(void *node)
         action.sa_handler(SIGTERM);
 }
 
+static bool start_handler(struct process *node)
+{
+    struct thread *t = sim_thread_new(node, "signal", run_handler, node);
+    if (t != NULL)
+        t->is_detached = true;
+    return t != NULL;
+}
+
 bool sim_libc_deliver_sigterm(struct process *node)
 {
     sighandler_t handler = sigterm_action(node).sa_handler;
@@ -63,7 +71,7 @@ bool sim_libc_deliver_sigterm(struct process *node)
     if (handler == note_sigterm)
         node->asked = true;
     else if (handler != SIG_IGN)
-        return sim_thread_new(node, "signal", run_handler, node) != NULL;
+        return start_handler(node);
     return true;
 }
 

@@ -1,20 +1,23 @@
 // libc_test.c - the C library behaves in a simulated node as in a process. The
 // programs are nodes/habits.c and nodes/pthreads.c.
-#include <signal.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
+#include "common/runtime/sim/sim.h"
 #include "common/runtime/sim/snapshot.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/seeds/tests/one_run.h"
 
 enum {
     LIMIT_S = 60,
+    SEEDS = 8, // enough for each strategy of the scheduler
     LIVES = 3, // in three_lives
     LINES_MAX = 1024,
 };
@@ -85,10 +88,14 @@ static void agrees(char *function)
         xasprintf("$TMPDIR/bin/node %s 2>&1; echo exit status $?", function);
     shell(expected, command);
     free(command);
-    passes(alone, function);
-    ck_assert_msg(strcmp(last_run.output, expected) == 0,
-                  "%s, as a process:\n%ssimulated:\n%s", function, expected,
-                  last_run.output);
+    ck_assert_msg(strstr(expected, "exit status 2\n") == NULL, "no %s",
+                  function);
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        simulate(alone, function, seed);
+        ck_assert_msg(strcmp(last_run.output, expected) == 0,
+                      "%s, as a process:\n%ssimulated:\n%s%s", function,
+                      expected, last_run.output, last_run.failure);
+    }
 
     passes(three_lives, function);
     char *once[LINES_MAX];
@@ -216,6 +223,93 @@ START_TEST(other_names_work)
 }
 END_TEST
 
+// --- nodes/pthreads.c -------------------------------------------------------
+
+START_TEST(threads_work)
+{
+    use_program("pthreads", "");
+    agrees("threads");
+    agrees("exit_in_a_thread");
+}
+END_TEST
+
+static void count_threads(void *function)
+{
+    struct process *p = start_node(function);
+    clock_sleep_ms(500);
+    int count = 0;
+    for (const struct thread *t = sim_threads(); t != NULL; t = t->next)
+        count += t->node == p;
+    ck_assert_int_eq(count, 1);
+}
+
+START_TEST(detached_threads_are_freed)
+{
+    use_nodes("pthreads", "");
+    passes(count_threads, "detached");
+}
+END_TEST
+
+static void *note_tid(void *tid)
+{
+    *(pid_t *)tid = gettid();
+    return NULL;
+}
+
+START_TEST(a_test_gets_real_threads)
+{
+    pthread_t thread;
+    pid_t tid = 0;
+    ck_assert_int_eq(pthread_create(&thread, NULL, note_tid, &tid), 0);
+    ck_assert_int_eq(pthread_join(thread, NULL), 0);
+    ck_assert(tid != 0 && tid != gettid());
+}
+END_TEST
+
+START_TEST(locks_work)
+{
+    use_program("pthreads", "");
+    agrees("exclusion");
+    agrees("held_locks");
+    agrees("waiting");
+}
+END_TEST
+
+START_TEST(threads_have_locals)
+{
+    use_program("pthreads", "");
+    agrees("locals");
+    use_program("pthreads", RENAMING);
+    agrees("locals");
+}
+END_TEST
+
+START_TEST(seeds_find_a_race)
+{
+    enum { TRIES = 100 };
+    use_nodes("pthreads", "");
+    uint64_t seed = 0;
+    do
+        simulate(one_life, "race", ++seed);
+    while (seed < TRIES && strcmp(last_run.output, "right\n") == 0);
+    ck_assert_str_eq(last_run.output, "an update is lost\n");
+    uint64_t hash = last_run.hash;
+    simulate(one_life, "race", seed);
+    ck_assert_uint_eq(last_run.hash, hash);
+}
+END_TEST
+
+START_TEST(a_deadlock_is_explained)
+{
+    use_nodes("pthreads", "-g");
+    simulate(one_life, "deadlock", 1);
+    assert_said(last_run.output, "a circle: node1/main -> node1/main");
+    assert_said(last_run.output, "(deadlock) by node1/main");
+}
+END_TEST
+
+// --- Snapshots --------------------------------------------------------------
+
 // Each run from the snapshot prints the rest of what a whole run prints.
 static void repeats_from_a_snapshot(char *function, const char *first_line)
 {
@@ -236,6 +330,9 @@ START_TEST(snapshots_restore_the_state)
     repeats_from_a_snapshot("entropy", "getrandom");
     repeats_from_a_snapshot("statics", "strtok(NULL");
     repeats_from_a_snapshot("returns", "status");
+    use_nodes("pthreads", "");
+    repeats_from_a_snapshot("exclusion", "counts");
+    repeats_from_a_snapshot("locals", "destroyed");
 }
 END_TEST
 
@@ -300,6 +397,20 @@ int main(int argc, char **argv)
          sigterm_reaches_its_handler, LIMIT_S},
         {"libc", "calls work under the names that headers give them",
          other_names_work, LIMIT_S},
+        {"libc", "POSIX and C11 threads start and end as in a process",
+         threads_work, LIMIT_S},
+        {"libc", "a detached thread is freed at its end",
+         detached_threads_are_freed, LIMIT_S},
+        {"libc", "the test itself still gets the system's threads",
+         a_test_gets_real_threads, LIMIT_S},
+        {"libc", "locks, conditions and semaphores work as in a process",
+         locks_work, LIMIT_S},
+        {"libc", "each thread has its own keys and _Thread_local variables",
+         threads_have_locals, LIMIT_S},
+        {"libc", "a seed finds and repeats a race around a pthread mutex",
+         seeds_find_a_race, LIMIT_S},
+        {"libc", "a deadlock shows where a pthread mutex was locked",
+         a_deadlock_is_explained, LIMIT_S},
         {"libc", "the linker's list has exactly the wrappers",
          each_wrapper_is_listed, LIMIT_S},
         {"libc", "a program's own error() is not replaced", own_functions_stay,

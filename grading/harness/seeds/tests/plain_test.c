@@ -184,8 +184,10 @@ static void check_names(const char *code, int expected, const char *said)
 
 START_TEST(variables_are_refused)
 {
-    check_names("int f(void) { static _Thread_local int n; return n++; }", 1,
-                "/it.c: _Thread_local ");
+    check_names(
+        "__attribute__((tls_model(\"initial-exec\"))) _Thread_local int n;"
+        "int f(void) { return n++; }",
+        1, "/it.c: _Thread_local ");
 }
 END_TEST
 
@@ -222,8 +224,8 @@ int main(int argc, char **argv)
          threads_differ, 0},
         {"plain", "a node has its own directory, pid and streams",
          streams_end_with_their_node, 0},
-        {"plain", "a thread-local variable is refused", variables_are_refused,
-         0},
+        {"plain", "a thread-local variable of another TLS model is refused",
+         variables_are_refused, 0},
         {"plain", "a call that cannot be simulated is refused by name",
          calls_are_refused, 0},
         {"plain", "constructors and destructors are refused",

@@ -20,13 +20,11 @@
 #include <time.h>
 #include <unistd.h>
 
-int node_main(int argc, char **argv);
+#include "grading/harness/seeds/tests/nodes/node.h"
 
 #ifdef STRICT_SIGNAL // as <signal.h> does without _GNU_SOURCE
 #define signal __sysv_signal
 #endif
-
-#define SHOW(expression) printf("%s: %ld\n", #expression, (long)(expression))
 
 static void let_others_run(void)
 {
@@ -317,10 +315,7 @@ static void ignores_sigterm(void)
 
 int node_main(int argc, char **argv)
 {
-    static const struct {
-        const char *name;
-        void (*run)(void);
-    } all[] = {
+    static const struct node_function all[] = {
         {"returns", returns},
         {"exits", exits},
         {"exits_at_once", exits_at_once},
@@ -340,12 +335,8 @@ int node_main(int argc, char **argv)
         {"settings", settings},
         {"handles_sigterm", handles_sigterm},
         {"ignores_sigterm", ignores_sigterm},
+        {NULL, NULL},
     };
     setvbuf(stdout, NULL, _IONBF, 0); // keeps its order with stderr
-    for (size_t i = 0; argc == 2 && i < sizeof all / sizeof *all; i++)
-        if (strcmp(argv[1], all[i].name) == 0) {
-            all[i].run();
-            return 0;
-        }
-    abort();
+    return run_named(all, argc, argv);
 }

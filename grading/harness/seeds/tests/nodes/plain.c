@@ -15,8 +15,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/process.h"
 #include "common/runtime/thread.h"
-
-int node_main(int argc, char **argv);
+#include "grading/harness/seeds/tests/nodes/node.h"
 
 static void in_threads(int count, void (*fn)(void *number))
 {
@@ -220,10 +219,7 @@ static void own_file(void)
 
 int node_main(int argc, char **argv)
 {
-    static const struct {
-        const char *name;
-        void (*run)(void);
-    } all[] = {
+    static const struct node_function all[] = {
         {"large_arrays", large_arrays},
         {"huge_array", huge_array},
         {"deep_snapshot", deep_snapshot},
@@ -239,11 +235,7 @@ int node_main(int argc, char **argv)
         {"pool", pool},
         {"crash", crash},
         {"own_file", own_file},
+        {NULL, NULL},
     };
-    for (size_t i = 0; argc == 2 && i < sizeof all / sizeof *all; i++)
-        if (strcmp(argv[1], all[i].name) == 0) {
-            all[i].run();
-            return 0;
-        }
-    return 2;
+    return run_named(all, argc, argv);
 }
