@@ -135,6 +135,18 @@ static int create(struct start start, bool is_detached, pthread_t *handle,
     return 0;
 }
 
+// A sanitizer must see the thread begin. clang links it into the program, so
+// its function is not the next one of this name.
+static int create_real(pthread_t *handle, const pthread_attr_t *attributes,
+                       void *(*fn)(void *arg), void *arg)
+{
+    __typeof__(pthread_create) *real;
+    *(void **)&real = dlsym(RTLD_DEFAULT, "__interceptor_pthread_create");
+    if (real == NULL)
+        *(void **)&real = dlsym(RTLD_NEXT, "pthread_create");
+    return real(handle, attributes, fn, arg);
+}
+
 // The linker cannot wrap this function: libgcc has a __wrap_pthread_create, for
 // split stacks. So this replaces it in the whole process, and passes on the
 // calls that are not a node's. Of a node's attributes, only the detach state
@@ -142,11 +154,8 @@ static int create(struct start start, bool is_detached, pthread_t *handle,
 int pthread_create(pthread_t *handle, const pthread_attr_t *attributes,
                    void *(*fn)(void *arg), void *arg)
 {
-    if (!sim_libc_is_from_node(CALLER, (const void *)fn)) {
-        __typeof__(pthread_create) *real;
-        *(void **)&real = dlsym(RTLD_NEXT, "pthread_create");
-        return real(handle, attributes, fn, arg);
-    }
+    if (!sim_libc_is_from_node(CALLER, (const void *)fn))
+        return create_real(handle, attributes, fn, arg);
     int state = PTHREAD_CREATE_JOINABLE;
     if (attributes != NULL)
         pthread_attr_getdetachstate(attributes, &state);
