@@ -99,7 +99,7 @@ static Txn__Answer *log_decision(const struct coordinator *c,
 {
     Txn__Decide decide = TXN__DECIDE__INIT;
     decide.number = (Txn__Number *)number;
-    if (decision != NULL && votes_is_final(decision))
+    if (decision != NULL && ops_is_final(decision))
         decide.answer = decision;
     Txn__Entry entry = TXN__ENTRY__INIT;
     entry.what_case = TXN__ENTRY__WHAT_DECIDE;

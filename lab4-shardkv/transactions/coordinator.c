@@ -141,7 +141,7 @@ Txn__Answer *coordinator_run(const struct coordinator *c,
                      ? r.votes_ms
                      : earlier(r.votes_ms, now_ms + request->wait_ms);
     Txn__Answer *answer = run_attempts(c, &r);
-    if (answer == NULL || votes_is_final(answer))
+    if (answer == NULL || ops_is_final(answer))
         return answer;
     // X9. After a commit, the session may have moved away with its shard.
     if (r.may_have_run)

@@ -9,6 +9,7 @@
 #include "common/runtime/buf.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/shards.h"
+#include "lab4-shardkv/transactions/votes.h"
 
 static struct slice slice_from(ProtobufCBinaryData data)
 {
@@ -29,6 +30,20 @@ const Shard__Group *ops_group(const Txn__Transaction *txn, uint64_t gid)
 }
 
 // --- Messages --------------------------------------------------------------
+
+bool ops_is_final(const Txn__Answer *answer)
+{
+    return answer->status == TXN__STATUS__OK ||
+           answer->status == TXN__STATUS__FAILED ||
+           answer->status == TXN__STATUS__TOO_LARGE;
+}
+
+// Its name in version 6.0. Weak, since a votes.c of that version defines it
+// too.
+__attribute__((weak)) bool votes_is_final(const Txn__Answer *answer)
+{
+    return ops_is_final(answer);
+}
 
 Txn__Answer *ops_answer(Txn__Status status)
 {

@@ -62,6 +62,10 @@ Txn__Answer *ops_read(const Txn__Transaction *txn, uint64_t gid,
 void ops_write(const Txn__Transaction *txn, uint64_t gid,
                const struct shards *shards);
 
+// Whether this answer ends the transaction, and so belongs in its session: OK,
+// FAILED or TOO_LARGE.
+bool ops_is_final(const Txn__Answer *answer);
+
 Txn__Answer *ops_answer(Txn__Status status);     // sets only the status
 void *ops_copy(const ProtobufCMessage *message); // makes a deep copy
 

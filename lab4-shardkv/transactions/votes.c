@@ -6,13 +6,6 @@
 #include "common/runtime/alloc.h"
 #include "lab4-shardkv/transactions/ops.h"
 
-bool votes_is_final(const Txn__Answer *answer)
-{
-    return answer->status == TXN__STATUS__OK ||
-           answer->status == TXN__STATUS__FAILED ||
-           answer->status == TXN__STATUS__TOO_LARGE;
-}
-
 Txn__Answer *votes_again(const Txn__Transaction *txn)
 {
     Txn__Answer *again = ops_answer(TXN__STATUS__AGAIN);

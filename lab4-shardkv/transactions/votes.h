@@ -20,11 +20,10 @@
 Txn__Answer *votes_decide(const Txn__Transaction *txn,
                           Txn__Answer *const *votes);
 
-// Whether this answer ends the transaction, and so belongs in its session: OK,
-// FAILED or TOO_LARGE.
-bool votes_is_final(const Txn__Answer *answer);
-
 // Returns the answer AGAIN, with the transaction's timestamp.
 Txn__Answer *votes_again(const Txn__Transaction *txn);
+
+// The old name of ops_is_final (ops.h).
+bool votes_is_final(const Txn__Answer *answer);
 
 #endif
