@@ -40,6 +40,7 @@ NEEDS.grade-resume := $(grader)
 NEEDS.grade-slurm  := $(grader)
 NEEDS.test-samples := $(grader)
 NEEDS.test-sandbox := $(grader)
+NEEDS.test-updates := $(grader)
 NEEDS.system       := $(grader)
 
 NEEDS.bugs              = $(scripts) patch $(call run_needs,$(SUITE))
