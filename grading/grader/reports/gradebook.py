@@ -107,10 +107,13 @@ def rows_of_submission(
 
     rows = []
     team = [grade for grade in book.members[result.name] if not grade.excused]
-    submitters = set(book.rated(result).attempt.shown_owners)
+    attempt = book.rated(result).attempt
+    notes = points.notes(result, doubts.for_instructor(book, result, score))
+    if attempt.copied_for:  # its notes say who handed it in
+        return [row(grade.person.name, grade.person.id, notes) for grade in team]
+    submitters = set(attempt.owners)
     # If a submitter has another grade, the submitters cannot share a row.
     if submitters <= {grade.person.uid for grade in team}:
-        notes = points.notes(result, doubts.for_instructor(book, result, score))
         rows.append(row(result.student, result.id, notes))
         team = [grade for grade in team if grade.person.uid not in submitters]
     for grade in team:

@@ -283,6 +283,17 @@ def test_one_member_of_a_team_is_penalized_alone(course):
     assert "only the total" in course.run("report", "1-a", refused=True)
 
 
+def test_the_other_members_keep_their_rows_in_the_gradebook(course):
+    course.canvas(50, "one two", listed=TEAM + "Cy Cole,3,red\n")
+    course.decide("overrides", "only Ann Ames,,-50%,did not help,,")
+    course.run("report", "1-a")
+    assert course.term.points("a") == {
+        "Ann Ames": "20",
+        "Bob Birch": "40",
+        "Cy Cole": "40",
+    }
+
+
 def test_a_personal_total_gives_a_teammate_without_work_nothing(course):
     course.canvas(50, "one", listed=TEAM.replace("1,red", "1,") + "Cy Cole,3,red\n")
     course.decide("overrides", "only Bob Birch,,12,oral exam,,")
