@@ -109,11 +109,20 @@ class Doubts:
 
         if not may_be_late(grade.attempts):
             return first_of(work, time, lines if checker.dating_lines() else None)
-        # Late work spends free days only if it earns something (rule 5).
-        assert grade.score is not None
-        if any(grade.score.parts.values()):
+        if not self.total_decides_free_days(grade):
             blank = None
         return first_of(work, extension, time, lines, free_days, blank)
+
+    def total_decides_free_days(self, grade: Grade) -> bool:
+        """Late work spends free days only if it earns something (rule 5). And the
+        best attempt may turn out to be a late one, once this one is judged."""
+        assert grade.counted is not None and grade.score is not None
+        if any(grade.score.parts.values()):
+            return False
+        if grade.counted.days:
+            return True
+        is_judged = points.score(grade.counted.attempt.result).total is not None
+        return self.rules.attempt == "best" and not is_judged
 
     # --- work that has no grade ---
 

@@ -662,6 +662,22 @@ def test_work_without_any_time_does_not_wait_for_free_days(scratch):
         assert "depend on lab 1-a" in course.output
 
 
+@pytest.mark.parametrize("day, exported", [(24, {"Ann": "30"}), (25, {})])
+def test_missing_points_hold_up_free_days_only_if_the_work_is_late(
+    scratch, day, exported
+):
+    """The first upload counts, and earns nothing unless its style does."""
+    rules = "percent_a_day = 10\nfree_days = 1\nlast_day = 1"
+    with StoredTerm(scratch, rules, more="manual = {style = 5}\n") as term:
+        course = Course(term)
+        for number, when in enumerate([day, 28], 1):
+            upload = (number, "Ann Ames", 901, f"2020-10-{when} 12:00:00 Z", "none")
+            course.run("1-a", term.download([upload]), *course.roster(CLASS))
+        late = [(3, "Ann Ames", 901, "2020-11-01 12:00:00 Z", "two")]
+        course.run("1-b", term.download(late))
+        assert course.exported(deadline="b") == exported
+
+
 def test_late_work_without_a_time_asks_for_the_time_first(scratch):
     with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 1") as term:
         course = Course(term)
