@@ -22,4 +22,6 @@ int masterd_start(struct node *n, const struct engine_spec *spec, size_t shards,
 // Call node_cancel first. NULL is fine.
 void masterd_stop(struct masterd *m);
 
+#include "common/compat/masterd.h" // IWYU pragma: export
+
 #endif
