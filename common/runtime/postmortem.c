@@ -31,7 +31,8 @@ _Thread_local const char *postmortem_packing;
 
 static void (*also)(int signal);
 static char *noted;
-static pid_t noting; // forked children must not write to `noted`
+static enum postmortem_kind *declared;
+static pid_t noting; // forked children must not write to these two
 static char last_cause[POSTMORTEM_CAUSE_MAX];
 
 void postmortem_write_lines(void)
@@ -51,6 +52,17 @@ void postmortem_note_to(char shared[POSTMORTEM_CAUSE_MAX])
 {
     noted = shared;
     noting = getpid();
+}
+
+void postmortem_declare_to(enum postmortem_kind *shared)
+{
+    declared = shared;
+}
+
+void postmortem_declare(enum postmortem_kind kind)
+{
+    if (declared != NULL && noting == getpid())
+        *declared = kind;
 }
 
 void postmortem_detail(const char *cause)
@@ -102,6 +114,8 @@ static void explain_overflow(const void *address)
              "stack overflow: a thread has %zu KB of stack; look for endless "
              "recursion, and allocate large arrays with xmalloc",
              s.size >> 10);
+    if (s.size < POSTMORTEM_STACK)
+        postmortem_declare(POSTMORTEM_EXHAUSTED);
     postmortem_explain(cause);
 }
 

@@ -21,6 +21,13 @@ enum {
     "a request or reply was used after it had been released; copy what you "   \
     "keep of a message. make asan shows where it was released"
 
+// A crash that need not be a mistake of the code that was running.
+enum postmortem_kind {
+    POSTMORTEM_PLAIN,
+    POSTMORTEM_SPINS,     // a simulated thread lets no other run
+    POSTMORTEM_EXHAUSTED, // the system has refused memory, or a whole stack
+};
+
 struct postmortem_stack {
     const char *top; // it grows down from here; NULL: unknown
     size_t size;
@@ -48,6 +55,10 @@ void postmortem_also(void (*more)(int signal));
 
 // The cause of a crash of this process, if known, is also written to `shared`.
 void postmortem_note_to(char shared[POSTMORTEM_CAUSE_MAX]);
+
+// Declares the kind of the crash that follows, which is written to `shared`.
+void postmortem_declare_to(enum postmortem_kind *shared);
+void postmortem_declare(enum postmortem_kind kind);
 
 // Prints why the process is about to end, and copies that to `shared`, if set.
 void postmortem_explain(const char *cause);

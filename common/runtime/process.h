@@ -15,6 +15,7 @@
 #ifndef COMMON_RUNTIME_PROCESS_H
 #define COMMON_RUNTIME_PROCESS_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -106,5 +107,9 @@ _Noreturn void process_die(void);
 // this returns the signal's number, or 0 if none came. SIGHUP and SIGPIPE stay
 // ignored if they were, as under nohup.
 int process_interrupted(void);
+
+// The first of these signals is also stored in *shared, where a harness can
+// read it at once. NULL ends that. In a simulation nothing is stored.
+void process_share_interrupt(atomic_int *shared);
 
 #endif

@@ -336,10 +336,22 @@ _Noreturn void process_die(void)
 
 // The process's, as signals are: there is no object that could hold it.
 static atomic_int interrupted;
+static atomic_int *_Atomic shared_interrupt;
 
+// The atomics are lock-free, so they are allowed in a handler.
 static void note_interrupt(int signal)
 {
-    atomic_store(&interrupted, signal); // lock-free, so allowed in a handler
+    atomic_int *shared = atomic_exchange(&shared_interrupt, NULL);
+    if (shared != NULL)
+        atomic_store(shared, signal);
+    atomic_store(&interrupted, signal);
+}
+
+void process_share_interrupt(atomic_int *shared)
+{
+    if (shared != NULL)
+        atomic_store(shared, 0);
+    atomic_store(&shared_interrupt, shared);
 }
 
 static void install_handlers(void)

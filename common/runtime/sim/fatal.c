@@ -20,7 +20,8 @@
 #include "common/runtime/sim/waits.h"
 
 enum {
-    SPIN_S = 1, // of processor time, times LAB_TIME_SCALE; seen twice
+    SPIN_S = 1, // of processor time, times LAB_TIME_SCALE and LAB_LOOP_SCALE
+    LOOKS = 4,  // in that time
     FRAMES_MAX = 64,
 };
 
@@ -61,15 +62,18 @@ static void look(int number)
 {
     (void)number;
     static uint64_t last = UINT64_MAX;
+    static int same; // looks since the last call
     uint64_t now = sim_record()->calls;
     const struct thread *t = sim_thread();
     if (now != last || t->node->number == 0) { // a test may compute for long
         last = now;
+        same = 0;
         return;
     }
-    fprintf(stderr,
-            "%s spins: it runs for seconds without calling the "
-            "runtime\n",
+    if (++same < LOOKS)
+        return;
+    postmortem_declare(POSTMORTEM_SPINS);
+    fprintf(stderr, "%s spins: it keeps running without calling the runtime\n",
             sim_thread_text(t));
     print_backtrace(3); // itself, this function, the signal
     postmortem_explain("cannot be simulated: an endless loop, or a busy wait; "
@@ -79,16 +83,23 @@ static void look(int number)
     fatal_end();
 }
 
+static double scale_of(const char *variable)
+{
+    const char *text = getenv(variable);
+    double scale = text != NULL ? strtod(text, NULL) : 1;
+    return scale > 0 ? scale : 1;
+}
+
 // ThreadSanitizer holds the signal back from a loop that calls no library, so
 // there only the test's time limit ends such a loop.
 static void watch_spinning(void)
 {
-    const char *text = getenv("LAB_TIME_SCALE");
-    double scale = text != NULL ? strtod(text, NULL) : 1;
-    long s = (long)(SPIN_S * (scale > 1 ? scale : 1));
+    double scale = scale_of("LAB_TIME_SCALE");
+    long us = (long)(1e6 * SPIN_S / LOOKS * (scale > 1 ? scale : 1) *
+                     scale_of("LAB_LOOP_SCALE"));
+    struct timeval look_time = {us / 1000000, us % 1000000};
     signal(SIGVTALRM, look);
-    struct itimerval each = {.it_interval.tv_sec = s, .it_value.tv_sec = s};
-    setitimer(ITIMER_VIRTUAL, &each, NULL);
+    setitimer(ITIMER_VIRTUAL, &(struct itimerval){look_time, look_time}, NULL);
 }
 
 // --- Who crashes ------------------------------------------------------------
@@ -100,9 +111,11 @@ static void tell(int number)
             sim_thread_text(sim_thread()), number, strsignal(number),
             (sim_now_ns() - SIM_START_NS) / 1000000);
     print_backtrace(4); // itself, this function, the handler, the signal
-    if (sim_heap_ran_out())
-        postmortem_explain("cannot be simulated: all nodes together need more "
-                           "memory than one process may have (ulimit -v)");
+    if (!sim_heap_ran_out())
+        return;
+    postmortem_declare(POSTMORTEM_EXHAUSTED);
+    postmortem_explain("cannot be simulated: all nodes together need more "
+                       "memory than one process may have (ulimit -v)");
 }
 
 void fatal_watch(void)

@@ -172,6 +172,11 @@ int process_interrupted(void)
     return p->asked ? SIGTERM : 0;
 }
 
+void process_share_interrupt(atomic_int *shared)
+{
+    (void)shared;
+}
+
 struct self *self_get(void)
 {
     return &sim_thread()->node->self;
