@@ -110,4 +110,12 @@ if ! said=$(LC_ALL=C make -s -C "$tree" graded "LAB=$lab" V=1 2>&1); then
     fail "it does not build. If \`make test\` works, your solution needs a \
 file or a change that was left out"
 fi
-echo "$archive builds: hand it in"
+warnings=$(make -s -C "$tree" warnings "LAB=$lab" 2>/dev/null) ||
+    unchecked "it builds, but not for the simulation; \`make test SIM=1\` says why"
+if [ -n "$warnings" ]; then
+    printf '%s\n' "$warnings"
+    echo "$archive builds, but that costs points: a part is capped if its code \
+cannot be simulated. See docs/learn/points.md, or type \`make points\`."
+else
+    echo "$archive builds: hand it in"
+fi

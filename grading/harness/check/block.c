@@ -305,10 +305,17 @@ static char *place_of_rule(const struct block *b)
 
 static char *cost_of(const struct block *b)
 {
-    if (!b->trial->wrong_answer || term_wrong_answer_cap() == 100)
+    enum finding finding = b->trial->finding;
+    if (finding_whose(finding) == WHOSE_MACHINE)
+        return xasprintf("none, since %s: run the test again",
+                         finding_text(finding));
+    enum step step =
+        setting_is_simulated(b->program) ? STEP_SEEDS : STEP_OTHER_TEST;
+    if ((finding_price(finding, step) & PRICE_CAP) == 0 ||
+        term_wrong_answer_cap() == 100)
         return NULL;
-    return xasprintf("in grading, a wrong answer caps its part at %d %%",
-                     term_wrong_answer_cap());
+    return xasprintf("in grading, this caps its part at %d %%: %s",
+                     term_wrong_answer_cap(), finding_text(finding));
 }
 
 // --- The commands -----------------------------------------------------------

@@ -11,12 +11,14 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/process.h"
+#include "common/runtime/sanitizer.h"
 #include "common/runtime/self.h"
 #include "grading/harness/check/source.h"
 
 enum {
     BUSY_US = 20000, // of processor time, within BUSY_WATCH_NS
     BUSY_WATCH_NS = 200000000,
+    SANITIZER_STATUS = 99, // of MEMORY_OPTIONS in the Makefile
 };
 
 static struct crash *crash; // NULL: this process runs no test
@@ -83,7 +85,18 @@ void crash_watch(struct crash *shared)
     self_get()->on_stack = note_stack;
     postmortem_watch();
     postmortem_note_to(shared->cause);
+    postmortem_declare_to(&shared->kind);
 }
+
+// AddressSanitizer calls this function before it reports an error.
+// NOLINTBEGIN(bugprone-reserved-identifier)
+void __asan_on_error(void);
+void __asan_on_error(void)
+{
+    if (crash != NULL && crash->process == getpid())
+        crash->is_memory_error = true;
+}
+// NOLINTEND(bugprone-reserved-identifier)
 
 void crash_step(const char *format, va_list arguments)
 {
@@ -120,11 +133,46 @@ static const char *cause_of(int number)
     }
 }
 
-char *crash_explain(const struct crash *c, const char *message)
+// Check tells how a process has ended only in its message. 0: not so.
+static int signal_in(const char *message)
 {
     int number = 0;
+    return sscanf(message, "Received signal %d", &number) == 1 ? number : 0;
+}
+
+int crash_exit_status(const char *message)
+{
+    int status = 0;
+    int read = sscanf(message, "Early exit with return value %d", &status);
+    return read == 1 ? status : 0;
+}
+
+enum finding crash_finding(const struct crash *c, const char *message)
+{
+    if (c->is_memory_error)
+        return FINDING_MEMORY_ERROR;
+    switch (c->kind) {
+    case POSTMORTEM_SPINS:
+        return FINDING_NOT_SIMULATED;
+    case POSTMORTEM_EXHAUSTED:
+        return FINDING_EXHAUSTED;
+    case POSTMORTEM_PLAIN:
+        break;
+    }
+    if (signal_in(message) != 0)
+        return finding_of_signal(signal_in(message));
+#ifdef WITH_ASAN // it ends a process without a report only for lack of memory
+    if (crash_exit_status(message) == SANITIZER_STATUS)
+        return FINDING_EXHAUSTED;
+#endif
+    return FINDING_CRASHED;
+}
+
+char *crash_explain(const struct crash *c, const char *message)
+{
+    int number = signal_in(message);
     const char *cause = NULL;
-    if (sscanf(message, "Received signal %d", &number) == 1)
+    if (number != 0)
         cause = c->cause[0] != '\0'       ? c->cause
                 : c->assertion[0] != '\0' ? c->assertion
                                           : cause_of(number);

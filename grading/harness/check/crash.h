@@ -12,6 +12,7 @@
 
 #include "common/runtime/postmortem.h"
 #include "common/runtime/stack.h"
+#include "grading/harness/check/finding.h"
 
 struct crash {
     int process;         // the test's pid; other processes are ignored
@@ -19,6 +20,8 @@ struct crash {
     char where[128];     // file:line of the assertion
     char step[256];      // "": the test has not named a step
     char cause[POSTMORTEM_CAUSE_MAX]; // "": only the signal is known
+    enum postmortem_kind kind;
+    bool is_memory_error; // AddressSanitizer has reported one
     struct stack_note stack;
 };
 
@@ -37,6 +40,13 @@ void crash_note_timeout(void);
 // cause unless the failure's `message` has it.
 void crash_print(FILE *out, int indent, const struct stack_note *note,
                  const char *message, bool quotes);
+
+// Returns the exit status that Check's `message` names, or 0.
+int crash_exit_status(const char *message);
+
+// Returns the finding for a process that Check's `message` says has ended
+// early.
+enum finding crash_finding(const struct crash *c, const char *message);
 
 // Returns Check's failure message with the recorded details added. Owned.
 char *crash_explain(const struct crash *c, const char *message);

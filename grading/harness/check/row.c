@@ -139,6 +139,9 @@ char *row_make(const char *about, const struct row_end *end)
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     fprintf(out, "{%s, \"repetition\": %d, ", about, end->repetition);
+    char *finding = finding_word(end->finding);
+    fprintf(out, "\"finding\": \"%s\", ", finding);
+    free(finding);
     fprintf(out, "\"verdict\": \"%s\", \"wrong_answer\": %s, ",
             verdict_text(end->verdict), end->wrong_answer ? "true" : "false");
     fprintf(out, "\"waited\": %s, ", end->waited ? "true" : "false");
@@ -245,12 +248,10 @@ bool row_has_folder(const char *row)
     return at != NULL && at[strlen(key)] != '"';
 }
 
-bool row_has_wrong_answer(const char *row)
+enum finding row_finding(const char *row)
 {
-    return field_is(row, "wrong_answer", "true");
-}
-
-bool row_has_waited(const char *row)
-{
-    return field_is(row, "waited", "true");
+    char *word = json_text(row, "finding");
+    enum finding finding = finding_named(word);
+    free(word);
+    return finding;
 }

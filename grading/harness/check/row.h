@@ -3,9 +3,9 @@
 // A row of build/tests-debug.jsonl has these fields, in this order:
 //   suite program part name claim section kind evidence points weight
 //   section_points wrong_answer_cap published_seeds hidden repetitions: what
-//   the registry says; repetition verdict wrong_answer waited cause
+//   the registry says; repetition finding verdict wrong_answer waited cause
 //   exit_status seconds seed scale machine_factor message where folder: how it
-//   went.
+//   went. Points depend on `finding` alone (finding.h).
 // `points` are those that the test or a term states. Otherwise the tests of a
 // part's section share `section_points` by `weight` (runner/points.h).
 // `where` is "file:line", `folder` what was kept of a failure; both and the
@@ -18,6 +18,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "grading/harness/check/finding.h"
 #include "grading/harness/check/graded.h"
 
 enum verdict {
@@ -48,6 +49,7 @@ char *row_about(const char *suite, const char *program,
 
 struct row_end {
     int repetition; // from 1
+    enum finding finding;
     enum verdict verdict;
     enum cause cause;  // only of a test that has not passed
     bool wrong_answer; // see rule.h
@@ -64,9 +66,8 @@ struct row_end {
 
 // The whole, and a newline. Owned.
 char *row_make(const char *about, const struct row_end *end);
-bool row_has_folder(const char *row);       // were the test's files kept?
-bool row_has_wrong_answer(const char *row); // also for a row of a seed
-bool row_has_waited(const char *row);
+bool row_has_folder(const char *row);      // were the test's files kept?
+enum finding row_finding(const char *row); // also for a row of a seed
 enum cause row_cause(const char *row);
 
 // A test as its program lists it for run-tests: `index`, `marks`,

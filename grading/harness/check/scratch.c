@@ -172,3 +172,11 @@ void scratch_sweep(const char *parent)
             sweep_one(parent, e->d_name);
     closedir(folder);
 }
+
+bool scratch_is_full(const char *folder)
+{
+    const uint64_t least = 1 << 20;
+    struct statvfs disk;
+    return statvfs(folder, &disk) == 0 && disk.f_blocks > 0 &&
+           (uint64_t)disk.f_bavail * disk.f_frsize < least;
+}

@@ -37,4 +37,8 @@ void scratch_remove(struct scratch *s);
 // link.
 void scratch_sweep(const char *parent);
 
+// Whether the file system of `folder` has so little room that a write may have
+// failed.
+bool scratch_is_full(const char *folder);
+
 #endif

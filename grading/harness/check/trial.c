@@ -21,6 +21,7 @@
 #include "common/runtime/process.h"
 #include "common/runtime/self.h"
 #include "common/runtime/unsolved.h"
+#include "common/runtime/world.h"
 #include "grading/harness/check/assertion.h"
 #include "grading/harness/check/crash.h"
 #include "grading/harness/check/focus.h"
@@ -28,7 +29,9 @@
 #include "grading/harness/check/orphans.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/scenario.h"
+#include "grading/harness/check/scratch.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/check/usage.h"
 
 enum {
     UNSOLVED_MAX = 256, // bytes of what is not implemented
@@ -43,11 +46,15 @@ struct page {
     pid_t finished; // the same, once the body has come to its end
     double limit_s;
     int own_fds[2];
-    bool late;           // it has ended itself
-    bool searches;       // its children run a small world
-    bool checks_answers; // between unit_answers_begin and unit_answers_end
-    enum cause cause;    // of a check that fails
-    bool waited;         // see trial_waited_outside
+    bool late;             // it has ended itself
+    bool searches;         // its children run a small world
+    bool checks_answers;   // between unit_answers_begin and unit_answers_end
+    enum cause cause;      // of a check that fails
+    bool waited;           // see trial_waited_outside
+    enum finding declared; // see trial_declare; FINDING_PASSED: none
+    enum finding
+        exceeded;       // a limit of usage.h has ended it; FINDING_PASSED: no
+    double cpu_limit_s; // 0: none
     struct crash crash;
     struct scenario scenario;
     struct focus focus;
@@ -106,6 +113,15 @@ void trial_waited_outside(void)
         page->waited = true;
 }
 
+void trial_declare(enum finding finding)
+{
+    if (page == NULL || finding_whose(page->declared) == WHOSE_MACHINE)
+        return;
+    if (page->declared == FINDING_PASSED ||
+        finding_whose(finding) == WHOSE_MACHINE)
+        page->declared = finding;
+}
+
 void trial_fail_as(const struct trial *t, const char *message)
 {
     trial_cause(t->cause);
@@ -138,15 +154,40 @@ static void note_unsolved(void *arg, const char *what)
 // The test's process ends its own group. Check would do so too, but does not
 // know how long the test has waited for a processor. And if this process has
 // not made that group yet, Check kills nothing and waits forever.
+static void end_own_group(void)
+{
+    crash_note_timeout();
+    if (getpgrp() == getpid())
+        killpg(0, SIGKILL);
+    kill(getpid(), SIGKILL);
+}
+
 static void end_late(void)
 {
     if (own->searches && limit_extend(page != own ? page->child : 0))
         return;
     own->late = true;
-    crash_note_timeout();
-    if (getpgrp() == getpid())
-        killpg(0, SIGKILL);
-    kill(getpid(), SIGKILL);
+    end_own_group();
+}
+
+static void end_greedy(enum finding finding)
+{
+    own->exceeded = finding;
+    end_own_group();
+}
+
+// Of a lab's test that calls the code under test itself. The process of a
+// search only waits for its runs, and the simulation has its own watch for
+// loops.
+static void watch_usage(void)
+{
+    if (current->claim == NULL || current->evidence != GRADED_SAME_PROCESS ||
+        setting("UNIT_GDB") != NULL)
+        return;
+    if (!world_is_simulated() && (current->points > 0 || current->weight > 0))
+        own->cpu_limit_s =
+            usage_cpu_limit_s(own->limit_s * RULE_UNIT_TEST_PERCENT / 100);
+    usage_watch(own->cpu_limit_s, end_greedy);
 }
 
 static void close_own(const int fds[2])
@@ -172,6 +213,11 @@ static void enter_test(void)
             raise(SIGKILL);
         own = page;
         limit_start(page->limit_s, end_late);
+        watch_usage();
+        if (setting("UNIT_GDB") == NULL) { // Check's handlers are its parent's
+            signal(SIGINT, SIG_DFL);
+            signal(SIGTERM, SIG_DFL);
+        }
         close_own(page->own_fds);
     }
     // Check's descriptor for results is not for programs that a test starts.
@@ -208,8 +254,10 @@ static SRunner *new_runner(const struct graded_test *test,
     return runner;
 }
 
-static void failed(struct trial *t, enum verdict verdict, char *message)
+static void failed(struct trial *t, enum finding finding, enum verdict verdict,
+                   char *message)
 {
+    t->finding = finding;
     t->verdict = verdict;
     t->message = message;
 }
@@ -258,20 +306,47 @@ static enum cause find_cause(TestResult *result)
     return (unsigned)page->cause < CAUSE_OTHER ? page->cause : CAUSE_OTHER;
 }
 
+static enum finding find_finding(TestResult *result)
+{
+    if (tr_rtype(result) == CK_ERROR)
+        return crash_finding(&page->crash, tr_msg(result));
+    if (finding_whose(page->declared) == WHOSE_MACHINE)
+        return page->declared;
+    if (page->checks_answers)
+        return FINDING_WRONG_ANSWER;
+    if (page->declared != FINDING_PASSED)
+        return page->declared;
+    switch (find_cause(result)) {
+    case CAUSE_CRASH:
+        return FINDING_CRASHED;
+    case CAUSE_WAIT:
+        return FINDING_WAITED;
+    case CAUSE_OTHER:
+        return page->waited ? FINDING_WAITED : FINDING_FAILED_CHECK;
+    case CAUSE_CHECK:
+        break;
+    }
+    return FINDING_FAILED_CHECK;
+}
+
 static void judge_failure(struct trial *t, TestResult *result, double limit_s)
 {
     const char *message = tr_msg(result);
-    int status = 0;
-    if (page->late || strcmp(message, "Test timeout expired") == 0)
-        failed(t, VERDICT_TIMEOUT,
+    int status = crash_exit_status(message);
+    char *limit =
+        usage_explain(page->exceeded, "the code under test", page->cpu_limit_s);
+    if (limit != NULL)
+        failed(t, page->exceeded, VERDICT_FAIL, limit);
+    else if (page->late || strcmp(message, "Test timeout expired") == 0)
+        failed(t, FINDING_UNFINISHED, VERDICT_TIMEOUT,
                xasprintf("%snot done after %g s, its limit",
                          page->searches ? "the search is " : "", limit_s));
-    else if (sscanf(message, "Early exit with return value %d", &status) == 1 &&
-             status == UNSOLVED_STATUS)
-        failed(t, VERDICT_UNSOLVED,
+    else if (status == UNSOLVED_STATUS)
+        failed(t, FINDING_UNWRITTEN, VERDICT_UNSOLVED,
                xstrdup("not implemented: the test has printed what"));
     else
-        failed(t, VERDICT_FAIL, crash_explain(&page->crash, message));
+        failed(t, find_finding(result), VERDICT_FAIL,
+               crash_explain(&page->crash, message));
     t->exit_status = status;
     if (t->verdict == VERDICT_FAIL)
         t->cause = find_cause(result);
@@ -316,18 +391,35 @@ static void judge(struct trial *t, SRunner *runner, double limit_s)
 {
     TestResult **results = srunner_results(runner);
     const char *to_do = find_to_do(runner);
-    if (to_do[0] != '\0') {
-        failed(t, VERDICT_UNSOLVED, xasprintf("not implemented: %s", to_do));
-        t->to_do = xstrdup(to_do);
-        t->to_do[strcspn(t->to_do, "\n")] = '\0';
-    } else if (srunner_ntests_run(runner) != 1)
-        failed(t, VERDICT_ERROR, xstrdup("Check has not run it"));
+    if (srunner_ntests_run(runner) != 1)
+        failed(t, FINDING_NO_RESULT, VERDICT_ERROR,
+               xstrdup("Check has not run it"));
     else if (srunner_ntests_failed(runner) != 0)
         judge_failure(t, results[0], limit_s);
     else if (page->finished == 0 || page->finished != page->child)
-        failed(t, VERDICT_FAIL,
+        failed(t, FINDING_CRASHED, VERDICT_FAIL,
                xstrdup("the test ended early: something called exit(0)"));
     free(results);
+    if (to_do[0] == '\0' || finding_whose(t->finding) == WHOSE_MACHINE)
+        return;
+    trial_release(t);
+    *t = (struct trial){.cause = CAUSE_OTHER, .seconds = t->seconds};
+    failed(t, FINDING_UNWRITTEN, VERDICT_UNSOLVED,
+           xasprintf("not implemented: %s", to_do));
+    t->to_do = xstrdup(to_do);
+    t->to_do[strcspn(t->to_do, "\n")] = '\0';
+}
+
+// Any failure may follow from a full disk, unless the code has filled it.
+static void blame_full_disk(struct trial *t)
+{
+    const char *folder = setting("TMPDIR");
+    if (t->finding == FINDING_TOO_MUCH_OUTPUT || folder == NULL ||
+        !scratch_is_full(folder))
+        return;
+    char *message = xasprintf("the disk of %s is full: %s", folder, t->message);
+    free(t->message);
+    failed(t, FINDING_DISK_FULL, t->verdict, message);
 }
 
 // Keeps the rule and the subjects of the check that failed.
@@ -336,7 +428,7 @@ static void keep_check(struct trial *t)
     memcpy(t->rule.section, page->rule.section, sizeof t->rule.section - 1);
     memcpy(t->rule.sentence, page->rule.sentence, sizeof t->rule.sentence - 1);
     t->stack = page->crash.stack;
-    t->wrong_answer = page->checks_answers && t->verdict == VERDICT_FAIL;
+    t->wrong_answer = t->finding == FINDING_WRONG_ANSWER;
     t->waited =
         t->cause == CAUSE_WAIT || (t->cause == CAUSE_OTHER && page->waited);
     if (t->verdict == VERDICT_TIMEOUT)
@@ -350,7 +442,7 @@ static void end_processes(struct trial *t, int grace_ms)
     char names[NAMES_MAX];
     size_t n = orphans_end(NULL, 0, grace_ms, names, sizeof names);
     if (n > 0 && t->verdict == VERDICT_PASS)
-        failed(t, VERDICT_FAIL,
+        failed(t, FINDING_FAILED_CHECK, VERDICT_FAIL,
                xasprintf("it left %zu process%s running: %s", n,
                          n > 1 ? "es" : "", names));
 }
@@ -367,7 +459,9 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
 {
     assert((test->test == NULL) != (test->run == NULL));
 
-    *t = (struct trial){.verdict = VERDICT_PASS, .cause = CAUSE_OTHER};
+    *t = (struct trial){.finding = FINDING_PASSED,
+                        .verdict = VERDICT_PASS,
+                        .cause = CAUSE_OTHER};
     struct page *outer_page = page; // a test may run tests
     const struct graded_test *outer = current;
     if (outer != NULL && outer->faults > 0)
@@ -386,8 +480,10 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
     srunner_run_all(runner, CK_SILENT);
     t->seconds = now_s() - start_s;
     judge(t, runner, o->limit_s);
-    if (t->verdict != VERDICT_PASS)
+    if (t->verdict != VERDICT_PASS) {
+        blame_full_disk(t);
         keep_check(t);
+    }
     if (t->verdict == VERDICT_PASS || !o->keep)
         end_processes(t, o->grace_ms);
 

@@ -19,6 +19,7 @@ struct trial_rule {
 };
 
 struct trial {
+    enum finding finding;
     enum verdict verdict;
     enum cause cause;
     double seconds;
@@ -56,6 +57,11 @@ void trial_cause(enum cause cause);
 // node to start or exit, or for its sandbox. Its cause is CAUSE_OTHER, but as
 // with CAUSE_WAIT, a slow machine may be at fault.
 void trial_waited_outside(void);
+
+// In the test's process: if the test fails from now on, that is the finding. Of
+// several, the machine's first one counts, or else the first. Without this call
+// the finding follows from the cause.
+void trial_declare(enum finding finding);
 
 // In the test's process: fails with the place, cause and rule of `t`, a run
 // that the test has made itself, and with this message.

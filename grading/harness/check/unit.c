@@ -193,6 +193,7 @@ static void tell_failure(const struct run *run, const struct block *block)
 static void add_row(struct run *run, const struct graded_test *test,
                     const struct trial *t, struct row_end *end)
 {
+    end->finding = t->finding;
     end->verdict = t->verdict;
     end->cause = t->cause;
     end->seconds = t->seconds;

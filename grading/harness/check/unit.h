@@ -31,6 +31,7 @@
 //   CK_FORK=no      runs all tests in one process, for gdb; without time limits
 //   LAB_TIME_SCALE  multiplies the time limits; LAB_MACHINE_FACTOR is the part
 //                   of it that is for a slow machine
+//   LAB_LOOP_SCALE  multiplies the limits of processor time (usage.h)
 //   UNIT_COMMAND    the command that a failure suggests (make test)
 //   UNIT_FAILED     the directory for files of failed tests (kept.h)
 //   UNIT_KEEP=1     stops at a failure and keeps the processes that the test

@@ -15,6 +15,7 @@
 #include "common/runtime/random.h"
 #include "common/runtime/thread.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/trial.h"
 #include "grading/harness/cluster/cluster_private.h"
 #include "grading/harness/cluster/subjects.h"
 #include "grading/harness/trace/wire.h"
@@ -87,6 +88,7 @@ static void run_client(void *arg)
                  clock_now_ms() + RPC_TIMEOUT_MAX_MS, &answer);
         int64_t ended = atomic_fetch_add(&cl->cluster->stamps, 1);
         int64_t ended_ns = clock_now_ns();
+        atomic_fetch_add(&cl->cluster->progress, 1);
         note_answer(cl, answer.reply);
         mutex_lock(&cl->lock);
         cl->ended = ended;
@@ -113,8 +115,10 @@ void client_attach(struct cluster *c, struct member *m)
     mutex_init(&cl->lock);
     cond_init(&cl->changed);
     m->client = cl;
-    if (thread_start(m->name, run_client, cl, &cl->thread) != ERR_OK)
-        cluster_fail(c, "no thread for client %s", m->name);
+    if (thread_start(m->name, run_client, cl, &cl->thread) == ERR_OK)
+        return;
+    trial_declare(FINDING_EXHAUSTED);
+    cluster_fail(c, "no thread for client %s", m->name);
 }
 
 static void forget_operation(struct client *cl)

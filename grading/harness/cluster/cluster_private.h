@@ -56,7 +56,8 @@ struct member {
     struct process *keeper; // of its sandbox; NULL: it has none
     char **argv;            // what starts it again: owned, NULL at the end
     struct process_end end;
-    _Atomic bool told; // its end is our doing, or was waited for
+    _Atomic bool told;  // its end is our doing, or was waited for
+    bool is_terminated; // we have sent it SIGTERM
     bool paused;
     bool retired; // of its group none need live
     bool spoiled; // its disk is full or fails: it may exit by itself
@@ -89,6 +90,7 @@ struct cluster {
     struct random random;
     int64_t started_ms;
     int64_t lost_ms;  // in which the machine stood still
+    bool has_reaped;  // a node that cluster_watch has not seen end
     bool is_unsolved; // a node has reached a stub
     FILE *story;      // log/harness
     FILE *facts;      // log/.faults; used only with `story`
@@ -102,7 +104,12 @@ struct cluster {
     struct member members[NAMES_MAX];
     int count;
     atomic_int_least64_t stamps; // of clients' operations, from 1 on
-    int64_t *stamps_ns;          // their times, by stamp; owned
+    // Counts the test's steps and the operations that have ended.
+    _Atomic uint64_t progress;
+    uint64_t napped_at;        // `progress` at the last nap,
+    int64_t stalled_ms;        // and since when it has had that value
+    struct watchdog *watchdog; // NULL: the nodes are not watched
+    int64_t *stamps_ns;        // their times, by stamp; owned
     int64_t stamp_room;
     // cuts[a][b]: the calls that a makes to b.
     unsigned char cuts[NAMES_MAX][NAMES_MAX];
@@ -141,6 +148,29 @@ void cluster_fact_at(struct cluster *c, enum fact_kind kind,
 char *cluster_stacks(struct cluster *c, const struct member *home);
 // Has all running nodes record their stacks in their traces.
 void cluster_note_stacks(struct cluster *c);
+void cluster_note_stack(struct cluster *c, const struct member *home);
+
+// --- watchdog.c: the limits of a node's process ---
+
+void watchdog_start(struct cluster *c); // does nothing in a simulation
+void watchdog_stop(struct cluster *c);
+// Call it after the process of `home` has started, and before it is freed.
+void watchdog_set_running(struct cluster *c, const struct member *home,
+                          bool runs);
+// The node that was killed at a limit, or NULL. *why, unless `why` is NULL,
+// then gets a sentence; owned.
+const struct member *watchdog_culprit(struct cluster *c, char **why);
+
+// --- blame.c: findings that override what the test has seen ---
+
+// Whether an injected crash has ended the last life of a node in this process.
+bool member_has_crashed(struct cluster *c, const struct member *home);
+// Call it for each end of a node that the harness has not caused.
+void blame_end(struct cluster *c, const struct member *home,
+               struct process_end end);
+// Call it when the test may be about to fail: looks at the nodes whose ends
+// have not been noticed yet.
+void blame_outside(struct cluster *c);
 
 // --- members.c: names ---
 

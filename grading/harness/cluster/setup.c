@@ -162,6 +162,7 @@ void cluster_set_up(struct cluster *c, const struct cluster_lab *lab,
     if (node_open(c->folder, "harness", false, &c->asking) != ERR_OK)
         cluster_fail(c, "the harness cannot join its own cluster");
     find_gdb_node(c);
+    watchdog_start(c);
 }
 
 // --- Audit -----------------------------------------------------------------

@@ -70,6 +70,11 @@ static void ask(struct cluster *c, const struct member *home, FILE *out)
     free(path);
 }
 
+void cluster_note_stack(struct cluster *c, const struct member *home)
+{
+    ask(c, home, NULL);
+}
+
 void cluster_note_stacks(struct cluster *c)
 {
     for (int i = 0; i < c->count; i++) {

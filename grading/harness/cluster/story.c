@@ -65,6 +65,7 @@ void cluster_fact_at(struct cluster *c, enum fact_kind kind,
 static void tell(struct cluster *c, const char *format, va_list args)
 {
     char *text = NULL;
+    atomic_fetch_add(&c->progress, 1);
     if (c->story == NULL || vasprintf(&text, format, args) < 0)
         return;
     int64_t us = clock_now_ns() / 1000 - c->started_ms * 1000;
@@ -173,13 +174,29 @@ void cluster_judge_first(struct cluster *c, void (*judge)(void *arg), void *arg)
     c->judge_arg = arg;
 }
 
+// What the test has seen of a node that was killed at a limit is only a
+// symptom. Returns the message to report.
+static const char *blame_limit(struct cluster *c, const char *message)
+{
+    char *why = NULL;
+    const struct member *culprit = watchdog_culprit(c, &why);
+    if (culprit == NULL)
+        return message;
+    focus_add(focus_reset(), FOCUS_NODE, slice_text(culprit->name));
+    focus_add(focus_now(), FOCUS_WAITED, slice_text(""));
+    trial_cause(CAUSE_CRASH);
+    return xasprintf("%s%s", why, cluster_log_tail(c, culprit->name));
+}
+
 // Ends the test. Behind the message come the nodes' states.
 static _Noreturn void end_test(struct cluster *c, const char *message)
 {
     void (*judge)(void *arg) = c->judge;
     c->judge = NULL;
+    blame_outside(c);
     if (judge != NULL)
         judge(c->judge_arg);
+    message = blame_limit(c, message);
     char text[MESSAGE_BYTES] = "";
     if (here_line == 0)
         snprintf(text, sizeof text, "at %s: ", here_file);

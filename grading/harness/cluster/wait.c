@@ -53,6 +53,7 @@ struct cluster_wait cluster_wait_begin(struct cluster *c, const char *condition,
                                        int ticks, const char *file, int line)
 {
     cluster_here(file, line);
+    atomic_fetch_add(&c->progress, 1);
     c->nap_ms = 1;
     c->polled = 0;
     focus_keep_methods();
@@ -125,6 +126,7 @@ bool cluster_wait_not(struct cluster_wait *w, bool is_true)
         cluster_fail(w->cluster, "must not happen: %s", words_of(w));
     if (cluster_clock_ms(w->cluster) >= w->until_ms)
         return false;
+    atomic_fetch_add(&w->cluster->progress, 1); // time is meant to pass
     cluster_step(w->cluster);
     return true;
 }

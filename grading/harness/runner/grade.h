@@ -2,16 +2,17 @@
 //
 // The steps are those of docs/learn/points.md, in the grader's order: graded
 // tests, searches, published seeds, memory errors. Only the seeds of the first
-// and the last step differ from the grader's, which are secret.
+// and the last step differ from the grader's, which are secret. Read next:
+// repeats.h, points.h.
 #ifndef GRADING_RUNNER_GRADE_H
 #define GRADING_RUNNER_GRADE_H
 
 #include "grading/harness/runner/run.h"
 
-// Runs the steps on run->tests, and prints each deduction and the points. Tests
-// of programs below the directory `sanitized` are built with AddressSanitizer.
-// run->rows ends with a row for each part: `part`, `got` and `of`.
-// Returns the exit status: 0 for full points, 2 if no test has any, else 1.
-int grade_run(struct run *run, const char *sanitized);
+// Runs the steps on run->tests, and prints each deduction and the points.
+// run->rows ends with a row for each part: `part`, `got`, `of`, and if evidence
+// is missing, `final`, which is false. Returns the exit status: 0 for full and
+// final points, 2 if no test has any, else 1.
+int grade_run(struct run *run);
 
 #endif

@@ -11,6 +11,7 @@
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
+#include "grading/harness/runner/points.h"
 #include "grading/harness/runner/show.h"
 
 static bool picky(void)
@@ -103,13 +104,37 @@ static char *complaint_about(const struct job *job, const struct result *r)
     return complaint;
 }
 
+// For a job without a valid report.
+static enum finding finding_of_end(const struct job *job)
+{
+    if (job->start_err != ERR_OK)
+        return FINDING_EXHAUSTED;
+    bool is_killed = job->end.exited
+                         ? status_is_from_outside(job->end.code)
+                         : finding_of_signal(job->end.signal) == FINDING_KILLED;
+    if (is_killed)
+        return FINDING_KILLED;
+    return scratch_is_full(job->folder) ? FINDING_DISK_FULL : FINDING_NO_RESULT;
+}
+
 // --- programs ---
+
+static bool is_sanitized(const struct run *run, const char *program)
+{
+    size_t size = run->sanitized != NULL ? strlen(run->sanitized) : 0;
+    return size > 0 && strncmp(program, run->sanitized, size) == 0 &&
+           program[size] == '/';
+}
 
 static void add_test(struct run *run, const struct job *job,
                      const struct listing *about)
 {
     struct test *test = xcalloc(1, sizeof *test);
-    *test = (struct test){.about = *about, .program = job->program};
+    *test = (struct test){.about = *about,
+                          .program = job->program,
+                          .is_sanitized = is_sanitized(run, job->program)};
+    if (test->is_sanitized)
+        test->about.weight = test->about.hundredths = 0;
     run->tests =
         xrealloc(run->tests, (run->test_count + 1) * sizeof(run->tests[0]));
     run->tests[run->test_count++] = test;
@@ -153,6 +178,10 @@ void judge_listing(struct run *run, struct job *job)
 {
     bool clean = job->end.exited && job->end.code == 0;
     bool listed = clean && access(job->list, F_OK) == 0;
+    if (!listed && is_sanitized(run, job->program)) {
+        run->sanitizer_fails = true;
+        return;
+    }
     char *complaint = listed ? read_list(run, job) : judge_whole(run, job);
     run->failed += complaint != NULL;
     if (!listed || complaint != NULL)
@@ -175,6 +204,7 @@ static void write_row(struct run *run, const struct job *job, const char *row,
     } else {
         struct row_end end = {
             .repetition = job->repetition,
+            .finding = finding_of_end(job),
             .verdict = VERDICT_ERROR,
             .cause = CAUSE_OTHER,
             .seconds = (double)job->took_ms / 1e3,
@@ -195,17 +225,19 @@ static bool tells_more(const struct test *test, const char *row)
 {
     if (row == NULL)
         return false;
-    if (row_has_wrong_answer(row) != test->wrong_answer)
-        return !test->wrong_answer;
+    bool was_wrong = test->finding == FINDING_WRONG_ANSWER;
+    if ((row_finding(row) == FINDING_WRONG_ANSWER) != was_wrong)
+        return !was_wrong;
     return row_has_folder(row);
 }
 
 // One failure is shown whole: a wrong answer before any other, and among equals
 // the one whose files were kept (kept_claim), or else the first. Of the others
 // only the seeds are shown. `row` may be NULL.
-static void note_end(struct test *test, struct job *job, bool failed,
+static void note_end(struct test *test, struct job *job, enum finding finding,
                      const char *row, char *complaint)
 {
+    bool failed = finding != FINDING_PASSED;
     bool is_shown = test->failed == 0 || tells_more(test, row);
     test->ended++;
     test->took_ms += job->took_ms;
@@ -218,14 +250,8 @@ static void note_end(struct test *test, struct job *job, bool failed,
         test->more = more;
     }
     if (is_shown) {
-        test->wrong_answer = row != NULL && row_has_wrong_answer(row);
-        test->waited = row != NULL && row_has_waited(row);
+        test->finding = finding;
         test->cause = row != NULL ? row_cause(row) : CAUSE_OTHER;
-        test->exit_status =
-            row != NULL ? (int)json_number(row, "exit_status") : 0;
-        test->has_failed_check =
-            row != NULL && slice_equal(json_field(row, "verdict"),
-                                       slice_text(verdict_text(VERDICT_FAIL)));
         free(test->message);
         test->message = row != NULL ? json_text(row, "message") : NULL;
         free(test->output);
@@ -238,23 +264,79 @@ static void note_end(struct test *test, struct job *job, bool failed,
     test->failed += failed;
 }
 
+// Returns the finding. *complaint is owned, and NULL if the report is valid.
+static enum finding read_end(struct run *run, const struct job *job,
+                             struct result *r, char **complaint)
+{
+    bool reported = read_result(job->result, r);
+    *complaint = complaint_about(job, reported ? r : NULL);
+    if (*complaint == NULL && r->passed + r->failed != 1)
+        *complaint =
+            xasprintf("reported %d tests for one", r->passed + r->failed);
+    write_row(run, job, r->row, *complaint);
+    unlink(job->result);
+    if (*complaint != NULL)
+        return finding_of_end(job);
+    if (r->to_do != NULL && job->test->to_do == NULL)
+        job->test->to_do = xstrdup(r->to_do);
+    if (r->failed == 0)
+        return FINDING_PASSED;
+    enum finding finding = row_finding(r->row != NULL ? r->row : "");
+    job->test->has_looped |= finding == FINDING_ENDLESS_LOOP;
+    return finding != FINDING_PASSED ? finding : FINDING_NO_RESULT;
+}
+
+enum finding judge_run(struct run *run, const struct job *job, char **message)
+{
+    struct result r;
+    enum finding finding = read_end(run, job, &r, message);
+    if (*message == NULL)
+        *message = json_text(r.row != NULL ? r.row : "", "message");
+    result_release(&r);
+    unlink(job->output);
+    return finding;
+}
+
+enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message)
+{
+    enum finding found = FINDING_PASSED;
+    bool is_priced = false;
+    int count = 0;
+    FILE *in = fopen(job->result, "re");
+    char *row = NULL;
+    size_t room = 0;
+    *message = xstrdup("");
+    while (!is_priced && in != NULL && getline(&row, &room, in) > 0) {
+        enum finding finding = row_finding(row);
+        count++;
+        is_priced = finding_price(finding, STEP_SEEDS) != PRICE_FREE;
+        if (!is_priced && found != FINDING_PASSED)
+            continue;
+        found = finding;
+        *seed = (uint64_t)count;
+        free(*message);
+        *message = json_text(row, "message");
+    }
+    free(row);
+    if (in != NULL)
+        fclose(in);
+    unlink(job->output);
+    bool is_whole = job->end.exited && job->end.code == 0 &&
+                    (is_priced || count == job->test->about.published_seeds);
+    return is_whole ? found : finding_of_end(job);
+}
+
 void judge_test(struct run *run, struct job *job)
 {
     if (job->told)
         return;
     struct result r;
-    bool reported = read_result(job->result, &r);
-    char *complaint = complaint_about(job, reported ? &r : NULL);
-    if (complaint == NULL && r.passed + r.failed != 1)
-        complaint = xasprintf("reported %d tests for one", r.passed + r.failed);
-    bool failed = complaint != NULL || r.failed > 0;
-    write_row(run, job, r.row, complaint);
-    unlink(job->result);
-
+    char *complaint = NULL;
     struct test *test = job->test;
-    if (complaint == NULL && r.to_do != NULL && test->to_do == NULL)
-        test->to_do = xstrdup(r.to_do);
-    note_end(test, job, failed, r.row, complaint);
+    enum finding finding = read_end(run, job, &r, &complaint);
+    bool failed = finding != FINDING_PASSED;
+    points_charge(test, finding);
+    note_end(test, job, finding, r.row, complaint);
     result_release(&r);
     run->stop = run->stop || (run->keep && failed);
     if (test->ended < test->about.repetitions && !run->stop)

@@ -17,6 +17,15 @@ void judge_listing(struct run *run, struct job *job);
 // its last repetition.
 void judge_test(struct run *run, struct job *job);
 
+// Reads how a run of a test has ended, and writes its row. *message is owned,
+// and "" if there is none.
+enum finding judge_run(struct run *run, const struct job *job, char **message);
+
+// The same for a job that has run a test's published seeds: the finding of the
+// first seed that has a price, or else of the first that has failed, with its
+// number in *seed.
+enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message);
+
 // Has it reported a failure already?
 bool judge_sees_failure(const struct job *job);
 

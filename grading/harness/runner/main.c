@@ -32,6 +32,7 @@
 #include "grading/harness/runner/estimate.h"
 #include "grading/harness/runner/grade.h"
 #include "grading/harness/runner/machine.h"
+#include "grading/harness/runner/points.h"
 #include "grading/harness/runner/pool.h"
 #include "grading/harness/runner/show.h"
 #include "grading/harness/runner/test_jobs.h"
@@ -42,9 +43,10 @@ enum {
 };
 
 static const char usage[] =
-    "usage: run-tests [-a] [-j N] [-o FILE] [-e FILE] [-u 'COMMAND ...'] "
+    "usage: run-tests [-a] [-j N] [-o FILE] [-e FILE] [-f FILE]\n"
+    "                 [-u 'COMMAND ...'] PROGRAM...\n"
+    "       run-tests [-j N] [-o FILE] [-f FILE] --points DIRECTORY "
     "PROGRAM...\n"
-    "       run-tests [-j N] [-o FILE] --points DIRECTORY PROGRAM...\n"
     "       run-tests --gdb NODE PROGRAM...\n"
     "       run-tests --trace PROGRAM [-- OPTION...]\n"
     "       run-tests -n SEEDS [OPTION...] PROGRAM...: as sim\n";
@@ -75,6 +77,8 @@ static const char help[] =
     "  -o FILE          write a line of JSON for each test and repetition\n"
     "  -e FILE          keep the tests' times here, to estimate the next "
     "run's\n"
+    "  -f FILE          price these findings of the build too; may be "
+    "repeated\n"
     "  -u COMMAND       run each program under this command, such as valgrind\n"
     "  -a               show points: the programs have all graded tests of\n"
     "                   their parts\n"
@@ -177,6 +181,9 @@ static void release(struct run *run)
         free(run->tests[i]);
     }
     free(run->tests);
+    for (size_t i = 0; i < run->built_count; i++)
+        free(run->built[i].message);
+    free(run->built);
     free(run->tally.first_row);
     if (run->rows != NULL)
         fclose(run->rows);
@@ -222,6 +229,29 @@ static bool open_rows(struct run *run, const char *path)
     return run->rows != NULL;
 }
 
+// Each line has a finding's word, a blank and a message.
+static bool read_build_findings(struct run *run, const char *path)
+{
+    FILE *in = fopen(path, "re");
+    if (in == NULL) {
+        fprintf(stderr, "run-tests: -f: cannot read %s: %s\n", path,
+                strerror(errno));
+        return false;
+    }
+    char *word = NULL;
+    char *message = NULL;
+    for (; fscanf(in, " %ms %m[^\n]", &word, &message) == 2; word = NULL) {
+        run->built =
+            xrealloc(run->built, (run->built_count + 1) * sizeof *run->built);
+        run->built[run->built_count++] =
+            (struct build_finding){finding_named(word), message};
+        free(word);
+    }
+    free(word);
+    fclose(in);
+    return true;
+}
+
 struct request {
     bool sim;           // that is our name
     bool help;          // --help
@@ -230,7 +260,6 @@ struct request {
     const char *past;   // -e
     const char *gdb;    // a node, or a call's number
     const char *trace;  // a program
-    const char *points; // a directory
     const char *replay; // a file
     const char *search; // how many faults
     const char *show;   // a server, or ""
@@ -268,8 +297,10 @@ static bool take_option(struct run *run, struct request *r, int option)
     case 'a':
         return run->has_all = true;
     case 'p':
-        r->points = optarg;
+        run->sanitized = optarg;
         return run->has_all = true;
+    case 'f':
+        return read_build_findings(run, optarg);
     case 'n':
         return parse_count("N (-n)", optarg, 1, &d->seeds);
     case 'o':
@@ -333,7 +364,7 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
         {"version", no_argument, NULL, 'V'},
         {"h", no_argument, NULL, 'h'}, // it meant --hunt before --help existed
         {0}};
-    const char *letters = r->sim ? "j:n:o:k:u:" : "+aj:n:o:e:k:u:";
+    const char *letters = r->sim ? "j:n:o:k:u:" : "+aj:n:o:e:f:k:u:";
     int c = 0;
     bool ok = true;
     while (ok && (c = getopt_long(argc, argv, letters, options, NULL)) != -1)
@@ -365,12 +396,26 @@ static void read_settings(struct run *run, bool foreground)
     run->time_scale = setting_number("LAB_TIME_SCALE", 1) * run->machine_factor;
 }
 
+// Prices what the build and the searches have found.
+static void charge_ungraded(struct run *run)
+{
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct build_finding *b = points_find_build(run, run->tests[i]);
+        if (b != NULL)
+            points_charge(run->tests[i], b->finding);
+    }
+    for (size_t i = 0; i < run->test_count && run->has_all; i++)
+        if (test_step(run->tests[i]) == STEP_SEARCH)
+            points_deduct(run, run->tests[i], NULL);
+}
+
 static int test(struct run *run, const char *past)
 {
     show_scale(run);
     if (past != NULL)
         estimate_show(run, past);
     test_jobs_run(run);
+    charge_ungraded(run);
     if (past != NULL)
         estimate_keep(run, past);
     return sum_up(run);
@@ -414,6 +459,8 @@ static void explain_part(struct run *run)
     struct run all = *run;
     all.asked = 0;
     all.rows = NULL;
+    all.built = NULL;
+    all.built_count = 0;
     test_jobs_list(&all, 1);
     run->jobs_made = all.jobs_made;
     if (all.test_count > 0 && !has_part(&all, all.test_count, part)) {
@@ -455,8 +502,8 @@ static int run_all(struct run *run, const struct request *r)
         return debug_show(run, r->show);
     if (r->gdb != NULL)
         return debug_gdb(run, r->gdb);
-    if (r->points != NULL) {
-        int status = grade_run(run, r->points);
+    if (run->sanitized != NULL) {
+        int status = grade_run(run);
         return process_interrupted() != 0 ? interrupted() : status;
     }
     return seeds ? deal_seeds(run, r->out) : test(run, r->past);

@@ -2,7 +2,104 @@
 
 #include <string.h>
 
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
+
+bool test_is_graded(const struct test *test)
+{
+    return test->about.hundredths > 0 || test->about.weight > 0;
+}
+
+bool test_is_in_part(const struct test *test, const char *part)
+{
+    return strcmp(test->about.part, part) == 0;
+}
+
+enum step test_step(const struct test *test)
+{
+    const struct listing *about = &test->about;
+    if (test->is_sanitized)
+        return STEP_MEMORY;
+    if (!test_is_graded(test) && setting_is_simulated(test->program))
+        return about->is_search ? STEP_SEARCH : STEP_SEEDS;
+    return about->is_safety && !about->is_search ? STEP_SAFETY_TEST
+                                                 : STEP_OTHER_TEST;
+}
+
+// --- Prices ------------------------------------------------------------------
+
+static int rank_of(unsigned price)
+{
+    if ((price & PRICE_CAP) != 0)
+        return 3;
+    if ((price & PRICE_WITHHOLD) != 0)
+        return 2;
+    return (price & (PRICE_TEST | PRICE_CHEAPEST)) != 0;
+}
+
+bool points_charge(struct test *test, enum finding finding)
+{
+    unsigned price = finding_price(finding, test_step(test));
+    bool is_worst =
+        test->priced == FINDING_PASSED || rank_of(price) > rank_of(test->price);
+    test->price |= price;
+    if (is_worst)
+        test->priced = finding;
+    return is_worst;
+}
+
+// Only such a program has no code of the student's in its own process.
+static bool starts_nodes(const char *program)
+{
+    static const char ending[] = "cluster_test";
+    size_t size = strlen(program);
+    return size >= strlen(ending) &&
+           strcmp(program + size - strlen(ending), ending) == 0;
+}
+
+const struct build_finding *points_find_build(const struct run *run,
+                                              const struct test *test)
+{
+    for (size_t i = 0; i < run->built_count; i++)
+        if (!starts_nodes(test->program) &&
+            finding_price(run->built[i].finding, test_step(test)) != PRICE_FREE)
+            return &run->built[i];
+    return NULL;
+}
+
+bool points_are_lost(const struct test *test)
+{
+    return (test->price & PRICE_TEST) != 0 || test->lost_to != NULL;
+}
+
+// NULL if the part has no safety test, or has lost one.
+static struct test *find_cheapest(const struct run *run, const char *part)
+{
+    struct test *cheapest = NULL;
+    for (size_t i = 0; i < run->test_count; i++) {
+        struct test *test = run->tests[i];
+        if (!test_is_graded(test) || !test->about.is_safety ||
+            !test_is_in_part(test, part))
+            continue;
+        if (points_are_lost(test))
+            return NULL;
+        if (cheapest == NULL ||
+            points_of_test(run, test) < points_of_test(run, cheapest))
+            cheapest = test;
+    }
+    return cheapest;
+}
+
+void points_deduct(struct run *run, const struct test *check, struct test *twin)
+{
+    struct test *cheapest = find_cheapest(run, check->about.part);
+    if ((check->price & PRICE_CHEAPEST) != 0 && cheapest != NULL)
+        cheapest->lost_to = check;
+    if ((check->price & PRICE_TEST) != 0 && twin != NULL)
+        twin->lost_to = check;
+}
+
+// --- Points ------------------------------------------------------------------
 
 static bool shares_section(const struct listing *a, const struct listing *b)
 {
@@ -37,25 +134,44 @@ int points_of_test(const struct run *run, const struct test *test)
     return (int)(total * (before + own->weight) / all - total * before / all);
 }
 
+static int cap_of(struct points p)
+{
+    return (int)((int64_t)p.of * term_wrong_answer_cap() / 100);
+}
+
 struct points points_of_part(const struct run *run, const char *part)
 {
     struct points p = {0};
-    const struct test *wrong = NULL;
+    const struct test *capping = NULL;
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
-        if (test->ended == 0 || strcmp(test->about.part, part) != 0)
+        if (test->ended == 0 || !test_is_in_part(test, part))
             continue;
         int points = points_of_test(run, test);
+        bool is_open = rank_of(test->price) == rank_of(PRICE_WITHHOLD);
         p.of += points;
-        if (test->failed == 0)
+        if (!points_are_lost(test) && !is_open)
             p.got += points;
-        if (test->wrong_answer && wrong == NULL)
-            wrong = test;
+        if ((test->price & PRICE_CAP) != 0 && capping == NULL)
+            capping = test;
+        if (is_open && p.withheld_by == NULL)
+            p.withheld_by = test;
     }
-    int most = (int)((int64_t)p.of * term_wrong_answer_cap() / 100);
-    if (wrong != NULL && run->has_all && !run->stop && p.got > most) {
-        p.got = most;
-        p.capped_by = wrong;
+    if (capping != NULL && run->has_all && !run->stop && p.got > cap_of(p)) {
+        p.got = cap_of(p);
+        p.capped_by = capping;
     }
     return p;
+}
+
+bool points_are_at_stake(const struct run *run, const char *part,
+                         enum step step)
+{
+    unsigned worst = step_worst_price(step);
+    struct points p = points_of_part(run, part);
+    if ((worst & PRICE_TEST) != 0 && p.got > 0)
+        return true;
+    if ((worst & PRICE_CAP) != 0 && p.got > cap_of(p))
+        return true;
+    return (worst & PRICE_CHEAPEST) != 0 && find_cheapest(run, part) != NULL;
 }

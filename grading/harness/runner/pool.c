@@ -42,6 +42,7 @@ struct job *job_new(struct run *run, const char *program, struct test *test)
     struct job *job = xcalloc(1, sizeof *job);
     job->program = program;
     job->test = test;
+    job->folder = run->tmp.path;
     job->result = xasprintf("%s/%zu.result", run->tmp.path, run->jobs_made++);
     job_set(job, xasprintf("TMPDIR=%s", run->tmp.path));
     return job;

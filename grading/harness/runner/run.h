@@ -6,7 +6,7 @@
 // (UNIT_LIST) runs all it has instead, and counts as a whole.
 //
 // Read next: main.c, test_jobs.c, pool.c, judge.c, show.c; for seeds
-// seed_jobs.c, tally.c.
+// seed_jobs.c, tally.c; for points grade.c, probes.c, points.c.
 #ifndef GRADING_RUNNER_RUN_H
 #define GRADING_RUNNER_RUN_H
 
@@ -31,31 +31,35 @@ struct test {
     int started; // repetitions
     int ended;   // the same, or seeds
     int failed;
-    bool has_own_seed;     // `seed` is set beforehand, in place of the run's
-    bool wrong_answer;     // in the failure that is shown
-    bool waited;           // that failure: trial.h
-    int exit_status;       // of that failure: trial.h
-    enum cause cause;      // of that failure
-    bool has_failed_check; // that failure is not a timeout or an error
-    uint64_t seed;         // of the failure that is shown
-    int64_t took_ms;       // of all its repetitions
-    char *output;          // owned; of the first that failed, else of the last
-    char *complaint;       // owned; of run-tests about that one; NULL: none
-    char *message;         // owned; of that one; NULL: none
-    char *to_do;           // owned; what is not implemented; NULL: nothing
-    char *more;            // owned; lines about others that failed; NULL: none
-    char *reached;         // owned; the marks of its seeds; NULL: none
-    int stuck;             // seeds
-    uint64_t seed_cost;    // in calls of the runtime, from its first seed
+    bool is_sanitized;   // built with AddressSanitizer, for `make points`
+    bool is_left_out;    // `make points` has not needed this check
+    bool has_looped;     // a run has ended in FINDING_ENDLESS_LOOP
+    unsigned price;      // of all its findings that count: points.h
+    enum finding priced; // the most expensive of these
+    const struct test *lost_to; // the check that has cost its points, or NULL
+    enum finding finding;       // of the failure that is shown
+    enum cause cause;           // of that failure
+    uint64_t seed;              // of the failure that is shown
+    int64_t took_ms;            // of all its repetitions
+    char *output;       // owned; of the first that failed, else of the last
+    char *complaint;    // owned; of run-tests about that one; NULL: none
+    char *message;      // owned; of that one; NULL: none
+    char *to_do;        // owned; what is not implemented; NULL: nothing
+    char *more;         // owned; lines about others that failed; NULL: none
+    char *reached;      // owned; the marks of its seeds; NULL: none
+    int stuck;          // seeds
+    uint64_t seed_cost; // in calls of the runtime, from its first seed
 };
 
 struct job {
     const char *program;
     struct test *test;                // NULL: it lists, or runs as a whole
+    struct probe *probe;              // of `make points`; else NULL
     int repetition;                   // from 1
     uint64_t seed;                    // of several, the first
     uint64_t count;                   // of seeds, which stand a round apart
     char *settings[SETTINGS_MAX + 1]; // owned: "NAME=value", NULL at the end
+    const char *folder;               // its TMPDIR
     char *output; // owned paths: what it prints to; NULL: where we do,
     char *result; // what it reports to,
     char *list;   // and its list, if it lists
@@ -68,6 +72,12 @@ struct job {
     struct process_end end; // valid once it has run
 };
 
+// What the build has found in the student's code: check/inspect.
+struct build_finding {
+    enum finding finding;
+    char *message; // owned
+};
+
 struct run {
     int parallel;
     int extra; // more tests at a time, while processors are idle
@@ -77,12 +87,17 @@ struct run {
     size_t program_count;
     size_t asked; // of these for their tests
     uint64_t seed;
-    double time_scale;     // what the jobs get, machine factor included
-    double machine_factor; // its part of it
-    bool keep;             // KEEP=1: stop at the first failure
-    bool has_all;          // -a: no graded test of a part is left out
-    bool is_brief;         // the end of a test is not shown
-    FILE *rows;            // NULL: nobody wants them
+    double time_scale;           // what the jobs get, machine factor included
+    double machine_factor;       // its part of it
+    bool keep;                   // KEEP=1: stop at the first failure
+    bool has_all;                // -a: no graded test of a part is left out
+    bool is_brief;               // the end of a test is not shown
+    FILE *rows;                  // NULL: nobody wants them
+    struct build_finding *built; // -f; owned
+    size_t built_count;
+    const char *sanitized; // --points: the directory of sanitized programs
+    bool sanitizer_fails;  // one of these could not start
+    struct probes *probes; // --points
     struct deal deal;
     struct tally tally; // of seeds
 
@@ -90,6 +105,7 @@ struct run {
     struct test **tests; // owned
     size_t test_count;
     size_t tests_ended;
+    size_t tests_due;  // of `make points`, in its current step; else 0
     size_t jobs_made;  // their files are numbered
     struct job **jobs; // those that run
     size_t job_count;

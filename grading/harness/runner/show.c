@@ -9,6 +9,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/runner/points.h"
 
 enum {
     LINE_COLUMNS = 62, // where dots end, at least: "ok" and the time follow
@@ -186,7 +187,7 @@ static void print_test(const struct run *run, const struct test *test)
 void show_test(struct run *run, struct test *test)
 {
     bool is_wanted = test->failed == 0 && run->test_count <= LISTED_MAX;
-    if (!run->is_brief && (is_wanted || !chooses_failure(run)))
+    if (is_wanted || !chooses_failure(run))
         print_test(run, test);
     if (!run->keep && !has_failed(test))
         unlink(test->output);
@@ -211,8 +212,9 @@ static void put_status(char *text, size_t size, const struct run *run)
                  run->tally.seeds, run->deal.seeds, run->tally.failed);
         return;
     }
-    size_t used = (size_t)snprintf(text, size, "%zu of %zu done",
-                                   run->tests_ended, run->test_count);
+    size_t due = run->tests_due > 0 ? run->tests_due : run->test_count;
+    size_t used =
+        (size_t)snprintf(text, size, "%zu of %zu done", run->tests_ended, due);
     if (count_failures(run) > 0)
         used += (size_t)snprintf(
             text + used, size - used, ", %zu failed%s", count_failures(run),
@@ -320,6 +322,24 @@ void show_interrupted(const struct run *run)
     free(order);
 }
 
+static bool has_simulated(const struct run *run)
+{
+    for (size_t i = 0; i < run->test_count; i++)
+        if (test_step(run->tests[i]) == STEP_SEARCH ||
+            test_step(run->tests[i]) == STEP_SEEDS)
+            return true;
+    return false;
+}
+
+static bool has_doubted_failure(const struct run *run)
+{
+    for (size_t i = 0; i < run->test_count; i++)
+        if (test_is_graded(run->tests[i]) &&
+            (run->tests[i]->price & PRICE_REPEAT) != 0)
+            return true;
+    return false;
+}
+
 void show_sum(const struct run *run)
 {
     show_no_status();
@@ -328,8 +348,10 @@ void show_sum(const struct run *run)
         show_failures(run, order);
     bool has_points = sum_parts(stdout, run, is_quiet());
     if (has_points)
-        printf("not checked: memory errors, published seeds; `make points` "
-               "grades all\n");
+        printf("not checked: %smemory errors, published seeds%s; `make points` "
+               "grades all\n",
+               has_simulated(run) ? "" : "searches, ",
+               has_doubted_failure(run) ? ", repeats of failures" : "");
     if (isatty(STDOUT_FILENO))
         show_next(run, order[0]);
     free(order);

@@ -103,8 +103,12 @@ static void print_points(FILE *out, const char *part, struct points p)
     fprintf(out, "%-*s%-*s%4g of %g", LABEL_COLUMNS, "points", PART_COLUMNS,
             part, p.got / 100.0, p.of / 100.0);
     if (p.capped_by != NULL)
-        fprintf(out, ", capped at %d %%: a client got a wrong answer",
-                term_wrong_answer_cap());
+        fprintf(out, ", capped at %d %%: %s", term_wrong_answer_cap(),
+                finding_text(p.capped_by->priced));
+    if (p.withheld_by != NULL)
+        fprintf(out, "%snot final: %s",
+                p.capped_by != NULL ? ";\n             " : ", ",
+                finding_text(p.withheld_by->priced));
     fputc('\n', out);
 }
 
@@ -121,6 +125,10 @@ bool sum_parts(FILE *out, const struct run *run, bool brief)
     for (const char *part = next_part(run, NULL, true); part != NULL;
          part = next_part(run, part, true))
         print_part_to_do(out, run, part, brief);
+    for (size_t i = 0; i < run->built_count; i++)
+        fprintf(out, "%-*s%s:\n%*s%s\n", LABEL_COLUMNS, "cost",
+                finding_text(run->built[i].finding), LABEL_COLUMNS, "",
+                run->built[i].message);
     int parts = 0;
     struct points all = {0};
     for (const char *part = next_part(run, NULL, false); part != NULL;

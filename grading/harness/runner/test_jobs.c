@@ -8,6 +8,7 @@
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/idle.h"
 #include "grading/harness/runner/judge.h"
+#include "grading/harness/runner/points.h"
 #include "grading/harness/runner/pool.h"
 #include "grading/harness/runner/show.h"
 
@@ -37,6 +38,31 @@ static struct job *next_program(struct run *run)
     return job;
 }
 
+static bool is_known_to_loop(const struct run *run, const char *part)
+{
+    int loops = 0;
+    for (size_t i = 0; i < run->test_count; i++)
+        loops += run->tests[i]->has_looped && test_is_graded(run->tests[i]) &&
+                 test_is_in_part(run->tests[i], part);
+    return loops >= RULE_LOOPS_KNOWN;
+}
+
+struct job *test_job_new(struct run *run, struct test *test, int repetition,
+                         uint64_t seed)
+{
+    struct job *job = new_job(run, test->program, test, seed);
+    job->repetition = repetition;
+    job_set(job, xasprintf("UNIT_LIST="));
+    job_set(job, xasprintf("UNIT_RUN=%zu", test->about.index));
+    job_set(job, xasprintf("UNIT_REPETITION=%d", repetition));
+    job_set(job, show_screen_setting(run, job->output));
+    job_set(job, xasprintf("UNIT_UNDER=%s", run->under_count > 0 ? "1" : ""));
+    if (is_known_to_loop(run, test->about.part))
+        job_set(job, xasprintf("LAB_LOOP_SCALE=%g",
+                               RULE_LOOPS_KNOWN_PERCENT / 100.0));
+    return job;
+}
+
 // The next repetition of those tests that run alone, or of the others.
 static struct job *next_test(struct run *run, bool alone)
 {
@@ -46,18 +72,8 @@ static struct job *next_test(struct run *run, bool alone)
             test->started == test->about.repetitions)
             continue;
         int repetition = ++test->started;
-        uint64_t seed = test->has_own_seed
-                            ? test->seed
-                            : setting_seed_of(run->seed, repetition);
-        struct job *job = new_job(run, test->program, test, seed);
-        job->repetition = repetition;
-        job_set(job, xasprintf("UNIT_LIST="));
-        job_set(job, xasprintf("UNIT_RUN=%zu", test->about.index));
-        job_set(job, xasprintf("UNIT_REPETITION=%d", repetition));
-        job_set(job, show_screen_setting(run, job->output));
-        job_set(job,
-                xasprintf("UNIT_UNDER=%s", run->under_count > 0 ? "1" : ""));
-        return job;
+        return test_job_new(run, test, repetition,
+                            setting_seed_of(run->seed, repetition));
     }
     return NULL;
 }
@@ -90,12 +106,19 @@ void test_jobs_list(struct run *run, int parallel)
     pool_run(run, parallel, 0, next_program, judge_listing);
 }
 
-void test_jobs_run(struct run *run)
+void test_jobs_pool(struct run *run, struct job *(*beside)(struct run *run),
+                    struct job *(*alone)(struct run *run),
+                    void (*done)(struct run *run, struct job *job))
 {
     if (go_on(run))
-        pool_run(run, run->parallel, extra_tests(run), next_beside, judge_test);
+        pool_run(run, run->parallel, extra_tests(run), beside, done);
     if (go_on(run))
-        pool_run(run, 1, 0, next_alone, judge_test);
+        pool_run(run, 1, 0, alone, done);
+}
+
+void test_jobs_run(struct run *run)
+{
+    test_jobs_pool(run, next_beside, next_alone, judge_test);
 }
 
 void test_release(struct test *test)

@@ -16,6 +16,16 @@ void test_jobs_list(struct run *run, int parallel);
 // at a time. Returns early after Ctrl-C.
 void test_jobs_run(struct run *run);
 
+// A job that runs one repetition of a test, with this seed.
+struct job *test_job_new(struct run *run, struct test *test, int repetition,
+                         uint64_t seed);
+
+// Runs the jobs that `beside` makes as tests are run, several at a time, and
+// then those of `alone`. Returns early after Ctrl-C.
+void test_jobs_pool(struct run *run, struct job *(*beside)(struct run *run),
+                    struct job *(*alone)(struct run *run),
+                    void (*done)(struct run *run, struct job *job));
+
 // Frees what the runs of a test have left in it, but not its listing.
 void test_release(struct test *test);
 

@@ -85,7 +85,8 @@ static uint64_t run_some(struct seeds *s, uint64_t first, uint64_t step,
     seeds_run(s, first, &t, NULL, NULL);
     // A run that hits an unimplemented stub may finish, but does not pass.
     uint64_t passed = t.verdict == VERDICT_UNSOLVED ? 0 : batch->passed;
-    struct seed_outcome pass = {.verdict = verdict_text(VERDICT_PASS)};
+    struct seed_outcome pass = {.finding = FINDING_PASSED,
+                                .verdict = verdict_text(VERDICT_PASS)};
     for (uint64_t i = 0; i < passed; i++)
         seeds_row_write(out, batch->rows[i], &pass);
     trial_release(&t);

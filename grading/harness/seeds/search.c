@@ -296,7 +296,8 @@ static void explain(struct seeds *s, struct search_result *result)
                               : t.message;
     snprintf(result->message, sizeof result->message, "%.*s",
              (int)strcspn(message, "\n"), message);
-    result->wrong_answer = t.wrong_answer;
+    result->finding =
+        t.finding == FINDING_PASSED ? FINDING_UNREPEATABLE : t.finding;
     if (t.to_do != NULL)
         snprintf(result->to_do, sizeof result->to_do, "%s", t.to_do);
     trial_release(&t);

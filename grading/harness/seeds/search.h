@@ -35,8 +35,8 @@ struct search_result {
     struct plan_event faults[SEARCH_FAULTS_MAX];
     size_t fault_count;
     char message[1024];
-    bool wrong_answer; // the violation is one: rule.h
-    char to_do[256];   // the stub that ended the search, or ""
+    enum finding finding; // of the violation
+    char to_do[256];      // the stub that ended the search, or ""
 
     // One bit for each history of client replies, indexed by its hash.
     unsigned char histories[HISTORIES / 8];

@@ -147,7 +147,10 @@ void seeds_row_write(FILE *out, const char *begin, const struct seed_outcome *o)
 {
     fprintf(out, "%s, \"verdict\": \"%s\", \"replays\": %u, \"same\": %u",
             begin, o->verdict, o->replays, o->same);
-    fprintf(out, ", \"wrong_answer\": %s", o->wrong_answer ? "true" : "false");
+    char *finding = finding_word(o->finding);
+    fprintf(out, ", \"finding\": \"%s\", \"wrong_answer\": %s", finding,
+            o->finding == FINDING_WRONG_ANSWER ? "true" : "false");
+    free(finding);
     fputs(", \"folder\": ", out);
     json_put(out, slice_text(o->folder != NULL ? o->folder : ""));
     const char *message = o->message != NULL ? o->message : "";
@@ -162,7 +165,7 @@ void seeds_row_write(FILE *out, const char *begin, const struct seed_outcome *o)
 // What the seeds of one process have come to.
 struct failures {
     unsigned count;
-    bool is_final; // a wrong answer, unwritten code or a timeout
+    enum finding last;
 };
 
 static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
@@ -183,14 +186,14 @@ static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
     } else if (!bad && o->twice && !seeds_same_again(s, seed, &difference)) {
         bad = true;
         verdict = "different";
+        t.finding = FINDING_UNREPEATABLE;
     }
     failures->count += bad;
-    failures->is_final = t.wrong_answer || t.verdict == VERDICT_UNSOLVED ||
-                         t.verdict == VERDICT_TIMEOUT;
+    failures->last = t.finding;
     seeds_row_write(out, row,
                     &(struct seed_outcome){
+                        .finding = t.finding,
                         .verdict = verdict,
-                        .wrong_answer = t.wrong_answer,
                         .replays = replays,
                         .same = same,
                         .folder = folder,
@@ -253,8 +256,8 @@ static int run_published(struct seeds *s, const struct settings *o,
         return 2;
     uint64_t last = (uint64_t)s->test->published_seeds;
     struct failures failures = {0};
-    for (uint64_t seed = 1; seed <= last && !failures.is_final &&
-                            failures.count < PUBLISHED_FAILURES_MAX;
+    for (uint64_t seed = 1;
+         seed <= last && finding_price(failures.last, STEP_SEEDS) == PRICE_FREE;
          seed++) {
         seed += batch_run(s, seed, 1, last - seed + 1, out); // those that pass
         if (seed <= last)
@@ -351,7 +354,8 @@ static int keep_replay(struct seeds *s, const struct settings *o, uint64_t seed)
     kept_release();
     char *row = seeds_row_begin(s->record);
     seeds_row_write(out, row,
-                    &(struct seed_outcome){.verdict = verdict_text(t.verdict),
+                    &(struct seed_outcome){.finding = t.finding,
+                                           .verdict = verdict_text(t.verdict),
                                            .folder = folder,
                                            .message = t.message});
     if (out != stdout)

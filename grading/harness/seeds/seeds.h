@@ -7,8 +7,7 @@
 //   SIM_RUN    "INDEX FIRST STEP COUNT": the test, and the seeds FIRST,
 //              FIRST + STEP, ...
 //   SIM_PUBLISHED "INDEX" instead: that test's published seeds, in order, up to
-//              the first wrong answer. It gives up earlier at unwritten code,
-//              at a timeout, and after PUBLISHED_FAILURES_MAX other failures
+//              the first whose finding has a price (finding.h)
 //   SIM_REPLAY a trace (trace.h) instead: the same run, or what is left of it
 //   SIM_TIMES  replay it so often, and compare all runs; of seeds, each that
 //              fails
@@ -21,8 +20,8 @@
 //              calls, messages, bytes, virtual_ms; stuck (0 or 1); how many
 //              events of each kind; marks, between semicolons; verdict (row.h,
 //              or "different": the same seed twice was not the same run);
-//              wrong_answer; replays, and how many of these were the same run;
-//              folder; message
+//              finding; wrong_answer; replays, and how many of these were the
+//              same run; folder; message
 //   SIM_KEPT   what is kept of failures goes below this folder; with
 //              SIM_REPLAY, the run is kept and gets a row even if it passes
 //   SIM_SHOW   "INDEX": one run of that test is kept with its page, whether it
@@ -45,10 +44,6 @@
 #include "common/runtime/sim/record.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/trial.h"
-
-enum {
-    PUBLISHED_FAILURES_MAX = 25, // failing seeds take longer than passing ones
-};
 
 struct seeds {
     const char *program;
@@ -87,8 +82,8 @@ int seeds_main(const char *program, const char *suite,
 // as an owned text, and its outcome.
 char *seeds_row_begin(const struct sim_record *r);
 struct seed_outcome {
+    enum finding finding;
     const char *verdict;
-    bool wrong_answer;
     unsigned replays;
     unsigned same;
     const char *folder;  // NULL: nothing was kept

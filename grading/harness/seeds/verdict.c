@@ -194,6 +194,14 @@ static void leave_traces(struct seeds *s, const struct search_result *result,
     free(base);
 }
 
+// Of a search that does not hold.
+static enum finding finding_of(const struct search_result *result)
+{
+    if (result->violated)
+        return result->finding;
+    return result->finished ? FINDING_INCONCLUSIVE : FINDING_UNFINISHED;
+}
+
 void search_test(const char *program, const char *suite,
                  const struct graded_test *test)
 {
@@ -218,10 +226,9 @@ void search_test(const char *program, const char *suite,
     free(s.tmp);
     if (result.to_do[0] != '\0')
         trial_unsolved(result.to_do);
-    if (result.wrong_answer)
-        unit_answers_begin();
     if (holds)
         return;
+    trial_declare(finding_of(&result));
     const char *details =
         violation.message != NULL ? strchrnul(violation.message, '\n') : "";
     size_t size = strlen(text);

@@ -11,14 +11,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
+#include "common/runtime/sanitizer.h"
 #include "common/runtime/thread.h"
 #include "grading/cluster.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/cluster/sandbox_entry.h"
@@ -39,6 +42,8 @@ static const struct rpc_method wait_for_ever = {&victim__victim__descriptor,
                                                 "Wait"};
 static const Victim__Nothing nothing = VICTIM__NOTHING__INIT;
 static const struct rpc_method solve = {&victim__victim__descriptor, "Solve"};
+
+static pid_t pid_of(const char *name);
 
 // --- Cases -----------------------------------------------------------------
 
@@ -86,6 +91,56 @@ static void node_dies(struct cluster *c)
 {
     cluster_launch(c, "s1", "dies");
     eventually(c, false, SOON_TICKS);
+}
+
+static void await_nothing(struct cluster *c, const char *role)
+{
+    cluster_launch(c, "s1", role);
+    eventually(c, false, 1000000);
+}
+
+static void node_is_killed(struct cluster *c)
+{
+    await_nothing(c, "killed");
+}
+
+static void node_is_cancelled(struct cluster *c)
+{
+    await_nothing(c, "cancelled");
+}
+
+// The test notices something else first.
+static void wrong_answer_follows_a_kill(struct cluster *c)
+{
+    cluster_start(c, "s1", "server");
+    pid_t node = pid_of("s1");
+    siginfo_t end;
+    kill(node, SIGKILL);
+    ck_assert_int_eq(waitid(P_PID, (id_t)node, &end, WEXITED | WNOWAIT), 0);
+    unit_answers_begin();
+    cluster_fail(c, "a value is lost");
+}
+
+static void node_spins(struct cluster *c)
+{
+    await_nothing(c, "spins");
+}
+
+static void node_is_busy_during_progress(struct cluster *c)
+{
+    cluster_start(c, "s1", "spins");
+    never(c, cluster_has_ended(c, "s1"), 200);
+    cluster_kill(c, "s1");
+}
+
+static void node_grows(struct cluster *c)
+{
+    await_nothing(c, "grows");
+}
+
+static void node_babbles(struct cluster *c)
+{
+    await_nothing(c, "babbles");
 }
 
 static void node_is_deaf(struct cluster *c)
@@ -484,6 +539,11 @@ static const struct cluster_role roles[] = {
     {.name = "unsolved", .serves = true},
     {.name = "idles", .serves = true},
     {.name = "fails", .serves = true},
+    {"spins", ALLOW_KILL, .serves = true},
+    {.name = "grows", .serves = true},
+    {.name = "babbles", .serves = true},
+    {.name = "killed", .serves = true},
+    {.name = "cancelled", .serves = true},
     {.name = NULL},
 };
 
@@ -497,10 +557,27 @@ struct a_case {
     const char *verdict;
 };
 
+#define FOUND(word) "\"finding\": \"" word "\""
+
 static const struct a_case cases[] = {
     {"all is well", all_is_well, NULL},
     {"a node ends", node_ends, "s1 exited unexpectedly: exit status 3"},
     {"a node dies", node_dies, "s1 exited unexpectedly: signal "},
+    {"a node's abort is a crash", node_dies, FOUND("crashed")},
+    {"a node's exit is a crash", node_ends, FOUND("crashed")},
+    {"a SIGKILL is not a crash", node_is_killed, FOUND("killed")},
+    {"a SIGTERM is not a crash", node_is_cancelled, FOUND("killed")},
+    {"a kill excuses a wrong answer", wrong_answer_follows_a_kill,
+     FOUND("killed")},
+    {"a node spins", node_spins, "of processor time without progress"},
+    {"a busy node may stay while the test goes on",
+     node_is_busy_during_progress, NULL},
+    {"a node prints without end", node_babbles,
+     "s1 has exceeded the limit of 256 MiB for its output"},
+#ifndef WITH_SANITIZER
+    {"a node allocates without end", node_grows,
+     "s1 has exceeded the limit of 1024 MiB of memory"},
+#endif
     {"a node is deaf", node_is_deaf, "s1 did not exit after SIGTERM"},
     {"where a deaf node stands is told", node_is_deaf, " (wait_for_signal)"},
     {"a node litters", node_litters,
@@ -587,6 +664,8 @@ static const struct a_case cases[] = {
     {"sandbox: all is well", all_is_well, NULL},
     {"sandbox: a node is paused as soon as it runs", pause_at_once, NULL},
     {"sandbox: a node dies", node_dies, "s1 exited unexpectedly: signal "},
+    {"sandbox: a SIGKILL is not a crash", node_is_killed, FOUND("killed")},
+    {"sandbox: a node spins", node_spins, FOUND("endless_loop")},
     {"sandbox: where a deaf node stands is told", node_is_deaf,
      " (wait_for_signal)"},
     {"sandbox: a node litters", node_litters,
@@ -648,8 +727,11 @@ static struct process *start_case(const struct a_case *a)
     const char *scale = is_slow ? "LAB_TIME_SCALE=0.1" : NULL;
     const char *sandbox =
         is_in_sandbox(a) ? "LAB_SANDBOX=1000000" : "LAB_SANDBOX=";
+    bool spins = a->run == node_spins || a->run == node_is_busy_during_progress;
+    const char *loops = spins ? "LAB_LOOP_SCALE=0.1" : "LAB_LOOP_SCALE=";
     const char *env[] = {bin,     pick,    result, "HARNESS_CASES=1",
-                         "PART=", sandbox, scale,  NULL};
+                         "PART=", sandbox, loops,  scale,
+                         NULL};
     struct process_spec spec = {.argv = argv, .env = env, .output = output};
     struct process *p = NULL;
     ck_assert_int_eq(process_spawn(&spec, &p), ERR_OK);

@@ -20,6 +20,7 @@ enum {
     NAMES_MAX = 4,
     LOOK_MS = 2,
     LATE_MS = 2200,
+    BLOCK = 1 << 20, // bytes
 };
 
 static void victim_ping(Victim__Victim_Service *service,
@@ -93,6 +94,28 @@ static void spawn_daemon(void)
     _exit(0);
 }
 
+// A test expects its name in a stack, also in an optimized build.
+__attribute__((noinline)) static void compute(void)
+{
+    for (volatile unsigned i = 0;; i++) // ends: the harness kills the node
+        continue;
+}
+
+static void *volatile last_block; // the compiler must not remove the allocation
+
+static void allocate(void)
+{
+    for (;;) // ends: the harness kills the node
+        last_block = memset(xmalloc(BLOCK), 1, BLOCK);
+}
+
+static void print(void)
+{
+    static const char block[BLOCK];
+    while (write(STDOUT_FILENO, block, sizeof block) > 0)
+        continue;
+}
+
 // What it does once it is up; returns the status, or -1: nothing yet.
 static int misbehave(const char *command)
 {
@@ -103,7 +126,17 @@ static int misbehave(const char *command)
         return 0;
     }
     if (strcmp(command, "dies") == 0)
-        raise(SIGUSR1);
+        abort();
+    if (strcmp(command, "killed") == 0)
+        raise(SIGKILL);
+    if (strcmp(command, "cancelled") == 0)
+        raise(SIGTERM);
+    if (strcmp(command, "spins") == 0)
+        compute();
+    if (strcmp(command, "grows") == 0)
+        allocate();
+    if (strcmp(command, "babbles") == 0)
+        print();
     if (strcmp(command, "litters") == 0)
         write_file(".", "litter\n");
     if (strcmp(command, "hoards") == 0)

@@ -12,6 +12,11 @@
 //     unsolved  calls what nobody has written yet
 //     idles     the same, of something that does nothing until then
 //     fails     ends in order, but with status 9
+//     spins     computes without end
+//     grows     allocates without end
+//     babbles   prints without end
+//     killed    gets SIGKILL, as if from the out-of-memory killer
+//     cancelled gets SIGTERM, as if from a batch system
 #ifndef GRADING_CLUSTER_TESTS_VICTIM_H
 #define GRADING_CLUSTER_TESTS_VICTIM_H
 

@@ -76,7 +76,7 @@ START_TEST(sections_are_shared_and_wrong_answers_cap)
                       "wrong answer\n"
                       "points  all    24 of 28\n"
                       "not checked: ");
-    assert_said(text, "a wrong answer caps its part at 75 %");
+    assert_said(text, "in grading, this caps its part at 75 %: a client got");
 
     // Shares are unknown unless all tests are there.
     const char *const none[] = {NULL};

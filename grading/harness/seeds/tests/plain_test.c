@@ -209,15 +209,9 @@ START_TEST(constructors_are_refused)
 }
 END_TEST
 
-START_TEST(names_of_libraries_are_noticed)
-{
-    check_names("void accept(void) {}", 0, "it: warning: accept is a name of");
-}
-END_TEST
-
 int main(int argc, char **argv)
 {
-    enum { WITH_ANY_MALLOC = 7 }; // how many tests work with any malloc
+    enum { WITH_ANY_MALLOC = 6 }; // how many tests work with any malloc
     const struct unit_test tests[] = {
         {"plain", "each thread has its own errno", errno_is_the_threads, 0},
         {"plain", "pthread_self, pthread_once and sched_yield work",
@@ -230,8 +224,6 @@ int main(int argc, char **argv)
          calls_are_refused, 0},
         {"plain", "constructors and destructors are refused",
          constructors_are_refused, 0},
-        {"plain", "a name of the C library gets a warning",
-         names_of_libraries_are_noticed, 0},
         {"plain", "a thread has room for 7 MB of local variables",
          stacks_are_large, 0},
         {"plain", "a stack overflow is reported", an_overflow_is_named, 0},

@@ -319,7 +319,7 @@ START_TEST(a_node_that_spins_is_shown)
 {
     static char text[TEXT_MAX];
     run_and_read(SPINS, text);
-    assert_said(text, "spins: it runs for seconds");
+    assert_said(text, "spins: it keeps running");
     assert_said(text, "(node_main)");
     assert_no_offsets(text);
 }

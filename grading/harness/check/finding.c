@@ -1,0 +1,95 @@
+#include "grading/harness/check/finding.h"
+
+#include <ctype.h>
+#include <signal.h>
+#include <stddef.h>
+#include <strings.h>
+
+#include "common/program/program.h"
+#include "common/runtime/alloc.h"
+
+// The table's short words.
+enum {
+    FREE = PRICE_FREE,
+    TEST = PRICE_TEST,
+    REPEAT = PRICE_REPEAT,
+    CHEAPEST = PRICE_CHEAPEST,
+    CAP = PRICE_CAP,
+    STOP = PRICE_STOP,
+    WITHHOLD = PRICE_WITHHOLD,
+    UNCHECKED = PRICE_UNCHECKED,
+    UNSAFE = PRICE_UNSAFE,
+};
+
+static const struct rule {
+    const char *name;
+    enum whose whose;
+    const char *text;
+    unsigned prices[STEPS];
+} rules[] = {
+#define NUMBER(name, value)
+#define FINDING(name, whose, text, safety, other, twin, search, seeds, memory) \
+    {#name, WHOSE_##whose, text, {safety, other, twin, search, seeds, memory}},
+#include "grading/harness/check/findings.def"
+};
+
+enum { FINDINGS = sizeof rules / sizeof *rules };
+
+unsigned finding_price(enum finding finding, enum step step)
+{
+    return rules[finding].prices[step];
+}
+
+unsigned step_worst_price(enum step step)
+{
+    unsigned worst = PRICE_FREE;
+    for (size_t i = 0; i < FINDINGS; i++)
+        worst |= rules[i].prices[step];
+    return worst;
+}
+
+enum whose finding_whose(enum finding finding)
+{
+    return rules[finding].whose;
+}
+
+const char *finding_text(enum finding finding)
+{
+    return rules[finding].text;
+}
+
+char *finding_word(enum finding finding)
+{
+    char *word = xstrdup(rules[finding].name);
+    for (char *at = word; *at != '\0'; at++)
+        *at = (char)tolower((unsigned char)*at);
+    return word;
+}
+
+enum finding finding_named(const char *word)
+{
+    for (size_t i = 0; i < FINDINGS; i++)
+        if (strcasecmp(word, rules[i].name) == 0)
+            return (enum finding)i;
+    return FINDING_NO_RESULT;
+}
+
+enum finding finding_of_signal(int signal)
+{
+    static const int crashes[] = {SIGSEGV, SIGBUS, SIGFPE,  SIGILL, SIGABRT,
+                                  SIGTRAP, SIGSYS, SIGPIPE, SIGALRM};
+    if (signal == SIGXCPU)
+        return FINDING_ENDLESS_LOOP;
+    if (signal == SIGXFSZ)
+        return FINDING_TOO_MUCH_OUTPUT;
+    for (size_t i = 0; i < sizeof crashes / sizeof *crashes; i++)
+        if (signal == crashes[i])
+            return FINDING_CRASHED;
+    return FINDING_KILLED;
+}
+
+bool status_is_from_outside(int exit_status)
+{
+    int signal = exit_status - EXIT_SIGNAL;
+    return signal == SIGHUP || signal == SIGINT || signal == SIGTERM;
+}

@@ -1,0 +1,84 @@
+// finding.h - how a step of grading has ended, and what that costs.
+//
+// Each run ends in one finding, which is declared where it happens and written
+// to its row (row.h). findings.def lists all findings, with a price for each
+// step. No other code knows a price.
+#ifndef GRADING_CHECK_FINDING_H
+#define GRADING_CHECK_FINDING_H
+
+#include <stdbool.h>
+
+enum finding {
+#define NUMBER(name, value)
+#define FINDING(name, ...) FINDING_##name,
+#include "grading/harness/check/findings.def"
+#undef FINDING
+#undef NUMBER
+};
+
+enum {
+#define NUMBER(name, value) RULE_##name = (value),
+#define FINDING(...)
+#include "grading/harness/check/findings.def"
+#undef FINDING
+#undef NUMBER
+};
+
+enum whose {
+    WHOSE_NOBODY,  // nothing is wrong
+    WHOSE_STUDENT, // the submission's
+    WHOSE_MACHINE, // never stored, and the run is made again
+    WHOSE_NOT_RUN,
+};
+
+// In the order of the table's columns.
+enum step {
+    STEP_SAFETY_TEST, // a repetition of a graded test of safety
+    STEP_OTHER_TEST,  // of liveness, of a limit, or a search with points
+    STEP_TWIN,        // a failed test once more, simulated, with the same seed
+    STEP_SEARCH,      // a search without points
+    STEP_SEEDS,       // the published seeds of a test
+    STEP_MEMORY,      // a passed test, simulated, under AddressSanitizer
+};
+enum { STEPS = STEP_MEMORY + 1 };
+
+// A price is a set of these.
+enum price {
+    PRICE_FREE = 0,
+    // The points of the test. For a twin: the same finding counts in the test
+    // without being repeated.
+    PRICE_TEST = 1 << 0,
+    // A busy machine can cause the finding, so the rest of the price applies
+    // only if the twin or RULE_REPEATS_FAILING further runs fail too.
+    PRICE_REPEAT = 1 << 1,
+    PRICE_CHEAPEST = 1 << 2, // the part's cheapest safety test, if all passed
+    PRICE_CAP = 1 << 3,      // the part is capped (term_wrong_answer_cap)
+    // The test's other repetitions are left out; in a check, the part's other
+    // runs.
+    PRICE_STOP = 1 << 4,
+    PRICE_WITHHOLD = 1 << 5,  // the points are unknown, if they could change
+    PRICE_UNCHECKED = 1 << 6, // nothing, but the step is reported as not run
+    // A term's safety_cap applies, if the test that pays is one of safety. Only
+    // the grader knows that setting.
+    PRICE_UNSAFE = 1 << 7,
+};
+
+unsigned finding_price(enum finding finding, enum step step);
+// All that any finding costs in this step.
+unsigned step_worst_price(enum step step);
+
+enum whose finding_whose(enum finding finding);
+const char *finding_text(enum finding finding); // a clause; static
+
+// The word in rows, such as "wrong_answer"; owned.
+char *finding_word(enum finding finding);
+// FINDING_NO_RESULT if no finding has this word.
+enum finding finding_named(const char *word);
+
+// What it means that this signal has ended a process. A program's own mistakes
+// raise only certain signals, so the others come from outside.
+enum finding finding_of_signal(int signal);
+// Whether a program that ends in order at a signal has exited because of one.
+bool status_is_from_outside(int exit_status);
+
+#endif

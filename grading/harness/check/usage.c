@@ -1,0 +1,107 @@
+#include "grading/harness/check/usage.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/runtime/alloc.h"
+#include "common/runtime/sanitizer.h"
+#include "common/runtime/world.h"
+#include "grading/harness/check/setting.h"
+
+enum {
+    LOOK_NS = 50000000, // of processor time
+};
+
+double usage_cpu_limit_s(double seconds)
+{
+    return seconds * setting_number("LAB_LOOP_SCALE", 1);
+}
+
+static int memory_mib(void)
+{
+    return world_is_simulated() ? RULE_SIMULATION_MIB : RULE_MEMORY_MIB;
+}
+
+enum finding usage_check(struct usage used, double cpu_limit_s)
+{
+    if (used.memory > (int64_t)memory_mib() << 20)
+        return FINDING_TOO_MUCH_MEMORY;
+    if (used.output >= (int64_t)RULE_OUTPUT_MIB << 20)
+        return FINDING_TOO_MUCH_OUTPUT;
+    if (cpu_limit_s > 0 && used.cpu_s > cpu_limit_s)
+        return FINDING_ENDLESS_LOOP;
+    return FINDING_PASSED;
+}
+
+char *usage_explain(enum finding finding, const char *who, double cpu_limit_s)
+{
+    if (finding == FINDING_TOO_MUCH_MEMORY)
+        return xasprintf("%s has exceeded the limit of %d MiB of memory", who,
+                         memory_mib());
+    if (finding == FINDING_TOO_MUCH_OUTPUT)
+        return xasprintf("%s has exceeded the limit of %d MiB for its output "
+                         "or a file",
+                         who, RULE_OUTPUT_MIB);
+    if (finding == FINDING_ENDLESS_LOOP)
+        return xasprintf(
+            "%s has exceeded the limit of %.2g s of processor time "
+            "without progress (an endless loop?)",
+            who, cpu_limit_s);
+    return NULL;
+}
+
+// --- This process ------------------------------------------------------------
+
+static double own_cpu_limit_s;
+static bool measures_memory;
+static int64_t output_before; // earlier tests may have printed to the same file
+static void (*on_exceeded)(enum finding finding);
+
+static int64_t output_size(void)
+{
+    struct stat file;
+    return fstat(STDOUT_FILENO, &file) == 0 ? file.st_size : 0;
+}
+
+static void look(int number)
+{
+    (void)number;
+    int *error = &errno; // NOLINT(bugprone-signal-handler): POSIX allows it
+    int saved = *error;
+    struct rusage own;
+    getrusage(RUSAGE_SELF, &own);
+    struct usage used = {
+        .memory = measures_memory ? (int64_t)own.ru_maxrss << 10 : -1,
+        .output = output_size() - output_before,
+        .cpu_s = (double)(own.ru_utime.tv_sec + own.ru_stime.tv_sec) +
+                 (double)(own.ru_utime.tv_usec + own.ru_stime.tv_usec) / 1e6,
+    };
+    enum finding finding = usage_check(used, own_cpu_limit_s);
+    if (finding != FINDING_PASSED)
+        on_exceeded(finding);
+    *error = saved;
+}
+
+void usage_watch(double cpu_limit_s, void (*exceeded)(enum finding finding))
+{
+    own_cpu_limit_s = cpu_limit_s;
+    on_exceeded = exceeded;
+    output_before = output_size();
+#ifndef WITH_SANITIZER // a tool's own memory would count
+    measures_memory = !RUNNING_ON_VALGRIND;
+#endif
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL,
+                             .sigev_signo = SIGRTMAX - 2};
+    struct itimerspec often = {.it_interval.tv_nsec = LOOK_NS,
+                               .it_value.tv_nsec = LOOK_NS};
+    timer_t timer;
+    sigaction(event.sigev_signo,
+              &(struct sigaction){.sa_handler = look, .sa_flags = SA_RESTART},
+              NULL);
+    if (timer_create(CLOCK_PROCESS_CPUTIME_ID, &event, &timer) == 0)
+        timer_settime(timer, 0, &often, NULL);
+}
