@@ -18,6 +18,8 @@ import subprocess
 import sys
 from typing import Iterator, Optional
 
+from grading.support import findings
+
 # The checkout may belong to another user than the one who works with it.
 GIT = ["git", "-c", "safe.directory=*"]
 NOT_SOURCES = {".git", "build"}  # folders, where there is no git to ask
@@ -28,8 +30,7 @@ OWN = re.compile(r"(common|docs|grading|handout|lab\d+-[^/]+|\.[^/]+)/|[^/]+$")
 def git(*words):
     if shutil.which("git") is None:
         return "?"
-    run = subprocess.run([*GIT, *words], capture_output=True, text=True,
-                         check=False)
+    run = subprocess.run([*GIT, *words], capture_output=True, text=True, check=False)
     return run.stdout.strip() if run.returncode == 0 else "?"
 
 
@@ -43,8 +44,7 @@ def this_commit():
 def packed_release(top: str = ".") -> str:
     """The commit that an archive of `make dist` was made from; "" elsewhere."""
     try:
-        with open(os.path.join(top, "grading/release"),
-                  encoding="ascii") as file:
+        with open(os.path.join(top, "grading/release"), encoding="ascii") as file:
             return file.read().strip()
     except FileNotFoundError:
         return ""
@@ -55,11 +55,15 @@ def tracked(top: str) -> set[str]:
     not a checkout."""
     try:
         run = subprocess.run(
-            [*GIT, "ls-files", "-z", "--cached", "--others",
-             "--exclude-standard"], cwd=top, check=False, capture_output=True,
-            text=True)
+            [*GIT, "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
+            cwd=top,
+            check=False,
+            capture_output=True,
+            text=True,
+        )
     except FileNotFoundError:  # there is no git
         return set()
+    findings.unless_killed(run)
     return set(run.stdout.split("\0")) - {""} if run.returncode == 0 else set()
 
 
@@ -78,8 +82,9 @@ def sources(top: str = ".") -> list[str]:
     names = tracked(top)
     if "Makefile" not in names:
         names = walked(top)
-    return sorted(n for n in names if OWN.match(n) and
-                  os.path.isfile(os.path.join(top, n)))
+    return sorted(
+        n for n in names if OWN.match(n) and os.path.isfile(os.path.join(top, n))
+    )
 
 
 def checksum(paths, base="."):
@@ -93,8 +98,7 @@ def checksum(paths, base="."):
 
 
 def now():
-    return datetime.datetime.now(datetime.timezone.utc).isoformat(
-        timespec="seconds")
+    return datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="seconds")
 
 
 def append(path, row):
@@ -132,17 +136,32 @@ def machine() -> str:
     """A checksum of what results depend on beside the tree: the packages, the
     compilers that are no packages, the kernel, the user, and what the
     environment says of tests."""
-    packages = subprocess.run(["dpkg-query", "-W"], capture_output=True,
-                              text=True, check=False).stdout
+    packages = subprocess.run(
+        ["dpkg-query", "-W"], capture_output=True, text=True, check=False
+    ).stdout
     where = os.environ.get("CCACHE_PATH")  # those that ccache stands for
-    programs = [os.path.realpath(path) for name in COMPILERS
-                if (path := shutil.which(name, path=where))]
-    return hashlib.sha256(json.dumps(
-        [packages, sys.version, os.uname()[2:], os.geteuid(),
-         [(path, os.stat(path).st_size, os.stat(path).st_mtime)
-          for path in programs],
-         sorted(each for each in os.environ.items()
-                if SETTINGS.fullmatch(each[0]))]).encode()).hexdigest()
+    programs = [
+        os.path.realpath(path)
+        for name in COMPILERS
+        if (path := shutil.which(name, path=where))
+    ]
+    return hashlib.sha256(
+        json.dumps(
+            [
+                packages,
+                sys.version,
+                os.uname()[2:],
+                os.geteuid(),
+                [
+                    (path, os.stat(path).st_size, os.stat(path).st_mtime)
+                    for path in programs
+                ],
+                sorted(
+                    each for each in os.environ.items() if SETTINGS.fullmatch(each[0])
+                ),
+            ]
+        ).encode()
+    ).hexdigest()
 
 
 class Passed:
@@ -155,18 +174,21 @@ class Passed:
         if place:
             os.makedirs(place, 0o700, exist_ok=True)
             about = os.stat(place)
-            if about.st_uid != os.geteuid() or \
-                    about.st_mode & (stat.S_IWGRP | stat.S_IWOTH):
+            if about.st_uid != os.geteuid() or about.st_mode & (
+                stat.S_IWGRP | stat.S_IWOTH
+            ):
                 raise PermissionError(f"another user may write to {place}")
             self.path = os.path.join(place, "passed.jsonl")
-        self.rows = {row["key"]: row for row in rows(self.path)
-                     if {"key", "what", "tests", "ended"} <= row.keys()}
+        self.rows = {
+            row["key"]: row
+            for row in rows(self.path)
+            if {"key", "what", "tests", "ended"} <= row.keys()
+        }
 
     @staticmethod
     def key(*inputs: object) -> str:
         """Of what can be written as JSON; the machine is always an input."""
-        return hashlib.sha256(
-            json.dumps([inputs, machine()]).encode()).hexdigest()
+        return hashlib.sha256(json.dumps([inputs, machine()]).encode()).hexdigest()
 
     def find(self, key: str) -> "Optional[tuple[str, int]]":
         """When it passed, and with how many tests."""
@@ -175,13 +197,16 @@ class Passed:
 
     def last(self, what: str) -> str:
         """When it last passed, with any inputs; "" if it never did."""
-        return max((row["ended"] for row in self.rows.values()
-                    if row["what"] == what), default="")
+        return max(
+            (row["ended"] for row in self.rows.values() if row["what"] == what),
+            default="",
+        )
 
     def add(self, key: str, what: str, tests: int) -> None:
         if self.path:
-            append(self.path, {"key": key, "what": what, "tests": tests,
-                               "ended": now()})
+            append(
+                self.path, {"key": key, "what": what, "tests": tests, "ended": now()}
+            )
 
 
 def flock(file, how: int) -> bool:
@@ -192,8 +217,12 @@ def flock(file, how: int) -> bool:
         return False
     except OSError as error:  # as on NFS without its lock daemon
         file.close()
-        raise OSError(error.errno, f"cannot be locked ({error.strerror}): use "
-                      "a file system that supports locks", file.name) from None
+        raise OSError(
+            error.errno,
+            f"cannot be locked ({error.strerror}): use "
+            "a file system that supports locks",
+            file.name,
+        ) from None
     return True
 
 

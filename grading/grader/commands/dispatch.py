@@ -65,7 +65,7 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
     if dry:
         return grade_class.preview(args, out, releases)
     if args.action == "grade" and args.batch:
-        out = merge.directory(out, *merge.parse(args.batch))
+        out = merge.directory(out, *merge.parse(args.batch), args.key)
     listed = Given(args.roster, out, args.action)
     if args.action == "report":
         report.show(report.again(out, args.lab, listed, args.reveal))

@@ -110,7 +110,8 @@ REQUIRE = Argument(
 SKIP = Argument(
     "--skip",
     metavar="NAME,...",
-    help="skip these submissions, and keep their earlier results",
+    help="skip these submissions, or `all`, and keep their earlier results; a grade "
+    "is withheld if its new attempt is skipped",
 )
 MEMORY = Argument(
     "--memory",

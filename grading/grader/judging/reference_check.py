@@ -13,8 +13,10 @@ import resource
 from grading.grader.base import disk_space
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
-from grading.grader.judging import sim_checks, trees
+from grading.grader.judging import runs, sim_checks, trees
+from grading.grader.judging.runs import Record
 from grading.grader.sandbox.bubblewrap import Sandbox
+from grading.support import findings
 
 BOOT = "/proc/sys/kernel/random/boot_id"
 LIMITS = (resource.RLIMIT_AS, resource.RLIMIT_STACK, resource.RLIMIT_NOFILE)
@@ -31,34 +33,37 @@ def machine() -> str:
 
 def run(
     check: sim_checks.Check, box: Sandbox, place: str, factor: float, seed: int
-) -> str:
-    """Returns a message if the reference fails the check, else "". place,
-    factor: as in sim_checks.Tree."""
+) -> Record | None:
+    """Returns None if the reference passes the check. Otherwise returns the record
+    that stands for every submission's runs. place, factor: as in sim_checks.Tree."""
     lab = check.course.lab
     try:
         with sim_checks.Tree(check, box, place, lab.solution, factor) as tree:
-            why = (
-                next(check.failures(tree, seed), "")
-                if tree.builds()
-                else f"it does not build: {tree.build_log[-REASON_CHARACTERS:]}"
-            )
+            failure = next(check.failures(tree, seed), None)
     except Fatal as error:  # the check's own build failed
         for directory in place, check.course.place:
             disk_space.expect(directory)
-        why = str(error)
-    return why and (
-        f"--{check.name} deducts no points on {os.uname().nodename}, where "
+        failure = runs.unrun(findings.NOT_COMPILING, str(error))
+    if failure is None:
+        return None
+    is_killed = failure["finding"] == findings.KILLED
+    why = failure["message"] or lab.prices.text(failure["finding"])
+    title = f"{failure['world']}: " if "world" in failure else ""
+    return runs.unrun(
+        findings.KILLED if is_killed else findings.REFERENCE_FAILS,
+        f"--{check.name} cannot judge on {os.uname().nodename}, where "
         f"the reference of lab {lab.name}, {lab.release}, fails this check: "
-        + " ".join(clean(why).split())
+        + title
+        + " ".join(clean(why).split())[:REASON_CHARACTERS],
     )
 
 
 def run_once(
     check: sim_checks.Check, box: Sandbox, place: str, factor: float, seed: int
-) -> str:
+) -> Record | None:
     """Like run(), but skipped if the reference passed in the same setting."""
     titles = [test.title for test in check.tests]  # depends on --parts
-    setting = machine(), box.level, check.uses_seed and seed, titles, check.scope()
+    setting = machine(), box.level, check.uses_seed and seed, titles, check.goals()
     key = hashlib.sha256(repr(setting).encode())
     passed = os.path.join(
         os.path.dirname(check.course.base),
@@ -67,16 +72,16 @@ def run_once(
     )
     if os.path.exists(passed):
         check.prepare()  # the cached tree may have expired
-        return ""
+        return None
     lab = check.course.lab
     print(
         f"trying --{check.name} on the reference of lab {lab.name}, "
         f"{lab.release} (once per machine)",
         flush=True,
     )
-    why = run(check, box, place, factor, seed)
-    if why:
-        print(why, flush=True)
-    else:
+    failure = run(check, box, place, factor, seed)
+    if failure is None:
         trees.write_whole(passed, b"")
-    return why
+    else:
+        print(failure["message"], flush=True)
+    return failure

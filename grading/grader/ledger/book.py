@@ -247,6 +247,15 @@ class Book:
         return by_reason
 
     @property
+    def not_checked(self) -> dict[str, list[Result]]:
+        """Maps each sentence about checks that were left out to its submissions."""
+        by_sentence: dict[str, list[Result]] = {}
+        for result in {result.label: result for result, _ in self.scored}.values():
+            for sentence in result.not_checked:
+                by_sentence.setdefault(sentence, []).append(result)
+        return by_sentence
+
+    @property
     def isolation(self) -> dict[str, list[Result]]:
         """Maps each sandbox level, weakest first, to its submissions."""
         by_level = {}

@@ -117,16 +117,20 @@ def new_key() -> bytes:
     return os.urandom(32).hex().encode()
 
 
+def key_in(path: str) -> bytes:
+    key = Path(path).read_bytes()
+    if len(key) < KEY_BYTES_MIN:
+        raise Fatal(f"{path}: a key needs at least {KEY_BYTES_MIN} bytes")
+    return key
+
+
 def read_key(out: str, path: str | None) -> bytes:
     """Returns the course's key, generating one if needed. The key is saved, so
     a later invocation without --key uses the same seeds."""
     kept = os.path.join(out, "key")
     if path is None and not os.path.exists(kept):
         write_whole(kept, new_key(), mode=0o600)
-    with open(path or kept, "rb") as file:
-        key = file.read()
-    if len(key) < KEY_BYTES_MIN:
-        raise Fatal(f"{path or kept}: a key needs at least {KEY_BYTES_MIN} bytes")
+    key = key_in(path or kept)
     if not os.path.exists(kept):
         write_whole(kept, key, mode=0o600)
     with open(kept, "rb") as file:
@@ -138,17 +142,16 @@ def read_key(out: str, path: str | None) -> bytes:
     return key
 
 
-def share_key(out: str, batch: str) -> None:
-    """Gives a batch the key of `out`. If that has none, the first batch supplies it."""
+def share_key(out: str, batch: str, given: str | None) -> None:
+    """Gives a batch the key of `out`. If that has none, the first batch supplies it.
+    given: the file that --key names."""
     shared, own = Path(out, "key"), Path(batch, "key")
     if shared.exists():
         key = shared.read_bytes()
     else:
-        key = first_key(out, own.read_bytes() if own.exists() else new_key())
-        # Batches on other machines may write the same key now, under our process id.
-        draft = f"{shared}.{os.path.basename(batch)}.tmp"
-        write_whole(draft, key, mode=0o600)
-        os.rename(draft, shared)
+        source = str(own) if own.exists() else given
+        key = first_key(out, key_in(source) if source else new_key())
+        write_whole(str(shared), key, mode=0o600)
     write_whole(str(own), key, mode=0o600)
 
 

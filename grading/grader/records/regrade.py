@@ -11,7 +11,7 @@ from grading.grader.intake.intake import NO_FILES, Submission
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging.runs import read_json
 from grading.grader.judging.trees import write_whole
-from grading.grader.records import results, results_v1
+from grading.grader.records import evidence, results, results_v1
 from grading.grader.records.results import Result, Seen
 
 BEGUN = "begun.json"  # the attempts that were received but are not graded
@@ -61,16 +61,32 @@ def other_lab(out: str, lab: str) -> str:
 
 
 def unjudged(result: Result) -> bool:
-    """Whether the attempt could not be read, or a test could not be judged."""
-    if result.rejected is not None:
-        return True
-    return any(outcome.word == "infrastructure" for outcome in result.outcomes.values())
+    """Whether the attempt could not be read, or its evidence is not complete."""
+    return result.rejected is not None or bool(evidence.gaps(result))
 
 
-def is_setback(old: Result, new: Result) -> bool:
-    """Whether this machine failed to judge an attempt that was judged before.
-    Hidden tests that do not build with the attempt are not the machine's fault."""
-    return unjudged(new) and not unjudged(old) and not new.hidden_log
+def is_same_grading(old: Result, new: Result) -> bool:
+    """Whether the old results answer all that the new grading has asked."""
+    if (old.release, old.tests) != (new.release, new.tests):
+        return False
+    return set(new.checks) <= set(old.checks) and not new.hidden_log
+
+
+def why_setback(old: Result, new: Result) -> str:
+    """Says why this machine failed to judge an attempt that was judged before; ""
+    if it did not."""
+    if unjudged(old):
+        return ""
+    if new.rejected is not None:
+        return new.rejected
+    if not is_same_grading(old, new):
+        return ""
+    reasons = [one.why for one in new.outcomes.values() if one.word == "infrastructure"]
+    if evidence.gaps(new):
+        reasons += [omission.why for omission in new.omitted if omission.withholds]
+    if not old.unchecked:
+        reasons += new.unchecked
+    return reasons[0] if reasons else ""
 
 
 def whole_history(out: str, new: Result) -> list[str]:
@@ -86,8 +102,7 @@ def keep(out: str, new: Result) -> None:
     results are kept."""
     path = results.file_of(out, new)
     old = results.load_one(path) if os.path.exists(path) else None
-    if old is not None and is_setback(old, new):
-        reason = new.rejected or "the reference failed on this machine, too"
+    if old is not None and (reason := why_setback(old, new)):
         note = f"not graded again: {reason}"
         if note not in old.notes:
             old.notes.append(note)

@@ -17,6 +17,7 @@ import sys
 import typing
 
 from grading.grader.base.errors import Fatal
+from grading.grader.findings import released
 from grading.grader.formats import datetimes, submission_names
 from grading.grader.intake.lab_releases import HERE, TOP, Lab
 from grading.grader.judging import failure_pages, judge
@@ -24,7 +25,8 @@ from grading.grader.judging.runs import level_of
 from grading.grader.judging.trees import write_whole
 from grading.grader.records import results_v1
 from grading.grader.sandbox.bubblewrap import LEVELS
-from grading.support import record
+from grading.support import findings, record
+from grading.support.findings import Step
 
 Run = dict[str, typing.Any]  # as judge.py records it
 
@@ -50,17 +52,31 @@ class Outcome:
     word: str  # "pass", "fail", "not run", "infrastructure"
     why: str = ""
     run: int | None = None  # the one that decided: an index of Result.runs
+    is_unsafe: bool = False  # a term's safety_cap applies, if the test is of safety
 
 
 @dataclasses.dataclass
 class WrongAnswer:
-    """A run in which a client got a wrong answer. It caps the part."""
+    """A run whose finding caps the part, usually a wrong answer."""
 
     part: str
     test: str  # the title of a graded test, a small world or a generated test
     # Only for the last two, whose runs are not stored.
     message: str = ""
     again: str = ""  # the command that repeats it
+    why: str = "a client got a wrong answer"
+
+
+@dataclasses.dataclass
+class Omission:
+    """A step of a check that has not judged a part, or not to its end."""
+
+    step: str  # the name of a findings.Step
+    part: str
+    finding: str
+    why: str
+    withholds: bool  # while the part has points to lose there
+    at_stake: list[str]  # the names of the step's prices
 
 
 class Seen(typing.NamedTuple):
@@ -133,6 +149,11 @@ class Result:
     # The times of the student's other uploads, if the download lacked their files.
     history: list[str] = dataclasses.field(default_factory=list)
     was_unmarked: bool = False  # some other download did not mark it as late
+    omitted: list[Omission] = dataclasses.field(default_factory=list)
+    # What graders before 7.0 noted about checks that they left out.
+    skipped: list[str] = dataclasses.field(default_factory=list)
+    substitute: str = ""  # see lab_releases.Choice
+    has_obstacle: bool = False  # `rejected` is not the student's doing
 
     @property
     def upload(self) -> int:
@@ -168,6 +189,19 @@ class Result:
         return any(outcome.word != "not run" for outcome in self.outcomes.values())
 
     @property
+    def not_checked(self) -> list[str]:
+        """Names the checks that were left out although they could have cost points,
+        with the reasons."""
+        steps: dict[str, dict[str, None]] = {}
+        for omission in self.omitted:
+            if omission.finding != findings.NOT_RUN:
+                steps.setdefault(omission.why, {})[Step[omission.step].value] = None
+        return self.skipped + [
+            f"not checked: {', '.join(names)}, since {why}"
+            for why, names in steps.items()
+        ]
+
+    @property
     def shown(self) -> str:
         """The student's name for display, with an id if it is ambiguous."""
         if self.shared:
@@ -190,6 +224,16 @@ class Result:
         if self.release == HERE:
             return "the current release"
         return f"release {self.release}"
+
+    def caps_of(
+        self, part: str, set_points: typing.Mapping[str, float]
+    ) -> list[WrongAnswer]:
+        """A finding does not cap if the instructor gives its test points."""
+        return [
+            wrong
+            for wrong in self.wrong_answers
+            if wrong.part == part and not set_points.get(wrong.test)
+        ]
 
     def run_of(self, test: Test) -> Run | None:
         """Returns the run that decided the test's outcome."""
@@ -257,11 +301,11 @@ def runs_to_store(graded: judge.Graded) -> list[Run]:
 
 def wrong_answers_of(graded: judge.Graded) -> list[WrongAnswer]:
     in_tests = [
-        WrongAnswer(test.part, test.title)
+        WrongAnswer(test.part, test.title, why=graded.outcomes[test.title].cap)
         for test in graded.tests
-        if test.title in graded.outcomes and graded.outcomes[test.title].is_wrong_answer
+        if test.title in graded.outcomes and graded.outcomes[test.title].cap
     ]
-    return in_tests + [WrongAnswer(**found) for found in graded.wrong_answers]
+    return in_tests + [WrongAnswer(**found) for found in graded.checked.caps]
 
 
 def of_graded(lab: Lab, graded: judge.Graded) -> Result:
@@ -286,7 +330,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         renamed=handed_in.renamed,
         ignored=sorted(ignored),
         given=len(handed_in.ignored) - len(ignored),
-        notes=handed_in.notes + graded.notes,
+        notes=handed_in.notes + graded.checked.notes,
         identical=handed_in.identical,
         release_why=handed_in.release_why,
         lab=lab.number,
@@ -316,7 +360,10 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         direct=graded.direct,
         graded=record.now(),
         sandbox=isolation(runs),
-        unchecked=graded.unchecked,
+        unchecked=graded.checked.unchecked,
+        omitted=[Omission(**omission) for omission in graded.checked.omitted],
+        substitute=handed_in.substitute,
+        has_obstacle=handed_in.has_obstacle,
         checks=graded.checks,
         intake_notes=len(handed_in.notes),
         people=handed_in.people,
@@ -343,10 +390,10 @@ def keys_of(people: list[list[str]]) -> list[str]:
 
 
 def outcome_of(outcome: judge.Outcome, runs: list[Run]) -> Outcome:
-    if outcome.run is None:
-        return Outcome(outcome.word, outcome.why)
-    keys = [key_of(run) for run in runs]
-    return Outcome(outcome.word, outcome.why, keys.index(key_of(outcome.run)))
+    index = None
+    if outcome.run is not None:
+        index = [key_of(run) for run in runs].index(key_of(outcome.run))
+    return Outcome(outcome.word, outcome.why, index, outcome.is_unsafe)
 
 
 def key_of(run: Run) -> tuple[str, int, str]:
@@ -358,9 +405,12 @@ def key_of(run: Run) -> tuple[str, int, str]:
 
 def from_json(row: dict[str, typing.Any]) -> Result:
     """Ignores fields that a later release has added."""
+    if "omitted" not in row:  # a grader before version 7.0 has stored it
+        released.convert(row)
     result = Result(**{name: value for name, value in row.items() if name in FIELDS})
     result.tests = [Test(**test) for test in row["tests"]]
     result.wrong_answers = [WrongAnswer(**w) for w in row.get("wrong_answers", [])]
+    result.omitted = [Omission(**omission) for omission in row.get("omitted", [])]
     result.outcomes = {
         title: Outcome(**outcome) for title, outcome in row["outcomes"].items()
     }

@@ -70,6 +70,10 @@ def about_test_runs(book: Book) -> list[str]:
         f"finds no problem: {first_names(results)}"
         for why, results in book.unchecked.items()
     ]
+    lines += [
+        f"{clean(sentence)}: {first_names(results)}"
+        for sentence, results in book.not_checked.items()
+    ]
     isolation = book.isolation
     for level, results in isolation.items():
         if len(isolation) > 1:

@@ -80,7 +80,7 @@ class Evaluation:
             rated.barred = TOO_LATE
             return rated
         rated.free = min(days or 0, left)
-        if attempt.result.rejected is not None:
+        if attempt.result.rejected is not None and not attempt.result.has_obstacle:
             rated.barred = UNREADABLE
         return rated
 

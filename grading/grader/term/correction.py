@@ -6,15 +6,15 @@ results that still have an old one.
 import argparse
 import dataclasses
 import os
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from grading.grader.commands import grade_class
-from grading.grader.commands.replay import CHECKS
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
-from grading.grader.intake.lab_releases import Lab
+from grading.grader.intake.lab_releases import UPGRADED, Lab
+from grading.grader.judging.checker import CHECKS
 from grading.grader.ledger import class_scores
-from grading.grader.records import results
+from grading.grader.records import evidence, results
 from grading.grader.records.results import Result
 from grading.grader.reports import changes
 from grading.grader.scoring import grades, overrides
@@ -24,9 +24,12 @@ from grading.support import shares, workbench
 
 
 class Stored(Submission):
-    """A submission rebuilt from its stored result, without the download."""
+    """A submission rebuilt from its stored result, without the download.
+    replaced: as editions.replaced_releases() returns them."""
 
-    def __init__(self, result: Result, lab: Lab) -> None:
+    def __init__(
+        self, result: Result, lab: Lab, replaced: Collection[str] = ()
+    ) -> None:
         for field in (
             "name",
             "path",
@@ -36,12 +39,13 @@ class Stored(Submission):
             "uploaded",
             "history",
             "late",
-            "missing",
             "renamed",
             "ignored",
             "people",
             "rejected",
+            "has_obstacle",
             "release_why",
+            "substitute",
             "identical",
             "hash",
             "names",
@@ -51,18 +55,34 @@ class Stored(Submission):
         self.notes = result.notes[: result.intake_notes]
         self.files = results.complete(result).files
         self.lab = lab
+        self.missing = sorted(lab.owned.keys() - self.files) if self.files else []
+        if result.release in replaced and result.built:
+            self.substitute = UPGRADED
         self.others = set()
         self._earlier = None
 
 
-def outdated(deadline: Deadline, edition: Edition) -> list[Result]:
-    """Returns the results that were graded with other tests, points or parts."""
+def needs_another_try(result: Result) -> bool:
+    """Whether the machine has left gaps in the evidence, so that a correction that
+    is run again should close them."""
+    if result.rejected is not None or result.hidden_log:
+        return False
+    return bool(evidence.gaps(result)) and not evidence.why_foreign(result)
+
+
+def outdated(
+    deadline: Deadline, edition: Edition, or_gaps: bool = False
+) -> list[Result]:
+    """Returns the results that were graded with other tests, points or parts; with
+    `or_gaps`, also those that need another try."""
     parts = set(publish.parts_of(deadline, edition))
     release = edition.release
     return [
         result
         for result in results.load_brief(deadline.out, deadline.number).values()
-        if result.release != release or set(result.parts) != parts
+        if result.release != release
+        or set(result.parts) != parts
+        or (or_gaps and needs_another_try(result))
     ]
 
 
@@ -202,7 +222,7 @@ def regrade(
 ) -> int:
     """Returns the exit status. A check that is not in `whom` runs on the
     submissions that had it before."""
-    old = outdated(deadline, edition)
+    old = outdated(deadline, edition, or_gaps=True)
     if not old:
         return 0
     print(f"\nlab {deadline.name}:")
@@ -225,7 +245,8 @@ def regrade(
     )
     try:
         out = rehearsal(deadline.out) if args.dry_run else deadline.out
-        submissions: list[Submission] = [Stored(result, lab) for result in old]
+        replaced = editions.replaced_releases(deadline.term, edition)
+        submissions: list[Submission] = [Stored(one, lab, replaced) for one in old]
         grading = grade_class.Grading(options, out, editions.Pinned(lab), submissions)
         return grading.grade()
     finally:

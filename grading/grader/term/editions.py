@@ -16,7 +16,7 @@ import re
 import subprocess
 import tarfile
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from grading.grader.base import disk_space
@@ -24,7 +24,16 @@ from grading.grader.base.errors import Fatal, Rejected
 from grading.grader.formats import spreadsheet
 from grading.grader.formats.file_tree import File
 from grading.grader.formats.term_settings import Assignment, Section, Term, nearest
-from grading.grader.intake.lab_releases import OF_TERM, TOP, Lab, Releases, word_in
+from grading.grader.intake.lab_releases import (
+    OF_TERM,
+    TOP,
+    UPGRADED,
+    Choice,
+    Lab,
+    Releases,
+    predates,
+    word_in,
+)
 from grading.grader.judging import runs, scheduler, trees
 from grading.grader.term import scheme
 from grading.support import record, suites, version, workbench
@@ -102,19 +111,22 @@ class TermLab(Lab):
 
 
 class Pinned(Releases):
-    """Grades all submissions with one edition, whatever a MANIFEST says."""
+    """Grades all submissions with one edition, whatever a MANIFEST says.
+    replaced: as replaced_releases() returns them."""
 
-    def __init__(self, lab: Lab) -> None:
-        self.here = lab
+    def __init__(self, lab: Lab, replaced: Collection[str] = ()) -> None:
+        self.here, self.replaced = lab, replaced
 
-    def choose(
-        self, manifest: str | None, files: Mapping[str, File]
-    ) -> tuple[Lab, str]:
+    def choose(self, manifest: str | None, files: Mapping[str, File]) -> Choice:
         if manifest and word_in(manifest, "lab") == self.here.number:
             form = word_in(manifest, "log") or ""
             if form != self.here.form:
                 raise Rejected(f"it solves an assignment other than {self.here.name}")
-        return self.here, ""
+        if manifest:
+            is_earlier = word_in(manifest, "release") in self.replaced
+        else:
+            is_earlier = bool(self.replaced) and predates(self.here, files)
+        return Choice(self.here, substitute=UPGRADED if is_earlier else "")
 
 
 # --- the record --------------------------------------------------------------
@@ -128,6 +140,12 @@ def history(term: Term, name: str) -> list[Edition]:
         return []
     except (ValueError, TypeError):
         raise Fatal(f"{path} is damaged: restore it from a backup") from None
+
+
+def replaced_releases(term: Term, edition: Edition) -> set[str]:
+    """Returns the releases of the editions before an upgrade to this one's course."""
+    known = history(term, edition.name)
+    return {other.release for other in known if other.course != edition.course}
 
 
 def latest(term: Term, name: str) -> Edition | None:

@@ -119,11 +119,13 @@ def in_term(term: Term, args: Namespace) -> int:
     """Runs a command for one deadline, and then updates the others."""
     deadline = deadline_of(term, args)
     check_corrected(deadline)
-    lab = editions.lab_of(term, editions.current(term, deadline.lab))
+    edition = editions.current(term, deadline.lab)
+    lab = editions.lab_of(term, edition)
     args.lab, args.out = deadline.number, deadline.out
     if args.action == "grade":
         args.parts = ",".join(deadline.parts) or "all"
-    status = dispatch.run(args, editions.Pinned(lab))
+    replaced = editions.replaced_releases(term, edition)
+    status = dispatch.run(args, editions.Pinned(lab, replaced))
     if writes_reports(args):
         start_manual(deadline)
         refresh(term, deadline)

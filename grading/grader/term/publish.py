@@ -146,9 +146,13 @@ def changes(term: Term, edition: Edition, parts: Sequence[str]) -> bytes:
     lines.append(
         f"#define TERM_WRONG_ANSWER_CAP {editions.NO_CAP if cap is None else cap}"
     )
-    further = further_points(term, edition)
-    if further:
-        lines.append(f"#define TERM_NOTE {c_string('more points: ' + further)}")
+    notes = []
+    if further := further_points(term, edition):
+        notes.append(f"more points: {further}")
+    if edition.safety_cap is not None:
+        notes.append(f"a safety violation caps its part at {edition.safety_cap:g} %")
+    if notes:
+        lines.append(f"#define TERM_NOTE {c_string('; '.join(notes))}")
     return "".join(f"{line}\n" for line in lines).encode()
 
 

@@ -186,6 +186,8 @@ def a_graded(
             "lab": LAB,
             "identical": [],
             "release_why": "",
+            "substitute": "",
+            "has_obstacle": False,
             "people": [[name]],
             "names": "",
             "seen": (time.time(),) * 2,

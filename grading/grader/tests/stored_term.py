@@ -136,6 +136,14 @@ class Clock:
                 os.utime(entry.path, (self.seconds, self.seconds))
 
 
+def outcome_of(test, submission, words):
+    if submission.rejected:
+        return judge.Outcome("not run")
+    if "killed" in words:
+        return judge.Outcome("infrastructure", why="a process was ended from outside")
+    return judge.Outcome("pass" if test.name in words else "fail")
+
+
 class Bench:
     def __init__(self, out, runs_, box, courses, tests, *others):
         self.tests = tests
@@ -145,14 +153,7 @@ class Bench:
             one = judge.Graded(each, self.tests(each.lab))
             text = b"".join(each.files.values()).decode()
             one.outcomes = {
-                test.title: judge.Outcome(
-                    "not run"
-                    if each.rejected
-                    else "pass"
-                    if test.name in text.split()
-                    else "fail"
-                )
-                for test in one.tests
+                test.title: outcome_of(test, each, text.split()) for test in one.tests
             }
             yield one
 
@@ -182,7 +183,7 @@ class StoredTerm(contextlib.ExitStack):
             ),
             *(
                 (grade_class.Grading, name, nothing)
-                for name in ("course", "check_levels", "check_machine")
+                for name in ("course", "check_levels", "checker")
             ),
             (
                 grade_class,

@@ -678,6 +678,19 @@ def test_missing_points_hold_up_free_days_only_if_the_work_is_late(
         assert course.exported(deadline="b") == exported
 
 
+def test_free_days_wait_while_a_late_attempt_may_become_the_best(scratch):
+    rules = 'percent_a_day = 10\nfree_days = 1\nattempt = "best"'
+    with StoredTerm(scratch, rules, more="manual = {style = 5}\n") as term:
+        course = Course(term)
+        for number, (day, text) in enumerate([(24, "killed"), (25, "two")], 1):
+            upload = (number, "Ann Ames", 901, f"2020-10-{day} 12:00:00 Z", text)
+            course.run("1-a", term.download([upload]), *course.roster(CLASS))
+        term.write("grades/lab1-a/manual.csv", "student,style (5)\n901,5\n")
+        late = [(3, "Ann Ames", 901, "2020-11-01 12:00:00 Z", "two")]
+        course.run("1-b", term.download(late))
+        assert course.exported(deadline="b") == {}
+
+
 def test_late_work_without_a_time_asks_for_the_time_first(scratch):
     with StoredTerm(scratch, "percent_a_day = 10\nfree_days = 1") as term:
         course = Course(term)

@@ -74,6 +74,12 @@ def test_the_key_of_a_batch_that_was_killed_holds(out):
     assert keys_in(merge.directory(out, 2, 2), out) == {b"k" * 32}
 
 
+def test_batches_share_the_key_that_they_are_given(out):
+    workbench.lay({"given": b"k" * 32}, out)
+    places = [merge.directory(out, k, 2, f"{out}/given") for k in (1, 2)]
+    assert keys_in(out, *places) == {b"k" * 32}
+
+
 @pytest.mark.parametrize("path", ["key", "part-1-of-2/key"])
 def test_an_existing_key_is_kept(out, path):
     workbench.lay({path: b"k" * 32}, out)

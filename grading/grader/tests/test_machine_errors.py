@@ -2,26 +2,25 @@
 import errno
 import fcntl
 import os
+import tempfile
 import zoneinfo
-from pathlib import Path
 from unittest import mock
 
 import pytest
 
 from grading.grader.base import disk_space
-from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes
 from grading.grader.intake import intake, lab_releases
-from grading.grader.judging import memory_check, runs, sim_checks, symbol_check, trees
+from grading.grader.judging import runs, symbol_check, trees
 from grading.grader.records import grading_dir
 from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.tests import archive_builders
 from grading.grader.tests.builders import ONE, error_of
-from grading.support import record
+from grading.support import findings, record
 
 
 def failing(number: int):
-    def call(*_):
+    def call(*_, **__):
         raise OSError(number, os.strerror(number))
 
     return call
@@ -59,22 +58,28 @@ def test_only_tampering_makes_a_result_empty(place, monkeypatch):
         runs.read_result(f"{place}/result")
 
 
-def test_a_failure_of_nm_does_not_turn_off_the_check_of_symbols(place):
-    with pytest.raises(Fatal, match="cannot list the course's symbols: .*posix.a"):
-        symbol_check.names_of_the_system(place)
-
-
 @pytest.mark.parametrize("status", [1, None])
 def test_unread_object_files_are_not_called_clean(place, status):
     box = mock.Mock(**{"run.return_value": status})
     assert symbol_check.direct_calls(place, place, ["a.o"], box) == [
         symbol_check.UNREAD
     ]
-    with sim_checks.Tree(memory_check.Memory, box, place, {"a.c": b""}, 1) as tree:
-        os.makedirs(f"{tree.folder}/{memory_check.OUT}")
-        Path(tree.folder, memory_check.OUT, "a.o").touch()
-        assert memory_check.evasion(tree) == "", "the student loses no point"
-        assert not tree.settled and "did not finish" in tree.remarks[0]
+    assert trees.inspect_step(box, place, ["inspect"]).finding != "passed"
+
+
+def test_a_full_quota_is_a_full_disk(place, monkeypatch):
+    disk_space.expect(place)
+    monkeypatch.setattr(tempfile, "TemporaryFile", failing(errno.EDQUOT))
+    assert "the disk is full" in error_of(disk_space.expect, place)
+
+
+def test_a_killed_git_does_not_deny_a_release(place, monkeypatch):
+    os.mkdir(f"{place}/.git")
+    trees.write_whole(f"{place}/git", b"#!/bin/sh\nkill $$\n", 0o755)
+    monkeypatch.setattr(lab_releases, "TOP", place)
+    monkeypatch.setenv("PATH", place)
+    with pytest.raises(findings.Killed, match="git was ended from outside"):
+        lab_releases.commit_of("a commit")
 
 
 def hide_program(name, place, monkeypatch):

@@ -1,198 +1,273 @@
-"""Holds `make points` (harness/runner/grade.c) equal to the grader.
+"""Holds `make points`, `make test`, the grader and the autograder to one table.
 
-Both get the same random lab and the same outcome for each run. The test programs
-are scripts that only report these outcomes.
+All of them grade the same submissions of the stand-in course: one for each finding,
+which it has in every step, and some with random findings.
 """
 import json
 import os
 import random
-import shlex
+import re
 import subprocess
-import types
+from pathlib import Path
 
 import pytest
 
-from grading.grader.intake.lab_releases import TOP
-from grading.grader.judging import judge, memory_check, search_check, sim_checks
-from grading.grader.judging.runs import Test
-from grading.grader.records import results
-from grading.grader.scoring import points
-from grading.support import record, shares, suites
+from grading.grader.findings import released
+from grading.grader.gradescope import autograde
+from grading.grader.intake.lab_releases import INSPECT, TOP
+from grading.grader.judging import memory_check, runs
+from grading.grader.tests.standin import course
+from grading.support import findings, record, shares, suites, workbench
+from grading.support.findings import Price, Step, Whose
 
-PASS = {"verdict": "pass", "message": ""}
-FAIL = {"verdict": "fail", "message": "it is '1'"}
-WRONG = FAIL | {"wrong_answer": True}
-# These fail only in their first run.
-FLAKY = [
-    ending | {"once": True}
-    for ending in (
-        FAIL,
-        FAIL | {"waited": True},
-        FAIL | {"message": "it is 'not within 40 ticks'", "waited": False},
-        FAIL | {"verdict": "timeout"},
+TABLE = findings.read(Path(TOP, findings.FILE))
+PARTS = [step.name.lower().partition("_")[0] for step in Step]
+OWN = [name for name, rule in TABLE.rules.items() if rule.whose is Whose.STUDENT]
+MACHINES = [name for name, rule in TABLE.rules.items() if rule.whose is Whose.MACHINE]
+RANDOM = int(os.environ.get("SUBMISSIONS", 6))
+CODE = {
+    "constructor": "__attribute__((constructor)) static void early(void) {}",
+    "sanitizer": "#ifdef __SANITIZE_ADDRESS__\n#endif",
+}
+PROGRAMS = [
+    f"{suites.OUT}/tests/{course.LAB}/{name}"
+    for name in (
+        "core_test",
+        "nodes_cluster_test",
+        "nodes_cluster_test-sim",
+        "search_cluster_test-sim",
     )
 ]
-VIOLATION = "violated, with 1 fault: crash s1 #1: "
-SEARCH_ENDINGS = [
-    *[PASS] * 5,
-    FAIL | {"message": VIOLATION + "no answer"},
-    WRONG | {"message": VIOLATION + "a stale read"},
-    FAIL | {"message": VIOLATION + "Received signal 11 (Segmentation fault)"},
-    FAIL | {"message": "not reached in any run: 'a mark'"},
-]
-MEMORY_ERROR = FAIL | {
-    "message": f"Early exit with return value {memory_check.STATUS}",
-    "exit_status": memory_check.STATUS,
-}
-PROGRAMS = {
-    "graded": "tests/cluster_test",
-    "sanitized": "memory/cluster_test-sim",
-    "world": "tests/search_cluster_test-sim",
-    "generated": "tests/swarm_cluster_test-sim",
-}
-PARTS = ("a", "b")
+SANITIZED = f"{memory_check.OUT}/tests/{course.LAB}/nodes_cluster_test-sim"
 
 
-def listed(suite, name, part, **more):
-    about = {"suite": suite, "name": name, "part": part, "section": "1"}
-    about |= {"kind": "safety", "claim": "", "points": 0, "repetitions": 1}
-    return about | {"wrong_answer_cap": 75} | more
+def of_part(part):
+    """Each test has less than a quarter of the points, so a cap shows."""
+    return [
+        course.Test("core", f"{part}-unit", part, weight=9),
+        course.Test("nodes", f"{part}-safe", part, weight=2, repetitions=2),
+        course.Test("nodes", f"{part}-live", part, "progress", weight=1),
+        course.Test("nodes", f"{part}-generated", part, weight=0, seeds=2),
+        course.Test("search", f"{part}-first", part, weight=0),
+        course.Test("search", f"{part}-second", part, weight=0),
+    ]
 
 
-def graded_tests(dice, part):
-    for section in "123":
-        section_points = dice.randint(1, 12)
-        for _ in range(dice.randint(1, 4)):
-            about = listed("s", f"t{dice.random()}", part, section=section)
-            about["kind"] = dice.choice(["safety", "safety", "progress"])
-            if dice.random() < 0.1:
-                yield about | {"points": dice.randint(1, 3)}
-            else:
-                weight = dice.randint(1, 4)
-                yield about | {"weight": weight, "section_points": section_points}
+TESTS = [test for part in PARTS for test in of_part(part)]
 
 
-def random_lab(dice):
-    """Returns for each kind of program its tests, each with how it `ends`."""
-    lab = {kind: [] for kind in PROGRAMS}
+def in_each_step(finding):
+    """Each part is named for the step in which it has the finding. A failure that
+    is repeated passes then, unless its twin decides."""
+    return {
+        "real:safety-safe:2": [finding],
+        "real:other-live:1": [finding],
+        "real:twin-live:1": [finding, findings.PASSED],
+        "sim:twin-live:1": [finding],
+        "sim:search-first:1": [finding],
+        "seeds:seeds-generated:1": [finding],
+        "memory:memory-safe:1": [finding],
+    }
+
+
+def random_runs(dice):
+    """Returns the findings of a run and its repetitions."""
+    spoiled = dice.choices(MACHINES, k=dice.choices([0, 1, 2, 3], [12, 2, 1, 1])[0])
+    likely = ["waited", "failed_check", "wrong_answer", findings.PASSED, *OWN]
+    weights = [8, 4, 2, 16] + [1] * len(OWN)
+    return spoiled + dice.choices(likely, weights, k=4)
+
+
+def random_endings(dice):
+    keys = []
     for part in PARTS:
-        for about in graded_tests(dice, part):
-            ends = dice.choices([PASS, FAIL, WRONG, *FLAKY], [40, 1, 1, 1, 1, 1, 1])[0]
-            lab["graded"].append(about | {"ends": ends})
-            ends = dice.choices([PASS, FAIL, WRONG, MEMORY_ERROR], [20, 1, 1, 2])[0]
-            lab["sanitized"].append(listed("s sim", about["name"], part, ends=ends))
-        for number in range(2):
-            ends = dice.choice(SEARCH_ENDINGS)
-            lab["world"].append(listed("w sim", f"{part}{number}", part, ends=ends))
-            lab["world"][-1]["faults"] = 1
-        seeds = [dice.choice([PASS, PASS, FAIL]), dice.choice([PASS, PASS, WRONG])]
-        lab["generated"].append(
-            listed("g sim", part, part, published_seeds=2, ends=PASS, seeds=seeds)
-        )
-    return lab
+        keys += [f"real:{part}-{name}:1" for name in ("unit", "safe", "live")]
+        keys += [f"sim:{part}-{name}:1" for name in ("first", "second")]
+        keys += [f"real:{part}-safe:2", f"seeds:{part}-generated:1"]
+        keys += [f"memory:{part}-{name}:1" for name in ("safe", "live")]
+    endings = {key: random_runs(dice) for key in keys if dice.random() < 0.3}
+    for key in filter(lambda key: key.startswith("memory"), endings):
+        endings[key] = endings[key][-1:]  # the grader runs it again, for the report
+    twins = (f"sim:{part}-live:1" for part in PARTS if dice.random() < 0.5)
+    return endings | dict.fromkeys(twins, ["waited"])
 
 
-def write_program(path, tests):
-    def echo(lines):
-        return "printf '%s\\n' " + " ".join(map(shlex.quote, lines))
+SUBMISSIONS = {
+    **{name: course.answer(in_each_step(name)) for name in TABLE.rules},
+    **{name: course.answer({}, code) for name, code in CODE.items()},
+    **{
+        f"random-{seed}": course.answer(random_endings(random.Random(seed)))
+        for seed in range(RANDOM)
+    },
+}
 
-    listing, cases = [], []
-    for index, test in enumerate(tests):
-        about = {key: test[key] for key in test if key not in ("ends", "seeds")}
-        listing.append(json.dumps({"index": index, **about}))
-        failed = int(test["ends"] != PASS)
-        result = echo([f"{1 - failed} {failed}", json.dumps(test["ends"])])
-        script = f"{result} >$UNIT_RESULT; exit {failed}"
-        if "once" in test["ends"]:
-            passing = echo(["1 0", json.dumps(PASS)])
-            script = f"mkdir ran{index} && {{ {script}; }}; {passing} >$UNIT_RESULT"
-        cases.append(f"run{index}) {script}; exit;;")
-        seeds = echo(map(json.dumps, test.get("seeds", [])))
-        cases.append(f"seeds{index}) {seeds} >$SIM_OUT; exit;;")
-    path.parent.mkdir(exist_ok=True)
-    path.write_text(
-        "#!/bin/sh\n"
-        "case ${UNIT_RUN:+run$UNIT_RUN}${SIM_PUBLISHED:+seeds$SIM_PUBLISHED} in\n"
-        + "\n".join([*cases, "esac", f"{echo(listing)} >$UNIT_LIST\n"])
+
+@pytest.fixture(scope="module")
+def standin(tmp_path_factory):
+    place = tmp_path_factory.mktemp("course")
+    assert suites.make([suites.RUN_TESTS], place / "log", 2, TOP)
+    course.write_course(place, TESTS)
+    return place
+
+
+@pytest.fixture(scope="module")
+def by_the_grader(standin, tmp_path_factory):
+    """By submission and part, the points; None if they are withheld."""
+    place = tmp_path_factory.mktemp("class")
+    for name, files in SUBMISSIONS.items():
+        workbench.lay(files, f"{place}/class/{name}")
+    run = course.grade(standin, 1, place / "class", "--out", place, "--no-sandbox")
+    assert run.returncode == 1, run.stdout + run.stderr  # some are withheld
+    graded = json.loads((place / "results.json").read_bytes())["submissions"]
+    return {
+        name: {part: of["points"] for part, of in about["parts"].items()}
+        for name, about in graded.items()
+    }
+
+
+def run_tests(standin, tree, files, *words):
+    """Builds a submission as a student would, and returns what run-tests prints."""
+    workbench.copy(standin, tree, ["Makefile", "grading", course.LAB])
+    workbench.lay(files, tree)
+    script = (
+        f"make -s {' '.join(PROGRAMS)} {suites.OUT}/lib/posix.a && "
+        f"make -s VARIANT=asan {SANITIZED} && "
+        f"{INSPECT} forgery {suites.OUT} '' {course.ANSWER} >forgery && "
+        f"{INSPECT} sanitizer {memory_check.OUT} {course.ANSWER} >evasion && "
+        f'exec {TOP}/{suites.RUN_TESTS} -j 4 -o rows -f forgery "$@"'
     )
-    path.chmod(0o755)
-
-
-def by_the_student(lab, directory):
-    for kind, path in PROGRAMS.items():
-        write_program(directory / path, lab[kind])
-    command = [f"{TOP}/{suites.RUN_TESTS}", "-j", "4", "-o", "rows"]
-    subprocess.run(
-        [*command, "--points", "memory", *PROGRAMS.values()],
-        cwd=directory,
+    run = subprocess.run(
+        ["sh", "-c", script, "sh", *words],
+        cwd=tree,
         env=suites.environment(LAB_MACHINE_FACTOR="1"),
+        capture_output=True,
+        text=True,
         check=False,
     )
-    rows = record.rows(f"{directory}/rows")
-    return {row["part"]: (row["got"], row["of"]) for row in rows if "got" in row}
+    assert "\npoints" in run.stdout, run.stdout + run.stderr
+    return run.stdout
 
 
-class Tree(sim_checks.Tree):
-    """Reports the lab's outcomes, and builds nothing."""
-
-    def __init__(self, lab, place):
-        super().__init__(search_check.Searches, None, place, {}, 1)
-        self.lab = lab
-
-    def builds(self):
-        return True
-
-    def run(self, program, index, *_, **__):
-        kind = "world" if program == PROGRAMS["world"] else "sanitized"
-        return self.lab[kind][index]["ends"], ""
-
-    def run_published(self, test, slower):
-        return self.lab["generated"][test.index]["seeds"]
+def by_make_points(standin, tree, files):
+    words = ["-f", "evasion", "--points", memory_check.OUT, *PROGRAMS, SANITIZED]
+    run_tests(standin, tree, files, *words)
+    rows = [row for row in record.rows(f"{tree}/rows") if "got" in row]
+    return {row["part"]: row["got"] if row.get("final", True) else None for row in rows}
 
 
-def passes(test, ending):
-    is_excused = "once" in ending and not judge.fails_for_certain(test, ending)
-    return ending == PASS or is_excused
+@pytest.mark.slow
+@pytest.mark.parametrize("name", SUBMISSIONS)
+def test_make_points_and_the_grader_agree(name, standin, by_the_grader, tmp_path):
+    assert by_make_points(standin, tmp_path, SUBMISSIONS[name]) == by_the_grader[name]
 
 
-def by_the_grader(lab, directory, monkeypatch):
-    def of_kind(kind):
-        rows = enumerate(shares.with_points(lab[kind]))
-        return [Test(row, PROGRAMS[kind], index) for index, row in rows]
+def expected_points(price, test_points):
+    """Of a part with 12 points, whose cheapest safety test has 2."""
+    if Price.CAP in price:
+        return min(9, 12 - test_points * (Price.TEST in price))
+    if Price.WITHHOLD in price:
+        return None
+    return 12 - test_points * (Price.TEST in price) - 2 * (Price.CHEAPEST in price)
 
-    tests = of_kind("graded")
-    ends = {test.title: lab["graded"][test.index]["ends"] for test in tests}
-    passed = {test.title for test in tests if passes(test, ends[test.title])}
-    wrong = [test for test in tests if ends[test.title] == WRONG]
-    course = types.SimpleNamespace(lab=types.SimpleNamespace(name="1"))
-    searches = search_check.Searches(course, tests)
-    searches.worlds = lambda: of_kind("world")
-    searches.published = lambda: of_kind("generated")
-    monkeypatch.setattr(memory_check, "evasion", lambda tree: "")
-    with Tree(lab, str(directory)) as tree:
-        for check in searches, memory_check.Memory(course, tests):
-            passed -= check.errors(tree, passed, 1).keys()
-    result = results.Result("ann", parts=list(PARTS), wrong_answer_cap=75)
-    result.tests = [results.Test(t.suite, t.name, t.part, t.points) for t in tests]
-    result.outcomes = {
-        title: results.Outcome("pass" if title in passed else "fail") for title in ends
+
+@pytest.mark.slow
+@pytest.mark.parametrize("finding", TABLE.rules)
+def test_the_grader_charges_what_the_table_says(finding, by_the_grader):
+    steps = dict(zip(PARTS, Step))
+    paying = {"safety": 2, "other": 1, "search": 0, "seeds": 0, "memory": 2}
+    for part, points in paying.items():
+        price = TABLE.price(finding, steps[part])
+        assert by_the_grader[finding][part] == expected_points(price, points), part
+
+
+@pytest.mark.slow
+def test_a_wait_counts_at_once_if_the_twin_waits_too(by_the_grader):
+    assert by_the_grader["waited"]["twin"] == 11
+    assert by_the_grader["crashed"]["twin"] == 12, "it passes when it is repeated"
+    assert by_the_grader["killed"]["twin"] == 12, "the run is made again"
+
+
+@pytest.mark.slow
+def test_findings_of_the_build_are_charged(by_the_grader):
+    assert set(by_the_grader["constructor"].values()) == {3}
+    assert set(by_the_grader["sanitizer"].values()) == {10}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [*TABLE.rules, "constructor"])
+def test_make_test_and_the_autograder_agree(name, standin, tmp_path):
+    printed = run_tests(standin, tmp_path, SUBMISSIONS[name], "-a", *PROGRAMS[:2])
+    rows = record.rows(f"{tmp_path}/rows")
+    done = [autograde.run_of(row, "", TABLE) for row in rows]
+    forgery = autograde.symbol_check.parse((tmp_path / "forgery").read_text())
+    listed = runs.list_all(str(tmp_path), PROGRAMS[:2])
+    for part in PARTS:
+        tests = [test for test in listed if test.part == part and test.points]
+        outcomes = [
+            autograde.outcome_of(test, autograde.runs_of(test, done, forgery), TABLE)
+            for test in tests
+        ]
+        words = [outcome.word for outcome in outcomes]
+        earned = shares.total(t.points for t, w in zip(tests, words) if w == "pass")
+        if any(outcome.cap for outcome in outcomes):
+            earned = min(earned, 9)
+        line = re.search(rf"(?m)^points  {part} *([\d.]+) of 12(.*)", printed)
+        assert (float(line[1]), "not final" in line[2]) == (
+            earned,
+            "infrastructure" in words,
+        )
+    assert "not checked: searches, memory errors, published seeds" in printed
+
+
+# --- the tables themselves ---------------------------------------------------
+
+CHECKS = Step.SEARCH, Step.SEEDS, Step.MEMORY
+COSTS = Price.TEST | Price.CHEAPEST | Price.CAP
+
+
+@pytest.mark.parametrize("step", CHECKS)
+def test_stopping_a_check_never_earns_more_than_failing_it(step):
+    """The worst that a run can show in a step is a wrong answer or a memory error."""
+    shown = findings.WRONG_ANSWER, findings.MEMORY_ERROR
+    worst = (TABLE.price(shown[0], step) | TABLE.price(shown[1], step)) & COSTS
+    for finding in TABLE.rules.keys() - {findings.WAIVED}:
+        price = TABLE.price(finding, step)
+        assert not price & (Price.UNCHECKED | Price.ABANDON), finding
+        if Price.STOP in price and Price.WITHHOLD not in price:
+            assert worst in price, finding
+
+
+@pytest.mark.parametrize("table", [TABLE, released.table()], ids=["now", "released"])
+def test_only_the_students_findings_cost_points(table):
+    for finding, rule in table.rules.items():
+        if rule.whose is not Whose.STUDENT:
+            assert not any(price & COSTS for price in rule.prices.values()), finding
+        if rule.whose in (Whose.MACHINE, Whose.NOT_RUN):
+            assert rule.prices[Step.SAFETY_TEST] == Price.WITHHOLD, finding
+            assert rule.prices[Step.OTHER_TEST] == Price.WITHHOLD, finding
+        if rule.whose is Whose.STUDENT and finding != "hides_errors":
+            assert Price.TEST in rule.prices[Step.SAFETY_TEST], "only a pass passes"
+            assert Price.TEST in rule.prices[Step.OTHER_TEST], "only a pass passes"
+    declared = {
+        value
+        for name, value in vars(findings).items()
+        if isinstance(value, str) and name == value.upper()
     }
-    result.wrong_answers = [results.WrongAnswer(t.part, t.title) for t in wrong]
-    result.wrong_answers += [results.WrongAnswer(**w) for w in tree.wrong_answers]
-    score = points.score(result)
-    return {part: (score.parts[part], score.most_parts[part]) for part in PARTS}
+    assert findings.KILLED in declared and declared <= table.rules.keys()
 
 
-@pytest.fixture(scope="module", autouse=True)
-def runner(tmp_path_factory):
-    log = tmp_path_factory.mktemp("make") / "log"
-    assert suites.make([suites.RUN_TESTS], log, 2, TOP), suites.tail(log)
-
-
-@pytest.mark.parametrize("seed", range(int(os.environ.get("LABS", 25))))
-def test_student_and_grader_agree(seed, tmp_path, monkeypatch):
-    lab = random_lab(random.Random(seed))
-    assert by_the_student(lab, tmp_path) == by_the_grader(lab, tmp_path, monkeypatch)
+@pytest.mark.parametrize(
+    "row, complaint",
+    [
+        ('FINDING(A, STUDENT, "a", FREE, FREE)', "A needs 6 prices"),
+        ('FINDING(A, STUDENT, "a", FREE, FREE, FREE, FREE, FREE, DEAR)', "A needs 6"),
+        ('FINDING(A, TEACHER, "a", FREE, FREE, FREE, FREE, FREE, FREE)', "A needs 6"),
+        ("RULE(A)", "not a row of the table: RULE"),
+    ],
+)
+def test_a_table_that_is_not_understood_is_refused(row, complaint):
+    with pytest.raises(ValueError, match=complaint):
+        findings.parse(row)
 
 
 def test_both_give_the_sanitizer_the_same_options():

@@ -30,6 +30,7 @@ PURE = (
     "grading.grader.formats.late_rules.Rules",
     "grading.grader.formats.people.Person",
     "grading.grader.formats.submission_names.name_of",
+    "grading.grader.records.evidence",
     "grading.grader.records.renamed_tests",
     "grading.grader.records.results.Result",
     "grading.grader.records.results.Test",
@@ -37,7 +38,6 @@ PURE = (
     "grading.grader.scoring",
     "grading.support.shares",
 )
-EXCEPTIONS = {"points.py": ("grading.grader.intake", "grading.grader.judging")}
 SYSTEM_MODULES = ("io", "_io", "posix", "fcntl")
 
 
@@ -52,7 +52,7 @@ def imports(tree):
 @pytest.mark.parametrize("module", MODULES, ids=lambda path: path.name)
 def test_a_module_uses_only_pure_code(module):
     tree = ast.parse(module.read_bytes())
-    allowed = tuple(f"{name}." for name in PURE + EXCEPTIONS.get(module.name, ()))
+    allowed = tuple(f"{name}." for name in PURE)
     assert [name for name in imports(tree) if not f"{name}.".startswith(allowed)] == []
     names = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
     assert names.isdisjoint({"open", "print", "input"})

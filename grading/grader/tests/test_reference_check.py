@@ -1,219 +1,115 @@
-"""Tests that a check costs points only if the reference passes it, and that
-the instructor is told about skipped checks."""
-import contextlib
-import glob
-import io
-import json
+"""Tests that a check costs points only if the reference passes it, and that a grade
+without a check that it needs is not final."""
 import os
 import shutil
-from types import SimpleNamespace
 from unittest import mock
 
 import pytest
 
-from grading.grader.base.errors import Fatal
-from grading.grader.commands import doctor, grade_class, merge
-from grading.grader.intake.lab_releases import Lab
-from grading.grader.judging import (
-    judge,
-    memory_check,
-    reference_check,
-    runs,
-    search_check,
-    sim_checks,
-    trees,
-)
-from grading.grader.records import results
+from grading.grader.judging import reference_check, trees
 from grading.grader.tests.archive_builders import write
-from grading.grader.tests.builders import printed
+from grading.grader.tests.builders import book_of, override, read
+from grading.grader.tests.standin import course
+from grading.support import findings, workbench
 
-TEST = runs.Test(
-    {
-        "suite": "s",
-        "name": "t",
-        "part": "2a",
-        "points": 100,
-        "kind": "safety",
-        "claim": "",
-        "section": "",
-    },
-    "x_cluster_test",
-)
-FINDINGS = {
-    "search": "violated without any fault: Received signal 6",
-    "memory": "Early exit with return value 99",
+TESTS = [
+    course.Test("core", "unit", "a", weight=9),
+    course.Test("nodes", "safe", "a", weight=1),
+    course.Test("nodes", "live", "a", "progress", weight=2),
+    course.Test("search", "world", "a", weight=0),
+]
+BUGS = {
+    "search": {"sim:world:1": ["failed_check"]},
+    "memory": {"memory:safe:1": ["memory_error"]},
 }
-BOX = SimpleNamespace(
-    level="run",
-    least="none",
-    works=True,
-    falls_back=False,
-    about="",
-    guards_nodes=False,
-    stop=lambda: None,
-)
 
 
-class Machine:
-    """Grades a class with mocked builds and runs: all pass the test, and the
-    check finds bob's bug. fault: the result of each simulated run."""
+class Class:
+    """Ann's work is correct. self.top is the course's directory."""
 
-    def __init__(self, place, check):
-        self.place, self.check, self.lab = place, check, Lab("2")
-        self.name, self.fault, self.tried = "one", None, 0
-        write(
-            f"{place}/class",
-            {
-                name: {f"{self.lab.home}/views.c": name.encode()}
-                for name in ("ann", "bob")
-            },
-        )
+    def __init__(self, place, bob):
+        self.top, self.work, self.out = (f"{place}/{name}" for name in "cwo")
+        course.write_course(self.top, TESTS)
+        workbench.lay(course.answer({}), f"{self.work}/ann")
+        workbench.lay(course.answer(bob), f"{self.work}/bob")
 
-    def simulate(self, tree):
-        self.tried += tree.files == self.lab.solution
-        if isinstance(self.fault, Fatal):
-            raise self.fault
-        if self.fault is not None:
-            return self.fault, ""
-        return {
-            "verdict": "fail",
-            "message": FINDINGS[self.check],
-        } if b"bob" in tree.files.values() else {"verdict": "pass"}, ""
+    def break_machine(self, endings):
+        """These runs fail for the reference, as for everyone on a broken machine."""
+        with open(f"{self.top}/{course.ANSWER}", "ab") as reference:
+            reference.write(course.answer(endings)[course.ANSWER])
 
-    @contextlib.contextmanager
-    def running(self):
-        course = SimpleNamespace(
-            lab=self.lab, place=self.place, base=f"{self.place}/course/base"
-        )
-        releases = SimpleNamespace(
-            here=self.lab, option=None, choose=self.lab, assignments=lambda lab: [lab]
-        )
-        passed = {
-            "verdict": "pass",
-            "seconds": 0,
-            "message": "",
-            "where": "",
-            "block": "",
-            "seed": 1,
-            "machine_factor": 1,
-        }
-        with contextlib.ExitStack() as stack:
-            for owner, name, value in (
-                (grade_class, "Sandbox", BOX),
-                (doctor, "try_guards", (BOX, 0)),
-                (grade_class, "Releases", releases),
-                (doctor, "Releases", releases),
-                (grade_class.trees, "Course", course),
-                (grade_class.trees, "build", (0, "")),
-                (grade_class.grading_dir, "time_factor", 1),
-                (judge.objects, "direct_calls", []),
-                (runs, "list_tests", [TEST]),
-                (search_check.Searches, "worlds", [TEST]),
-                (grade_class.CHECKS[self.check], "prepare", ""),
-                (memory_check, "evasion", ""),
-                (sim_checks.Tree, "builds", True),
-                (reference_check, "machine", self.name),
-            ):
-                stack.enter_context(mock.patch.object(owner, name, return_value=value))
-            stack.enter_context(
-                mock.patch.object(runs, "run_once", lambda *_: dict(passed))
-            )
-            stack.enter_context(
-                mock.patch.object(
-                    sim_checks.Tree, "run", lambda t, *_, **__: self.simulate(t)
-                )
-            )
-            yield stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
+    def grade(self, *words):
+        """Returns the exit status, and Ann's and Bob's points."""
+        words = "--out", self.out, "--no-sandbox", *words
+        run = course.grade(self.top, 1, self.work, *words)
+        self.said = run.stdout + run.stderr
+        return run.returncode, *self.points()
 
-    def grade(self, out, batch=None):
-        """Returns the students who lose the test, and whether the instructor
-        is told of a skipped check."""
-        out = f"{self.place}/{out}"
-        write(out, {"key": b"k" * 16})
-        with self.running() as said:
-            grade_class.grade(
-                SimpleNamespace(
-                    parts=None,
-                    roster=None,
-                    reveal=None,
-                    dry_run=False,
-                    form="",
-                    lab="2",
-                    release=None,
-                    names="",
-                    skip=None,
-                    batch=batch,
-                    submissions=[f"{self.place}/class"],
-                    key=None,
-                    require="none",
-                    jobs=1,
-                    no_sandbox=False,
-                    **{
-                        name: "all" if name == self.check else "none"
-                        for name in FINDINGS
-                    },
-                ),
-                out,
-            )
-        with open(f"{out}/index.html", encoding="utf-8") as file:
-            told = {
-                f"--{self.check} deducts no points" in file.read(),
-                "doctor 2" in said.getvalue(),
-            }
-        return [
-            name
-            for name, result in results.load(out, "2").items()
-            if result.outcomes[TEST.title].word != "pass"
-        ], *told
-
-    def doctor(self):
-        with self.running() as said:
-            return (
-                doctor.examine("2", None),
-                f"--{self.check} deducts no points" in said.getvalue(),
-            )
+    def points(self):
+        return tuple(row["all (12)"] for row in book_of(self.out).values())
 
 
-@pytest.mark.parametrize("check", FINDINGS)
-def test_check(place, check):
-    def same(claim, got, *want):
-        assert got == want, f"--{check}: {claim}"
-
-    m = Machine(place, check)
-    broken = {"verdict": "fail", "message": FINDINGS[check]}
-    for m.fault in broken, {}, Fatal("cannot find -lasan"):
-        same(f"no student loses points for {m.fault}", m.grade("out"), [], True)
-        same("the doctor says it, too", m.doctor(), 1, True)
-    m.fault = None
-    same("the doctor finds no fault after a repair", m.doctor(), 0, False)
-    m.tried = 0
-    same("regrading runs the skipped check", m.grade("out"), ["bob"], False)
-    m.grade("parts/part-1-of-2", "1/2")
-    same("the reference runs once on a machine", (m.tried,), 1)
-
-    m.name, m.fault = "another", broken
-    same(
-        "another machine tries for itself",
-        m.grade("parts/part-2-of-2", "2/2"),
-        [],
-        True,
+@pytest.mark.slow
+@pytest.mark.parametrize("check", BUGS)
+def test_a_finding_counts_if_the_reference_passes(place, check):
+    graded = Class(place, BUGS[check])
+    assert graded.grade() == (0, "12", "11")
+    assert graded.said.count("on the reference") == 1
+    assert 'that costs the test "nodes: safe"' in book_of(graded.out)["bob"]["note"]
+    replayed = course.grade(
+        graded.top, "replay", "bob", "safe", "--out", graded.out, "--no-sandbox"
     )
-    said = printed(merge.merge(f"{place}/parts", "2", []))
-    assert "no problem: bob\n" in said, "merge lists unchecked students"
-    same("a working machine's finding stays", m.grade("out"), ["bob"], False)
-    for path in glob.glob(f"{place}/out/runs/{check}-*"):
-        row = runs.read_json(path)
-        del row["reference_passed"]
-        write(os.path.dirname(path), {os.path.basename(path): json.dumps(row).encode()})
-    same("an earlier release's finding does not", m.grade("out"), [], True)
-    shutil.rmtree(place)
+    assert "graded: fail; now: fail" in replayed.stdout, replayed.stderr
 
 
-@pytest.mark.parametrize("check", FINDINGS)
-def test_correct_work_needs_no_run_of_the_reference(place, check):
-    m = Machine(place, check)
-    shutil.rmtree(f"{place}/class/bob")
-    assert m.grade("out") == ([], False) and m.tried == 0
+@pytest.mark.slow
+def test_correct_work_needs_no_run_of_the_reference(place):
+    graded = Class(place, {})
+    assert graded.grade() == (0, "12", "12") and "on the reference" not in graded.said
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("check", BUGS)
+def test_a_check_that_the_reference_fails_withholds_until_it_is_waived(place, check):
+    graded = Class(place, BUGS[check])
+    graded.break_machine(BUGS[check])
+    assert graded.grade() == (1, "12", "")
+    assert f"--{check} cannot judge on" in read(graded.out, "index.html")
+    assert f"grade it with --{check} none" in book_of(graded.out)["bob"]["note"]
+    doctor = course.grade(graded.top, "doctor", 1)
+    assert doctor.returncode == 1 and f"--{check} cannot judge" in doctor.stdout
+    assert graded.grade(f"--{check}", "none") == (0, "12", "12")
+    for text in graded.said, *(
+        read(graded.out, f) for f in ("index.html", "pages/bob.html")
+    ):
+        assert "the instructor has turned the check off" in text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("breaks", ["the simulation", "the machine"])
+def test_an_earlier_release_keeps_its_points_and_names_what_did_not_run(place, breaks):
+    ending = "failed_check" if breaks == "the machine" else "refused"
+    graded = Class(place, {"sim:world:1": [ending]})
+    os.remove(f"{graded.top}/{findings.FILE}")
+    if breaks == "the machine":
+        graded.break_machine(BUGS["search"])
+    assert graded.grade() == (0, "12", "12")
+    assert "not checked: the searches, since" in read(graded.out, "index.html")
+
+
+@pytest.mark.slow
+def test_a_check_is_left_out_only_while_its_part_has_nothing_to_lose(place):
+    endings = {"real:unit:1": ["crashed"], "sim:world:1": ["wrong_answer"]}
+    graded = Class(place, endings)
+    assert graded.grade() == (0, "12", "3")
+    assert "Not needed for these points: the searches" in read(
+        graded.out, "pages/bob.html"
+    )
+    override(graded.out, "bob,unit,9,the test was unfair")
+    course.grade(graded.top, "report", 1, "--out", graded.out)
+    assert graded.points() == ("12", "")
+    assert "grade it again" in book_of(graded.out)["bob"]["note"]
+    assert graded.grade() == (0, "12", "9")
 
 
 def test_compilers(place):

@@ -8,6 +8,7 @@ import pytest
 from grading.grader.base.errors import Fatal
 from grading.grader.intake import features, lab_releases
 from grading.grader.intake.lab_releases import Lab, Releases
+from grading.grader.records import evidence
 from grading.grader.scoring import points
 from grading.grader.tests.builders import a_book, a_result, file_of
 from grading.support import record, version, workbench
@@ -27,12 +28,12 @@ def check_assignment(releases, commit, old):
     what = f"lab {old.name} of release {commit[:7]}"
     manifest = f"lab {old.number}\nrelease {commit}\nlog {old.form}\n"
     written = {path: file_of(data) for path, data in old.solution.items()}
-    lab, _ = releases.choose(manifest, written)
+    lab, *_ = releases.choose(manifest, written)
     assert lab.version == old.version and all(
         map(lab.takes, written)
     ), f"{what} is graded with the release in its MANIFEST"
     given = {path: file_of(data) for path, data in tests_of(old).items()}
-    lab, _ = releases.choose(None, given | written)
+    lab, *_ = releases.choose(None, given | written)
     assert lab.form == old.form and tests_of(lab) == tests_of(
         old
     ), f"{what}, without a MANIFEST, is graded with the tests in it"
@@ -57,7 +58,7 @@ def test_loose_files_are_not_asked_for_a_file_that_came_later(place):
     root = lab_releases.export(lab_releases.commit_of("2b7ffd80"), place)
     for tree in Lab("4", root, form="transactions"), Lab("4", form="transactions"):
         loose = {Path(path).name: file_of(data) for path, data in tree.solution.items()}
-        lab, _ = releases.choose(None, loose)
+        lab, *_ = releases.choose(None, loose)
         assert lab.version == tree.version
 
 
@@ -75,24 +76,24 @@ def test_files_that_came_later_are_declared(place):
 
 
 @pytest.mark.parametrize("manifest", ("lab 4\nlog transactions\nrelease 2b7ffd8", None))
-def test_an_installed_grader_withholds_what_lacks_a_later_file(
+def test_an_installed_grader_withholds_earlier_work_that_loses_points(
     place, monkeypatch, manifest
 ):
     monkeypatch.setattr(record, "packed_release", lambda _: "1" * 40)
     monkeypatch.setattr(lab_releases, "commit_of", lambda *_: "")
     solution = Lab("4", form="transactions").solution
     earlier = {path: file_of(solution[path]) for path in solution.keys() - {COMMIT_C}}
-    lab, why = Releases("4", place).choose(manifest, earlier)
-    assert lab.form == "transactions"
+    choice = Releases("4", place).choose(manifest, earlier)
+    assert choice.lab.form == "transactions"
 
-    def why_blank(release_why, missing):
-        result = a_result("ann", "Ann", release_why=release_why, missing=missing)
+    def why_blank(substitute, word):
+        result = a_result("ann", "Ann", word=word, substitute=substitute)
         return points.why_blank(*a_book(place, [result]).scored[0])
 
-    assert why_blank(why, [COMMIT_C]) == points.NEEDS_RELEASE
-    assert why_blank(why, []) == ""
-    _, why = Releases("4", place, "checkout").choose(manifest, earlier)
-    assert why_blank(why, [COMMIT_C]) == ""
+    assert why_blank(choice.substitute, "fail") == evidence.NEEDS_RELEASE
+    assert why_blank(choice.substitute, "pass") == "", "it has lost no point"
+    chosen = Releases("4", place, "checkout").choose(manifest, earlier)
+    assert why_blank(chosen.substitute, "fail") == ""
 
 
 @pytest.mark.slow

@@ -31,7 +31,7 @@ hook after-$job
 [ $job = 11 ] || { echo "zoe  30  (1 blank)" >"$log" && exit 1; }
 """,
     "scancel": 'echo "scancel $*" >>calls; hook scancel',
-    "grade": "hook dry-run",
+    "grade": 'echo "grade $*" >>calls; hook dry-run',
 }
 REACHED = "echo $$ >pid; mv pid reached; "
 PAUSE = REACHED + "until [ -e go ]; do sleep 0.02; done"
@@ -181,6 +181,12 @@ def test_a_signal_cancels_each_submitted_job(cluster, number, hooks, cancelled):
     assert len(cluster.calls("sbatch")) == len(cancelled)
     assert cluster.said.endswith(f"cancelled job 11\n{RESUME}\n")
     assert not is_running(cluster.paused())
+
+
+def test_the_download_is_recorded_before_a_job_is_submitted(cluster):
+    cluster.start({"before-11": "exit 1"})
+    assert cluster.status() == 2
+    assert cluster.calls("grade")[-1] == "grade 2 class.zip --out out --skip all"
 
 
 def test_a_signal_ends_the_dry_run(cluster):

@@ -162,19 +162,11 @@ def test_free_days_are_spent_once(scratch):
     ]
 
 
-@pytest.mark.parametrize(
-    "run, total",
-    [
-        ({}, 50),
-        ({"verdict": "unsolved"}, 90),
-        ({"attempt": "memory"}, 90),
-        ({"message": "not within 4 ticks"}, 90),
-    ],
-)
-def test_safety_cap(run, total):
+@pytest.mark.parametrize("is_unsafe, total", [(True, 50), (False, 90)])
+def test_safety_cap(is_unsafe, total):
     result = a_result("ann", "ann", safety_cap=50)
     result.tests[1].part = "2a"
-    result.runs[0].update(run)
+    result.outcomes[result.tests[0].title].is_unsafe = is_unsafe
     assert points.score(result).total == total
 
 

@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from grading.grader.base import terminal
+from grading.grader.commands import progress
 from grading.grader.intake import copies
-from grading.grader.judging import progress
 from grading.grader.reports import report
 from grading.grader.tests.builders import ABOUT, LAB, a_graded, printed, read
 

@@ -17,6 +17,7 @@ LAYERS = (
         f"grading/grader/{name}/"
         for name in (
             "base",
+            "findings",
             "formats",
             "intake",
             "sandbox",

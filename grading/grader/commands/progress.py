@@ -62,9 +62,11 @@ class Progress:
                 f"{text}; {work.name}: {plural(left, 'test')} "
                 f"left, longest {longest:.0f} s"
             )
-        names = [work.name for work in works if not work.done]
-        if names:
-            text += f"; simulations of {first(names)}"
+        busy = [work for work in works if not work.done]
+        if checked := [w.name for w in busy if len(w.outcomes) == len(w.tests)]:
+            return f"{text}; simulations of {first(checked)}"
+        if busy:
+            return f"{text}; building {first([work.name for work in busy])}"
         return text
 
     def _share(self, work: Work, outcomes: int) -> float:

@@ -1,0 +1,161 @@
+"""Decides which runs of a graded test count, and which are still needed.
+
+The first repetition runs alone, since its finding may stop the others. A finding
+that is to be repeated counts if the simulated twin ends in it too. Otherwise the
+reference must pass with the same seed, and enough further runs must fail.
+grading/harness/runner/repeats.c has the same steps, without the reference.
+"""
+import dataclasses
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from grading.support import findings
+from grading.support.findings import Price, Step, Table, Whose
+
+Record = dict[str, Any]  # of a run; it has a `finding`
+
+GRADED = "graded"
+TWIN = "twin"
+CONTROLS = ("control", "control-2")  # runs of the reference; one must pass
+
+
+class Run(NamedTuple):
+    repetition: int
+    attempt: str
+
+
+def again(table: Table) -> list[str]:
+    """Names the attempts that repeat a failure."""
+    return [f"again-{n}" for n in range(1, table.numbers["REPEATS"] + 1)]
+
+
+def rank_of(price: Price) -> int:
+    """A cap is the worst that any run could have found, so it beats a doubt."""
+    if Price.CAP in price:
+        return 3
+    if Price.WITHHOLD in price:
+        return 2
+    return 1 if price & (Price.TEST | Price.CHEAPEST) else 0
+
+
+@dataclasses.dataclass
+class Verdict:
+    """The findings of a test that count."""
+
+    price: Price = Price.FREE  # of all of them
+    finding: str = findings.PASSED  # the most expensive one
+    run: Record | None = None  # that has it; of a pass, a failure that was excused
+
+    @property
+    def is_withheld(self) -> bool:
+        return rank_of(self.price) == rank_of(Price.WITHHOLD)
+
+    def charge(self, price: Price, finding: str, run: Record | None) -> None:
+        if rank_of(price) > rank_of(self.price):
+            self.finding, self.run = finding, run
+        self.price |= price
+
+
+class Decision:
+    """Goes through the runs that are known. After decide(), `needed` has the runs
+    to make next; if there is none, `verdict` is final."""
+
+    def __init__(
+        self, table: Table, step: Step, rows: Mapping[Run, Record], has_twin: bool
+    ) -> None:
+        self.table, self.step, self.rows, self.has_twin = table, step, rows, has_twin
+        self.verdict = Verdict()
+        self.needed: list[Run] = []
+
+    def decide(self, repetitions: int) -> None:
+        graded = [Run(number, GRADED) for number in range(1, repetitions + 1)]
+        self.charge_certain()
+        for wave in graded[:1], graded[1:]:
+            self.decide_wave(wave)
+        if self.verdict.run is None and not self.needed:
+            rows = [self.rows[run] for run in graded if run in self.rows]
+            excused = (row for row in rows if row["finding"] != findings.PASSED)
+            self.verdict.run = next(excused, rows[-1])
+
+    @property
+    def goes_on(self) -> bool:
+        return not self.needed and Price.STOP not in self.verdict.price
+
+    def price_of(self, row: Record) -> Price:
+        return self.table.price(row["finding"], self.step)
+
+    def charge(self, row: Record) -> None:
+        self.verdict.charge(self.price_of(row), row["finding"], row)
+
+    def charge_certain(self) -> None:
+        """A run that only repeats a failure counts by itself if it caps the part,
+        or if the machine has spoiled it."""
+        for run, row in sorted(self.rows.items()):
+            if run.attempt == GRADED:
+                counts = Price.REPEAT not in self.price_of(row)
+            elif run.attempt in again(self.table):
+                counts = bool(self.price_of(row) & (Price.CAP | Price.WITHHOLD))
+            else:
+                continue
+            if counts:
+                self.charge(row)
+
+    def decide_wave(self, wave: list[Run]) -> None:
+        if self.goes_on:
+            self.needed = [run for run in wave if run not in self.rows]
+        for run in wave:
+            if self.goes_on:
+                self.settle(run.repetition, self.rows[run])
+
+    def settle(self, repetition: int, failure: Record) -> None:
+        price = self.price_of(failure)
+        adds = price & ~self.verdict.price & (Price.TEST | Price.CAP)
+        if Price.REPEAT not in price or not adds:
+            return
+        if self.is_confirmed_by_twin(repetition, failure):
+            self.charge(failure)
+        elif not self.needed and self.reference_passes(repetition, failure):
+            self.repeat(repetition, failure)
+
+    def find(self, repetition: int, attempt: str) -> str:
+        """Returns a run's finding, or "" after noting that the run is needed."""
+        run = Run(repetition, attempt)
+        if run in self.rows:
+            return str(self.rows[run]["finding"])
+        self.needed.append(run)
+        return ""
+
+    def is_confirmed_by_twin(self, repetition: int, failure: Record) -> bool:
+        finding = failure["finding"]
+        if not self.has_twin or Price.TEST not in self.table.price(finding, Step.TWIN):
+            return False
+        return bool(self.find(repetition, TWIN) == finding)
+
+    def reference_passes(self, repetition: int, failure: Record) -> bool:
+        for attempt in CONTROLS:
+            finding = self.find(repetition, attempt)
+            if finding in ("", findings.PASSED):
+                return finding == findings.PASSED
+        price = self.table.price(findings.REFERENCE_FAILS, self.step)
+        self.verdict.charge(price, findings.REFERENCE_FAILS, failure)
+        return False
+
+    def repeat(self, repetition: int, failure: Record) -> None:
+        """Asks for no more runs than could decide."""
+        failures_needed = self.table.numbers["REPEATS_FAILING"]
+        passes_needed = self.table.numbers["REPEATS"] - failures_needed + 1
+        failures = passes = undecided = 0
+        for attempt in again(self.table):
+            if failures + undecided >= failures_needed:
+                break
+            if passes + undecided >= passes_needed:
+                break
+            finding = self.find(repetition, attempt)
+            if finding == findings.PASSED:
+                passes += 1
+            elif finding and self.table.whose(finding) is Whose.STUDENT:
+                failures += 1
+            else:
+                undecided += 1
+        if failures >= failures_needed:
+            self.charge(failure)

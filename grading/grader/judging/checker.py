@@ -1,0 +1,163 @@
+"""Runs the checks of a class's submissions, and their simulated twins.
+
+A finding counts only where the reference passes the check (reference_check.py).
+tally.py says which runs a submission needs, and prices them.
+"""
+import threading
+from collections.abc import Container, Mapping
+
+from grading.grader.base.errors import Fatal
+from grading.grader.judging import (
+    memory_check,
+    reference_check,
+    runs,
+    search_check,
+    sim_checks,
+    trees,
+)
+from grading.grader.judging.judge import Work
+from grading.grader.judging.runs import Record, Runs, Test
+from grading.grader.judging.sim_checks import Check, Probe, Tree
+from grading.grader.judging.tally import Tally
+from grading.support import findings
+from grading.support.findings import Price
+
+# In the order in which the checks run.
+CHECKS: dict[str, type[Check]] = {
+    search_check.Searches.name: search_check.Searches,
+    memory_check.Memory.name: memory_check.Memory,
+}
+
+
+class Checker:
+    """selected: by check, the hashes of the submissions that get it. adjusted: of
+    those whose tests have overrides, which may give a part more to lose. place:
+    where trees are built."""
+
+    def __init__(
+        self,
+        kept: Runs,
+        place: str,
+        selected: Mapping[str, Container[str]],
+        adjusted: Container[str],
+    ) -> None:
+        self.runs, self.place = kept, place
+        self.selected, self.adjusted = selected, adjusted
+        # By check and lab version: how the reference fails; None: it passes.
+        self._reference: dict[tuple[str, str], Record | None] = {}
+        self._trying = threading.Lock()
+        self._trees: dict[tuple[Work, str], Tree] = {}
+        self._planting = threading.Lock()
+
+    def is_selected(self, name: str, hash_: str) -> bool:
+        return hash_ in self.selected.get(name, ())
+
+    def prepare(self, course: trees.Course, tests: list[Test], hash_: str) -> None:
+        """Builds the trees that a submission's checks start from."""
+        for name, kind in CHECKS.items():
+            check = kind(course, tests)
+            if not self.is_selected(name, hash_) or not check.is_there():
+                continue
+            try:
+                if not self.known_failure(check):
+                    check.prepare()
+            except Fatal:
+                self.try_reference(check)
+
+    def known_failure(self, check: Check) -> Record | None:
+        return self._reference.get((check.name, check.course.lab.version))
+
+    def try_reference(self, check: Check) -> Record | None:
+        """Returns None if the check works on this machine."""
+        which = check.name, check.course.lab.version
+        with self._trying:
+            if which not in self._reference:
+                self._reference[which] = reference_check.run_once(
+                    check,
+                    self.runs.box,
+                    self.place,
+                    self.runs.factor,
+                    sim_checks.seed_of(check, self.runs.key),
+                )
+            return self._reference[which]
+
+    def tree_of(self, work: Work, check: Check) -> Tree:
+        with self._planting:
+            if (work, check.name) not in self._trees:
+                self._trees[work, check.name] = Tree(
+                    check, self.runs.box, self.place, work.files, self.runs.factor
+                )
+            return self._trees[work, check.name]
+
+    def trusted(self, check: Check, row: Record) -> Record:
+        """Returns the record, unless the reference fails the check too."""
+        if row["finding"] == findings.PASSED:
+            return row
+        return self.try_reference(check) or row
+
+    # --- twins ---
+
+    def has_twin(self, work: Work, test: Test) -> bool:
+        check = search_check.Searches(work.course, work.tests)
+        return (
+            self.is_selected(check.name, work.hash)
+            and trees.starts_nodes(test.program)
+            and not test.hidden
+            and check.is_there()
+        )
+
+    def run_twin(self, work: Work, test: Test, seed: int) -> Record:
+        check = search_check.Searches(work.course, work.tests)
+        return self.known_failure(check) or self.trusted(
+            check, check.run_twin(self.tree_of(work, check), test, seed)
+        )
+
+    # --- checks ---
+
+    def record_of(self, work: Work, check: Check, probe: Probe) -> Record:
+        """Returns a run's stored record, or makes the run."""
+        lab = work.course.lab
+        stored = self.runs.find_check(lab, work.hash, probe.test, probe.step)
+        if stored is not None:
+            return stored
+        tree = self.tree_of(work, check)
+        tree.loop_scale = work.loop_scale(probe.test.part)
+        seed = sim_checks.seed_of(check, self.runs.key)
+        row = self.known_failure(check) or self.trusted(
+            check, check.judge(tree, probe, seed)
+        )
+        key = 1, check.name
+        row = row | self.runs.about(work.course, work.name, work.hash, probe.test, key)
+        self.runs.keep_check(lab, probe.test, probe.step, row)
+        return row
+
+    def check(self, work: Work) -> None:
+        tally = Tally(work, work.hash in self.adjusted)
+        try:
+            for kind in CHECKS.values():
+                check = kind(work.course, work.tests)
+                if check.is_there():
+                    self.run_check(work, check, tally)
+        finally:
+            for name in CHECKS:
+                if tree := self._trees.pop((work, name), None):
+                    tree.remove()
+
+    def run_check(self, work: Work, check: Check, tally: Tally) -> None:
+        if not self.is_selected(check.name, work.hash):
+            tally.omit_all(check, runs.unrun(findings.WAIVED, ""))
+            return
+        try:
+            probes = check.probes()
+        except Fatal:  # the check's own tree does not build
+            failure = self.try_reference(check)
+            if failure is None:
+                raise
+            tally.omit_all(check, failure)
+            return
+        abandoning = None  # a record that stands for all further runs
+        for probe in filter(tally.needs, probes):
+            row = abandoning or self.record_of(work, check, probe)
+            tally.charge(probe, row)
+            if Price.ABANDON in work.prices.price(row["finding"], probe.step):
+                abandoning = row

@@ -1,0 +1,126 @@
+"""Applies the findings of one submission's checks to its outcomes.
+
+A check runs for a part only while the part has points to lose there. Each step that
+is left out is recorded, so that records/evidence.py can tell whether a grade is
+final. grading/harness/runner/grade.c has the same steps.
+"""
+from grading.grader.findings import repeats
+from grading.grader.findings.account import Account, Entry
+from grading.grader.judging import runs
+from grading.grader.judging.judge import Outcome, Work
+from grading.grader.judging.runs import Record
+from grading.grader.judging.sim_checks import Check, Probe
+from grading.support import findings
+from grading.support.findings import Price, Step
+
+
+class Tally:
+    """is_adjusted: overrides may give the submission's failed tests their points."""
+
+    def __init__(self, work: Work, is_adjusted: bool) -> None:
+        self.work, self.is_adjusted = work, is_adjusted
+        self.table, self.checked = work.prices, work.checked
+        self.stopped: set[tuple[Step, str]] = set()  # steps and parts
+        self.withheld: set[str] = set()  # parts
+
+    def account(self, part: str) -> Account:
+        tests = [test for test in self.work.tests if test.part == part]
+        entries = []
+        for test in sorted(tests, key=lambda test: test.program):
+            has_failed = self.work.outcomes[test.title].word == "fail"
+            earned = 0 if has_failed and not self.is_adjusted else test.points
+            is_safety = test.kind == "safety"
+            entries.append(
+                Entry(test.title, is_safety, test.points, has_failed, earned)
+            )
+        is_capped = any(cap["part"] == part for cap in self.checked.caps)
+        if not self.is_adjusted:
+            is_capped |= any(self.work.outcomes[test.title].cap for test in tests)
+        return Account(entries, tests[0].wrong_answer_cap, is_capped)
+
+    def needs(self, probe: Probe) -> bool:
+        step, part = probe.step, probe.test.part
+        if (step, part) in self.stopped:
+            return False
+        if step is Step.MEMORY and self.work.outcomes[probe.twin].word != "pass":
+            return False
+        is_at_stake = self.account(part).can_lose(self.table.worst(step))
+        if part in self.withheld or not is_at_stake:
+            self.omit(step, part, runs.unrun(findings.NOT_RUN, ""))
+            self.stopped.add((step, part))
+            return False
+        return True
+
+    def charge(self, probe: Probe, row: Record) -> None:
+        step, part = probe.step, probe.test.part
+        price = self.table.price(row["finding"], step)
+        cheapest = self.account(part).cheapest
+        if Price.CHEAPEST in price and cheapest is not None:
+            self.deduct(cheapest, probe, row)
+        twin = self.work.outcomes.get(probe.twin)
+        if Price.TEST in price and twin is not None and twin.word == "pass":
+            self.deduct(probe.twin, probe, row)
+        if Price.CAP in price:
+            self.checked.caps.append(
+                {
+                    "part": part,
+                    "test": probe.test.title,
+                    "message": row["message"],
+                    "again": row["again"],
+                    "why": self.table.text(row["finding"]),
+                }
+            )
+        if price & (Price.WITHHOLD | Price.UNCHECKED):
+            self.omit(step, part, row)
+        if Price.WITHHOLD in price:
+            self.withheld.add(part)
+        if Price.STOP in price:
+            self.stopped.add((step, part))
+
+    def deduct(self, title: str, probe: Probe, row: Record) -> None:
+        """Fails a test that had passed, and gives it the check's run to show."""
+        work = self.work
+        test = next(test for test in work.tests if test.title == title)
+        what = f"in {probe.step.value}, {self.table.text(row['finding'])}"
+        paragraphs = [what, f"{probe.test.title}: {row['message']}", row["block"]]
+        if row["again"]:
+            paragraphs.append(f"again  {row['again']}")
+        shown = row | {
+            "test": title,
+            "points": test.points,
+            "kind": test.kind,
+            "verdict": "fail",
+            "message": f"{what}: {row['message']}".removesuffix(": "),
+            "block": "".join(f"    {text}\n\n" for text in paragraphs if text),
+        }
+        price = self.table.price(row["finding"], probe.step)
+        work.rows[title][repeats.Run(1, row["attempt"])] = shown
+        work.outcomes[title] = Outcome("fail", shown, is_unsafe=Price.UNSAFE in price)
+        self.checked.notes.append(
+            f'{what}: that costs the test "{title}", whose own runs have passed'
+        )
+
+    def omit(self, step: Step, part: str, row: Record) -> None:
+        finding, omitted = row["finding"], self.checked.omitted
+        if any((one["step"], one["part"]) == (step.name, part) for one in omitted):
+            if Price.WITHHOLD not in self.table.price(finding, step):
+                return
+        if finding == findings.REFERENCE_FAILS:
+            self.checked.unchecked[:] = dict.fromkeys(
+                [*self.checked.unchecked, row["message"]]
+            )
+        omitted.append(
+            {
+                "step": step.name,
+                "part": part,
+                "finding": finding,
+                "why": self.table.text(finding),
+                "withholds": Price.WITHHOLD in self.table.price(finding, step),
+                "at_stake": self.table.worst(step).names,
+            }
+        )
+
+    def omit_all(self, check: Check, row: Record) -> None:
+        for step, parts in check.parts().items():
+            for part in sorted(parts):
+                self.omit(step, part, row)

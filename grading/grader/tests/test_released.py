@@ -1,0 +1,160 @@
+"""Tests the findings that rows and results of versions 1 to 6.0 get."""
+import dataclasses
+import json
+
+import pytest
+
+from grading.grader.findings import released
+from grading.grader.records import evidence, results
+from grading.grader.scoring import points
+from grading.grader.tests.builders import a_result
+
+VIOLATION = "violated, with 1 fault: crash s1 #1: "
+KILLED = "the test ended with status -15 and reported nothing"
+
+
+def failed(message, **more):
+    return {"verdict": "fail", "message": message, **more}
+
+
+@pytest.mark.parametrize(
+    "row, finding",
+    [
+        ({"verdict": "pass", "message": ""}, "passed"),
+        ({"verdict": "unsolved", "message": ""}, "unwritten"),
+        ({"verdict": "timeout", "message": ""}, "unfinished"),
+        ({}, "no_result"),
+        (failed("Get 'a': got none in time", waited=True), "waited"),
+        (failed("Get 'a' is 'not within 4 ticks'", waited=False), "failed_check"),
+        (failed("a stale read", waited=True, wrong_answer=True), "wrong_answer"),
+        (failed("s1 is not ready after 400 ticks"), "waited"),
+        (failed("k is lost\nnot within 40 ticks: s1"), "failed_check"),
+        (failed("Received signal 24 (CPU time limit exceeded)"), "endless_loop"),
+        (failed("Received signal 11 (Segmentation fault)"), "failed_check"),
+        (failed("s1 exited unexpectedly: signal 6, Aborted"), "failed_check"),
+        (failed("s1 exited unexpectedly: exit status 1"), "failed_check"),
+        (failed("Received signal 9 (Killed)"), "killed"),
+        (failed("s1 exited unexpectedly: signal 9, Killed"), "killed"),
+        (failed("s1 exited unexpectedly: exit status 143"), "killed"),
+        (failed("w1 ended by signal 9, Killed, not by exit status 0"), "killed"),
+        ({"verdict": "error", "message": KILLED}, "killed"),
+        ({"verdict": "error", "message": KILLED.replace("-15", "1")}, "no_result"),
+    ],
+)
+def test_rows_of_tests(row, finding):
+    assert released.of_test(row) == finding
+
+
+@pytest.mark.parametrize(
+    "message, finding",
+    [
+        (VIOLATION + "it is '122'", "failed_check"),
+        ("violated without any fault: it is '1'", "failed_check"),
+        (VIOLATION + "s1 cannot be started: time()", "not_simulated"),
+        (
+            VIOLATION + "Received signal 6 (Aborted): cannot be simulated: ",
+            "not_simulated",
+        ),
+        (VIOLATION + "Received signal 11 (Segmentation fault)", "bad_pointer"),
+        (VIOLATION + "Received signal 9 (Killed)", "killed"),
+        (VIOLATION + released.PASSES_ALONE, "unrepeatable"),
+        ("not reached in any run: 'another view'", "inconclusive"),
+    ],
+)
+def test_rows_of_searches(message, finding):
+    assert released.of_search(failed(message)) == finding
+
+
+def test_rows_of_the_sanitizer():
+    row, report = (
+        failed("Early exit with return value 99"),
+        "==4==ERROR: AddressSanitizer: ",
+    )
+    full = "==4==AddressSanitizer: hard rss limit exhausted (30Mb vs 40Mb)\n"
+    assert released.of_sanitized(row, report) == "memory_error"
+    assert released.of_sanitized(row, full + report) == "memory_error"
+    assert released.of_sanitized(row, full) == "exhausted"
+    assert released.of_sanitized(failed("a is 99, not 98"), "") == "failed_check"
+
+
+def test_rows_of_seeds():
+    passed, late = {"verdict": "pass"}, failed("not within 4 ticks")
+    assert released.of_seeds([passed, passed], 2) == "passed"
+    assert released.of_seeds([late, passed], 2) == "waited"
+    assert released.of_seeds([late, failed("", wrong_answer=True)], 9) == "wrong_answer"
+    assert released.of_seeds([passed, late], 9) == "inconclusive"
+    assert released.of_seeds([failed("s1 cannot be started: ")], 9) == "not_simulated"
+
+
+def stored(word, *runs, **more):
+    """Opens a result as version 6.0 stored it. runs: those of its test of 10 points,
+    each with an attempt, a verdict and a message."""
+    result = a_result("ann", "Ann", word=word, **more)
+    first = result.runs[0]
+    first.update(zip(("attempt", "verdict", "message"), runs[0] if runs else ()))
+    result.runs += [
+        first | dict(zip(("attempt", "verdict", "message"), run)) for run in runs[1:]
+    ]
+    row = json.loads(json.dumps(dataclasses.asdict(result)))
+    for name in "omitted", "skipped", "substitute", "has_obstacle":
+        del row[name]
+    for outcome in row["outcomes"].values():
+        del outcome["is_unsafe"]
+    return results.from_json(row)
+
+
+def total(result):
+    return points.score(result).total
+
+
+def test_unwritten_code_that_passed_after_a_cancelled_job_is_corrected():
+    stubs = [(f"again-{n}", "unsolved", "not implemented") for n in (1, 2)]
+    result = stored("pass", ("graded", "error", KILLED), *stubs)
+    assert total(result) == 90 and result.notes[-1].startswith("corrected")
+    passes = [(f"again-{n}", "pass", "") for n in (1, 2)]
+    result = stored("pass", ("graded", "error", KILLED), *passes)
+    assert total(result) == 100 and not result.notes
+
+
+def test_a_killed_node_that_cost_a_test_is_withheld():
+    killed = "graded", "fail", "s1 exited unexpectedly: signal 9, Killed"
+    assert total(stored("fail", killed)) is None
+    failures = [(f"again-{n}", "fail", "it is '1'") for n in (1, 2)]
+    assert total(stored("fail", killed, *failures)) == 90
+
+
+@pytest.mark.parametrize(
+    "why, log, points_now",
+    [
+        ("it does not compile", "make: *** [rules.mk:9: job.o] Error 1", 0),
+        ("it does not compile", "make: *** [rules.mk:9: job.o] Terminated", None),
+        (
+            "it does not compile",
+            "gcc: fatal error: Killed signal terminated program",
+            None,
+        ),
+        ("it takes too long to compile", "", None),
+    ],
+)
+def test_a_build_that_was_ended_is_withheld(why, log, points_now):
+    titles = a_result("", "").outcomes
+    outcomes = {title: results.Outcome("not run", why) for title in titles}
+    assert total(stored("fail", outcomes=outcomes, build_log=log)) == points_now
+
+
+def test_a_violation_still_triggers_a_terms_safety_cap():
+    for message, is_unsafe in ("it is '1'", True), ("not within 4 ticks", False):
+        result = stored("fail", ("graded", "fail", message))
+        assert points.violates(result, result.tests[0]) == is_unsafe
+
+
+def test_checks_that_did_not_run_are_named_and_cost_nothing():
+    note = "not all small worlds could be searched: s1 cannot be started: exit()"
+    result = stored("pass", ("graded", "pass", ""), notes=["a.c not in it", note])
+    assert result.not_checked == [note] and total(result) == 100
+
+
+def test_work_that_an_installed_grader_lowered_is_withheld():
+    why = f"its MANIFEST names release 2b7ffd8, {released.SUBSTITUTED}"
+    (gap,) = evidence.gaps(stored("fail", release_why=why))
+    assert gap.why == evidence.NEEDS_RELEASE
