@@ -1,10 +1,12 @@
-"""Writes the commands' help and the releases into the manual: part of `make pages`."""
+"""Writes the commands' help, the releases and the prices of findings into the manual:
+part of `make pages`."""
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 from grading.support import version
 from handout import texts
+from handout.manual import prices
 
 PAGE = Path("docs/reference/commands.md")
 VERSIONS = Path("docs/reference/versions.md")
@@ -29,9 +31,10 @@ def releases() -> dict[str, str]:
 
 def current() -> dict[Path, str]:
     """Maps each page to its text with up-to-date generated blocks."""
+    generated = {PAGE: helps(), VERSIONS: releases(), prices.PAGE: prices.blocks()}
     return {
         page: texts.replace(page.read_text("utf-8"), blocks)
-        for page, blocks in ((PAGE, helps()), (VERSIONS, releases()))
+        for page, blocks in generated.items()
     }
 
 

@@ -1,0 +1,81 @@
+"""Writes the table of findings (findings.def) in the words of docs/learn/points.md."""
+import collections
+from pathlib import Path
+
+from grading.support import findings
+from grading.support.findings import Price, Rule, Step, Table, Whose
+
+PAGE = Path("docs/learn/points.md")
+COLUMNS = [step for step in Step if step is not Step.TWIN]
+# The page explains these words.
+WORDS = {
+    Price.TEST: "test",
+    Price.REPEAT: "if repeated",
+    Price.CHEAPEST: "cheapest",
+    Price.CAP: "**cap**",
+    Price.WITHHOLD: "withheld",
+    Price.UNCHECKED: "not checked",
+    Price.UNSAFE: "unsafe",
+    Price.STOP: "stop",
+}
+
+
+def cell(price: Price) -> str:
+    words = [WORDS[Price[name]] for name in price.names]
+    return ", ".join(sorted(words, key=list(WORDS.values()).index))
+
+
+def row(cells: list[str]) -> str:
+    return f"| {' | '.join(cells)} |\n".replace("  ", " ")
+
+
+def price_table(rules: list[Rule]) -> str:
+    """Findings with the same prices share a row."""
+    texts = collections.defaultdict(list)
+    for rule in rules:
+        texts[tuple(cell(rule.prices[step]) for step in COLUMNS)].append(rule.text)
+    head = row(["finding", *(f"in {step.value}" for step in COLUMNS)])
+    body = [row(["; ".join(same), *cells]) for cells, same in texts.items()]
+    return head + "|---" * (len(COLUMNS) + 1) + "|\n" + "".join(body)
+
+
+def repeats(table: Table) -> str:
+    by_twin = [r.text for r in table.rules.values() if r.prices[Step.TWIN]]
+    return (
+        f"It counts if {table.numbers['REPEATS_FAILING']} of "
+        f"{table.numbers['REPEATS']} further runs with the same seed fail too.\n"
+        f"If {' or '.join(by_twin)}, it also counts if the test's simulation ends in "
+        "the same way.\n"
+    )
+
+
+def limits(table: Table) -> str:
+    return """\
+| limit | |
+|---|---|
+| memory | {MEMORY_MIB} MiB for a node or a unit test; {SIMULATION_MIB} MiB for a \
+simulation with all its nodes |
+| output | {OUTPUT_MIB} MiB for a node or a unit test |
+| processor time of a node | {NODE_S} s, while no client gets an answer and the test \
+takes no step |
+| processor time of a unit test | {UNIT_TEST_PERCENT} % of the test's time limit |
+| the same, after {LOOPS_KNOWN} tests of the part have found an endless loop | \
+{LOOPS_KNOWN_PERCENT} % of these, in grading |
+| time limits of searches, published seeds and the memory check | {SLOWER} times \
+those of `make test` |
+| runs that the machine has spoiled | are made up to {TRIES} times |
+""".format_map(
+        table.numbers
+    )
+
+
+def blocks() -> dict[str, str]:
+    table = findings.read(Path(findings.FILE))
+    rules = list(table.rules.values())
+    others = Whose.MACHINE, Whose.NOT_RUN
+    return {
+        "prices": price_table([rule for rule in rules if rule.whose is Whose.STUDENT]),
+        "unknown": price_table([rule for rule in rules if rule.whose in others]),
+        "repeats": repeats(table),
+        "limits": limits(table),
+    }
