@@ -94,6 +94,14 @@ def random_endings(dice):
 
 SUBMISSIONS = {
     **{name: course.answer(in_each_step(name)) for name in TABLE.rules},
+    "wrong-behind-another-finding": course.answer(
+        {
+            "sim:search-first:1": ["not_simulated"],
+            "sim:search-second:1": ["wrong_answer"],
+            "sim:seeds-first:1": ["unfinished"],
+            "sim:seeds-second:1": ["wrong_answer"],
+        }
+    ),
     **{name: course.answer({}, code) for name, code in CODE.items()},
     **{
         f"random-{seed}": course.answer(random_endings(random.Random(seed)))
