@@ -79,7 +79,8 @@ struct thread {
     enum thread_state state;
     int priority;
     int polls; // how often its polling has moved the clock since its last wait
-    uint64_t turn;             // ready: since when, in the order of readiness
+    const void *polls_at; // a place in a loop that it has polled in for long
+    uint64_t turn;        // ready: since when, in the order of readiness
     struct thread *ready_next; // the list of those that are
     struct thread *ready_prev;
     const void *channel; // waits: for any address that its waker knows

@@ -42,6 +42,8 @@ void simulate(void (*body)(void *function), char *function, uint64_t seed)
     read_text(nodes, last_run.output);
     snprintf(last_run.failure, sizeof last_run.failure, "%s",
              t.verdict == VERDICT_PASS ? "" : t.message);
+    last_run.finding = t.finding;
+    last_run.calls = s.record->calls;
     last_run.hash = s.record->hash;
     trial_release(&t);
     victim_end(&s);

@@ -5,6 +5,7 @@
 
 #include <stdint.h>
 
+#include "grading/harness/check/finding.h"
 #include "grading/harness/seeds/tests/tools.h"
 
 struct process;
@@ -13,7 +14,9 @@ struct one_run {
     char *folder;           // the nodes' working directory
     char output[TEXT_MAX];  // of all nodes
     char failure[TEXT_MAX]; // "" if the run has passed
-    uint64_t hash;          // equal for equal runs
+    enum finding finding;
+    uint64_t calls; // of the runtime
+    uint64_t hash;  // equal for equal runs
 };
 extern struct one_run last_run;
 

@@ -109,6 +109,14 @@ START_TEST(an_overflow_is_named)
 END_TEST
 
 // Occupies the addresses that the first node's heap would normally use.
+START_TEST(endless_polling_is_cheap)
+{
+    use_nodes("plain", "");
+    passes(one_life, "poll_lock");
+    ck_assert_uint_lt(last_run.calls, 20000); // 30 in each millisecond: 60,000
+}
+END_TEST
+
 static void without_its_addresses(void *function)
 {
     // NOLINTNEXTLINE(performance-no-int-to-ptr)
@@ -161,14 +169,15 @@ static void unscaled(void *function)
     one_life(function);
 }
 
-// The grader deducts no points for a failure with these words.
 START_TEST(limits_are_named)
 {
     use_nodes("plain", "");
     simulate(unscaled, "busy_wait", 1);
     assert_said(last_run.failure,
                 ": cannot be simulated: an endless loop, or a busy");
+    ck_assert_int_eq(last_run.finding, FINDING_NOT_SIMULATED);
     fails("no_memory", ": cannot be simulated: all nodes together need more");
+    ck_assert_int_eq(last_run.finding, FINDING_EXHAUSTED);
 }
 END_TEST
 
@@ -234,6 +243,8 @@ int main(int argc, char **argv)
          untouched_memory_is_free, 0},
         {"plain", "time passes for a loop that reads the clock",
          a_watched_clock_goes_on, 0},
+        {"plain", "a thread that polls for long is slowed down",
+         endless_polling_is_cheap, 0},
         {"plain", "a small address space suffices", few_addresses_suffice, 0},
         {"plain", "a snapshot restores large frames",
          a_snapshot_has_deep_frames, 0},

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/runtime/clock.h"
+#include "common/runtime/mutex.h"
 #include "common/runtime/process.h"
 #include "common/runtime/thread.h"
 #include "grading/harness/seeds/tests/nodes/node.h"
@@ -137,6 +138,18 @@ static void watch_clock(void)
         continue;
 }
 
+static void poll_lock(void)
+{
+    struct mutex lock;
+    mutex_init(&lock);
+    int64_t end_ms = clock_now_ms() + 2000;
+    while (clock_now_ms() < end_ms) {
+        mutex_lock(&lock);
+        mutex_unlock(&lock);
+    }
+    mutex_destroy(&lock);
+}
+
 // --- Memory -----------------------------------------------------------------
 
 static void allocations(void)
@@ -232,6 +245,7 @@ int node_main(int argc, char **argv)
         {"foreign_free", foreign_free},
         {"no_memory", no_memory},
         {"watch_clock", watch_clock},
+        {"poll_lock", poll_lock},
         {"pool", pool},
         {"crash", crash},
         {"own_file", own_file},
