@@ -8,7 +8,6 @@ from grading.grader.base import terminal
 from grading.grader.base.text import plural
 from grading.grader.formats.file_tree import first
 from grading.grader.judging.judge import Work
-from grading.grader.judging.runs import COMPUTE_S
 
 EVERY_S = 1  # on a terminal
 IN_LOG_S = 60  # when the output is not a terminal
@@ -92,9 +91,8 @@ class Progress:
                 (now - self.begun) * (count - done) / (done - before),
                 # The average says nothing about a submission that loops forever.
                 self.factor
-                * COMPUTE_S
                 * sum(
-                    len(work.tests) - len(work.outcomes)
+                    work.loop_s * (len(work.tests) - len(work.outcomes))
                     for work in works
                     if work.greedy and not work.done
                 ),

@@ -101,11 +101,16 @@ def of_tests(result: Result, set_points: Mapping[str, float]) -> Iterator[Gap]:
 
 
 def of_checks(result: Result, set_points: Mapping[str, float]) -> Iterator[Gap]:
+    open_parts = {gap.part for gap in of_tests(result, set_points)}
     for omission in result.omitted:
-        if not omission.withholds:
+        is_consequence = omission.finding == findings.NOT_RUN and (
+            omission.part in open_parts
+        )
+        if not omission.withholds or is_consequence:
             continue
         account = account_of(result, omission.part, set_points)
         if account.can_lose(Price.named(omission.at_stake)):
+            open_parts.add(omission.part)
             yield Gap(why_omitted(omission), omission.part)
     if foreign := why_foreign(result):
         capped = (part for part in result.parts if result.caps_of(part, set_points))

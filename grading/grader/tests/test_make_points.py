@@ -16,6 +16,7 @@ from grading.grader.findings import released
 from grading.grader.gradescope import autograde
 from grading.grader.intake.lab_releases import INSPECT, TOP
 from grading.grader.judging import memory_check, runs
+from grading.grader.records import evidence
 from grading.grader.tests.standin import course
 from grading.support import findings, record, shares, suites, workbench
 from grading.support.findings import Price, Step, Whose
@@ -126,6 +127,8 @@ def by_the_grader(standin, tmp_path_factory):
         workbench.lay(files, f"{place}/class/{name}")
     run = course.grade(standin, 1, place / "class", "--out", place, "--no-sandbox")
     assert run.returncode == 1, run.stdout + run.stderr  # some are withheld
+    for line in run.stdout.splitlines():
+        assert evidence.RAISED not in line or line.startswith(findings.NOT_RUN)
     graded = json.loads((place / "results.json").read_bytes())["submissions"]
     return {
         name: {part: of["points"] for part, of in about["parts"].items()}
