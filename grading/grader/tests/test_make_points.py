@@ -145,10 +145,10 @@ def run_tests(standin, tree, files, *words):
         f"make -s VARIANT=asan {SANITIZED} && "
         f"{INSPECT} forgery {suites.OUT} '' {course.ANSWER} >forgery && "
         f"{INSPECT} sanitizer {memory_check.OUT} {course.ANSWER} >evasion && "
-        f'exec {TOP}/{suites.RUN_TESTS} -j 4 -o rows -f forgery "$@"'
+        'exec "$0" -j 4 -o rows -f forgery "$@"'
     )
     run = subprocess.run(
-        ["sh", "-c", script, "sh", *words],
+        ["sh", "-c", script, f"{TOP}/{suites.RUN_TESTS}", *words],
         cwd=tree,
         env=suites.environment(LAB_MACHINE_FACTOR="1"),
         capture_output=True,
