@@ -95,7 +95,7 @@ static void node_dies(struct cluster *c)
 
 static void await_nothing(struct cluster *c, const char *role)
 {
-    cluster_launch(c, "s1", role);
+    cluster_launch(c, "s1", "%s", role);
     eventually(c, false, 1000000);
 }
 
