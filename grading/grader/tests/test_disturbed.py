@@ -48,7 +48,7 @@ def disturb(place, kinds, count, **setting):
     script = [sys.executable, "-B", course.HERE / "disturb.py", place / "setting.json"]
     run = subprocess.run(
         suites.dying_with_us([*namespace, *script, os.environ.get("SEED", "1"), count]),
-        env=suites.environment(PYTHONPATH=setting["course"]),
+        env=course.environment(PYTHONPATH=setting["course"]),
         check=False,
     )
     assert run.returncode == 0

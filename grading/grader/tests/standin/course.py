@@ -83,12 +83,17 @@ def answer(endings, code=""):
     return {ANSWER: f"int answer;\n{code}\n{''.join(lines)}".encode()}
 
 
+def environment(**settings):
+    """Turns on the checks that CI turns off for real labs; here they are cheap."""
+    return suites.environment(GRADE_MEMORY="all", GRADE_SEARCH="all", **settings)
+
+
 def grade(course, *words):
     """Runs this tree's grader on the stand-in course."""
     return subprocess.run(
         [sys.executable, "-Bc", START, f"{TOP}/grading/grade", *map(str, words)],
         cwd=course,
-        env=suites.environment(COLUMNS="1000"),
+        env=environment(COLUMNS="1000"),
         capture_output=True,
         text=True,
         check=False,
