@@ -133,10 +133,12 @@ static void node_is_busy_during_progress(struct cluster *c)
     cluster_kill(c, "s1");
 }
 
+#ifndef WITH_SANITIZER
 static void node_grows(struct cluster *c)
 {
     await_nothing(c, "grows");
 }
+#endif
 
 static void node_babbles(struct cluster *c)
 {
