@@ -31,6 +31,9 @@ SIGNALS = signal.SIGTERM, signal.SIGKILL, signal.SIGINT, signal.SIGHUP
 BATCHES = 2
 ROOM = 4 << 30  # bytes of the disk while it is not full
 LOOK_S = 0.002
+# Signals and full disks stop most merges, and so hide what a missing batch does to
+# one. So each fifth seed has only missing batches.
+ONLY_BATCHES_EVERY = 5
 
 
 class Setting(NamedTuple):
@@ -205,6 +208,7 @@ class Trial:
     def __init__(self, grader, truth, seed):
         self.grader, self.truth, self.dice = grader, truth, random.Random(seed)
         self.term = Term(grader, STUDENTS)
+        self.has_strikes = seed % ONLY_BATCHES_EVERY != 0
         self.story = []
         # By student: the points that an export may have.
         self.allowed = {login: set() for login in STUDENTS}
@@ -224,7 +228,7 @@ class Trial:
                 self.story.append(f"batch {words[-1]} never starts")
                 continue
             processes = 3 if words[0] == "merge" else students * self.truth.processes
-            count = self.dice.choice([0, 1, 1, 1, 2])
+            count = self.dice.choice([0, 1, 1, 1, 2]) if self.has_strikes else 0
             some = [Disturbance(self.dice, int(processes)) for _ in range(count)]
             status = self.grader.run(words, some)
             self.story.append(f"{words[-1]}: {', '.join(map(str, some))}: {status}")
@@ -256,7 +260,8 @@ class Trial:
         if self.grader.setting.may_rebuild and dice.random() < 0.1:
             shutil.rmtree(f"{self.grader.setting.course}/build")
         kinds = {login: dice.choice(pool) for login in STUDENTS}
-        in_batches, has_second = dice.random() < 0.5, dice.random() < 0.5
+        in_batches = dice.random() < 0.5 or not self.has_strikes
+        has_second = dice.random() < 0.5
         self.play_download(kinds, in_batches, not has_second or dice.random() < 0.7)
         if has_second:
             login = dice.choice(list(STUDENTS))
