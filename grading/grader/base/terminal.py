@@ -1,5 +1,9 @@
-"""Lays out sentences and tables in the terminal's width, or in 80 columns."""
+"""Lays out sentences and tables in the terminal's width, or in 80 columns.
+
+A terminal gets summaries of what is too long for its screen; pipes and files get all.
+"""
 import shutil
+import sys
 import unicodedata
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -8,6 +12,8 @@ from grading.grader.base.text import clean
 
 INDENT = "    "
 TITLE_MAX = 26  # characters
+ROWS_MAX = 12  # of a table on a terminal
+NAMES_MAX = 4  # in a sentence on a terminal
 
 
 class Row(NamedTuple):
@@ -18,6 +24,18 @@ class Row(NamedTuple):
 
 def columns() -> int:
     return shutil.get_terminal_size().columns
+
+
+def is_too_long(count: int, most: int = ROWS_MAX) -> bool:
+    return count > most and sys.stdout.isatty()
+
+
+def listing(names: Sequence[str]) -> str:
+    if is_too_long(len(names), NAMES_MAX):
+        return (
+            f"{'; '.join(names[:NAMES_MAX - 1])}; and {len(names) - NAMES_MAX + 1} more"
+        )
+    return "; ".join(names)
 
 
 def character_width(character: str) -> int:

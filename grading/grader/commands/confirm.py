@@ -10,7 +10,7 @@ from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Ledger
 from grading.grader.records import grading_dir, results
 from grading.grader.reports import derivation, report
-from grading.grader.scoring.grades import Grade
+from grading.grader.scoring.grades import Doubt, Grade
 
 EVERYONE = "*"
 
@@ -20,45 +20,46 @@ def confirm(out: str, lab: str, students: list[str]) -> None:
         raise Fatal(f"lab {lab} was not graded into {out}")
     with grading_dir.writing(out):
         book = Ledger(out).book(out, lab).checked()
-        grades = {
-            grade.person.uid: grade
-            for student in students
-            for grade in confirmable(book, student)
-        }
-        for grade in grades.values():
-            book.memory.lines |= grade.confirmable.lines
-            book.memory.dismissed += grade.confirmable.evidence
+        by_uid: dict[str, list[Doubt]] = {}
+        for student in students:
+            by_uid |= confirmable(book, student)
+        for doubts in by_uid.values():
+            for doubt in doubts:
+                book.memory.lines |= doubt.lines
+                book.memory.dismissed += doubt.evidence
         book.memory.dismissed = sorted(set(book.memory.dismissed))
         line_memory.save(out, book.memory)
-        for grade in grades.values():
-            terminal.say(*description(book, grade))
+        for uid, doubts in by_uid.items():
+            for doubt in doubts:
+                terminal.say(*description(book, book.grades[uid], doubt))
         report.show(report.again(out, lab), [])
 
 
-def confirmable(book: Book, student: str) -> list[Grade]:
-    """Returns the grades that this name stands for; raises Fatal if none can be
-    confirmed. EVERYONE confirms only lines, and never dismisses an upload."""
+def confirmable(book: Book, student: str) -> dict[str, list[Doubt]]:
+    """Returns the doubts of the people whom this name stands for, by uid; raises Fatal
+    if none can be confirmed. EVERYONE confirms only lines, and never dismisses an
+    upload."""
     if student == EVERYONE:
-        grades = [grade for grade in book.grades.values() if grade.confirmable.lines]
-        if not grades:
+        doubts = {
+            uid: [doubt for doubt in grade.confirmable if doubt.lines]
+            for uid, grade in book.grades.items()
+        }
+        if not any(doubts.values()):
             raise Fatal(f"confirm: no line of lab {book.name} is in doubt")
-        return grades
-    reader = decisions.Reader(book, book.attempts, [])
-    uids = reader.whom("confirm", student, f"lab {book.name}")
-    named = [book.grades[uid] for uid in uids if uid in book.grades]
-    grades = [g for g in named if g.confirmable.lines or g.confirmable.evidence]
-    if grades:
-        return grades
+        return {uid: some for uid, some in doubts.items() if some}
+    named = decisions.grades_of(book, "confirm", student)
+    if any(grade.confirmable for grade in named):
+        return {grade.person.uid: grade.confirmable for grade in named}
     for grade in named:
         if grade.doubt:
             raise Fatal(f'confirm: "{student}" needs another remedy: {grade.doubt}')
     raise Fatal(f'confirm: the grade of "{student}" is not in doubt')
 
 
-def description(book: Book, grade: Grade) -> list[str]:
+def description(book: Book, grade: Grade, doubt: Doubt) -> list[str]:
     name = book.people.shown(grade.person)
-    if grade.confirmable.evidence:
-        reason, _, _ = grade.confirmable.text.rpartition(": ")
+    if doubt.evidence:
+        reason, _, _ = doubt.text.partition(": ")
         return [f'confirmed for {name}: ignoring the doubt "{reason}"']
-    lines = [line for line in grade.decisions if line.key in grade.confirmable.lines]
+    lines = [line for line in grade.decisions if line.key in doubt.lines]
     return [f"confirmed for {name}: {derivation.decision(line)}" for line in lines]

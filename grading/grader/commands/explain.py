@@ -15,11 +15,7 @@ def whom(books: list[Book], student: str) -> list[str]:
     errors = []
     for book in books:
         try:
-            return list(
-                decisions.Reader(book, book.attempts, []).whom(
-                    "explain", student, "any deadline"
-                )
-            )
+            return list(decisions.uids_of(book, "explain", student))
         except Fatal as error:
             errors.append(error)
     raise errors[0] if errors else Fatal("nothing has been graded yet")
@@ -34,8 +30,8 @@ def say(book: Book, uid: str) -> None:
     before = last_shown.get(book.people.local.get(uid, uid), now)
     lines = [derivation.decision(decision) for decision in grade.decisions]
     lines += derivation.lines(book, grade, [grade])
-    if grade.doubt and grade.score:
-        lines.append(f"not exported: {grade.doubt}")
+    if grade.score:
+        lines += [f"not exported: {doubt.text}" for doubt in grade.doubts]
     if change := changes.sentence(before, now):
         lines.append(f"changed since the last report: {change}")
     lines += [f"ignored: {error}" for error in book.wrong]

@@ -5,7 +5,7 @@ import time
 from typing import Sequence
 
 from grading.grader.base import terminal
-from grading.grader.base.text import plural
+from grading.grader.base.text import clean, plural
 from grading.grader.formats.file_tree import first
 from grading.grader.judging.judge import Work
 
@@ -40,9 +40,11 @@ class Progress:
         else:
             terminal.say(text)
 
-    def say(self, text: str) -> None:
-        """Prints a permanent line over the progress line."""
-        print(("\r\x1b[K" if self.terminal else "") + text, flush=True)
+    def count(self, done: int, of: int, student: str) -> None:
+        """Says who is graded. Of a large class, a terminal keeps only the last."""
+        text = f"{done:>4} of {of}  {clean(student)}"
+        end = "" if terminal.is_too_long(of) and done < of else "\n"
+        print(("\r\x1b[K" if self.terminal else "") + text, end=end, flush=True)
 
     def line(self, works: Sequence[Work], tests: Sequence[int], now: float) -> str:
         done = sum(len(work.tests if work.done else work.outcomes) for work in works)

@@ -110,7 +110,7 @@ REQUIRE = Argument(
 SKIP = Argument(
     "--skip",
     metavar="NAME,...",
-    help="skip these submissions, or `all`, and keep their earlier results; a grade "
+    help="skip these students' submissions, or `all`, and keep their earlier results; a grade "
     "is withheld if its new attempt is skipped",
 )
 MEMORY = Argument(

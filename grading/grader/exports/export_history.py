@@ -12,6 +12,8 @@ H3. The value of an earlier file was exported if the later files were not
     has arrived only after a list that lacked it: its file was outdated by then.
 H4. A value is forgotten once a list shows that another one replaced it.
 
+A cell may stand for another value than it shows: see ImportFile.
+
 An export with the same download as the last export keeps the origins. A new
 download can have the same bytes as an old one, so its file's time identifies it.
 """
@@ -26,8 +28,8 @@ from pathlib import Path
 from grading.grader.base.errors import Fatal
 from grading.grader.exports.grade_column import CANVAS_ID, normalized
 from grading.grader.formats import spreadsheet
-from grading.grader.formats.class_list import ClassList
 from grading.grader.judging.trees import write_whole
+from grading.grader.lists.class_list import ClassList
 
 FORMAT = 2  # earlier releases stored a list of [column, student, value]
 UNKNOWN = "?"  # a value that no normalized cell has
@@ -59,6 +61,10 @@ class ColumnHistory:
     origins: dict[str, Origin] = dataclasses.field(default_factory=dict)
     # By student: the files' values that a later download did not have.
     missed: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # By student: the last list's cell and the value that it stood for, if they differ.
+    shown: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # The students whom an export has asked to be given 0, since they had no work.
+    without_work: list[str] = dataclasses.field(default_factory=list)
 
     def origin(self, student: str) -> Origin:
         return self.origins.get(student, Origin.BY_HAND)
@@ -69,6 +75,10 @@ class ColumnHistory:
             if file.get(student, UNKNOWN) != UNKNOWN:
                 return file[student]
         return ""
+
+    def has_only(self, student: str, value: str) -> bool:
+        """Whether no file that may still be imported has another value."""
+        return all(file.get(student, value) == value for file in self.files)
 
     def read_download(self, cells: Cells, fingerprints: list[str]) -> bool:
         """Finds the origins of a class list's cells. Returns False if the last
@@ -241,15 +251,15 @@ class History:
             self.columns[title] = self.columns.pop(created_as, ColumnHistory())
         return self.columns[title]
 
-    def enter_comment(self, student: str, cell: str, comment: str) -> str:
-        """Returns the new cell: the comment, unless a person has written one."""
+    def enter_comment(self, student: str, cell: str, comment: str) -> bool:
+        """Returns False if the cell has a comment that a person has written."""
         old, new = normalized(cell), normalized(comment)
         exported = self.comments.setdefault(student, [])
         if old not in ("", new, *exported):
-            return cell
+            return False
         if new not in exported:
             exported.append(new)
-        return cell if old == new else comment
+        return True
 
     def save(self) -> None:
         stored = {

@@ -4,9 +4,11 @@ import re
 
 from grading.grader.base.errors import Fatal
 from grading.grader.exports.import_formats import POSSIBLE, UNGRADED, System
-from grading.grader.formats import people, term_settings
+from grading.grader.formats import term_settings
 from grading.grader.formats.spreadsheet import Table
 from grading.grader.ledger.book import Book
+from grading.grader.lists import people
+from grading.grader.lists.columns import Use, titles
 from grading.grader.scoring.points import Score, number
 
 MAXIMUM_IN_TITLE = re.compile(r"(?:MaxPoints:|Total Pts: )([\d.,]+)")
@@ -58,7 +60,7 @@ class Sheet:
         self.title = table.header[column]
         self.rows = [row for _, row in table.rows]
         self.maximum_row = self._find_maximum_row()  # Canvas has one
-        self.maximum_column = table.column("maximum grade")  # Moodle has one
+        self.maximum_column = table.column(*titles(Use.MAXIMUM))  # Moodle has one
         self.has_decimal_comma = self._has_decimal_comma()
 
     def _find_maximum_row(self) -> list[str] | None:
@@ -83,6 +85,16 @@ class Sheet:
         if self.maximum_row:
             return parse_number(self.maximum_row[self.column])
         return None
+
+    def rounds(self, row: list[str], points: str, cell: str) -> bool:
+        """Whether the cell is these points, rounded. Moodle shows grades with as many
+        decimals as their maximum."""
+        exact, shown = parse_number(points), parse_number(cell)
+        if self.maximum_column < 0 or exact is None or shown is None:
+            return False
+        decimals = re.search(r"[.,](\d+)$|$", row[self.maximum_column])
+        assert decimals is not None
+        return bool(abs(exact - shown) < 0.5001 * 10 ** -len(decimals[1] or ""))
 
     def points(self, row: list[str], score: Score) -> str:
         """Scales the total to the list's maximum; "" if unknown. Omits
@@ -110,7 +122,7 @@ def class_list_table(book: Book, system: System) -> Table:
     for title in system.needed:
         if table.column(title) < 0:
             raise Fatal(f'{class_list.path} has no column "{title}": {remedy}')
-    if system.is_worksheet and not book.people.has_own_list:
+    if system.is_worksheet and not book.people.own_list:
         raise Fatal(
             f"lab {book.name} needs its own class list: {remedy} "
             f"to grading/grade report {book.name}"
@@ -186,11 +198,27 @@ def with_new_column(table: Table, book: Book, option: str) -> Sheet:
     return Sheet(wider, len(table.header), remark)
 
 
+def worksheet_of(book: Book, sheet: Sheet) -> Sheet:
+    """Moodle would read points as the name of a step on a scale."""
+    if all(sheet.maximum(row) is None for row in sheet.rows):
+        raise Fatal(
+            f"lab {book.name}: the worksheet has no maximum grade, so Moodle expects a "
+            'scale or no grade: set the assignment\'s grade type to "Point", and '
+            "download the worksheet again"
+        )
+    return sheet
+
+
 def sheet_for(system: System, book: Book, wanted: str) -> Sheet:
     """Returns the class list with the lab's column. wanted: --column."""
     table = class_list_table(book, system)
-    if system.is_worksheet and not wanted:
-        return Sheet(table, table.column("grade"))
+    if system.is_worksheet:
+        column = (
+            find_column(table, system, book.name, wanted, "--column")
+            if wanted
+            else None
+        )
+        return worksheet_of(book, Sheet(table, column or table.column("grade")))
     option = "--column"
     if book.deadline and not wanted:
         option = f"{term_settings.FILE}'s {book.deadline.key}.column"

@@ -2,10 +2,10 @@
 import re
 import typing
 
+from grading.grader.lists import columns
+
 POSSIBLE = "    Points Possible"  # begins Canvas's row of maximum points
-# Blackboard's cell for an attempt without a grade. The grade of an earlier attempt
-# follows in parentheses.
-UNGRADED = re.compile(r"(?:Needs Grading|Needs Marking|In Progress) *(?:\((.*)\))?")
+UNGRADED = re.compile(rf"(?i)(?:{'|'.join(columns.BLACKBOARD.words)}) *(?:\((.*)\))?")
 
 
 class System(typing.NamedTuple):
@@ -20,6 +20,8 @@ class System(typing.NamedTuple):
     creates_assignments: bool = False  # for columns that it does not know
     is_worksheet: bool = False  # a list is for one assignment: its "grade" column
     ignored_titles: str = ""  # a pattern for titles that the importer ignores
+    has_late_policy: bool = False  # it may deduct from the points that it imports
+    team_warning: str = ""  # about teammates with different points
     zero_warning: str = ""  # about students with 0 points
     update_warning: str = ""  # about students who already had points
 
@@ -53,6 +55,10 @@ SYSTEMS = {
         has_maximum_row=True,
         creates_assignments=True,
         ignored_titles="(Current|Final|Override) (Score|Points|Grade)",
+        has_late_policy=True,
+        team_warning="in a group assignment, Canvas copies these students' points to "
+        'their teammates, who have other points or none, unless you tick "Assign '
+        'Grades to Each Student Individually"',
     ),
     "moodle": System(
         source="download the grading worksheet from Moodle",

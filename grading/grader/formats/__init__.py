@@ -1,1 +1,1 @@
-"""Reads archives, spreadsheets, dates and names. Knows nothing of labs."""
+"""Reads archives, spreadsheets, dates and file names. Knows nothing of labs."""

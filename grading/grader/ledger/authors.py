@@ -11,10 +11,12 @@ A name is not enough in two cases:
 """
 import collections
 import dataclasses
+import re
 
-from grading.grader.formats import people, submission_names
-from grading.grader.formats.people import Person
-from grading.grader.formats.people_index import Index
+from grading.grader.formats import submission_names
+from grading.grader.lists import people
+from grading.grader.lists.people import Person
+from grading.grader.lists.people_index import Index
 from grading.grader.records.results import Result
 
 # The kind of id that a course system writes into its file names.
@@ -51,6 +53,13 @@ class Author:
         if self.result.names:
             return self.result.names
         return submission_names.system_of(self.result.path)
+
+    @property
+    def team_name(self) -> str:
+        """Moodle writes the group R&D as "Ramp;D"."""
+        if self.system != "Moodle":
+            return self.name
+        return re.sub("(amp|lt|gt);", "", self.name)
 
     @property
     def marks(self) -> set[str]:
@@ -150,11 +159,17 @@ class Matcher:
             if not is_coincidence(author, person)
         ]
         if not matches:
-            number = author.result.id
-            near = self.index.having([number])
-            matches = people.with_number(near, author.name, number)
+            matches = self._by_number(author)
         if not matches:
             matches = self._by_leading_login(author)
+        return matches
+
+    def _by_number(self, author: Author) -> list[Person]:
+        """A group's number may equal a participant's, whose name may be hidden."""
+        number = author.result.id
+        matches = people.with_number(self.index.having([number]), author.name, number)
+        if self.index.teams_called(author.team_name):
+            return [person for person in matches if not person.is_anonymous]
         return matches
 
     def _by_leading_login(self, author: Author) -> list[Person]:

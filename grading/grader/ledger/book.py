@@ -6,11 +6,11 @@ import typing
 from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.late_rules import Rules
-from grading.grader.formats.people import Person
 from grading.grader.judging.trees import write_whole
 from grading.grader.ledger.line_memory import Memory
 from grading.grader.ledger.roster import Roster
 from grading.grader.ledger.uploads import Uploads
+from grading.grader.lists.people import Person
 from grading.grader.records import grading_dir, hidden_tests
 from grading.grader.records.results import Result, complete
 from grading.grader.sandbox.bubblewrap import LEVELS
@@ -58,6 +58,9 @@ class Book:
     unclear: list[Result] = dataclasses.field(default_factory=list)
     # By uid, conflicting grades that an export found in the course system.
     entered: dict[str, str] = dataclasses.field(default_factory=dict)
+    # By uid, late work in a term that leaves the penalty to Canvas: the share of the
+    # maximum that an export found there. None: the points have not arrived yet.
+    charged: dict[str, float | None] = dataclasses.field(default_factory=dict)
     fits: bool = True  # some submission matches the class list
     reveal: str = term_settings.REVEAL[0]
 
@@ -141,7 +144,10 @@ class Book:
     def _is_shown(self, grade: Grade) -> bool:
         if grade.counted or grade.excused or grade.doubt == WAITING:
             return True
-        return grade.person.uid in self.people.listed
+        uid, sheet = grade.person.uid, self.people.sheet
+        if grade.person.is_anonymous and sheet and uid not in sheet.rows:
+            return False  # a participant of another deadline
+        return uid in self.people.listed
 
     def _add_scored(self, team: list[Grade]) -> None:
         rated, score = team[0].counted, team[0].score
@@ -210,13 +216,22 @@ class Book:
         return paths
 
     @property
+    def untimed(self) -> list[str]:
+        """The labels of the attempts whose upload times the instructor must enter."""
+        grades = self.grades.values()
+        doubts = [one for g in grades for one in (*g.doubts, g.free_days_doubt) if one]
+        return sorted({doubt.untimed for doubt in doubts if doubt.untimed})
+
+    @property
     def unknown(self) -> list[Remark]:
-        """Lists the submissions whose lateness is unknown."""
+        """Lists the submissions whose lateness is unknown, if that matters."""
+        if not self.rules.charge:
+            return []
         marked = Remark(
-            'late by an unknown number of days: add "uploaded" to late.csv', []
+            "late by an unknown number of days: enter the times in late.csv", []
         )
         unparsed = Remark(
-            'the upload time is not understood: add "uploaded" to late.csv',
+            "the upload time is not understood: enter it in late.csv",
             [],
             times=True,
         )

@@ -12,11 +12,10 @@ import typing
 from collections.abc import Iterable
 
 from grading.grader.base.errors import Fatal
-from grading.grader.formats import class_list, term_settings
-from grading.grader.formats.class_list import ClassList, Register
-from grading.grader.formats.people import Person
+from grading.grader.formats import term_settings
 from grading.grader.judging.trees import write_changed, write_whole
 from grading.grader.ledger import (
+    disputes,
     free_days,
     lateness,
     line_memory,
@@ -27,6 +26,9 @@ from grading.grader.ledger import (
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.deadline_reader import DeadlineReader
 from grading.grader.ledger.roster import Kept, Roster
+from grading.grader.lists import class_list
+from grading.grader.lists.class_list import ClassList, Register
+from grading.grader.lists.people import Person
 from grading.grader.records import downloads, regrade, results
 from grading.grader.records.results import Result
 
@@ -118,6 +120,10 @@ class Ledger:
         place = self.given.out or self.home
         main = self.old.get(self.home)
         self._merge(place if main else self.home, new)
+        if self.register.revealed:
+            for out, listed in self.old.items():
+                self._merge(out, listed)
+            self._listed_before = self._listed(self.old)
         self._check_same_class(self.old.get(place) or main, new)
         if place == self.home:
             self.register.enrolled |= self.register.people.keys()
@@ -130,7 +136,9 @@ class Ledger:
         self.lists.setdefault(self.home, new)
 
     def _check_same_class(self, old: ClassList | None, new: ClassList) -> None:
-        if old is None or not new.rows.keys().isdisjoint(self._listed_before):
+        if old is None or old.is_anonymous or new.is_anonymous:
+            return
+        if not new.rows.keys().isdisjoint(self._listed_before):
             return
         if Ledger(self.home).fits():
             raise Fatal(
@@ -172,6 +180,7 @@ class Ledger:
     def _kept(self, out: str, place: str) -> Kept:
         """Returns the deadline's teams."""
         kept = roster.read_kept(out) or self._first_kept(place)
+        kept.rename(self.register.revealed)
         if own := self.old.get(place):
             kept.adopt(own, teams=kept.seen != roster.checksum(own))
         new = self._new_for(place)
@@ -179,6 +188,9 @@ class Ledger:
             return kept
         if self.given.corrects:
             kept.owners.clear()
+            is_confirmed = disputes.TEAMS_ID in line_memory.load(out).dismissed
+            if kept.is_inherited and not is_confirmed:
+                kept.teams, kept.is_inherited = {}, False
         elif is_of_another_assignment(new, kept):
             raise Fatal(
                 f"{new.path} belongs to a different Moodle assignment than "
@@ -197,7 +209,8 @@ class Ledger:
         brings_teams = self._new_for(place) is not None and self.given.sets_teams
         if brings_teams and not results.are_in(place):
             return Kept()
-        return Kept(teams={uid: row.team for uid, row in main.rows.items()})
+        teams = {uid: row.team for uid, row in main.rows.items()}
+        return Kept(teams, is_inherited=any(teams.values()))
 
     # --- one deadline's grades ---
 
@@ -210,8 +223,11 @@ class Ledger:
         used = free_days.in_term([other.checked() for other in books])
         graded = {other.name for other in books}
         skipped = [d.name for d in earlier if d.weight and d.name not in graded]
-        for person in people if skipped else ():
-            used.unsure.setdefault(person.uid, f"lab {skipped[0]}: grade it first")
+        for person in people:
+            if skipped:
+                used.unsure.setdefault(person.uid, f"lab {skipped[0]}: grade it first")
+            elif books and person.is_anonymous:
+                used.unsure.setdefault(person.uid, f"who it is: {disputes.REVEAL}")
         return used
 
     def graded_books(self, deadlines: list[term_settings.Deadline]) -> list[Book]:
@@ -257,6 +273,7 @@ class Ledger:
             stored = None  # `report` replaces a wrong worksheet, and all its times
         else:
             book.uploads = uploads.load(out)
+            book.uploads.rename(self.register.revealed)
 
         reader = DeadlineReader(book, found)
         reader.apply_lists(stored, new, set(download))
@@ -280,6 +297,7 @@ class Ledger:
         for book in books:
             if not book.is_trial:  # its grades are not shown
                 line_memory.save(book.out, book.memory)
+                lateness.prefill(f"{book.out}/late.csv", book.untimed)
         self._write_lists()
 
     def _write_learned(self, book: Book) -> None:

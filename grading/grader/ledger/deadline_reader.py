@@ -13,13 +13,14 @@ import unicodedata
 from collections.abc import Iterable
 from copy import copy as shallow_copy
 
-from grading.grader.formats import class_list, term_settings
-from grading.grader.formats.class_list import ClassList
-from grading.grader.formats.people import Person
-from grading.grader.ledger import decisions, lateness, uploads, worksheet
+from grading.grader.formats import term_settings
+from grading.grader.ledger import decisions, disputes, lateness, uploads
 from grading.grader.ledger.book import Book, Scored
 from grading.grader.ledger.free_days import Used
 from grading.grader.ledger.uploads import Stamp
+from grading.grader.lists import class_list, worksheet
+from grading.grader.lists.class_list import ClassList
+from grading.grader.lists.people import Person
 from grading.grader.records import downloads, regrade
 from grading.grader.records.results import Result
 from grading.grader.scoring import doubts, evaluation
@@ -51,6 +52,7 @@ class DeadlineReader:
         everything = self.graded + self.waiting
         self.owners = dict(zip(map(id, everything), people.assign(everything)))
         self.clock = uploads.Clock(book.rules.zone, [])
+        self.contradictions: list[str] = []  # between the list and our due date
 
     # --- attempts ---
 
@@ -71,10 +73,30 @@ class DeadlineReader:
             for owner in self.owners[id(result)]:
                 results_of[owner.uid].append(result)
         stamper = uploads.Stamper(self.uploads, self.clock, results_of, download)
-        if stored:
+        if stored and (stamper.is_checked(stored) or self.fits_due_date(stored)):
             stamper.apply_stored(stored, has_successor=new is not None)
-        if new:
+        elif stored:
+            stamper.reject(stored)
+        if new and self.fits_due_date(new):
             stamper.apply_new(new)
+
+    def fits_due_date(self, listed: ClassList) -> bool:
+        """The times of a list that does not may be in any zone, and are not used."""
+        self.contradictions = [
+            cell
+            for cell in worksheet.contradictions(listed, self.book.rules)
+            if cell not in self.book.memory.dismissed
+        ]
+        return not self.contradictions
+
+    def is_draft(self, team: list[str], time: str) -> bool:
+        """Work that a teacher has reverted to a draft was submitted."""
+
+        def has_time(lists: dict[str, list[str]]) -> bool:
+            texts = (text for uid in team for text in lists.get(uid, ()))
+            return any(self.clock.are_same(time, text) for text in texts)
+
+        return has_time(self.uploads.drafts) and not has_time(self.uploads.submitted)
 
     def attempts_of(self, results: list[Result]) -> list[Attempt]:
         """Returns an attempt for each upload of these results."""
@@ -101,6 +123,7 @@ class DeadlineReader:
         if not stamp.time and len(self.uploads.stamps.get(result.label, ())) > 1:
             seconds = self.uploads.first_download(result)
             attempt.not_after = datetime.datetime.fromtimestamp(seconds).astimezone()
+        attempt.is_draft = self.is_draft(attempt.members, stamp.time)
         attempt.came_again = self.uploads.came_again(result)
         if time := self.clock.moment(copy.uploaded):
             attempt.set_time(time, self.book.rules.zone)
@@ -120,7 +143,13 @@ class DeadlineReader:
         for uid, person in self.people.people.items():
             team = uids(self.people.members([person]))
             ungraded += [
-                Ungraded(f"{uid} {text}", team, doubts.LISTED, self.clock.moment(text))
+                Ungraded(
+                    f"{uid} {text}",
+                    team,
+                    doubts.LISTED,
+                    self.clock.moment(text),
+                    is_draft=self.is_draft(team, text),
+                )
                 for text in self.uploads.times.get(uid, ())
                 if not any(self.clock.are_same(text, held) for held in times_of[uid])
             ]
@@ -196,6 +225,7 @@ class DeadlineReader:
         not_graded += self.listed_uploads(attempts + waiting)
         not_graded += self.uploads_in_histories(attempts)
         dismissed = book.memory.dismissed
+        rows = self.people.own_list.rows if self.people.own_list else {}
         teams = {
             uid: uids(self.people.members([person]))
             for uid, person in self.people.people.items()
@@ -211,6 +241,12 @@ class DeadlineReader:
             spent=used.spent,
             unsure=used.unsure,
             unknown=unknown,
+            disputes=disputes.find(
+                book, attempts + waiting, reader.decisions, self.contradictions
+            ),
+            locked={uid for uid, row in rows.items() if row.is_locked},
+            are_all_locked=all(row.is_locked for row in rows.values()),
+            with_own_row=reader.with_own_row,
             ungraded=[one for one in not_graded if one.id not in dismissed],
             other_extensions=[one for one in in_doubt if one.id not in dismissed],
             withdrawing=downloads.withdrawing(book.out).get(book.lab, []),

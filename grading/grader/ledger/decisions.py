@@ -12,15 +12,15 @@ import re
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats.file_tree import stem_of
-from grading.grader.formats.people import Person, spellings
 from grading.grader.formats.submission_names import name_of
 from grading.grader.ledger import lateness, point_files
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.line_memory import LineMemory
+from grading.grader.lists.people import Person, spellings
 from grading.grader.records import results_v1
 from grading.grader.records.results import Outcome, Result
 from grading.grader.scoring import overrides
-from grading.grader.scoring.grades import Attempt, Decision, ManualEntry
+from grading.grader.scoring.grades import Attempt, Decision, Grade, ManualEntry
 from grading.grader.scoring.overrides import close, plain
 
 ONLY = re.compile(r"only\s+(.+)", re.IGNORECASE | re.DOTALL)
@@ -39,6 +39,7 @@ class Reader:
         self.attempts = attempts
         self.known = attempts + waiting
         self.decisions: list[Decision] = []
+        self.with_own_row: set[str] = set()  # in manual.csv; by uid
         self.memory = LineMemory(book.memory, self.people.local)
         self.by_label: dict[str, list[Attempt]] = collections.defaultdict(list)
         for attempt in self.known:
@@ -220,8 +221,11 @@ class Reader:
         try:
             people = self.whom(entry.where, entry.student, "manual points", PASS_A_LIST)
         except Fatal as error:
-            self.book.wrong.append(str(error))
+            if entry.points or entry.comment:
+                self.book.wrong.append(str(error))
             return
+        if len(people) == 1:
+            self.with_own_row.update(people)
         # Each item is a decision, since its cell is filled in at its own time.
         comment = entry.comment
         for item, amount in entry.points.items():
@@ -229,7 +233,7 @@ class Reader:
             decision = Decision("manual", people, entry.where, part)
             self.add(decision, entry.student, f"{item} {amount:g}")
             comment = ""
-        if not entry.points:
+        if comment:
             self.add(Decision("manual", people, entry.where, entry), entry.student, "")
 
     # --- points without work ---
@@ -265,6 +269,16 @@ class Reader:
                 "this line has no effect yet"
             )
         return None
+
+
+def uids_of(book: Book, command: str, student: str) -> tuple[str, ...]:
+    """Resolves a command's argument as the instructor's files resolve their lines."""
+    return Reader(book, book.attempts, []).whom(command, student, f"lab {book.name}")
+
+
+def grades_of(book: Book, command: str, student: str) -> list[Grade]:
+    uids = uids_of(book, command, student)
+    return [book.grades[uid] for uid in uids if uid in book.grades]
 
 
 def names_of_student(result: Result) -> list[str]:

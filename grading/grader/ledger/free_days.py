@@ -10,9 +10,9 @@ import os
 import typing
 
 from grading.grader.base.errors import Fatal
-from grading.grader.formats.people import Person, spellings
 from grading.grader.ledger import lateness
 from grading.grader.ledger.book import Book
+from grading.grader.lists.people import Person, spellings
 from grading.grader.records.results import summary
 from grading.grader.scoring.grades import Doubt
 

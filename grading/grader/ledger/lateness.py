@@ -6,17 +6,22 @@
     days,2,"Doe, Jane"
     attempt,bob@3fa2c1,bob
 
+prefill() adds `uploaded` lines without a value, which mean nothing until they get one.
+
 Outside a term, lines without a student set class-wide rules: `due`, `zone` and
 those in late_rules.py.
 """
+import codecs
 import dataclasses
 import datetime
 import os
 import typing
+from pathlib import Path
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes, spreadsheet, term_settings
 from grading.grader.formats.late_rules import SETTINGS, Rules, Setting
+from grading.grader.judging.trees import write_whole
 
 COLUMNS = ["rule", "value", "student"]
 FOR_ALL = ("due", "zone", *SETTINGS)  # fields of Rules
@@ -40,6 +45,30 @@ def read(
     return file.rules, file.lines
 
 
+def prefill(path: str, labels: list[str]) -> None:
+    """Appends a line for each attempt that has none, in the file's own format."""
+    if not labels:
+        return
+    data = (",".join(COLUMNS) + "\r\n").encode()
+    if os.path.exists(path):
+        data = Path(path).read_bytes()
+    table = spreadsheet.table_in(path, data, {"rule"})
+    rows = [dict(zip(table.titles, cells)) for _, cells in table.rows]
+    asked = {row["student"] for row in rows if row["rule"].lower() == "uploaded"}
+    new = [{"rule": "uploaded", "student": one} for one in labels if one not in asked]
+    text = "".join(
+        table.delimiter.join(row.get(title, "") for title in table.titles) + "\r\n"
+        for row in new
+    )
+    encoding = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}.get(
+        data[:2], "ascii"
+    )
+    if not data.endswith("\n".encode(encoding)):
+        text = "\r\n" + text
+    if new:
+        write_whole(path, data + text.encode(encoding))
+
+
 class LateFile:
     def __init__(self, path: str, deadline: term_settings.Deadline | None) -> None:
         self.path = path
@@ -58,12 +87,15 @@ class LateFile:
     def read(self) -> None:
         rows, _ = spreadsheet.read(self.path, COLUMNS)
         self.day_first = datetimes.day_is_first(row.cells["value"] for row in rows)
-        # The zone comes first, since dates are read in it.
+        # Dates are read in the zone, and in the year of the class's due date.
+        rows.sort(key=lambda row: bool(row.cells["student"]))
         rows.sort(key=lambda row: row.cells["rule"].casefold() != "zone")
         for number, cells in rows:
             where = f"{self.path}:{number}"
             rule = "_".join(cells["rule"].lower().split())
             check_rule(where, rule, cells)
+            if rule == "uploaded" and not cells["value"]:
+                continue
             value = self.value_of(where, rule, cells)
             if cells["student"]:
                 self.lines.append(Line(where, cells["student"], rule, value))
@@ -94,9 +126,9 @@ class LateFile:
     def value_of(self, where: str, rule: str, cells: dict[str, str]) -> object:
         text = cells["value"]
         if rule == "due":
-            return self.due_of(where, text)
+            return self.due_of(where, datetimes.with_year(text, self.rules.due))
         if rule == "uploaded":
-            return self.upload_time(where, text)
+            return self.upload_time(where, datetimes.with_year(text, self.rules.due))
         if rule == "zone":
             return zone_of(where, text)
         if rule == "attempt" and cells["student"]:

@@ -190,6 +190,5 @@ def read_manual(
     for row in rows:
         row_maximums, entry = entry_of(path, row, deadline)
         maximums.update(row_maximums)
-        if entry.points or entry.comment:
-            entries.append(entry)
+        entries.append(entry)
     return maximums, entries

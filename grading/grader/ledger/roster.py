@@ -18,10 +18,7 @@ import typing
 from pathlib import Path
 
 from grading.grader.base.errors import Fatal
-from grading.grader.formats import people, spreadsheet, team_names
-from grading.grader.formats.class_list import WHO, ClassList, Register
-from grading.grader.formats.people import Person
-from grading.grader.formats.people_index import Index
+from grading.grader.formats import spreadsheet
 from grading.grader.ledger.authors import (
     Author,
     Match,
@@ -29,6 +26,10 @@ from grading.grader.ledger.authors import (
     authors_of,
     may_be_group,
 )
+from grading.grader.lists import people, team_names
+from grading.grader.lists.class_list import WHO, ClassList, Register
+from grading.grader.lists.people import Person
+from grading.grader.lists.people_index import Index
 from grading.grader.records.results import Result
 from grading.grader.scoring.overrides import close
 
@@ -46,6 +47,13 @@ class Kept:
     # The uid of an attempt's only author, by the attempt's label.
     owners: dict[str, str] = dataclasses.field(default_factory=dict)
     seen: str = ""  # the checksum of the teams in DIR/roster.csv
+    is_inherited: bool = False  # the teams are the term's, not this deadline's
+
+    def rename(self, uids: dict[str, str]) -> None:
+        for old, new in uids.items():
+            for by_uid in self.teams, self.numbers:
+                if old in by_uid:
+                    by_uid[new] = by_uid.pop(old)
 
     def team_of(self, uid: str) -> str:
         team = self.teams.get(uid, "")
@@ -56,6 +64,7 @@ class Kept:
         if teams and listed.has_teams:
             new = {uid: row.team for uid, row in listed.rows.items()}
             self.teams = self.teams | teams_of_missing(self.teams, new) | new
+            self.is_inherited = False
         self.seen = checksum(listed)
         for uid, row in listed.rows.items():
             if row.number:
@@ -163,8 +172,8 @@ class Roster:
         self.is_list_new = is_list_new
         self.kept = kept
         self.listed = listed  # the uids of the current students
-        self.has_own_list = own is not None
-        self.sheet = own if self.has_own_list else main  # exports fill it in
+        self.own_list = own
+        self.sheet = own or main  # exports fill it in
         self.people: dict[str, Person] = {}  # by uid
         self.remarks: list[str] = []
         if self.sheet:
@@ -290,7 +299,7 @@ class Roster:
         if author.system == "Canvas":  # it strips all signs: "c" may be "C++"
             teams = self.index.teams_with_letters(author.name)
         else:
-            teams = self.index.teams_called(author.name)
+            teams = self.index.teams_called(author.team_name)
         # In the name of a Moodle team's work, the number is the team's.
         is_moodle_team = author.system == "Moodle" and len(teams) > 0
         if match.ruled_out and not is_moodle_team:

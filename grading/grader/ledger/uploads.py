@@ -1,10 +1,10 @@
 """Keeps what class lists have said about a deadline's uploads: DIR/uploads.json.
 
-Moodle's download has no times; its worksheet has the time of each student's
-current upload. An attempt is an upload, so the same files with another time are
-another attempt. A time that belongs to no attempt is evidence of work that has
-not been graded.
+Moodle's worksheet has the time of each student's current upload. An attempt is an
+upload, so the same files with another time are another attempt. A time that belongs
+to no attempt is evidence of work that has not been graded.
 """
+import collections
 import dataclasses
 import datetime
 import hashlib
@@ -13,20 +13,25 @@ import os
 import re
 import time
 import typing
+import zipfile
 from pathlib import Path
 
 from grading.grader.base.errors import Fatal
 from grading.grader.formats import datetimes
-from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.file_tree import JOIN
-from grading.grader.formats.people import LATENESS, Person, cells_of, first_of
 from grading.grader.judging.runs import read_json
 from grading.grader.judging.trees import write_changed
-from grading.grader.ledger import roster, worksheet
+from grading.grader.ledger import roster
+from grading.grader.lists import worksheet
+from grading.grader.lists.class_list import ClassList
+from grading.grader.lists.columns import Word
+from grading.grader.lists.people import Person
 from grading.grader.records.results import Result
 
 FILE = "uploads.json"
-DURATION = re.compile(r"(\d{1,5}):(\d\d):(\d\d)")
+NUMBERED = re.compile(r"_(\d+)_assignsubmission_file")  # a name in Moodle's zip
+PRECISION_S = 120  # of a difference between a worksheet's time and a zip's
+ZONES_S = 26 * 3600  # the most that two time zones differ by
 
 
 class Stamp(typing.NamedTuple):
@@ -48,6 +53,11 @@ class Uploads:
     described: dict[str, float] = dataclasses.field(default_factory=dict)
     # By uid: all upload times that lists have shown.
     times: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # By uid: those of them that were shown for a draft, and for submitted work.
+    drafts: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    submitted: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # By label: the date of the result's files in its last download.
+    not_before: dict[str, float] = dataclasses.field(default_factory=dict)
     # By uid: times that Gradescope's scores have shown to be within the deadline.
     on_time: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # By uid: the extension in the last list, and all that lists have shown.
@@ -56,6 +66,15 @@ class Uploads:
     # The last list's checksum, and the newest seen.last when it was given.
     checksum: str = ""
     received: float = 0
+
+    def rename(self, uids: dict[str, str]) -> None:
+        lists = self.times, self.drafts, self.submitted, self.on_time, self.extensions
+        for old, new in uids.items():
+            for by_uid in lists:
+                for text in by_uid.pop(old, ()):
+                    add_once(by_uid, new, text)
+            if old in self.extension:
+                self.extension[new] = self.extension.pop(old)
 
     def first_download(self, result: Result) -> float:
         """Returns a time by which the result's files had been uploaded."""
@@ -104,6 +123,7 @@ def forget(out: str, labels: set[str]) -> None:
         withdrawn |= {stamp.time for stamp in uploads.stamps.pop(label, ())}
         uploads.downloaded.pop(label, None)
         uploads.described.pop(label, None)
+        uploads.not_before.pop(label, None)
     for stamps in uploads.stamps.values():
         withdrawn -= {stamp.time for stamp in stamps}
     for uid, times in uploads.times.items():
@@ -111,13 +131,45 @@ def forget(out: str, labels: set[str]) -> None:
     save(out, uploads)
 
 
+def archive_of(result: Result) -> Path | None:
+    """Returns the archive that holds a new result, if any."""
+    parents = Path(result.path.split(JOIN)[0]).parents
+    return next((parent for parent in parents if os.path.isfile(parent)), None)
+
+
 def archive_time(result: Result) -> float | None:
-    """Returns when the archive that holds a new result was saved, or None if
-    the result is not in an archive. It has no upload after that time."""
-    for parent in Path(result.path.split(JOIN)[0]).parents:
-        if os.path.isfile(parent):
-            return os.path.getmtime(parent)
-    return None
+    """Returns when that archive was saved. It has no upload after that time."""
+    archive = archive_of(result)
+    return os.path.getmtime(archive) if archive else None
+
+
+def file_dates(archive: Path, zone: datetime.tzinfo | None) -> dict[str, float]:
+    """Returns the date of each submission's newest file in Moodle's zip, by number.
+    These are the uploads' times in the server's zone, except in earlier versions of
+    Moodle, where all files have the time of the download."""
+    dates: dict[str, float] = {}
+    try:
+        with zipfile.ZipFile(archive) as download:
+            for entry in download.infolist():
+                if match := NUMBERED.search(entry.filename):
+                    date = datetimes.local(datetime.datetime(*entry.date_time), zone)
+                    dates[match[1]] = max(date.timestamp(), dates.get(match[1], 0))
+    except (zipfile.BadZipFile, ValueError):
+        return {}
+    spread = max(dates.values(), default=0) - min(dates.values(), default=0)
+    return dates if spread > 10 * PRECISION_S else {}
+
+
+def zone_difference(differences: list[float]) -> float:
+    """Returns how far the server's clock may be ahead of the worksheet's: by the
+    quarters of an hour that two rows agree on, or else by any time zone."""
+    quarters = [900 * round(difference / 900) for difference in differences]
+    counts = collections.Counter(
+        quarter
+        for quarter, difference in zip(quarters, differences)
+        if abs(quarter - difference) <= PRECISION_S and abs(quarter) <= ZONES_S
+    )
+    return max((quarter for quarter in counts if counts[quarter] > 1), default=ZONES_S)
 
 
 # --- giving a list's times to results ----------------------------------------
@@ -171,16 +223,40 @@ class Stamper:
             if result.label in download and (saved := archive_time(result)):
                 uploads.downloaded.setdefault(result.label, saved)
 
+    def is_checked(self, listed: ClassList) -> bool:
+        """Whether the list was adopted, and not by a release before 7.0."""
+        uploads = self.uploads
+        has_states = bool(uploads.drafts or uploads.submitted)
+        return checksum(listed) == uploads.checksum and has_states
+
+    def reject(self, listed: ClassList) -> None:
+        """Removes the times of a list that such a release has adopted."""
+        uploads = self.uploads
+        if checksum(listed) != uploads.checksum:
+            return
+        uploads.checksum = ""
+        wrong = {row.time for row in listed.rows.values()}
+        for times in uploads.times.values():
+            times[:] = [text for text in times if text not in wrong]
+        for label, stamps in list(uploads.stamps.items()):
+            stamps[:] = [stamp for stamp in stamps if stamp.time not in wrong]
+            if not stamps:
+                del uploads.stamps[label]
+        uploads.extension, uploads.extensions = {}, {}
+
     def apply_stored(self, listed: ClassList, has_successor: bool) -> None:
         """The stored list describes only results that the grader had when the
         list was given; who.csv may name their authors later."""
         if checksum(listed) != self.uploads.checksum:  # copied here, not given
             self._adopt(listed, self.download if has_successor else set())
+        self._note_states(listed)
         for uid, row in listed.rows.items():
             self._stamp_later(row, self._received_before_list(uid))
 
     def apply_new(self, listed: ClassList) -> None:
         self._adopt(listed, set())
+        self._note_states(listed)
+        self._note_file_dates(listed)
         for uid, row in listed.rows.items():
             results = self.results_of.get(uid, [])
             newest = most_recent(results)
@@ -205,15 +281,37 @@ class Stamper:
                 add_once(uploads.extensions, uid, granted.get(uid, ""))
             uploads.extension |= granted
 
+    def _note_states(self, listed: ClassList) -> None:
+        for uid, row in listed.rows.items():
+            if row.status.state is Word.DRAFT:
+                add_once(self.uploads.drafts, uid, row.time)
+            elif row.status.state is Word.SUBMITTED:
+                add_once(self.uploads.submitted, uid, row.time)
+
+    def _note_file_dates(self, listed: ClassList) -> None:
+        new = [result for result in self.results if result.label in self.download]
+        archives = {archive_of(result) for result in new}
+        if len(archives) != 1 or (archive := archives.pop()) is None:
+            return
+        dates = file_dates(archive, self.clock.zone)
+        differences = {
+            result.label: dates[result.id] - time.timestamp()
+            for uid, row in listed.rows.items()
+            for result in self.results_of.get(uid, [])
+            if result.label in self.download and result.id in dates
+            if (time := self.clock.moment(row.time))
+        }
+        ahead = zone_difference(list(differences.values())) + PRECISION_S
+        for result in new:
+            if result.id in dates:
+                self.uploads.not_before[result.label] = dates[result.id] - ahead
+
     def _last_timely_moment(self, listed: ClassList, row: Person) -> str:
-        """Returns the upload's time less its lateness, or "" if either is unknown."""
-        _, cells = listed.table.rows[row.row]
-        lateness = DURATION.fullmatch(first_of(cells_of(listed.table, cells, LATENESS)))
+        """Returns the upload's time less its lateness in Gradescope, or ""."""
         uploaded = self.clock.moment(row.time)
-        if lateness is None or uploaded is None:
+        if listed.is_worksheet or row.status.late_s is None or uploaded is None:
             return ""
-        hours, minutes, seconds = map(int, lateness.groups())
-        late_by = datetime.timedelta(hours=hours, minutes=minutes, seconds=seconds)
+        late_by = datetime.timedelta(seconds=row.status.late_s.start)
         return f"{uploaded - late_by:%Y-%m-%d %H:%M:%S %z}"
 
     def _received_before_list(self, uid: str) -> list[Result]:
@@ -232,6 +330,8 @@ class Stamper:
     def _stamp_download(self, row: Person, result: Result, all_: list[Result]) -> None:
         """A list that comes with a download describes that download."""
         holder = self._holder(row, all_)
+        if holder and holder.hash == result.hash and not result.uploaded:
+            holder = result  # its author has another name now
         if holder is result:
             self._add(result, row)
         elif holder or result.uploaded:
@@ -253,8 +353,11 @@ class Stamper:
     def _add(self, result: Result, row: Person) -> None:
         stamps = self.uploads.stamps.get(result.label, [])
         times = [stamp.time for stamp in stamps if stamp.time]
-        if not row.time and (times or not row.late):
+        if not row.time and (times or not row.status.is_late):
             return
+        time = self.clock.moment(row.time)
+        if time and time.timestamp() < self.uploads.not_before.get(result.label, 0):
+            return  # the list is older than the files
         if not times:
             # If a download had the files before this upload, they came twice.
             came_twice = self.clock.is_after(
@@ -262,7 +365,8 @@ class Stamper:
             )
             stamps = [Stamp()] if came_twice else []
         if not any(self.clock.are_same(row.time, text) for text in times):
-            self.uploads.stamps[result.label] = [*stamps, Stamp(row.time, row.late)]
+            stamp = Stamp(row.time, row.status.is_late)
+            self.uploads.stamps[result.label] = [*stamps, stamp]
         self.uploads.described[result.label] = result.seen.last
 
 

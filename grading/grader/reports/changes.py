@@ -27,6 +27,7 @@ from grading.support import record
 
 FILE, LOG = "shown.json", "changes.log"
 NONE = "no grade"
+LISTED_MAX = 2  # changes with one cause; a terminal gets the number of more
 DOUBT = "open"  # the fact that holds a grade's doubt
 # The doubt while manual points are being entered, which is not worth announcing.
 NOT_ENTERED = "manual.csv lacks"
@@ -259,6 +260,12 @@ def sentence(old: Shown, new: Shown) -> str:
     return f"{new.name} {change} ({'; '.join(causes(old, new))})"
 
 
+def kind_of(old: Shown, new: Shown) -> str:
+    """Names the first fact that has changed."""
+    changed = (fact for fact in new.facts if old.facts.get(fact) != new.facts[fact])
+    return next(changed, "other causes")
+
+
 def change_of_doubt(old: Shown, new: Shown) -> str:
     """Describes a doubt that has arisen or ended; "" if there is no such doubt."""
     if new.doubt == old.doubt or NOT_ENTERED in new.doubt:
@@ -276,11 +283,11 @@ class Pair(typing.NamedTuple):
 
 
 def strangers_by_attempt(grades: dict[str, Shown]) -> dict[str, list[str]]:
-    """Groups the uids of submitters who were on no class list."""
+    """Groups the uids of submitters who were on no class list, or anonymous."""
     strangers: dict[str, list[str]] = {}
     for uid, grade in grades.items():
         attempt = grade.facts.get("attempt")
-        if uid.startswith("?") and attempt:
+        if attempt and (uid.startswith("?") or uid == grade.name):
             strangers.setdefault(attempt, []).append(uid)
     return strangers
 
@@ -303,7 +310,8 @@ class Changes:
     """Descriptions of what differs from the grades last shown."""
 
     first_grades: list[str] = dataclasses.field(default_factory=list)
-    points: list[str] = dataclasses.field(default_factory=list)
+    # By the facts that have caused them.
+    points: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # The names of the people whose points are unchanged, by what became of their
     # doubt.
     doubts: dict[str, list[str]] = dataclasses.field(default_factory=dict)
@@ -312,22 +320,27 @@ class Changes:
         if old is None:
             self.first_grades.append(f"{new.name} {new}")
         elif change := sentence(old, new):
-            self.points.append(change)
+            self.points.setdefault(kind_of(old, new), []).append(change)
         elif change := change_of_doubt(old, new):
             self.doubts.setdefault(change, []).append(new.name)
 
     def log_lines(self) -> list[str]:
         lines = [f"first grade: {line}" for line in self.first_grades]
-        lines += [f"changed: {line}" for line in self.points]
+        for changes in self.points.values():
+            lines += [f"changed: {line}" for line in changes]
         for change, names in self.doubts.items():
             lines += [f"{change}: {name}" for name in names]
         return lines
 
     def announcements(self) -> list[str]:
         """First grades are not announced, since the table has just shown them."""
-        lines = [f"points changed: {line}" for line in self.points]
+        lines = []
+        for kind, changes in self.points.items():
+            if terminal.is_too_long(len(changes), LISTED_MAX):
+                changes = [f"{len(changes)} grades ({kind}); {LOG} lists them"]
+            lines += [f"points changed: {line}" for line in changes]
         for change, names in self.doubts.items():
-            lines.append(f"{change}: {'; '.join(names)}")
+            lines.append(f"{change}: {terminal.listing(names)}")
         return lines
 
 

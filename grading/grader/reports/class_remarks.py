@@ -3,6 +3,7 @@ import os
 import re
 from collections.abc import Container
 
+from grading.grader.base import terminal
 from grading.grader.base.text import clean
 from grading.grader.formats.file_tree import first
 from grading.grader.ledger.book import Book
@@ -13,7 +14,9 @@ from grading.grader.scoring.doubts import EXTENDED, GROUPS, WAITING
 
 def listing(*rows: tuple[str, list[str]]) -> list[str]:
     """Formats each (remark, names) as a line, unless it has no names."""
-    return [clean(f"{remark}: {'; '.join(names)}") for remark, names in rows if names]
+    return [
+        clean(f"{text}: {terminal.listing(names)}") for text, names in rows if names
+    ]
 
 
 def first_names(results: list[Result]) -> str:

@@ -52,6 +52,8 @@ def arithmetic(book: Book, grade: Grade) -> list[str]:
     for line, total in score.changes:
         if line.amount or not line.sign:
             steps.append(points.sentence(line, total))
+    if not book.rules.charge and grade.counted and grade.counted.is_late:
+        steps.append("any penalty for late work is left to the course system")
     if book.rules.free_days and grade.counted:
         counted = grade.counted
         steps.append(f"free days: {counted.left} before, {counted.free} spent")

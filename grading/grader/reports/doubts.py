@@ -14,12 +14,14 @@ from grading.grader.scoring.points import Score
 NOT_FINAL = "these points are not final yet"  # all that a student is told
 
 
+def texts(book: Book, result: Result, score: Score) -> list[str]:
+    found = [doubt.text for one in book.members[result.name] for doubt in one.doubts]
+    return list(dict.fromkeys(filter(None, [*found, score.doubt])))
+
+
 def of_submission(book: Book, result: Result, score: Score) -> str:
     """Says why a submission's points are not final; "" if they are."""
-    for grade in book.members[result.name]:
-        if grade.doubt:
-            return grade.doubt
-    return score.doubt
+    return "; ".join(texts(book, result, score))
 
 
 def for_student(book: Book, result: Result, score: Score) -> Score:
@@ -33,7 +35,6 @@ def for_student(book: Book, result: Result, score: Score) -> Score:
 def for_instructor(book: Book, result: Result, score: Score) -> Score:
     """Returns the score with its doubt, unless the submission's other notes
     already say why it has no total."""
-    doubt = of_submission(book, result, score)
-    if doubt == points.why_blank(result, score):
-        return score
-    return dataclasses.replace(score, doubt=doubt)
+    said = points.why_blank(result, score)
+    doubts = [t for t in texts(book, result, score) if t != said or t == score.doubt]
+    return dataclasses.replace(score, doubt="; ".join(doubts))

@@ -202,12 +202,34 @@ def footnotes(results: list[Result]) -> list[str]:
     """Lists identical submissions, and the tests that could not be judged."""
     lines = []
     for title, group in copies.groups(result for result in results if result.taken):
-        lines.append(f"{title}: " + "; ".join(result.shown for result in group))
+        lines.append(f"{title}: {terminal.listing([one.shown for one in group])}")
     for result in results:
         for title, outcome in result.outcomes.items():
             if outcome.word == "infrastructure":
                 lines.append(f"infrastructure: {result.shown}: {title}")
+    if terminal.is_too_long(len(lines), terminal.NAMES_MAX):
+        return [lines[0], f"index.html has {len(lines) - 1} more such remarks"]
     return lines
+
+
+def summary_rows(
+    scored: list[Scored], parts: list[str], most: float | None
+) -> list[terminal.Row]:
+    """Returns the rows of the best, the median and the worst submission."""
+    known = [
+        (score.total, result, score)
+        for result, score in scored
+        if score.total is not None
+    ]
+    known.sort(key=lambda one: one[0])
+    places = {"highest": -1, "median": len(known) // 2, "lowest": 0} if known else {}
+    rows = [
+        table_row(*known[at][1:], parts, most)._replace(name=name, note="")
+        for name, at in places.items()
+    ]
+    note = f"{len(scored)} submissions, {len(scored) - len(known)} without a total"
+    blank = [""] * (len(parts) + 1 + has_percent_column(most))
+    return [terminal.Row("", blank, note), *rows]
 
 
 def table(scored: list[Scored], remarks: list[str]) -> str:
@@ -219,6 +241,8 @@ def table(scored: list[Scored], remarks: list[str]) -> str:
         titles.append("%")
         maxima.append("")
     rows = [table_row(result, score, parts, most) for result, score in scored]
+    if terminal.is_too_long(len(rows)):
+        rows = summary_rows(scored, parts, most)
     if most is not None:
         rows.append(terminal.Row("of", maxima))
     below = footnotes(submissions(scored)) + remarks

@@ -9,6 +9,7 @@ from os.path import basename
 from grading.grader.scoring import outdated, points, rules
 from grading.grader.scoring.dating import Dating
 from grading.grader.scoring.grades import (
+    DRAFT,
     Attempt,
     Deadline,
     Doubt,
@@ -36,6 +37,10 @@ CAME_AGAIN = (
 UNCLEAR = "may own a submission: see who.csv"
 GROUPS = "may be in a group: pass the list of groups with --roster"
 STRANGERS = "a submission matches no student: see who.csv"
+ONLY_DRAFT = (
+    "the work is a draft that was never submitted: accept it with `confirm`, or set "
+    "its total to 0"
+)
 EXTENDED = "the extension has not ended"
 
 # Lateness.
@@ -49,8 +54,11 @@ EXTENSION_IMPLIED = (
 )
 EXTENSION_UNKNOWN = "the list's extension is not understood: add it to late.csv"
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
-DAYS_UNKNOWN = "days late are unknown: add uploaded,TIME,{attempt} to late.csv"
-CAME_TWICE = ", for the first of two uploads of these files, before {limit:%F %R}"
+DAYS_UNKNOWN = "days late are unknown: enter the upload's time in late.csv"
+CAME_TWICE = (
+    ", for {attempt}, the first of two uploads of these files, before {limit:%F %R}"
+)
+TIME_IS_LATE = "{line} has a time after the download: correct it, or use `confirm`"
 TIME_IS_EARLY = (
     "{line} has a time before the due date, but the upload is marked late: correct "
     "it, or use `confirm`"
@@ -59,7 +67,11 @@ FREE_UNKNOWN = "its free days depend on {earlier}"
 
 # Decisions.
 OUTDATED = "{lines} may be outdated, since {changes}: correct it, or use `confirm`"
-MANUAL_DIFFERS = "manual.csv gives the members of the team different points"
+MANUAL_DIFFERS = "manual.csv has different points for the team, and no row for a member"
+LOCKED = (
+    "Moodle's gradebook locks or overrides the grade: if it has other points, set "
+    "them as the total; then use `confirm`"
+)
 
 
 class Doubts:
@@ -75,43 +87,57 @@ class Doubts:
                 self.ungraded_of[uid].append(upload)
 
     def check(self, grade: Grade) -> None:
-        """Sets the grade's doubt: of several, the one to resolve first."""
+        """Sets the grade's doubts. A doubt about which work there is stands alone,
+        since its remedy may change all the others."""
         grade.ungraded = [
             upload
             for upload in self.ungraded_of[grade.person.uid]
             if self.may_count(upload, grade)
         ]
-        if grade.counted is None:
-            doubt = self.about_work(grade) or self.about_waiting_for(grade)
-            grade.set_doubt(doubt)
-        else:
-            doubt = self.check_counted(grade)
-        if doubt and doubt.text != EXTENDED:  # work within it spends no free day
-            grade.free_days_doubt = doubt
-            if not grade.doubt:  # it withholds only the grades of later deadlines
-                grade.confirmable = doubt
-
-    def check_counted(self, grade: Grade) -> Doubt | None:
-        """Sets the doubt of a grade that has an attempt. Returns the doubt about
-        the free days that it spends, which may be another one."""
-        checker = outdated.Checker(grade, self.deadline, self.dating)
         work = self.about_work(grade)
+        if work:
+            doubts, free_days = [work], [work]
+        elif grade.counted is None:
+            doubts = free_days = all_of(self.about_waiting_for(grade))
+        else:
+            doubts, free_days = self.about_counted(grade)
+        grade.doubts = doubts if work else doubts + all_of(self.about_lock(grade))
+        # Work within an extension spends no free day.
+        grade.free_days_doubt = next((d for d in free_days if d.text != EXTENDED), None)
+
+    def about_counted(self, grade: Grade) -> tuple[list[Doubt], list[Doubt]]:
+        """Returns the doubts about a grade that has an attempt, and those about the
+        free days that it spends."""
+        checker = outdated.Checker(grade, self.deadline, self.dating)
         extension = self.about_due_date(grade, checker.rivals)
         time = self.about_time(grade, is_picked=checker.pick is not None)
         lines = of_lines(checker.lines())
         free_days = self.about_free_days(checker.counted, checker.rivals)
         blank = about_blank(grade)
         if total_is_final(grade, checker):
-            grade.set_doubt(first_of(work, extension, lines))
+            doubts, draft = all_of(extension, lines), None
         else:
-            first = first_of(work, extension, time, lines, free_days)
-            grade.set_doubt(first_of(first, blank, about_manual(grade)))
+            draft = about_draft(checker)
+            doubts = all_of(draft, extension, time, lines, free_days, blank)
+            doubts += all_of(about_manual(grade))
 
         if not may_be_late(grade.attempts):
-            return first_of(work, time, lines if checker.dating_lines() else None)
+            return doubts, all_of(time, lines if checker.dating_lines() else None)
         if not self.total_decides_free_days(grade):
             blank = None
-        return first_of(work, extension, time, lines, free_days, blank)
+        return doubts, all_of(draft, extension, time, lines, free_days, blank)
+
+    def about_lock(self, grade: Grade) -> Doubt | None:
+        """If all grades are locked, the cause is the same: the assignment is."""
+        uid = grade.person.uid
+        if uid not in self.deadline.locked:
+            return None
+        evidence = f"{uid} locked at {points.number(grade.points)}"
+        if self.deadline.are_all_locked:
+            evidence = "all locked"
+        if evidence in self.deadline.dismissed:
+            return None
+        return Doubt(LOCKED, evidence=(evidence,))
 
     def total_decides_free_days(self, grade: Grade) -> bool:
         """Late work spends free days only if it earns something (rule 5). And the
@@ -128,6 +154,8 @@ class Doubts:
     def about_work(self, grade: Grade) -> Doubt | None:
         if self.deadline.withdrawing:
             return Doubt(WITHDRAWING.format(number=self.deadline.withdrawing[0]))
+        if dispute := self.deadline.disputes.get(grade.person.uid):
+            return dispute
         for text in WAITING, LISTED, HISTORY:
             uploads = [upload for upload in grade.ungraded if upload.doubt == text]
             if uploads:
@@ -145,6 +173,8 @@ class Doubts:
             return False
         if grade.counted is None or grade.counted.attempt.is_empty:
             return True
+        if upload.is_draft and not grade.counted.barred:
+            return False
         if self.is_too_late(upload, grade.due):
             return matters_although_too_late(upload, grade)
         if self.dating.picked(attempts):
@@ -186,15 +216,28 @@ class Doubts:
                 return self.days_unknown(rated.attempt)
         if self.lacks_time(grade.counted, grade):
             return self.days_unknown(grade.counted.upload)
-        return self.about_early_time(grade.counted.upload)
+        impossible = (self.about_late_time(rated.attempt) for rated in grade.attempts)
+        return first_of(*impossible, self.about_early_time(grade.counted.upload))
 
     def days_unknown(self, upload: Attempt) -> Doubt:
-        text = DAYS_UNKNOWN.format(attempt=upload.label)
+        text = DAYS_UNKNOWN
         if upload.not_after:
-            text += CAME_TWICE.format(
-                limit=upload.not_after.astimezone(self.rules.zone)
-            )
-        return Doubt(text)
+            limit = upload.not_after.astimezone(self.rules.zone)
+            text += CAME_TWICE.format(attempt=upload.label, limit=limit)
+        return Doubt(text, untimed=upload.label)
+
+    def about_late_time(self, upload: Attempt) -> Doubt | None:
+        """Finds a typo in an `uploaded` line: no upload follows its own grading."""
+        line = self.dating.line_for(upload)
+        if line is None or line.kind != "uploaded" or upload.is_empty:
+            return None
+        evidence = f"{upload.label} at {line.value:%F %R}"
+        if evidence in self.deadline.dismissed:
+            return None
+        if not 0 < upload.result.seen.last < line.value.timestamp():
+            return None
+        text = TIME_IS_LATE.format(line=basename(line.where))
+        return Doubt(text, evidence=(evidence,))
 
     def about_early_time(self, upload: Attempt) -> Doubt | None:
         """Finds a typo in an `uploaded` line."""
@@ -316,6 +359,16 @@ def may_be_late(attempts: list[Rated]) -> bool:
 
 def first_of(*doubts: Doubt | None) -> Doubt | None:
     return next((doubt for doubt in doubts if doubt), None)
+
+
+def all_of(*doubts: Doubt | None) -> list[Doubt]:
+    return [doubt for doubt in doubts if doubt]
+
+
+def about_draft(checker: outdated.Checker) -> Doubt | None:
+    if checker.counted.barred != DRAFT or checker.pick is not None:
+        return None
+    return Doubt(ONLY_DRAFT, evidence=(rules.acceptance(checker.counted.attempt),))
 
 
 def is_at(time: datetime.datetime | None, other: datetime.datetime) -> bool:

@@ -14,6 +14,7 @@ from grading.grader.scoring import adjustments, outdated, rules
 from grading.grader.scoring.dating import Dating
 from grading.grader.scoring.doubts import Doubts
 from grading.grader.scoring.grades import (
+    DRAFT,
     TOO_LATE,
     UNREADABLE,
     Attempt,
@@ -82,6 +83,11 @@ class Evaluation:
         rated.free = min(days or 0, left)
         if attempt.result.rejected is not None and not attempt.result.has_obstacle:
             rated.barred = UNREADABLE
+        if (
+            attempt.is_draft
+            and rules.acceptance(attempt) not in self.deadline.dismissed
+        ):
+            rated.barred = DRAFT
         return rated
 
     def rate_all(self, attempts: list[Attempt]) -> list[Rated]:
@@ -132,26 +138,37 @@ class Evaluation:
 
     def score(self, team: list[Grade]) -> None:
         """Scores the people whose grades come from the same attempt. A member
-        with lines of the form "only NAME" gets a score of their own."""
+        with "only NAME" lines, or with other manual points, gets a score of their
+        own."""
         rated = team[0].counted
         assert rated is not None
         people = [grade.person.uid for grade in team]
         lines = self.decisions.about(people, "override", "manual")
         if rated.attempt.is_empty:
             lines = self.decisions.about(rated.attempt.members, "override", "manual")
-        shared = [line for line in lines if not line.is_personal]
+        own = {uid: self.lines_of(uid, lines) for uid in people}
+        is_alike = len(set(map(manual_points, own.values()))) == 1
         others = []
         for grade in team:
-            own = [line for line in lines if line.applies_to(grade.person.uid)]
-            if own == shared or len(team) == 1:
+            mine = own[grade.person.uid]
+            is_shared = is_alike and not any(line.is_personal for line in mine)
+            if is_shared or len(team) == 1:
                 others.append(grade)
             else:
-                self.give([grade], personal_copy(rated, grade), own, is_personal=True)
+                self.give([grade], personal_copy(rated, grade), mine, is_personal=True)
         if others:
             uid = others[0].person.uid
             if len(others) < len(team):
                 rated = copy_for(others, rated, rated.attempt.result.name)
             self.give(others, rated, [line for line in lines if line.applies_to(uid)])
+
+    def lines_of(self, uid: str, lines: list[Decision]) -> list[Decision]:
+        """Of a team's lines, returns a member's. A member with a row in manual.csv
+        gets no points from the teammates' rows."""
+        lines = [line for line in lines if line.applies_to(uid)]
+        if uid not in self.deadline.with_own_row:
+            return lines
+        return [one for one in lines if one.kind != "manual" or one.is_about([uid])]
 
     def give(
         self,
@@ -202,8 +219,13 @@ class Evaluation:
         if excuses:
             grade.decisions.append(excuses[-1])
             grade.excused = excuses[-1].value
-            grade.set_doubt(None)
+            grade.doubts = []
             grade.spent, grade.free_days_doubt = 0, None
+
+
+def manual_points(lines: list[Decision]) -> frozenset[tuple[str, float]]:
+    entries = [line.value for line in lines if line.kind == "manual"]
+    return frozenset(item for entry in entries for item in entry.points.items())
 
 
 def copy_for(grades: list[Grade], rated: Rated, name: str) -> Rated:

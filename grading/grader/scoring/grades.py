@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from grading.grader.base.text import plural
 from grading.grader.formats.late_rules import Rules
-from grading.grader.formats.people import Person
+from grading.grader.lists.people import Person
 from grading.grader.records.results import Result
 from grading.grader.scoring import points
 from grading.grader.scoring.overrides import Applied, Line
@@ -15,6 +15,7 @@ from grading.grader.scoring.points import Score
 
 TOO_LATE = "it is too late"
 UNREADABLE = "it could not be read"
+DRAFT = "it is a draft"
 
 
 @dataclasses.dataclass(eq=False)
@@ -29,6 +30,7 @@ class Attempt:
     by_hand: bool = False  # it did not come from a course system
     is_empty: bool = False  # no work; it only carries manual points
     not_after: datetime.datetime | None = None  # a bound for an unknown time
+    is_draft: bool = False  # the course system has it, but it was not submitted
     came_again: bool = False  # in a download without a list: uploads.py
     # Of a copy for some members of the team: their uids.
     copied_for: list[str] = dataclasses.field(default_factory=list)
@@ -60,6 +62,7 @@ class Ungraded(typing.NamedTuple):
     number: int = 0  # the course system's; it grows with each upload
     received: float | None = None  # when a download had it
     has_history: bool = False  # its download names other uploads, which may count
+    is_draft: bool = False
 
     def is_before(self, attempt: Attempt) -> bool:
         """Whether it was certainly uploaded before the attempt."""
@@ -197,6 +200,10 @@ class Deadline:
     spent: dict[str, int]  # the free days that earlier deadlines have used
     unsure: dict[str, str]  # why that number may be wrong
     unknown: dict[str, str]  # why work that matches no one may be the person's
+    disputes: dict[str, "Doubt"]  # what a list or download says against the grade
+    locked: set[str]  # whose grade the course system locks or overrides
+    are_all_locked: bool
+    with_own_row: set[str]  # who has a row in manual.csv that names no one else
     ungraded: list[Ungraded]
     other_extensions: list[ListedExtension]
     withdrawing: list[int]  # the downloads that are only partly withdrawn
@@ -220,6 +227,7 @@ class Doubt:
     lines: dict[str, Facts] = dataclasses.field(default_factory=dict)
     evidence: tuple[str, ...] = ()  # the ids that are then dismissed
     cause: str = ""  # the doubt of an earlier deadline that this one follows from
+    untimed: str = ""  # the label of an attempt whose upload time would resolve it
 
 
 @dataclasses.dataclass(eq=False)
@@ -255,7 +263,7 @@ class Rated:
     @property
     def words(self) -> str:
         if self.days is None:
-            return "lateness unknown"
+            return "marked late" if self.upload.result.late else "lateness unknown"
         if self.days == 0:
             return "on time"
         late = f"{plural(self.days, 'day')} late"
@@ -276,18 +284,24 @@ class Grade:
     applied: Applied = dataclasses.field(default_factory=Applied)
     decisions: list[Decision] = dataclasses.field(default_factory=list)
     excused: Line | None = None
-    doubt: str = ""  # why the grade must not be exported yet
+    # Why the grade must not be exported yet; the one to resolve first comes first.
+    doubts: list[Doubt] = dataclasses.field(default_factory=list)
     due: datetime.datetime | None = None
     spent: int = 0  # free days
     free_days_doubt: Doubt | None = None  # why that number may be wrong
-    confirmable: Doubt = dataclasses.field(default_factory=Doubt)
     facts: Facts = Facts()
     # Uploads that could change the grade, once they are graded.
     ungraded: list[Ungraded] = dataclasses.field(default_factory=list)
 
-    def set_doubt(self, doubt: Doubt | None) -> None:
-        self.confirmable = doubt or Doubt()
-        self.doubt = self.confirmable.text
+    @property
+    def doubt(self) -> str:
+        return self.doubts[0].text if self.doubts else ""
+
+    @property
+    def confirmable(self) -> list[Doubt]:
+        """Includes a doubt that withholds only the grades of later deadlines."""
+        doubts = self.doubts or [self.free_days_doubt]
+        return [doubt for doubt in doubts if doubt and (doubt.lines or doubt.evidence)]
 
     @property
     def result(self) -> Result | None:

@@ -100,6 +100,11 @@ def last_upload(attempts: list[Attempt]) -> Attempt:
 # --- the attempt that counts -------------------------------------------------
 
 
+def acceptance(draft: Attempt) -> str:
+    """Returns the id by which `grade confirm` accepts a draft as submitted."""
+    return f"{draft.label} accepted"
+
+
 def timely(attempts: list[Rated]) -> list[Rated]:
     """Returns the attempts that are not too late, or all if none is left."""
     in_time = [rated for rated in attempts if not rated.is_too_late]
@@ -107,8 +112,8 @@ def timely(attempts: list[Rated]) -> list[Rated]:
 
 
 def candidates(attempts: list[Rated]) -> list[Rated]:
-    """Rule 1: an attempt cannot earn points if it is unreadable or too late.
-    If none can, an unreadable one counts before one that is too late."""
+    """Rule 1: an attempt cannot earn points if it is unreadable, a draft or too
+    late. If none can, one that is too late counts last."""
     able = [rated for rated in attempts if not rated.barred]
     return able if able else timely(attempts)
 

@@ -186,8 +186,9 @@ def check(term: Term, args: Namespace) -> int:
     for edition in drafts:
         describe(term, edition)
         print(f"  {state_of(term, edition)}")
-    late_rules = term.late.sentences()
-    terminal.say(" ".join(late_rules) if late_rules else "Late work loses no points.")
+    terminal.say(" ".join(term.late.sentences()))
+    if not term.late.charge:
+        terminal.say("Late work loses no points here; the course system may deduct.")
     conclude(term)
     return 0
 

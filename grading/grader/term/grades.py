@@ -9,14 +9,14 @@ from grading.grader.base.text import clean
 from grading.grader.commands import dispatch, doctor, explain, export, replay
 from grading.grader.commands.usage import COMMAND
 from grading.grader.exports import course_systems
-from grading.grader.formats.class_list import ClassList
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
 from grading.grader.ledger import point_files
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Given, Ledger
+from grading.grader.lists.class_list import ClassList
+from grading.grader.lists.people import Person
 from grading.grader.records import grading_dir, results
-from grading.grader.records.results import Result
 from grading.grader.reports import changes, gradebook, report
 from grading.grader.term import correction, editions
 from grading.grader.term.table import Table
@@ -64,17 +64,17 @@ def refresh(term: Term, done: Deadline | None = None) -> None:
             Table(term, ledger, books_of(term, ledger)).publish()
 
 
-def unique_name(book: Book, result: Result) -> str:
-    """Returns a name or id that identifies the attempt's first author."""
-    person = book.members[result.name][0].person
-    for name in (person.name, *sorted(person.keys)):
-        if book.people.named(name) is person:
+def unique_name(book: Book, person: Person) -> str:
+    """Returns a name or id that identifies the student, or else their submission."""
+    for name in (person.name, *sorted(person.keys), person.number):
+        if name and book.people.named(name) is person:
             return name
-    return result.name
+    result = book.grades[person.uid].result
+    return result.name if result else person.name
 
 
 def start_manual(deadline: Deadline) -> None:
-    """Writes an empty manual.csv, with a row for each student or team."""
+    """Writes an empty manual.csv, with a row for each student who has work."""
     path = f"{deadline.out}/{point_files.MANUAL}"
     if not deadline.manual or os.path.exists(path) or not graded([deadline]):
         return
@@ -82,7 +82,8 @@ def start_manual(deadline: Deadline) -> None:
     rows = [["student", *map(gradebook.cell, deadline.manual), "comment"]]
     blanks = ["" for _item in deadline.manual]
     for result, _score in book.scored:
-        rows.append([gradebook.cell(unique_name(book, result)), *blanks, ""])
+        names = [unique_name(book, one.person) for one in book.members[result.name]]
+        rows += [[gradebook.cell(name), *blanks, ""] for name in dict.fromkeys(names)]
     write_whole(path, gradebook.as_csv(rows))
     print(
         f"enter the points for {clean(', '.join(deadline.manual))} in "

@@ -11,17 +11,22 @@ from grading.grader.exports.course_systems import TOTAL, UNGRADED_WORK
 from grading.grader.exports.grade_column import is_ungraded_attempt
 from grading.grader.formats import datetimes
 from grading.grader.formats.late_rules import Rules
-from grading.grader.formats.people import Person
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Ledger
 from grading.grader.ledger.roster import Kept, Roster
+from grading.grader.lists.people import Person
 from grading.grader.records.results import Result
 from grading.grader.reports import changes, class_page, gradebook, markup
 from grading.grader.reports.markup import escaped
-from grading.grader.scoring.grades import Attempt, Grade, Rated
+from grading.grader.scoring.grades import Attempt, Doubt, Grade, Rated
 from grading.grader.scoring.points import Score, number
+
+NOT_CHARGED = (
+    "Canvas may deduct for late work: import the lab's points, and export again with a "
+    "new gradebook; if it has deducted all, set the total to 0"
+)
 
 
 @dataclasses.dataclass
@@ -44,7 +49,7 @@ def note_on(grade: Grade) -> str:
     if grade.counted is None:
         return "handed in nothing"
     if grade.counted.days is None:
-        return "days late are unknown"
+        return grade.counted.words
     return ""
 
 
@@ -97,7 +102,7 @@ class Table:
             weights,
             notes=self._notes(person, grades),
             free_days=max(0, self.term.late.free_days - spent),
-            total=self._total(grades, weights),
+            total=self._total(person, grades, weights),
         )
 
     def _weights(self, grades: dict[str, Grade]) -> dict[str, float]:
@@ -110,17 +115,20 @@ class Table:
         return weights
 
     def _total(
-        self, grades: dict[str, Grade], weights: dict[str, float]
+        self, person: Person, grades: dict[str, Grade], weights: dict[str, float]
     ) -> float | None:
-        """Rule 8: the weighted mean of the percentages. Missing work counts as 0."""
-        if not weights:
+        """Rule 8: the weighted mean of the percentages. Missing work counts as 0.
+        After an export, what Canvas has deducted counts too."""
+        if not weights or (person.is_anonymous and len(self.books) > 1):
             return None
         weighted_sum = 0.0
         for name, weight in weights.items():
             points = grades[name].final_points
             if points is None:
                 return None
-            weighted_sum += weight * points / self.most[name]
+            charged = self.books[name].charged.get(person.uid)
+            share = points / self.most[name] if charged is None else charged
+            weighted_sum += weight * share
         return 100 * weighted_sum / sum(weights.values())
 
     def _notes(self, person: Person, grades: dict[str, Grade]) -> list[str]:
@@ -184,6 +192,9 @@ class Table:
         for row in self.rows.values():
             cells = [number(value) for value in self.values(row)]
             rows.append(terminal.Row(row.person.name, cells, "; ".join(row.notes)))
+        if terminal.is_too_long(len(rows)):
+            totals = sum(row.total is not None for row in self.rows.values())
+            return f"{len(self.rows)} students, {totals} of them with a total"
         return "\n".join(terminal.table(terminal.Row("", self.titles()), rows))
 
     def _html_row(self, row: Row) -> str:
@@ -272,6 +283,8 @@ class Table:
             cell = self.books[name].entered.get(row.person.uid, "")
             if is_ungraded_attempt(cell):
                 return f"lab {name}: {UNGRADED_WORK}"
+            if not cell and self.books[name].charged.get(row.person.uid, 0) is None:
+                return f"lab {name}: {NOT_CHARGED}"
             if cell:
                 return (
                     f'lab {name}: the class list has "{cell}": enter '
@@ -284,7 +297,8 @@ class Table:
         """Presents the totals as a lab of 100 points, for an export."""
         book = Book(TOTAL, self.roster, Rules(), None, str(self.term.top))
         for uid, row in self.rows.items():
-            total = Grade(row.person, doubt=self._doubt(row))
+            doubt = self._doubt(row)
+            total = Grade(row.person, doubts=[Doubt(doubt)] if doubt else [])
             book.grades[uid] = total
             has_work = any(grade.counted for grade in row.grades.values())
             if not has_work and not total.doubt:
@@ -292,8 +306,9 @@ class Table:
             result = Result(uid, row.person.name, title="Lab total")
             attempt = Attempt(result, label=uid, owners=[uid], members=[uid])
             total.counted = Rated(attempt, due=None, days=0, left=0)
+            percent = self._total(row.person, row.grades, row.weights)
             total.score = Score(
-                tests={}, parts={}, total=row.total, most_parts={}, most=100, changes=[]
+                tests={}, parts={}, total=percent, most_parts={}, most=100, changes=[]
             )
             book.scored.append((result, total.score))
             book.members[uid] = [total]

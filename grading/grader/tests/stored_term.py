@@ -18,9 +18,10 @@ from unittest import mock
 
 from grading.grader.base.errors import Fatal
 from grading.grader.commands import grade_class
-from grading.grader.formats import datetimes, people, spreadsheet, term_settings
+from grading.grader.formats import datetimes, spreadsheet, term_settings
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
+from grading.grader.lists import people
 from grading.grader.records import grading_dir
 from grading.grader.term import actions, editions
 from grading.support import suites, workbench
@@ -245,7 +246,7 @@ class StoredTerm(contextlib.ExitStack):
             ("formats.term_settings.read", lambda _: cached(path.read_bytes())),
             ("formats.term_settings.around", lambda _: cached(path.read_bytes())),
             ("formats.spreadsheet.table_in", once(spreadsheet.table_in, table_key)),
-            ("formats.people.people_of", once(people.people_of, id)),
+            ("lists.people.people_of", once(people.people_of, id)),
             ("formats.datetimes.moment", functools.cache(datetimes.moment)),
             ("records.results_v1.read", lambda _: []),  # no term has that format
         ):

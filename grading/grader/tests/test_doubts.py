@@ -8,9 +8,8 @@ from unittest import mock
 
 import pytest
 
-from grading.grader.formats import class_list
 from grading.grader.intake import intake
-from grading.grader.ledger import worksheet
+from grading.grader.lists import class_list, worksheet
 from grading.grader.tests.stored_term import CANVAS, Interruption, StoredTerm, edition
 from grading.support import workbench
 from handout.labs import TOP

@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from grading.grader.formats import class_list
+from grading.grader.lists import class_list
 from grading.grader.records import grading_dir
 from grading.grader.tests.stored_term import CANVAS, StoredTerm, edition
 from grading.support import workbench

@@ -28,7 +28,7 @@ PURE = (
     "grading.grader.base.errors",
     "grading.grader.base.text",
     "grading.grader.formats.late_rules.Rules",
-    "grading.grader.formats.people.Person",
+    "grading.grader.lists.people.Person",
     "grading.grader.formats.submission_names.name_of",
     "grading.grader.records.evidence",
     "grading.grader.records.renamed_tests",

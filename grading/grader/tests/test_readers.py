@@ -12,10 +12,11 @@ from hypothesis import strategies as st
 
 from grading.grader.base import libraries
 from grading.grader.base.errors import Fatal
-from grading.grader.formats import people, spreadsheet
+from grading.grader.formats import spreadsheet
 from grading.grader.formats.file_tree import Directory
 from grading.grader.intake import export_metadata
 from grading.grader.intake.uploads import Entry
+from grading.grader.lists import people
 from grading.grader.tests.builders import file_of
 
 WORDS = st.text(

@@ -12,9 +12,10 @@ from hypothesis import strategies as st
 
 from grading.grader.base.errors import Fatal
 from grading.grader.commands import export
-from grading.grader.formats import people, submission_names, term_settings
+from grading.grader.formats import submission_names, term_settings
 from grading.grader.ledger import point_files
 from grading.grader.ledger.class_scores import Given, Ledger
+from grading.grader.lists import people
 from grading.grader.records import results
 from grading.grader.reports import report
 from grading.grader.sandbox import solutions

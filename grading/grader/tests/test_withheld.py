@@ -14,6 +14,7 @@ from grading.grader.exports import feedback
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Ledger
 from grading.grader.reports import class_page, gradebook, student_page
+from grading.grader.scoring.grades import Doubt
 from grading.grader.term import grades
 from grading.grader.tests import export_validators as readers
 from grading.grader.tests.builders import a_book, a_result, read, write
@@ -32,7 +33,7 @@ def book(request, place):
     bob = a_result("bob", "Bob", "2", path="c.zip/bob_2_901_a.zip")
     graded = a_book(place, [ann, bob])
     grade = graded.members["ann"][0]
-    grade.doubt = DOUBT
+    grade.doubts = [Doubt(DOUBT)]
     if request.param == "the score too":
         grade.score.doubt = DOUBT
     return graded
@@ -74,7 +75,7 @@ def test_the_zip_lacks_the_report(book):
 
 def test_an_old_zip_is_removed_if_all_reports_are_withheld(book):
     (path,) = feedback.reports("canvas", book.out, book)
-    book.members["bob"][0].doubt = DOUBT
+    book.members["bob"][0].doubts = [Doubt(DOUBT)]
     assert feedback.reports("canvas", book.out, book) == []
     assert not Path(path).exists()
 
@@ -93,7 +94,7 @@ def test_the_total_is_marked_and_withheld(scratch):
         ledger = Ledger(str(term.top))
         books = grades.books_of(ledger.term, ledger)
         ((uid, grade),) = books["1-a"].grades.items()
-        grade.doubt = DOUBT
+        grade.doubts = [Doubt(DOUBT)]
         table = grades.Table(ledger.term, ledger, books)
         table.publish()
         assert DOUBT in term.rows("term.csv")[0]["note"]
@@ -131,7 +132,7 @@ def test_a_team_sees_the_teams_report(team, capsys):
 
 
 def test_a_members_report_does_not_replace_a_withheld_one(team):
-    team.members["ann"][0].doubt = DOUBT
+    team.members["ann"][0].doubts = [Doubt(DOUBT)]
     assert feedback.reports("canvas", team.out, team) == []
 
 

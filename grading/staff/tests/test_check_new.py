@@ -103,7 +103,7 @@ def test_a_line_of_89_columns_fails(repository):
     "path, limit",
     [
         ("grading/grader/scoring/new.py", 10),
-        ("grading/grader/formats/people.py", 10),
+        ("grading/grader/lists/people.py", 10),
         ("grading/grader/formats/new.py", 15),
         ("grading/grader/scoring/tests/test_new.py", 15),
     ],

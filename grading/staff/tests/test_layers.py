@@ -19,6 +19,7 @@ LAYERS = (
             "base",
             "findings",
             "formats",
+            "lists",
             "intake",
             "sandbox",
             "judging",

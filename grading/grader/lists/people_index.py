@@ -3,8 +3,8 @@ import collections
 import re
 from collections.abc import Iterable, Sequence
 
-from grading.grader.formats import people, team_names
-from grading.grader.formats.people import Person
+from grading.grader.lists import people, team_names
+from grading.grader.lists.people import Person
 
 # What may separate the members' names in a file's name, in the order tried.
 BETWEEN_MEMBERS = (r"[+&;,]| and ", "_", "-")

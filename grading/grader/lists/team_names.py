@@ -7,7 +7,7 @@ import functools
 import re
 import unicodedata
 
-from grading.grader.formats import people
+from grading.grader.lists import people
 
 # Compared by their letters, so "N/A", "#N/A" and "n.a." are all "na". Moodle's
 # "Default group" is not here: its members share one submission.

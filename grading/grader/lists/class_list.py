@@ -16,9 +16,10 @@ from pathlib import Path
 from typing import Any
 
 from grading.grader.base.errors import Fatal
-from grading.grader.formats import people, spreadsheet
-from grading.grader.formats.people import Person
-from grading.grader.formats.people_index import Index
+from grading.grader.formats import spreadsheet
+from grading.grader.lists import people
+from grading.grader.lists.people import Person
+from grading.grader.lists.people_index import Index
 
 FILE, REGISTER, WHO = "roster.csv", "people.json", "who.csv"
 # Other tables that name students, and their sorted titles if these are fixed.
@@ -47,6 +48,10 @@ class ClassList:
     def is_worksheet(self) -> bool:
         """Whether the list is a Moodle worksheet, for one assignment only."""
         return self.table.column(*people.NUMBER) >= 0
+
+    @property
+    def is_anonymous(self) -> bool:
+        return all(row.is_anonymous for row in self.rows.values())
 
 
 def read(path: str, given: bool = False) -> ClassList | None:
@@ -118,6 +123,8 @@ class Register:
         self.known: dict[str, str] = {}  # a row's signature -> uid
         self.enrolled: set[str] = set()  # were in the main list at some time
         self.count = 0  # of people and strangers
+        # The uids of anonymous participants, and of those whom they turned out to be.
+        self.revealed: dict[str, str] = {}
         if not os.path.isfile(path):
             return
         try:
@@ -179,9 +186,27 @@ class Register:
                     f"{listed.path}: {row.name} counts as a new student, since "
                     "earlier lists have several students of that name: add ids"
                 )
-        for row in rows:
-            person = self._learn(row, matched.get(row.row))
-            listed.rows[person.uid] = row
+        learned = [(self._learn(row, matched.get(row.row)), row) for row in rows]
+        listed.rows = {person.uid: row for person, row in learned}
+        if listed.is_worksheet and not listed.is_anonymous:
+            self._reveal({row.number: uid for uid, row in listed.rows.items()})
+
+    def _reveal(self, uids: dict[str, str]) -> None:
+        """A participant number belongs to one person on a whole Moodle site. uids:
+        by number."""
+        self.known |= {f"#{number}": uid for number, uid in uids.items()}
+        revealed = {
+            uid: uids[person.id]
+            for uid, person in self.people.items()
+            if person.is_anonymous and uids.get(person.id, uid) != uid
+        }
+        if not revealed:
+            return
+        self.revealed |= revealed
+        self.known = {row: revealed.get(uid, uid) for row, uid in self.known.items()}
+        self.enrolled = {revealed.get(uid, uid) for uid in self.enrolled}
+        self.people = {u: one for u, one in self.people.items() if u not in revealed}
+        self.index = Index(list(self.people.values()))
 
     def _match(self, rows: list[Person]) -> dict[int, Person]:
         """Returns the known people by row. Matches by an identical earlier row,
@@ -198,6 +223,8 @@ class Register:
 
     def _by_signature(self, row: Person) -> list[Person]:
         uid = self.known.get(signature(row))
+        if row.is_anonymous:
+            uid = self.known.get(f"#{row.number}", uid)
         return [self.people[uid]] if uid else []
 
     def _by_key_and_name(self, row: Person) -> list[Person]:

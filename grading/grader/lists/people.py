@@ -13,57 +13,20 @@ import unicodedata
 from collections.abc import Iterable, Sequence
 
 from grading.grader.formats.spreadsheet import Table
+from grading.grader.lists import status
+from grading.grader.lists.columns import Use, Word, titles
+from grading.grader.lists.status import Status
 
-NAMES = ("student", "full name", "name", "student name")
-FIRST = ("first name", "given name", "firstname")
-LAST = ("last name", "surname", "family name", "lastname")
-NUMBER = ("identifier",)
-# Titles of the columns that identify a person.
-KEYS = (
-    "id",
-    "sid",
-    "student id",
-    "id number",
-    "sis user id",
-    "orgdefinedid",
-    "canvas user id",
-    "user id",
-    "integration id",
-    "sis login id",
-    "login",
-    "login id",
-    "username",
-    "usernames",
-    "user name",
-    "github username",
-    "github",
-    "github id",
-    "email",
-    "email address",
-    "e-mail",
-)
+NAMES = titles(Use.NAME)
+FIRST = titles(Use.FIRST)
+LAST = titles(Use.LAST)
+NUMBER = titles(Use.NUMBER)
+KEYS = titles(Use.KEY, Use.LOGIN)
+LOGINS = titles(Use.LOGIN)
+TEAMS = titles(Use.TEAM)
+TIMES = titles(Use.TIME)
 # Kinds of ids. Any other kind is called by its column's title.
 CANVAS_ID, LOGIN, EMAIL = "canvas user id", "login", "email"
-LOGINS = ("sis login id", "login", "login id", "username", "usernames", "user name")
-TEAMS = ("team", "group", "group name")  # "groups" may be tutorials
-ROLES = ("role", "roles")
-LATENESS = "lateness (h:m:s)"  # in Gradescope's scores; it considers extensions
-TIMES = (
-    "last modified (submission)",
-    "submission time",
-    "submission date",
-    "submitted at",
-    "datetime",
-    "timestamp",
-)
-# Cell patterns that mark late work. Moodle's status is translated, so only its
-# digits are matched; a status with a year is the date of an extension.
-LATE = {
-    LATENESS: r"[\d:]*[1-9][\d:]*",
-    "late": r"true|yes",
-    "late submission": r"late",
-    "status": r".* - (?!\D*\d+\D+\d{4})\D*\d.*",
-}
 KNOWN = {*NAMES, *LAST, *NUMBER, *KEYS}
 # Marks that people leave out: accents, and the vowels of Hebrew and Arabic. In
 # Hindi, Thai or Japanese, another mark makes another name.
@@ -90,9 +53,15 @@ class Person:
     number: str = ""  # Moodle's, for this assignment only
     team: str = ""
     time: str = ""  # of the upload, as the list writes it
-    late: bool = False
+    status: Status = Status()
+    is_locked: bool = False  # the gradebook locks or overrides the grade
     uid: str = ""  # the same in all lists: class_list.py
     ids: dict[str, set[str]] = dataclasses.field(default_factory=dict)  # keys by kind
+
+    @property
+    def is_anonymous(self) -> bool:
+        """Whether Moodle hides all but the participant number."""
+        return not self.names and not self.keys
 
     def kinds_of(self, key: str) -> set[str]:
         return {kind for kind, keys in self.ids.items() if key in keys}
@@ -168,17 +137,22 @@ def first_of(cells: list[str]) -> str:
     return cells[0] if cells else ""
 
 
+def cell_of(table: Table, row: list[str], use: Use) -> str:
+    return first_of(cells_of(table, row, *titles(use)))
+
+
 def person_in(table: Table, index: int, row: list[str]) -> Person | None:
     """Returns the student in a row, or None if the row is not a student's."""
     full_name = full_name_in(table, row)
     ids = cells_of(table, row, *KEYS)
-    participant = first_of(cells_of(table, row, *NUMBER))
+    participant = cell_of(table, row, Use.NUMBER)
     name = full_name or participant or min(ids, default="")
     if not name or POINTS_POSSIBLE.match(name):
         return None
     if is_staff(table, row) or is_test_student(table, row):
         return None
     number = number_of(participant)
+    work, team = status_in(table, row), cell_of(table, row, Use.TEAM)
     times = [time for time in cells_of(table, row, *TIMES) if time != "-"]
     return Person(
         row=index,
@@ -187,9 +161,10 @@ def person_in(table: Table, index: int, row: list[str]) -> Person | None:
         keys=keys_of(ids),
         names=spellings_in(table, row),
         number=number,
-        team=first_of(cells_of(table, row, *TEAMS)),
-        time=first_of(times),
-        late=is_marked_late(table, row),
+        team="" if status.is_no_group(team) else team,
+        time="" if work.state is Word.REOPENED else first_of(times),
+        status=work,
+        is_locked=status.is_locked(cell_of(table, row, Use.LOCK)),
         ids=ids_in(table, row),
     )
 
@@ -225,23 +200,22 @@ def full_name_in(table: Table, row: list[str]) -> str:
     names = cells_of(table, row, *NAMES)
     if names:
         return names[0]
-    first = first_of(cells_of(table, row, *FIRST))
-    last = first_of(cells_of(table, row, *LAST))
+    first = cell_of(table, row, Use.FIRST)
+    last = cell_of(table, row, Use.LAST)
     return f"{first} {last}".strip()
 
 
 def spellings_in(table: Table, row: list[str]) -> set[str]:
     names = spellings(full_name_in(table, row))
-    first = first_of(cells_of(table, row, *FIRST))
-    last = first_of(cells_of(table, row, *LAST))
+    first = cell_of(table, row, Use.FIRST)
+    last = cell_of(table, row, Use.LAST)
     if first and last:  # as Canvas writes them into a file's name
         names |= spellings(f"{last} {first}")
     return names
 
 
 def is_staff(table: Table, row: list[str]) -> bool:
-    role = first_of(cells_of(table, row, *ROLES))
-    return STAFF.match(role) is not None
+    return STAFF.match(cell_of(table, row, Use.ROLE)) is not None
 
 
 def is_test_student(table: Table, row: list[str]) -> bool:
@@ -254,12 +228,14 @@ def is_test_student(table: Table, row: list[str]) -> bool:
     return name == "student, test"
 
 
-def is_marked_late(table: Table, row: list[str]) -> bool:
-    return any(
-        re.fullmatch(LATE[title], cell, re.IGNORECASE)
-        for title, cell in zip(table.titles, row)
-        if title in LATE
-    )
+def status_in(table: Table, row: list[str]) -> Status:
+    """In other lists than these, a status is about enrollment."""
+    cell = cell_of(table, row, Use.STATUS)
+    if table.column(*NUMBER) >= 0:
+        return status.of_moodle(cell)
+    if table.column(*titles(Use.LATENESS)) >= 0:
+        return status.of_gradescope(cell, cell_of(table, row, Use.LATENESS))
+    return status.of_mark(cell_of(table, row, Use.LATE))
 
 
 def people_of(table: Table) -> list[Person]:

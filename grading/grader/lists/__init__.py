@@ -1,0 +1,1 @@
+"""Reads class lists: who is in the class, and what each cell says about their work."""
