@@ -15,7 +15,7 @@ def whom(books: list[Book], student: str) -> list[str]:
     errors = []
     for book in books:
         try:
-            return list(decisions.uids_of(book, "explain", student))
+            return list(decisions.uids_of(book, "explain", student, "any deadline"))
         except Fatal as error:
             errors.append(error)
     raise errors[0] if errors else Fatal("nothing has been graded yet")

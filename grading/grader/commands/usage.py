@@ -110,8 +110,8 @@ REQUIRE = Argument(
 SKIP = Argument(
     "--skip",
     metavar="NAME,...",
-    help="skip these students' submissions, or `all`, and keep their earlier results; a grade "
-    "is withheld if its new attempt is skipped",
+    help="skip these students' submissions, or `all`, and keep their earlier results; "
+    "a grade is withheld if its new attempt is skipped",
 )
 MEMORY = Argument(
     "--memory",

@@ -73,12 +73,18 @@ class DeadlineReader:
             for owner in self.owners[id(result)]:
                 results_of[owner.uid].append(result)
         stamper = uploads.Stamper(self.uploads, self.clock, results_of, download)
-        if stored and (stamper.is_checked(stored) or self.fits_due_date(stored)):
-            stamper.apply_stored(stored, has_successor=new is not None)
-        elif stored:
-            stamper.reject(stored)
+        if stored:
+            self.apply_stored(stamper, stored, has_successor=new is not None)
         if new and self.fits_due_date(new):
             stamper.apply_new(new)
+
+    def apply_stored(
+        self, stamper: uploads.Stamper, stored: ClassList, has_successor: bool
+    ) -> None:
+        if stamper.is_checked(stored) or self.fits_due_date(stored):
+            stamper.apply_stored(stored, has_successor)
+        else:
+            stamper.reject(stored)
 
     def fits_due_date(self, listed: ClassList) -> bool:
         """The times of a list that does not may be in any zone, and are not used."""
@@ -244,8 +250,8 @@ class DeadlineReader:
             disputes=disputes.find(
                 book, attempts + waiting, reader.decisions, self.contradictions
             ),
-            locked={uid for uid, row in rows.items() if row.is_locked},
-            are_all_locked=all(row.is_locked for row in rows.values()),
+            locked={uid for uid, row in rows.items() if row.status.is_locked},
+            are_all_locked=all(row.status.is_locked for row in rows.values()),
             with_own_row=reader.with_own_row,
             ungraded=[one for one in not_graded if one.id not in dismissed],
             other_extensions=[one for one in in_doubt if one.id not in dismissed],

@@ -271,13 +271,13 @@ class Reader:
         return None
 
 
-def uids_of(book: Book, command: str, student: str) -> tuple[str, ...]:
+def uids_of(book: Book, command: str, student: str, what: str) -> tuple[str, ...]:
     """Resolves a command's argument as the instructor's files resolve their lines."""
-    return Reader(book, book.attempts, []).whom(command, student, f"lab {book.name}")
+    return Reader(book, book.attempts, []).whom(command, student, what)
 
 
 def grades_of(book: Book, command: str, student: str) -> list[Grade]:
-    uids = uids_of(book, command, student)
+    uids = uids_of(book, command, student, f"lab {book.name}")
     return [book.grades[uid] for uid in uids if uid in book.grades]
 
 

@@ -54,7 +54,6 @@ class Person:
     team: str = ""
     time: str = ""  # of the upload, as the list writes it
     status: Status = Status()
-    is_locked: bool = False  # the gradebook locks or overrides the grade
     uid: str = ""  # the same in all lists: class_list.py
     ids: dict[str, set[str]] = dataclasses.field(default_factory=dict)  # keys by kind
 
@@ -164,7 +163,6 @@ def person_in(table: Table, index: int, row: list[str]) -> Person | None:
         team="" if status.is_no_group(team) else team,
         time="" if work.state is Word.REOPENED else first_of(times),
         status=work,
-        is_locked=status.is_locked(cell_of(table, row, Use.LOCK)),
         ids=ids_in(table, row),
     )
 
@@ -232,7 +230,7 @@ def status_in(table: Table, row: list[str]) -> Status:
     """In other lists than these, a status is about enrollment."""
     cell = cell_of(table, row, Use.STATUS)
     if table.column(*NUMBER) >= 0:
-        return status.of_moodle(cell)
+        return status.of_moodle(cell, cell_of(table, row, Use.LOCK))
     if table.column(*titles(Use.LATENESS)) >= 0:
         return status.of_gradescope(cell, cell_of(table, row, Use.LATENESS))
     return status.of_mark(cell_of(table, row, Use.LATE))

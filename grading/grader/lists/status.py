@@ -31,6 +31,7 @@ class Status:
     is_late: bool = False
     late_s: range | None = None  # how late; None: the list does not say
     extension: str = ""  # its end, as the list writes it
+    is_locked: bool = False  # the gradebook locks or overrides the grade
     unknown: str = ""  # text that is not understood
 
 
@@ -39,12 +40,6 @@ def moodle_words() -> dict[str, str]:
     """Maps the words of all languages to English."""
     every = translations.read(TABLE).values()
     return {word: english for words in every for word, english in words.items()}
-
-
-def is_locked(cell: str) -> bool:
-    """Reads "Grade can be changed". Only a yes that is understood unlocks."""
-    word = columns.MOODLE.words.get(moodle_words().get(plain(cell), ""))
-    return bool(cell) and word is not Word.YES
 
 
 def is_no_group(cell: str) -> bool:
@@ -92,7 +87,8 @@ def next_part(text: str) -> tuple[Word | str | None, str, str]:
 
 
 @functools.cache
-def of_moodle(cell: str) -> Status:
+def of_moodle(cell: str, can_change: str) -> Status:
+    """can_change: the cell below "Grade can be changed"."""
     values: dict[Word | str | None, str] = {}
     rest = plain(cell.replace("\n", " - "))
     while rest := rest.lstrip(" -"):
@@ -100,11 +96,15 @@ def of_moodle(cell: str) -> Status:
         values.setdefault(meaning, value)
         if meaning is None and YEAR.search(value):
             values[Word.EXTENSION] = value  # the only status with a year
+    answer = columns.MOODLE.words.get(moodle_words().get(plain(can_change), ""))
+    if answer not in (Word.YES, Word.NO):
+        values.setdefault(None, can_change)
     return Status(
         state=next((state for state in STATES if state in values), None),
         is_late=Word.LATE_BY in values,
         late_s=span_of(values.get(Word.LATE_BY, "")),
         extension=values.get(Word.EXTENSION, ""),
+        is_locked=answer is Word.NO,
         unknown=values.get(None, ""),
     )
 

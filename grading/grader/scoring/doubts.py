@@ -175,9 +175,14 @@ class Doubts:
             return True
         if upload.is_draft and not grade.counted.barred:
             return False
+        return self.may_replace(upload, grade)
+
+    def may_replace(self, upload: Ungraded, grade: Grade) -> bool:
+        """Whether the upload could count instead of the attempt that does."""
+        assert grade.counted is not None
         if self.is_too_late(upload, grade.due):
             return matters_although_too_late(upload, grade)
-        if self.dating.picked(attempts):
+        if self.dating.picked([rated.attempt for rated in grade.attempts]):
             return not upload.is_before(grade.attempts[-1].upload)
         if self.rules.attempt == "best" or grade.counted.barred:
             return True

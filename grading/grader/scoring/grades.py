@@ -300,8 +300,10 @@ class Grade:
     @property
     def confirmable(self) -> list[Doubt]:
         """Includes a doubt that withholds only the grades of later deadlines."""
-        doubts = self.doubts or [self.free_days_doubt]
-        return [doubt for doubt in doubts if doubt and (doubt.lines or doubt.evidence)]
+        doubts = self.doubts
+        if not doubts and self.free_days_doubt:
+            doubts = [self.free_days_doubt]
+        return [doubt for doubt in doubts if doubt.lines or doubt.evidence]
 
     @property
     def result(self) -> Result | None:

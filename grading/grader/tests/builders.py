@@ -32,9 +32,9 @@ Lab 12 (78),Current Score
 MOODLE = """Identifier,Full name,Email address,Status,Grade,Maximum Grade,\
 Grade can be changed,Last modified (submission),Last modified (grade),\
 Feedback comments
-Participant 101,Jane Doe,jane@u.example,Submitted,,200.00,Yes,\
+Participant 101,Jane Doe,jane@u.example,Submitted for grading,,200.00,Yes,\
 "Monday, 12 October 2026, 11:58 PM",-,
-Participant 102,Eva Müller,eva@u.example,Submitted,,200.00,Yes,\
+Participant 102,Eva Müller,eva@u.example,Submitted for grading,,200.00,Yes,\
 "Wednesday, 14 October 2026, 12:01 AM",-,good
 Participant 103,Max Roe,max@u.example,No submission,7,200.00,Yes,-,-,
 """

@@ -3,6 +3,8 @@ each remedy releases it. tests/truth/ plays whole terms."""
 import os
 import re
 import shutil
+import zoneinfo
+from datetime import datetime
 from pathlib import Path
 from unittest import mock
 
@@ -17,10 +19,12 @@ from handout.labs import TOP
 CLASS = CANVAS + "Ann Ames,1,901,s,,,,\nBob Birch,2,902,s,,,,\n"
 TEAM = "name,id,team\nAnn Ames,1,red\nBob Birch,2,red\n"
 WORKSHEET = (
-    "Identifier,Full name,Status,Grade,Last modified (submission),"
+    "Identifier,Full name,Status,Grade,Maximum grade,Last modified (submission),"
     "Last modified (grade)\n"
 )
-EXTENSION = "Submitted - Extension granted until: Thursday, 29 October 2020, 11:59 PM"
+SUBMITTED = "Submitted for grading"
+EXTENSION = f"{SUBMITTED} - Extension granted until: 29 October 2020, 11:59 PM"
+ZONE = zoneinfo.ZoneInfo("America/New_York")
 HEADERS = {
     "late": "rule,value,student",
     "overrides": "student,test,points,reason,by,date",
@@ -73,12 +77,23 @@ class Course:
         return {row["Student"].split()[0]: [*row.values()][-1] for row in rows[1:]}
 
     def label(self):
-        """Returns the attempt that the last output asks a time for."""
-        return re.search(r"uploaded,TIME,(\S+) to late.csv", self.output)[1]
+        """Returns the attempt that late.csv asks a time for."""
+        rows = self.term.rows("grades/lab1-a/late.csv")
+        (label,) = (row["student"] for row in rows if not row["value"])
+        return label
 
 
-def sheet(time, status="Submitted"):
-    return WORKSHEET + f'Participant 7,Ann Ames,"{status}",,{time},-\n'
+def status_at(time, due="2020-10-24 23:59"):
+    if time <= due:
+        return SUBMITTED
+    late = datetime.fromisoformat(time).replace(tzinfo=ZONE).timestamp()
+    late -= datetime.fromisoformat(due).replace(tzinfo=ZONE).timestamp()
+    return f"{SUBMITTED} - {late // 86400:.0f} days {late // 3600 % 24:.0f} hours late"
+
+
+def sheet(time, status=None):
+    status = status or status_at(time)
+    return WORKSHEET + f'Participant 7,Ann Ames,"{status}",,40,{time},-\n'
 
 
 @pytest.fixture
@@ -388,7 +403,7 @@ def test_earlier_files_without_a_worksheet_may_be_a_new_upload(course):
 
 def test_a_personal_line_does_not_hide_the_teams_last_download(course):
     def worksheet(day):
-        rows = [f"P {n},{name},x,,2020-10-{day} 12:00,-,red" for n, name in members]
+        rows = [f"P {n},{name},,,40,2020-10-{day} 12:00,-,red" for n, name in members]
         return "\n".join([WORKSHEET.strip() + ",Group", *rows])
 
     def grade(name, text, listed):
@@ -506,7 +521,7 @@ def test_files_that_were_downloaded_in_time_stay_on_time(course):
 def test_an_upload_cannot_be_later_than_its_download(course):
     course.term.settle("percent_a_day = 10\nlast_day = 3", ("10-22", "10-31", "11-07"))
     course.moodle("one", None, packed=True)
-    too_late = sheet("2020-11-20 12:00")
+    too_late = sheet("2020-11-20 12:00", f"{SUBMITTED} - 28 days 13 hours late")
     course.moodle("one", too_late)
     assert course.exported(too_late) == {}
     label = course.label()
@@ -537,7 +552,9 @@ def test_an_extension_in_the_worksheet_is_adopted(course):
 
 
 def test_an_extension_that_is_not_understood_needs_a_line(course):
-    extended = sheet("2020-10-27 12:00", "Palautettu - Lisäaika: 29. lokakuuta 2020")
+    extended = sheet(
+        "2020-10-27 12:00", f"{SUBMITTED} - Extension granted until: 29. lokakuuta 2020"
+    )
     course.moodle("one two", extended)
     assert course.exported(extended) == {}
     course.decide("late", "due,2020-10-29,Ann Ames")
@@ -733,18 +750,30 @@ def test_work_within_an_extension_is_not_called_late(course):
 # --- the manual --------------------------------------------------------------
 
 
-def test_the_manuals_plain_case_gives_the_points_that_it_shows(course):
+def manuals_class(course):
+    """Grades the manual's example. Returns its text and its class list."""
     page = Path(TOP, "docs/teach/grading.md").read_text()
-    example = page.split("## The plain case")[1].split("\n## ")[0]
-    late = re.findall(r"^    ((?:uploaded|due),.*)", example, re.MULTILINE)
-    shown = dict(re.findall(r"^\| (\w+) \w+ \| (\d+) \|", example, re.MULTILINE))
     settings = (course.term.top / "course.toml").read_text()
-    course.term.write("course.toml", settings.replace("2020-10-24", "2026-10-05"))
+    course.term.write("course.toml", settings.replace("2020-10-24", "2020-10-05"))
     course.term.edition = course.term.draft = edition(5, 15)
     listed = CLASS + "Cy Cole,3,903,s,,,,\nDee Dunn,4,904,s,,,,\n"
-    names = "amesann_1_50", "birchbob_LATE_2_51", "colecy_LATE_3_52"
+    names = "amesann_1_50", "birchbob_LATE_2_51", "colecy_3_52"
     download = course.download({f"{name}_app_wc.c": "one two" for name in names})
     course.run("1-a", download, *course.roster(listed))
-    assert course.exported(listed) == {"Ann": "20"}
-    course.decide("late", *late)
-    assert course.exported(listed) == shown == {"Ann": "20", "Bob": "16", "Cy": "20"}
+    return page.split("## The plain case")[1].split("\n## ")[0], listed
+
+
+def test_the_manuals_plain_case_gives_the_points_that_it_shows(course):
+    course.term.settle("")
+    example, listed = manuals_class(course)
+    shown = dict(re.findall(r"^\| (\w+) \w+ \| (\d+) \|", example, re.MULTILINE))
+    assert course.exported(listed) == shown == {"Ann": "20", "Bob": "20", "Cy": "20"}
+    assert not (course.term.top / "grades/lab1-a/late.csv").exists()
+
+
+def test_the_manuals_upload_time_is_two_days_late(course):
+    example, listed = manuals_class(course)
+    assert course.exported(listed) == {"Ann": "20", "Cy": "20"}
+    time = re.search(r"^    uploaded,(.*),birchbob_", example, re.MULTILINE)[1]
+    course.decide("late", f"uploaded,{time},{course.label()}")
+    assert course.exported(listed) == {"Ann": "20", "Bob": "16", "Cy": "20"}

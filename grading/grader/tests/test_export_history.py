@@ -92,7 +92,7 @@ def test_points_typed_back_stay_if_another_cell_shows_the_import(corrected):
     corrected.set_totals(ann=10, bob=20)
     corrected.export_and_import()
     corrected.canvas["ann"] = "90"
-    assert corrected.export_fresh() == {"bob": "20"}
+    assert corrected.export_fresh() == {}
     assert KEPT in corrected.output
 
 

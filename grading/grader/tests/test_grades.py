@@ -94,7 +94,7 @@ def test_unknown_days_withhold_what_depends_on_them(term):
     )
     term.run("1-b", term.download([(*ANN, "2020-11-01 12:00:00 Z", "two")]))
     said = export(term)
-    assert "(days late are unknown: add uploaded,TIME,amesann_1@" in said
+    assert "(days late are unknown: enter the upload's time in late.csv): Ann" in said
     assert "free days depend on lab 1-a of Ann Ames" in said
     assert exported(term, "grades/lab1-a") == {"Bob Birch": "10"}
     assert exported(term, "grades/lab1-b") == {}
@@ -174,8 +174,8 @@ def test_an_attempt_keeps_the_time_of_its_worksheet(term):
 
     def sheet(day):
         return (
-            "Identifier,Full name,Grade,Last modified (submission),Last "
-            f"modified (grade)\nParticipant 7,Ann Ames,,{day} 12:00,-\n"
+            "Identifier,Full name,Grade,Maximum grade,Last modified (submission),Last "
+            f"modified (grade)\nParticipant 7,Ann Ames,,40,{day} 12:00,-\n"
         )
 
     upload("one", "2020-10-20")

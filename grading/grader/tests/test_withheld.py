@@ -128,7 +128,7 @@ def test_a_team_sees_the_teams_report(team, capsys):
     (path,) = feedback.reports("canvas", team.out, team)
     (page,) = readers.canvas_reports(Path(path).read_bytes()).values()
     assert "90 of 100 points" in page
-    assert "pages/ann-bob.html" in capsys.readouterr().err
+    assert "pages/: ann-bob.html" in capsys.readouterr().err
 
 
 def test_a_members_report_does_not_replace_a_withheld_one(team):
@@ -136,9 +136,11 @@ def test_a_members_report_does_not_replace_a_withheld_one(team):
     assert feedback.reports("canvas", team.out, team) == []
 
 
-def test_moodle_gives_each_member_their_own_report(place):
-    worksheet = "Identifier,Full name,Group\n"
-    worksheet += "Participant 1,Ann,red\nParticipant 2,Bob,red\n"
+def test_moodles_individual_assignment_gives_each_member_their_own_report(place):
+    write(place, "roster.csv", "name,team\nAnn,red\nBob,red\n")
+    ledger = Ledger(place)
+    ledger.keep(ledger.book_of(place, "2", [a_result("ann", "Ann", "1")]))
+    worksheet = "Identifier,Full name\nParticipant 1,Ann\nParticipant 2,Bob\n"
     (path,) = feedback.reports("moodle", place, with_personal_score(place, worksheet))
     with zipfile.ZipFile(path) as archive:
         ann, bob = map(archive.read, sorted(archive.namelist()))
