@@ -146,7 +146,7 @@ void cluster_show_socket(struct cluster *c, const char *name)
     struct member *m = cluster_member(c, name);
     if (!c->hidden[m->number])
         cluster_fail(c, "the socket of %s is not hidden", name);
-    cluster_log(c, "show the socket of %s", name);
+    cluster_log_as(c, FACT_REPAIR, "show the socket of %s", name);
     move_socket(c, m, "hidden", name, "s");
     m->was_shown = true;
     c->hidden[m->number] = false;

@@ -150,8 +150,7 @@ void cluster_set_disk(struct cluster *c, const char *name,
     struct member *m = cluster_member(c, name);
     cluster_allow_ahead(c, m, ALLOW_DISK, "fill or break the disk of");
     cluster_log(c, "the disk of %s %s", name, texts[state]);
-    if (state != DISK_WORKS)
-        cluster_fact(c, FACT_FAULT, 0, 0, "");
+    cluster_fact(c, state == DISK_WORKS ? FACT_REPAIR : FACT_FAULT, 0, 0, "");
     fault_set_disk(m->faults, state);
     m->spoiled = state != DISK_WORKS;
 }
@@ -243,7 +242,7 @@ bool cluster_is_held(struct cluster *c, const char *name)
 
 void cluster_release(struct cluster *c, const char *name)
 {
-    cluster_log(c, "release %s", name);
+    cluster_log_as(c, FACT_REPAIR, "release %s", name);
     fault_release(cluster_member(c, name)->faults);
 }
 

@@ -85,11 +85,7 @@ static bool is_fault(const struct scene *s, size_t at)
 {
     if (s->items[at].step != NULL)
         return scene_is_injected(s, at);
-    const struct facts *facts = &s->story->facts;
-    for (size_t i = 0; i < facts->count; i++)
-        if (facts->all[i].kind == FACT_FAULT && s->fact_items[i] == at)
-            return true;
-    return false;
+    return scene_fact(s, at, FACT_FAULT) != NULL;
 }
 
 void print_scene_json(const struct printer *p, const struct scene *s)

@@ -110,7 +110,7 @@ void print_contents(struct printing *out, const struct printer *p,
         return;
     case TRACE_PHASE_REQUEST_OUT:
     case TRACE_PHASE_REQUEST_IN:
-        if (row->is_lost) {
+        if (row->is_lost && !out->is_bare) {
             add_text(out, "the request");
             if (e->head.length == 0) // the caller's end notes no message
                 return;
@@ -120,7 +120,7 @@ void print_contents(struct printing *out, const struct printer *p,
         return;
     case TRACE_PHASE_REPLY_OUT:
     case TRACE_PHASE_REPLY_IN:
-        if (row->is_lost)
+        if (row->is_lost && !out->is_bare)
             add_text(out, "the reply ");
         add_message(out, p, step, true);
         return;

@@ -430,7 +430,33 @@ static void add_items(struct printing *out,
     add(out, "]");
 }
 
-// "name: value", behind a comma if it is not the first. Did it print anything?
+static bool prints_as(const ProtobufCFieldDescriptor *field, const void *at,
+                      const char *text)
+{
+    if (field->label == PROTOBUF_C_LABEL_REPEATED)
+        return false;
+    struct printing value;
+    printing_init(&value, strlen(text) + 1);
+    add_value(&value, field, at, 1);
+    bool is_equal = slice_equal(buf_slice(&value.text), slice_text(text));
+    printing_release(&value);
+    return is_equal;
+}
+
+static bool is_hidden(const struct printing *out,
+                      const ProtobufCFieldDescriptor *field, const void *at)
+{
+    for (size_t i = 0; out->hidden != NULL && out->hidden[i] != NULL; i++) {
+        if (strncmp(out->hidden[i], field->name, strlen(field->name)) != 0)
+            continue;
+        const char *rest = out->hidden[i] + strlen(field->name);
+        if (*rest == '\0' ||
+            (strncmp(rest, ": ", 2) == 0 && prints_as(field, at, rest + 2)))
+            return true;
+    }
+    return false;
+}
+
 // A message's verdict is its first flag or status.
 static bool is_minor_flag(const ProtobufCMessage *message,
                           const ProtobufCFieldDescriptor *field)
@@ -445,6 +471,7 @@ static bool is_minor_flag(const ProtobufCMessage *message,
     return false;
 }
 
+// "name: value", behind a comma if it is not the first. Did it print anything?
 static bool add_field(struct printing *out, const ProtobufCMessage *message,
                       const ProtobufCFieldDescriptor *field, bool first,
                       int depth)
@@ -456,6 +483,8 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
     if (repeated ? count == 0 : !is_there(message, field))
         return false;
     if (out->is_terse && !repeated && is_minor_flag(message, field))
+        return false;
+    if (is_hidden(out, field, at))
         return false;
     if (!first)
         add(out, ", ");
@@ -491,8 +520,9 @@ static void add_message(struct printing *out, const ProtobufCMessage *message,
         return;
     }
     const ProtobufCMessageDescriptor *type = message->descriptor;
+    bool has_braces = depth > 0 || !out->is_bare;
     bool first = true;
-    add(out, "{");
+    add(out, "%s", has_braces ? "{" : "");
     for (unsigned i = 0; i < type->n_fields; i++)
         if (add_field(out, message, &type->fields[i], first, depth + 1))
             first = false;
@@ -500,7 +530,7 @@ static void add_message(struct printing *out, const ProtobufCMessage *message,
         add_unknown_field(out, &message->unknown_fields[i], first ? "" : ", ");
         first = false;
     }
-    add(out, "}");
+    add(out, "%s", has_braces ? "}" : "");
 }
 
 void print_message(struct printing *out, const ProtobufCMessage *message)

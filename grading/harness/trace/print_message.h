@@ -25,8 +25,12 @@ struct printing {
     struct buf text;   // what does not fit is left out, and "..." ends it
     const char *types; // of bytes, as in a cluster_role; NULL: none
     bool is_terse;     // a false flag is left out, unless it is the verdict
-    bool lists_fields; // fill `fields` with the innermost fields,
-    bool outermost;    // or with the outermost ones
+    bool is_bare;      // only the fields: no outer braces, no "the reply"
+    // Fields to leave out at any depth, up to NULL: "name", or "name: VALUE" to
+    // leave one out only if it prints so. NULL: none.
+    const char *const *hidden;
+    bool lists_fields;            // fill `fields` with the innermost fields,
+    bool outermost;               // or with the outermost ones
     struct printed_field *fields; // owned
     size_t field_count;
     // Private:

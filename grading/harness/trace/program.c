@@ -9,6 +9,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/trace/account.h"
 #include "grading/harness/trace/chain.h"
+#include "grading/harness/trace/excerpt.h"
 #include "grading/harness/trace/lanes.h"
 #include "grading/harness/trace/lead.h"
 #include "grading/harness/trace/page.h"
@@ -19,7 +20,8 @@
 static const char usage[] =
     "usage: trace FOLDER [--node NAME]... [--method TEXT] [--log]\n"
     "       [--tail N] [--json] [--why]\n"
-    "       trace FOLDER --page FILE [--beside FOLDER] [--waits FILE]\n";
+    "       trace FOLDER --page FILE [--beside FOLDER] [--waits FILE]\n"
+    "       trace FOLDER --rows [--show WHAT]... [--hide FIELD]...\n";
 
 static const char help[] =
     "\n"
@@ -46,6 +48,11 @@ static const char help[] =
     "               the failure's lead, calls and story into FOLDER\n"
     "  --source     quotes lines of the lab's source on the page\n"
     "  --no-log     leaves log lines and the names of functions off the page\n"
+    "  --rows       the rows of a short diagram around the first fault, as\n"
+    "               JSON; grading/harness/trace/excerpt.h describes them\n"
+    "  --show WHAT  with --rows: a method's calls, or a log's prefix\n"
+    "  --hide FIELD\n"
+    "               with --rows: leaves this field out of messages\n"
     "  --help       this text\n"
     "  --version    the course's version\n"
     "\n"
@@ -62,6 +69,12 @@ static const char help[] =
 
 enum {
     WHY_LINES = 40,
+    WORDS_MAX = 64, // of --show, and of --hide
+};
+
+struct word_list {
+    const char *all[WORDS_MAX + 1]; // NULL follows the last
+    size_t count;
 };
 
 struct options {
@@ -72,6 +85,9 @@ struct options {
     const char *page;   // NULL: text is wanted
     const char *beside; // folder of a run that passes; NULL: none
     const char *waits;  // file for what was waited for; NULL: it is not wanted
+    struct word_list show;
+    struct word_list hide;
+    bool rows;
     bool log;
     bool no_log;
     bool source;
@@ -88,6 +104,11 @@ static bool parse_count(const char *text, size_t *out)
     char *end = NULL;
     *out = strtoul(text, &end, 10);
     return text[0] >= '0' && text[0] <= '9' && *end == '\0' && *out > 0;
+}
+
+static bool can_add(const struct word_list *list, const char *word)
+{
+    return word != NULL && list->count < WORDS_MAX;
 }
 
 // False: they make no sense.
@@ -110,6 +131,14 @@ static bool parse(struct options *o, int argc, char **argv, FILE *complaints)
             o->source = true;
         } else if (strcmp(arg, "--why") == 0) {
             o->why = true;
+        } else if (strcmp(arg, "--rows") == 0) {
+            o->rows = true;
+        } else if (strcmp(arg, "--show") == 0 && can_add(&o->show, value)) {
+            o->show.all[o->show.count++] = value;
+            i++;
+        } else if (strcmp(arg, "--hide") == 0 && can_add(&o->hide, value)) {
+            o->hide.all[o->hide.count++] = value;
+            i++;
         } else if (strcmp(arg, "--method") == 0 && value != NULL) {
             o->method = value;
             i++;
@@ -135,6 +164,10 @@ static bool parse(struct options *o, int argc, char **argv, FILE *complaints)
             fprintf(complaints, "trace: what is '%s'?\n", arg);
             return false;
         }
+    }
+    if (!o->rows && o->show.count + o->hide.count > 0) {
+        fprintf(complaints, "trace: --show and --hide need --rows\n");
+        return false;
     }
     return o->help || o->version || o->folder != NULL;
 }
@@ -248,7 +281,11 @@ static void tell_scene(const struct options *o, const struct story *s,
     struct printer p;
     scene_init(&scene, s, o->folder);
     printer_init(&p, out, s, scene.steps, scene.step_count);
-    print_scene_json(&p, &scene);
+    if (o->rows)
+        excerpt_print(&scene, &p,
+                      (struct excerpt_choice){o->show.all, o->hide.all});
+    else
+        print_scene_json(&p, &scene);
     scene_release(&scene);
 }
 
@@ -373,7 +410,7 @@ int trace_program(int argc, char **argv, FILE *out, FILE *complaints)
         status = check_nodes(&o, &s, complaints) ? 0 : 2;
         if (status == 0 && o.page != NULL)
             status = write_page(&o, &s, complaints) ? 0 : 1;
-        else if (status == 0 && o.why && o.json)
+        else if (status == 0 && (o.rows || (o.why && o.json)))
             tell_scene(&o, &s, out);
         else if (status == 0)
             tell(&o, &s, out);

@@ -103,6 +103,16 @@ bool scene_is_injected(const struct scene *s, size_t item)
     return !is_cut_at(s, item, head->source, head->target);
 }
 
+const struct fact *scene_fact(const struct scene *s, size_t item,
+                              enum fact_kind kind)
+{
+    const struct facts *facts = &s->story->facts;
+    for (size_t i = 0; i < facts->count && s->fact_items[i] <= item; i++)
+        if (facts->all[i].kind == kind && s->fact_items[i] == item)
+            return &facts->all[i];
+    return NULL;
+}
+
 // --- Items ------------------------------------------------------------------
 
 static void add_item(struct scene *s, struct scene_item item)

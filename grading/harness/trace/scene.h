@@ -148,6 +148,9 @@ bool scene_is_of_operation(const struct scene *s, const struct scene_call *c,
                            const struct subject *op);
 // Is the message lost or late, and does no partition explain that?
 bool scene_is_injected(const struct scene *s, size_t item);
+// Returns the first fact of this kind about a harness action, or NULL.
+const struct fact *scene_fact(const struct scene *s, size_t item,
+                              enum fact_kind kind);
 
 // In calls.c. Fills in `calls` and each item's call-related fields.
 void scene_join_calls(struct scene *s);

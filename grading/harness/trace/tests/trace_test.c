@@ -328,6 +328,8 @@ START_TEST(wrong_arguments_get_the_usage)
         {c.folder, "--tail", "0", NULL},
         {c.folder, "--tail", "3x", NULL},
         {c.folder, "--node", NULL},
+        {c.folder, "--rows", "--show", NULL},
+        {c.folder, "--hide", "key", NULL},
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         char *text = told(2, wrong[i]);

@@ -1,0 +1,183 @@
+// excerpt_test.c - tests the rows of a printed diagram.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/json.h"
+#include "grading/harness/check/unit.h"
+#include "grading/harness/trace/excerpt.h"
+#include "grading/harness/trace/tests/fiction.h"
+
+static const char first[] = "\x0a\x01k\x18\x01"; // text "k", number 1
+static const char second[] = "\x0a\x01k\x18\x02";
+static const char fine[] = "\x10\x01"; // executed 1
+
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static struct excerpt_choice choice;
+
+static void print_rows(const struct scene *s, const struct printer *p)
+{
+    excerpt_print(s, p, choice);
+}
+
+// Returns the rows as JSON; owned. Releases the fiction.
+static char *rows_of(struct fiction *f, const char *const *show,
+                     const char *const *hide)
+{
+    choice = (struct excerpt_choice){show, hide};
+    char *rows = fiction_text(f, print_rows);
+    story_release(&f->story);
+    return rows;
+}
+
+// Compares one field of all rows, each followed by a bar.
+static void expect_column(const char *rows, const char *name,
+                          const char *expected)
+{
+    char *column = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&column, &size);
+    for (const char *row = rows; *row != '\0'; row = strchr(row, '\n') + 1) {
+        struct slice value = json_field(row, name);
+        fprintf(out, "%.*s|", (int)value.size, (const char *)value.data);
+    }
+    fclose(out);
+    ck_assert_str_eq(column, expected);
+    free(column);
+}
+
+START_TEST(a_quick_call_is_one_row)
+{
+    struct fiction f;
+    fiction_init(&f);
+    happens(&f, CLIENT, TRACE_SEND, 1, first);
+    happens(&f, SERVER, TRACE_RECEIVE, 1, first);
+    happens(&f, SERVER, TRACE_LOST_REPLY, 1, fine);
+    char *rows = rows_of(&f, WORDS("Other"), WORDS("text", "total"));
+    ck_assert_str_eq(rows,
+                     "{\"ms\": 1.0, \"kind\": \"call\", \"source\": \"c1\", "
+                     "\"target\": \"s1\", \"text\": \"Say number: 1\", "
+                     "\"reply\": \"executed: 1\", \"lost\": \"reply\", "
+                     "\"fault\": true, \"times\": 1}\n");
+    free(rows);
+}
+END_TEST
+
+START_TEST(a_call_within_a_call_separates_its_reply)
+{
+    struct fiction f;
+    fiction_init(&f);
+    happens(&f, CLIENT, TRACE_SEND, 1, first);
+    happens(&f, SERVER, TRACE_RECEIVE, 1, first);
+    decides(&f, 2);
+    happens(&f, SERVER, TRACE_REPLY, 1, fine);
+    char *rows = rows_of(&f, WORDS("Echo.Say", "Decide"), NULL);
+    expect_column(rows, "kind", "request|request|reply|");
+    expect_column(rows, "lost", "|request||");
+    free(rows);
+}
+END_TEST
+
+START_TEST(retries_are_folded_and_a_late_request_arrives_last)
+{
+    struct fiction f;
+    fiction_init(&f);
+    happens(&f, CLIENT, TRACE_SEND, 1, first);
+    happens(&f, SERVER, TRACE_LATE, 1, first);
+    for (uint64_t id = 2; id <= 4; id++)
+        call(&f, id, first, fine);
+    happens(&f, SERVER, TRACE_RECEIVE, 1, first);
+    char *rows = rows_of(&f, WORDS("Say"), NULL);
+    expect_column(rows, "kind", "departure|call|arrival|");
+    expect_column(rows, "times", "1|3|1|");
+    expect_column(rows, "fault", "true|false|true|");
+    free(rows);
+}
+END_TEST
+
+START_TEST(calls_logs_and_fields_are_chosen)
+{
+    struct fiction f;
+    fiction_init(&f);
+    call(&f, 1, first, fine);
+    call(&f, 2, second, fine);
+    call_between(&f, SERVER, BACKUP, 3, first, fine);
+    happens(&f, SERVER, TRACE_LOG, 0, "1.0 s1 view: adopts 2");
+    happens(&f, SERVER, TRACE_LOG, 0, "1.0 s1 viewer: other");
+    char *rows = rows_of(&f, WORDS("Say number: 2", "view"),
+                         WORDS("tex", "number: 1", "total: 0"));
+    expect_column(rows, "text", "Say text: \\\"k\\\", number: 2|adopts 2|");
+    expect_column(rows, "reply", "executed: 1||");
+    free(rows);
+}
+END_TEST
+
+START_TEST(steps_are_chosen_by_their_effects)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_fact(&f, "start s1: pbd", FACT_START, 0, 0);
+    fiction_fact(&f, NULL, FACT_ALIVE, SERVER, 0);
+    fiction_fact(&f, "hold s1", FACT_FAULT, 0, 0);
+    fiction_fact(&f, "kill s1, says this detail", FACT_DETAIL, 0, 0);
+    fiction_fact(&f, "start s2: pbd", FACT_START, 0, 0);
+    fiction_fact(&f, NULL, FACT_ALIVE, BACKUP, 0);
+    fiction_fact(&f, "release s1", FACT_REPAIR, 0, 0);
+    fiction_fact(&f, "FAILED: no", FACT_FAILED, 0, 0);
+    char *rows = rows_of(&f, WORDS("Say"), NULL);
+    expect_column(rows, "text", "hold s1|start s2|release s1|");
+    expect_column(rows, "fault", "true|false|false|");
+    free(rows);
+}
+END_TEST
+
+START_TEST(a_long_run_keeps_its_fault_and_its_end)
+{
+    struct fiction f;
+    fiction_init(&f);
+    for (int number = 1; number <= 60; number++) {
+        if (number == 11)
+            fiction_fact(&f, "pause s2", FACT_FAULT, 0, 0);
+        call(&f, (uint64_t)number, (char[]){0x18, (char)number, 0}, fine);
+    }
+    char *rows = rows_of(&f, WORDS("Say"), NULL);
+    expect_column(rows, "ms",
+                  "25.0|29.0|33.0|37.0|41.0|42.0|46.0|50.0|54.0|58.0|62.0|66.0|"
+                  "70.0|210.0|214.0|218.0|222.0|226.0|230.0|234.0|238.0|");
+    ck_assert_ptr_nonnull(strstr(rows, "70.0, \"kind\": \"gap\""));
+    free(rows);
+}
+END_TEST
+
+START_TEST(without_a_choice_the_failure_decides)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_write("log/.focus", "rerun 0 9000000000 c1\n");
+    call(&f, 1, first, fine);
+    char *rows = rows_of(&f, (const char *const[]){NULL}, NULL);
+    expect_column(rows, "kind", "call|");
+    free(rows);
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    const struct unit_test tests[] = {
+        {"grading", "a quick call is one row", a_quick_call_is_one_row, 0},
+        {"grading", "a call within a call separates its reply",
+         a_call_within_a_call_separates_its_reply, 0},
+        {"grading", "retries are folded, and a late request arrives last",
+         retries_are_folded_and_a_late_request_arrives_last, 0},
+        {"grading", "calls, logs and fields are chosen",
+         calls_logs_and_fields_are_chosen, 0},
+        {"grading", "steps are chosen by their effects",
+         steps_are_chosen_by_their_effects, 0},
+        {"grading", "a long run keeps its fault and its end",
+         a_long_run_keeps_its_fault_and_its_end, 0},
+        {"grading", "without a choice, the failure decides",
+         without_a_choice_the_failure_decides, 0},
+    };
+    return unit_main(argc, argv, "trace excerpt", tests,
+                     sizeof tests / sizeof *tests);
+}
