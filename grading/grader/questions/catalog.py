@@ -20,12 +20,10 @@ PLACE = Path(labs.TOP, leaks.QUESTIONS)
 
 
 class Row(NamedTuple):
-    """A line of a run's diagram."""
+    """A line of a run's diagram, as `trace --rows` prints it. See
+    grading/harness/trace/excerpt.h."""
 
     ms: float
-    # call: a request and its reply; request, reply: one message; arrival: a late
-    # request reaches its server; log: a node's remark; step: the test's; gap:
-    # calls that are left out
     kind: str
     source: str = ""  # the caller, or the node that logs
     target: str = ""
@@ -57,7 +55,7 @@ class Question:
     scenario: str
     suppose: str
     why: str
-    show: list[str]  # the methods in the diagram; "log" for the nodes' remarks
+    show: list[str]  # the methods and the logs in the diagram
     hide: list[str]  # fields of messages that the diagram leaves out
     function: str = ""
     # By assignment, "SECTION: a sentence of it": asked in place of a function.

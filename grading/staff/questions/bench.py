@@ -2,6 +2,7 @@
 import glob
 import json
 import os
+import re
 import subprocess
 import tempfile
 from pathlib import Path
@@ -9,18 +10,21 @@ from typing import Any, NamedTuple
 
 from grading.grader.base.errors import Fatal
 from grading.grader.questions import catalog
+from grading.grader.questions.catalog import Question, Row
 from grading.staff.bugs import tables
 from grading.support import record, suites, workbench
 from handout import assignments, labs
 
 SUITE = "oral"  # scenario.h
 Event = dict[str, Any]  # a line of `trace --why --json`
+SCRATCH = re.compile(r"/[\w/.-]*/lab-\w+/")  # in file names; differs in each run
 
 
 class Outcome(NamedTuple):
     passed: bool
     message: str
     events: list[Event]
+    rows: list[Row]  # of its diagram
 
     @property
     def is_whole(self) -> bool:
@@ -96,11 +100,25 @@ class Bench:
         )
         self._make(self.nodes, f"{suites.OUT}/bin/trace")  # a bug may add messages
 
+    def _traced(self, run: str, *options: str) -> list[Any]:
+        """Returns the lines of JSON that `trace` prints about a saved run."""
+        lines = self._run(f"{suites.OUT}/bin/trace", run, *options)
+        return list(map(json.loads, SCRATCH.sub("", lines).splitlines()))
+
+    def _diagram(self, run: str, question: Question) -> list[Row]:
+        show = [word for what in question.show for word in ("--show", what)]
+        hide = [word for field in question.hide for word in ("--hide", field)]
+        return [Row(**row) for row in self._traced(run, "--rows", *show, *hide)]
+
     def replay(
-        self, scenario: str, faults: list[str], correct: bool = False
+        self,
+        scenario: str,
+        faults: list[str],
+        correct: bool = False,
+        drawn_for: Question | None = None,
     ) -> Outcome:
         """Runs a scenario with these lines of a trace, and no other disturbance.
-        correct: without the bug."""
+        correct: without the bug. Only with `drawn_for` does it return rows."""
         if scenario not in self.scenarios:
             raise Fatal(f'lab {self.assignment} has no scenario "{scenario}"')
         program = f"build/correct/{self.program}" if correct else self.program
@@ -119,9 +137,9 @@ class Bench:
                 raise Fatal(f'the scenario "{scenario}" has left no result')
             kept = row["folder"]
             verdict = Path(kept, "verdict").read_text("utf-8", "replace")
-            lines = self._run(f"{suites.OUT}/bin/trace", kept, "--why", "--json")
-        events = list(map(json.loads, lines.splitlines()))
-        return Outcome(row["verdict"] == "pass", verdict.split("\0")[1], events)
+            events = self._traced(kept, "--why", "--json")
+            rows = self._diagram(kept, drawn_for) if drawn_for else []
+        return Outcome(row["verdict"] == "pass", verdict.split("\0")[1], events, rows)
 
     def search(self, scenario: str) -> list[str]:
         """Returns the first fault with which a world fails, as a line of a trace.

@@ -20,7 +20,7 @@ from grading.grader.judging.trees import write_changed
 from grading.grader.questions import catalog, functions
 from grading.grader.questions.catalog import Question, Run
 from grading.staff.bugs import tables
-from grading.staff.questions import faults, rows
+from grading.staff.questions import faults
 from grading.staff.questions.bench import Bench, copy_checkout
 from grading.support import suites
 from handout import assignments
@@ -98,7 +98,7 @@ def computed(bench: Bench, question: Question) -> Run:
         if scenario.startswith(CALM) and not bench.replay(scenario, []).passed:
             raise Unfit(f'the bug needs no fault: "{scenario}" fails')
     chosen = bench.search(question.scenario)
-    failed = bench.replay(question.scenario, chosen)
+    failed = bench.replay(question.scenario, chosen, drawn_for=question)
     if failed.passed:
         raise Unfit(f'the scenario "{question.scenario}" passes with the bug')
     correct = bench.replay(question.scenario, chosen, correct=True)
@@ -110,7 +110,7 @@ def computed(bench: Bench, question: Question) -> Run:
     if not 1 <= len(run.faults) <= FAULTS_MAX:
         raise Unfit(f"expected one or two faults; got {run.faults}")
     run.seen = failed.message.splitlines()[:1]
-    run.rows = rows.of_run(failed.events, question)
+    run.rows = failed.rows
     return run
 
 

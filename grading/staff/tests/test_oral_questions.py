@@ -13,8 +13,7 @@ from unittest import mock
 import pytest
 
 from grading.grader.questions import catalog, command, diagram, functions, sheets
-from grading.grader.questions.catalog import Row
-from grading.staff.questions import faults, record, rows
+from grading.staff.questions import faults, record
 from grading.staff.questions.bench import Outcome
 from handout import assignments, labs, leaks, owned, tree
 from handout.manual import pages, website
@@ -99,10 +98,8 @@ def event(ms, kind, text="", fault=False, **more):
     return {"time_ns": ms * 10**6, "kind": kind, "text": text, "fault": fault, **more}
 
 
-def message(ms, kind, text="{}", call=1, target="s1", fault=False):
-    node = "c1" if kind == "send" else target
-    ends = {"source": "c1", "target": target, "node": node}
-    return event(ms, kind, text, fault, method="Kv.Put", call=call, **ends)
+def message(ms, kind, target="s1", fault=False):
+    return event(ms, kind, "", fault, method="Kv.Put", source="c1", target=target)
 
 
 def test_faults_are_counted_by_their_causes():
@@ -124,25 +121,6 @@ def test_faults_are_counted_by_their_causes():
     ]
 
 
-def test_a_diagram_keeps_the_order_and_folds_retries():
-    events = [
-        message(0, "send", '{key: "a, b}", id: {x: [1, 2]}, n: 1}'),
-        message(0, "late", fault=True),
-        *(
-            message(ms, kind, call=ms)
-            for ms in (10, 11, 12)
-            for kind in ("send", "receive", "reply")
-        ),
-        message(30, "receive"),
-    ]
-    question = dataclasses.replace(QUESTIONS[0], show=["Put"], hide=["id"])
-    assert rows.of_run(events, question) == [
-        Row(0, "departure", "c1", "s1", 'Put key: "a, b}", n: 1', fault=True),
-        Row(10, "call", "c1", "s1", "Put", "(empty)", times=3),
-        Row(30, "arrival", "c1", "s1", "Put", fault=True),
-    ]
-
-
 @pytest.mark.parametrize(
     "passes, count, why",
     [
@@ -156,7 +134,7 @@ def test_a_diagram_keeps_the_order_and_folds_retries():
 def test_an_unfit_question_is_refused(passes, count, why):
     events = [event(ms, "test", "kill s1", True) for ms in range(count)]
     bench = mock.Mock(scenarios={record.CALM})
-    bench.replay.side_effect = [Outcome(passed, "", events) for passed in passes]
+    bench.replay.side_effect = [Outcome(passed, "", events, []) for passed in passes]
     with pytest.raises(record.Unfit, match=why):
         record.computed(bench, QUESTIONS[0])
 
