@@ -18,22 +18,30 @@ from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import plural
 from grading.grader.formats.term_settings import Term, nearest
-from grading.grader.intake.lab_releases import Lab
+from grading.grader.intake.lab_releases import Lab, Releases
+from grading.grader.judging import trees
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Ledger
-from grading.grader.questions import catalog, draw, functions, sheets
+from grading.grader.questions import catalog, draw, sheets
 from grading.grader.questions.catalog import Asked
-from grading.grader.questions.sheets import Column, Item, Sheet
+from grading.grader.questions.sheets import Column, Sheet
+from grading.grader.questions.work import Handout, State, Work
 from grading.grader.records import grading_dir, results
 from grading.grader.records.results import Result
 from grading.grader.reports import markup
 from grading.grader.scoring.grades import Attempt, Grade
+from grading.grader.term import editions
 from grading.grader.term import grades as term_grades
 from grading.support import workbench
 from handout import assignments, labs
 
 ROUNDS_MAX = 9
 GENERATED = ("index.html", "students.html", "staff.html", "students", "staff")
+SHORTFALLS = {
+    State.UNWRITTEN: "too little written code for a full sheet",
+    State.NOT_FOUND: "asked without code, since functions are missing or renamed",
+    State.NOT_ASSIGNED: "asked about code that an earlier handout did not ask for",
+}
 
 
 # --- One submission ----------------------------------------------------------
@@ -69,45 +77,36 @@ def pool_of(result: Result) -> list[Asked]:
 
 
 @functools.cache
-def given_functions(assignment: str) -> set[str]:
-    """Those in the students' files that the handout has complete."""
+def handout_in(root: str, assignment: str) -> Handout:
     number, form = assignments.NAMES[assignment]
-    return {
-        function.name
-        for path, text in Lab(number, form=form).owned.items()
-        for function in functions.defined_in(path, text.decode())
-        if "// Your code here" not in function.text
-    }
+    return Handout(Lab(number, root, form=form))
 
 
-class Work:
-    """A submission, as questions need it."""
+@functools.cache
+def root_of(release: str, number: str, out: str) -> str:
+    """Returns the sources of a release, or else the installed ones."""
+    releases = Releases(number, trees.place_for_trees(out))
+    return (releases.lab(release.partition(" ")[0], trusted=True) or releases.here).root
 
-    def __init__(self, result: Result) -> None:
-        self.result = result
-        self.program = functions.Program(results.complete(result).code)
 
-    def fits(self, asked: Asked) -> bool:
-        """The handout of an earlier release may not have had the question's file."""
-        if asked.rule or asked.run.file in (*self.result.taken, *self.result.missing):
-            return True
-        return asked.question.function in self.program.by_name
-
-    def item(self, asked: Asked) -> Item:
-        function = self.program.find(asked.question.function, asked.run.file)
-        if asked.rule or function is None:
-            return Item(asked, [])
-        given = given_functions(assignment_of(self.result))
-        return Item(asked, self.program.with_helpers(function, given))
+def handout_of(book: Book, result: Result) -> Handout:
+    """Returns the handout that a submission was graded against."""
+    deadline = book.deadline
+    if deadline and (edition := editions.latest(deadline.term, deadline.lab.name)):
+        root = editions.sources(deadline.term, edition.course)
+    else:
+        root = root_of(result.release, result.lab, book.out)
+    return handout_in(root, assignment_of(result))
 
 
 def sheets_of(book: Book, team: list[Grade], key: bytes, number: int) -> list[Sheet]:
     """Returns the sheets of those for whom one submission counts."""
     result = team[0].result
     assert result is not None
-    work, local = Work(result), book.people.local
+    pool, local = pool_of(result), book.people.local
+    work = Work(result, handout_of(book, result))
     people = {local.get(g.person.uid, g.person.uid): g.person for g in team}
-    drawn = draw.Draw(key, pool_of(result), work.fits).of_round([*people], number)
+    drawn = draw.Draw(key, pool, work.state).of_round([*people], number)
     names = [person.name for person in people.values()]
     made = []
     for at, (who, questions) in enumerate(drawn.items(), 1):
@@ -142,7 +141,7 @@ def teams_of(book: Book) -> list[list[Grade]]:
 
 def why_no_sheet(grade: Grade) -> str:
     if grade.result and grade.result.rejected is not None:
-        return f"the submission could not be read: {grade.result.rejected}"
+        return f"the submission could not be read ({grade.result.rejected})"
     if grade.result is None or not grade.result.taken:
         return "there is no graded submission"
     return ""
@@ -177,20 +176,14 @@ def where_points_go(book: Book, column: Column | None, most: int) -> str:
 
 
 def remarks_on(book: Book, made: list[Sheet]) -> list[str]:
-    remarks = [
-        f"no sheet for {grade.person.name}: {why}"
-        for grade in book.grades.values()
-        if (why := why_no_sheet(grade))
-    ]
-    for sheet in made:
-        missing = [
-            item.asked.question.function
-            for item in sheet.items
-            if not item.code and not item.asked.rule
-        ]
-        if missing:
-            names = ", ".join(dict.fromkeys(missing))
-            remarks.append(f"{sheet.student}: asked without code; not found: {names}")
+    """Returns one remark for each cause, with the names of its students."""
+    whose = collections.defaultdict(list)
+    for grade in book.grades.values():
+        if why := why_no_sheet(grade):
+            whose[f"no sheet, since {why}"].append(grade.person.name)
+    for state, cause in SHORTFALLS.items():
+        whose[cause] = [sheet.student for sheet in made if sheet.count(state)]
+    remarks = [f"{cause}: {'; '.join(who)}" for cause, who in whose.items() if who]
     if (fewest := min(len(sheet.items) for sheet in made)) < draw.COUNT:
         remarks.append(f"these parts have only {plural(fewest, 'question')}")
     return remarks
@@ -202,14 +195,16 @@ def index(title: str, made: list[Sheet], remarks: list[str]) -> bytes:
         '<p>To print: <a href="students.html">all students\' copies</a>, and '
         '<a href="staff.html">all copies with the answers</a>.</p>',
         *(f"<p>{markup.escaped(remark)}</p>" for remark in remarks),
-        "<table><tr><th>student</th><th>sheet</th><th>seeded bugs</th><th></th></tr>",
+        "<table><tr><th>student</th><th>sheet</th><th>seeded bugs</th>"
+        "<th>on written code</th><th></th></tr>",
     ]
     for sheet in made:
         link = f"{quote(sheet.file, errors='surrogateescape')}.html"
         bugs = ", ".join(item.asked.question.id for item in sheet.items)
         body.append(
             f"<tr><td>{markup.name(sheet.student)}</td><td>{sheet.stamp}</td>"
-            f'<td>{bugs}</td><td><a href="students/{link}">questions</a>, '
+            f"<td>{bugs}</td><td>{sheet.count(State.WRITTEN)} of {len(sheet.items)}"
+            f'</td><td><a href="students/{link}">questions</a>, '
             f'<a href="staff/{link}">answers</a></td></tr>'
         )
     return sheets.document(title, [*body, "</table>"])

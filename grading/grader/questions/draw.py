@@ -1,13 +1,15 @@
 """Chooses each student's questions.
 
-The draw depends only on the directory's secret key, the people and the questions
-that there are. So it can be repeated, and students cannot predict it.
+The draw depends only on the directory's secret key, the people, the questions that
+there are, and the code that is written. So it can be repeated, and students cannot
+predict it.
 """
 import collections
 import hmac
 from collections.abc import Callable
 
 from grading.grader.questions.catalog import Asked
+from grading.grader.questions.work import State
 
 COUNT = 3  # questions on a sheet
 
@@ -31,20 +33,21 @@ def are_alike(one: Asked, other: Asked) -> bool:
 class Draw:
     """The sheets of one team, or of one student."""
 
-    def __init__(self, key: bytes, pool: list[Asked], fits: Callable[[Asked], bool]):
-        """fits: whether the team's handout had what a question is about."""
-        self.key, self.pool, self.fits = key, pool, fits
+    def __init__(self, key: bytes, pool: list[Asked], state: Callable[[Asked], State]):
+        self.key, self.pool = key, pool
+        self.states = {asked.question.name: state(asked) for asked in pool}
         self.of_team: collections.Counter[str] = collections.Counter()
         self.of_person: collections.Counter[tuple[str, str]] = collections.Counter()
 
     def next_sheet(self, person: str) -> list[Asked]:
-        """Avoids the person's earlier questions, and then those of teammates."""
+        """Prefers written code. Then avoids the person's earlier questions, and
+        then those of teammates."""
         chosen: list[Asked] = []
 
         def rank(asked: Asked) -> tuple[object, ...]:
             name = asked.question.name
             return (
-                not self.fits(asked),
+                self.states[name],
                 self.of_person[person, name],
                 self.of_team[name],
                 sum(are_alike(asked, other) for other in chosen),

@@ -1,6 +1,7 @@
 """Finds functions in C source, which need not compile."""
+import itertools
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
 # Comments, literals and the preprocessor's lines: their braces do not count.
@@ -13,6 +14,7 @@ OPAQUE = re.compile(
 )
 CALL = re.compile(r"\b([A-Za-z_]\w*)\s*\(")
 NAME = re.compile(r"(?<!\.)(?<!->)\b[A-Za-z_]\w*")  # not a struct's field
+WORD = re.compile(r"\b[A-Za-z_]\w*|[<>=+*/%&|^!?]")
 MARK = re.compile(r"[{};]")
 
 
@@ -26,6 +28,11 @@ class Function(NamedTuple):
     @property
     def lines(self) -> list[str]:
         return self.text.split("\n")
+
+    @property
+    def words(self) -> set[str]:
+        """Its identifiers, keywords and operators, without comments and literals."""
+        return set(WORD.findall(blanked(self.text)))
 
     def is_visible_in(self, path: str) -> bool:
         is_private = self.path.endswith(".c") and self.text.startswith("static")
@@ -97,22 +104,27 @@ class Program:
                 for function in defined_in(path, source):
                     self.by_name.setdefault(function.name, []).append(function)
 
+    def __iter__(self) -> Iterator[Function]:
+        return itertools.chain.from_iterable(self.by_name.values())
+
     def find(self, name: str, path: str) -> Function | None:
         """Prefers the definition in `path`; a student may have moved it."""
         found = self.by_name.get(name, [])
         here = [function for function in found if function.path == path]
         return next(iter(here + found), None)
 
-    def with_helpers(self, first: Function, given: Collection[str]) -> list[Function]:
-        """Returns the function and all that it uses, the nearest first. Leaves out
-        the functions in `given`, which the handout names."""
+    def with_helpers(
+        self, first: Function, is_wanted: Callable[[Function], bool]
+    ) -> list[Function]:
+        """Returns the function and the wanted ones that it uses, the nearest first."""
         reached = {first.name: first}
         pending = [first]
         for function in pending:  # ends: each function is appended once
             for name in function.names:
                 helper = self.find(name, function.path)
-                is_new = name not in reached and name not in given
-                if is_new and helper and helper.is_visible_in(function.path):
+                if name in reached or helper is None:
+                    continue
+                if helper.is_visible_in(function.path) and is_wanted(helper):
                     reached[name] = helper
                     pending.append(helper)
         return pending

@@ -9,6 +9,7 @@ from grading.grader.base.text import plural
 from grading.grader.questions import diagram
 from grading.grader.questions.catalog import Asked
 from grading.grader.questions.functions import Function
+from grading.grader.questions.work import Item, State
 from grading.grader.reports import markup
 from grading.grader.reports.markup import escaped
 from handout import leaks
@@ -20,13 +21,6 @@ CHANGE_MAX = 14  # lines of a seeded bug
 OMITTED_MAX = 12  # names of functions
 PLACE, FAULT, EFFECT = 1, 2, 2  # the points for a question's three answers
 POINTS = PLACE + FAULT + EFFECT
-
-
-class Item(NamedTuple):
-    """A question, with the student's code that it is about."""
-
-    asked: Asked
-    code: list[Function]  # the function, and then its helpers; may be empty
 
 
 class Column(NamedTuple):
@@ -44,11 +38,14 @@ class Sheet:
     title: str  # "Lab 2: ..."
     stamp: str  # the same on both copies of one draw
     items: list[Item]
-    row: str  # the `student` of its line in manual.csv
+    row: str  # the student's own, in manual.csv
 
     @property
     def most(self) -> int:
         return POINTS * len(self.items)
+
+    def count(self, state: State) -> int:
+        return sum(item.state is state for item in self.items)
 
 
 def prose(text: str) -> str:
@@ -121,6 +118,11 @@ def subject(item: Item) -> str:
     name = f"<code>{escaped(item.asked.question.function)}</code>"
     if item.code:
         return f"<p>This question is about your {name} and what it calls.</p>"
+    if item.state is State.UNWRITTEN:
+        return (
+            f"<p>This question is about {name} in {escaped(item.asked.run.file)}, "
+            "as the assignment describes it.</p>"
+        )
     return (
         f"<p>This question is about the code that does the work of {name} in "
         f"{escaped(item.asked.run.file)}. No function of that name was found in the "
@@ -134,7 +136,9 @@ def supposition(item: Item) -> str:
 
 def prompts(item: Item) -> list[str]:
     first = "Which lines of your code would that change?"
-    if item.asked.rule:
+    if item.state is State.UNWRITTEN:
+        first = "You have not written this code. How would it prevent that?"
+    elif item.asked.rule:
         first = "Where does your design keep this rule, and what would change there?"
     return [
         first,
@@ -162,8 +166,11 @@ def student_copy(sheet: Sheet) -> str:
 def rubric(item: Item) -> str:
     run = item.asked.run
     faults = "; and then ".join(run.faults)
+    place = "points at the code, or explains why the design has no such place"
+    if item.state is State.UNWRITTEN:
+        place = "<b>not written</b>: says how the code would prevent that"
     wanted = [
-        (PLACE, "points at the code, or explains why the design has no such place"),
+        (PLACE, place),
         (
             FAULT,
             f"a fault, and the order of messages. In the run: <b>{escaped(faults)}</b>",
@@ -211,13 +218,26 @@ def entering(sheet: Sheet, column: Column | None) -> str:
         f" Enter it in manual.csv: row <code>{markup.name(sheet.row)}</code>{where}."
     )
     if sheet.team:
-        text += " A team has one value, such as the mean of its members."
+        text += " Give each teammate a row: a single row counts for the whole team."
     return text + "</p>"
+
+
+def shortfall(sheet: Sheet) -> str:
+    """Warns the assistant if the sheet is not all about the student's own code."""
+    unwritten = sheet.count(State.UNWRITTEN)
+    if unwritten == 0:
+        return ""
+    return (
+        '<p class="warning"><b>Too little written code for a full sheet.</b> For '
+        f"{unwritten} of {plural(len(sheet.items), 'question')}, the student has not "
+        "written the code. Ask how it would have to work.</p>"
+    )
 
 
 def staff_copy(sheet: Sheet, column: Column | None) -> str:
     parts = [
         heading(sheet, "assistant's copy, with the answers"),
+        shortfall(sheet),
         "<p>For each supposition, ask (a) where in the code, (b) after which fault, "
         "and (c) with what effect. The run is one example: accept any other that the "
         "fault model allows, also one with only slow messages, and any effect that "

@@ -1,4 +1,5 @@
 """Tests `grade questions` on stored attempts; no submission is run."""
+import collections
 import contextlib
 import functools
 import html
@@ -13,14 +14,16 @@ from unittest import mock
 import pytest
 
 from grading.grader.base.errors import Fatal
+from grading.grader.intake import lab_releases
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.questions import catalog, command, draw, functions, sheets
+from grading.grader.questions import catalog, command, draw, functions, sheets, work
 from grading.grader.records import results
 from grading.grader.reports import report
+from grading.grader.term import editions
 from grading.grader.tests.builders import CANVAS, a_result, write
 from grading.grader.tests.stored_term import SCRIPT, StoredTerm
 from grading.support import record
-from handout import assignments, leaks
+from handout import assignments, leaks, regions
 
 ASKED = [name for name in assignments.NAMES if name != "0"]
 KEY = "k" * 32
@@ -43,11 +46,29 @@ def hand_in(out, name, assignment="2", edit=str, student="", **more):
         write(out, "key", KEY)
 
 
+def solving(assignment, *parts):
+    """Returns the student's files, with only these parts solved."""
+    lab = lab_of(assignment)
+    return {
+        path: regions.render(path, pieces, parts, range(9), lab.form)
+        for path, pieces in lab.pieces.items()
+    }
+
+
+def ids_by_state(assignment, code):
+    handout = command.handout_in(lab_releases.TOP, assignment)
+    own = work.Work(results.Result("ann", code=code, taken=[*code]), handout)
+    found = collections.defaultdict(set)
+    for asked in catalog.of_assignment(assignment):
+        found[own.state(asked).name].add(asked.question.id)
+    return found
+
+
 def ask(out, *words, lab="2"):
     """Returns the exit status and the output."""
     arguments = SCRIPT["arguments"](["questions", lab, "--out", out, *words])
     with contextlib.redirect_stdout(io.StringIO()) as said:
-        return SCRIPT["run"](arguments), said.getvalue()
+        return SCRIPT["run"](arguments), " ".join(said.getvalue().split())
 
 
 def page(out, name, directory="questions"):
@@ -82,7 +103,7 @@ def has_answer(text):
 def test_each_assignment_gets_both_copies(out, assignment):
     hand_in(out, "ann", assignment)
     status, said = ask(out, lab=assignment)
-    assert status == 0 and "1 sheet: " in said and "not found" not in said
+    assert status == 0 and said.startswith("to give points") and "1 sheet: " in said
     own, staff = page(out, "students/ann"), page(out, "staff/ann")
     assert own.count("Suppose that") == staff.count('<table class="run">') == 3
     assert has_answer(staff) and not has_answer(own) and "<svg" not in own
@@ -120,21 +141,23 @@ def test_code_and_names_stay_text(out):
 def test_a_renamed_function_is_asked_about_without_code(out):
     hand_in(out, "ann", edit=lambda t: t.replace("views_", "my_"), parts=["2a"])
     status, said = ask(out)
-    assert status == 0 and "ann: asked without code; not found: views_" in said
+    assert status == 0 and "functions are missing or renamed: ann" in said
     assert page(out, "students/ann").count("No function of that name") == 3
 
 
 def test_files_that_a_release_lacks_are_not_asked_about(out):
-    old = {"lab2-pbservice/views.c": "void views_ping() {} void views_tick() {}"}
+    old = {"lab2-pbservice/views.c": "void views_ping() {a;} void views_tick() {b;}"}
     hand_in(out, "ann", code=old, taken=[*old])
     ask(out)
     assert [bug[0] for bug in bugs_on(out, "ann")] == ["V", "V", "V"]
+    hand_in(out, "ann", code=old, taken=[*old], parts=["2b"])
+    assert "an earlier handout did not ask for: ann" in ask(out)[1]
 
 
 def test_long_code_is_cut():
     source = "void f()\n{\n" + f"    g(); {'x' * 999}\n" * 999 + "}\nvoid g() {}"
     program = functions.Program({"a.c": source})
-    text = sheets.listings(program.with_helpers(program.find("f", ""), ()))
+    text = sheets.listings(program.with_helpers(program.find("f", ""), bool))
     assert len(text) < 30_000 and "902 lines more" in text and "files): g" in text
 
 
@@ -160,8 +183,101 @@ def test_helpers_are_shown_and_given_code_is_not():
     source = "int a() { b(x->d, e); }\nint b() { a(); c(); }\nint c() {}\nint d() {}"
     other = "int b() { d(); }\nstatic int e() {}"
     program = functions.Program({"a.c": source, "b.c": other})
-    shown = program.with_helpers(program.find("a", ""), {"c"})
+    shown = program.with_helpers(program.find("a", ""), lambda f: f.name != "c")
     assert [(each.path, each.name) for each in shown] == [("a.c", "a"), ("a.c", "b")]
+
+
+# --- Unfinished work ---------------------------------------------------------
+
+
+@pytest.mark.parametrize("assignment", ASKED)
+def test_the_written_questions_are_those_of_the_solved_parts(assignment):
+    parts, questions = lab_of(assignment).parts, catalog.of_assignment(assignment)
+    for solved in (parts[:count] for count in range(len(parts) + 1)):
+        if solved == ["5a", "5b"]:  # 5c has no function of its own
+            continue
+        found = ids_by_state(assignment, solving(assignment, *solved))
+        assert found.keys() <= {"WRITTEN", "UNWRITTEN"}
+        wanted = {q.question.id for q in questions if q.run.part in solved}
+        assert found["WRITTEN"] == wanted, solved
+
+
+@pytest.mark.parametrize(
+    "body, state",
+    [
+        ('/* to do: tick */\r\n\tnot_implemented ( "" ) ;', "UNWRITTEN"),
+        ("(void)v; return;", "UNWRITTEN"),
+        ("// Your code here (2a).\n    advance(v);", "WRITTEN"),
+    ],
+)
+def test_code_decides_what_is_written_and_comments_do_not(body, state):
+    code, path = solving("2", "2a"), "lab2-pbservice/views.c"
+    text = functions.Program(code).find("views_tick", path).text
+    code[path] = code[path].replace(text, f"{text.partition('{')[0]}{{\n{body}\n}}")
+    found = ids_by_state("2", code)
+    assert {"V1", "V5", "V8"} <= found[state] and "V3" in found["WRITTEN"]
+
+
+def test_a_moved_function_counts_and_a_namesake_does_not():
+    code = solving("4", "4a", "4b")
+    code["lab4-shardkv/mine.c"] = code["lab4-shardkv/balance.c"]
+    code["lab4-shardkv/balance.c"] = ""
+    assert ids_by_state("4", code).keys() == {"WRITTEN"}
+    code["lab4-shardkv/shardkvd.c"] = ""  # masterd.c has a serve(), too
+    assert {"H129", "H130"} <= ids_by_state("4", code)["NOT_FOUND"]
+
+
+def test_a_clerk_alone_keeps_no_rule_of_an_open_form():
+    path = "lab2-pbservice/clerk.c"
+    code = solving("2-open") | {path: solving("2-open", "2b")[path]}
+    assert ids_by_state("2-open", code).keys() == {"UNWRITTEN"}
+
+
+def test_half_done_work_is_asked_about_its_written_half(out):
+    hand_in(out, "ann", code=solving("2", "2a"))
+    for number, directory in ("1", "questions"), ("2", "questions-2"):
+        assert "too little" not in ask(out, "--round", number)[1]
+        assert {bug[0] for bug in bugs_on(out, "ann", directory)} == {"V"}
+        assert "Too little" not in page(out, "staff/ann", directory)
+
+
+def test_students_with_too_little_code_are_named(out):
+    name = "4-transactions"
+    hand_in(out, "ann", name, code=solving(name, "T1"))
+    first, *others = solving(name)
+    only = {first: solving(name)[first]}
+    hand_in(out, "bob", name, code=only, taken=[first], missing=others)
+    hand_in(out, "eva", name)
+    status, said = ask(out, lab=name)
+    assert status == 0 and "written code for a full sheet: ann; bob to " in said
+    assert "For 1 of 3 questions" in page(out, "staff/ann")
+    assert "For 3 of 3 questions" in page(out, "staff/bob")
+    assert "Too little" not in page(out, "staff/eva")
+    own = page(out, "students/ann")
+    assert own.count("You have not written") == 1 and "Your code here" not in own
+
+
+def test_stubs_are_those_of_the_students_release(out, scratch):
+    commit = lab_releases.commit_of("09d3807")
+    if not commit:
+        pytest.skip("this clone lacks the first release")
+    old = Lab("3", lab_releases.export(commit, scratch))
+    code = {path: text.decode() for path, text in old.owned.items()}
+    assert ids_by_state("3", code)["WRITTEN"], "today's stubs differ"
+    hand_in(out, "ann", "3", code=code, taken=[*code], release="09d3807 (version 1)")
+    ask(out, lab="3")
+    assert "For 3 of 3 questions" in page(out, "staff/ann")
+
+
+def test_stubs_are_those_that_the_term_has_recorded(scratch):
+    with StoredTerm(scratch) as term:
+        upload = (1, "Ann", "7", "2020-10-01 10:00:00 Z", "one two")
+        term.run("1-c", term.download([upload]))
+        editions_of = mock.patch.object(editions, "history", lambda *_: [term.edition])
+        sources = mock.patch.object(editions, "sources", return_value=lab_releases.TOP)
+        with editions_of, sources as unpacked:
+            assert "full sheet: Ann" in term.run("questions", "1-c")
+        assert unpacked.called
 
 
 # --- The draw ----------------------------------------------------------------
@@ -182,13 +298,19 @@ def test_the_draw_depends_on_the_key_and_reaches_every_question():
     pool = catalog.of_assignment("2")
 
     def drawn(key, person):
-        sheet = draw.Draw(key, pool, bool).next_sheet(person)
+        sheet = draw.Draw(key, pool, lambda _: work.State.WRITTEN).next_sheet(person)
         assert not any(draw.are_alike(sheet[i - 1], sheet[i]) for i in range(3))
         return [asked.question.name for asked in sheet]
 
     people = [f"student{number}" for number in range(40)]
     assert len({name for who in people for name in drawn(b"a", who)}) == len(pool)
     assert drawn(b"a", "ann") != drawn(b"b", "ann")
+
+
+def test_a_complete_solution_keeps_the_questions_of_version_6(out):
+    hand_in(out, "ann")
+    ask(out)
+    assert bugs_on(out, "ann") == ["P2", "P53", "V1"]
 
 
 def test_teammates_and_rounds_get_other_questions(out):
@@ -223,6 +345,13 @@ def test_points_reach_the_grade_and_no_answer_a_report(scratch):
             assert "questions" in path.parts or not has_answer(text)
 
 
+def test_each_teammate_has_a_row(out):
+    hand_in(out, "pair", people=[["Ann", "1"], ["Bob", "2"]])
+    ask(out)
+    for number, name in enumerate(("Ann", "Bob"), 1):
+        assert f"row {name}." in text_of(page(out, f"staff/pair@{number}"))
+
+
 def test_without_an_item_the_command_says_how_to_add_one(out):
     hand_in(out, "ann")
     assert "titles student,oral (15),comment" in ask(out)[1]
@@ -242,8 +371,8 @@ def test_students_without_a_readable_submission_are_named(out):
     hand_in(out, "eva", id="102", rejected="the archive is damaged", taken=[], code={})
     status, said = ask(out)
     assert status == 1 and "1 sheet: " in said
-    assert "Eva: the submission could not be read: the archive is damaged" in said
-    assert "Max: there is no graded submission" in said
+    assert "could not be read (the archive is damaged): Müller, Eva" in said
+    assert "no sheet, since there is no graded submission: Roe, Max" in said
 
 
 @pytest.mark.parametrize(

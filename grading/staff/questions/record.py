@@ -17,7 +17,7 @@ import tempfile
 from grading.grader.base.errors import Fatal
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging.trees import write_changed
-from grading.grader.questions import catalog, functions
+from grading.grader.questions import catalog, work
 from grading.grader.questions.catalog import Question, Run
 from grading.staff.bugs import tables
 from grading.staff.questions import faults
@@ -68,10 +68,10 @@ def file_of(question: Question, lab: Lab) -> str:
     """Returns the file in which students write the question's function."""
     if not question.function:
         return ""
-    skeleton = {path: text.decode() for path, text in lab.owned.items()}
     near = bug_of(question).changes[0].path
-    function = functions.Program(skeleton).find(question.function, near)
-    if function is None or "// Your code here" not in function.text:
+    function = work.program_of(lab.owned).find(question.function, near)
+    solved = work.program_of(lab.solved).find(question.function, near)
+    if function is None or solved is None or not work.adds_to(solved, function):
         raise Unfit(f"students do not write a function {question.function}")
     return function.path
 

@@ -12,7 +12,7 @@ from unittest import mock
 
 import pytest
 
-from grading.grader.questions import catalog, command, diagram, functions, sheets
+from grading.grader.questions import catalog, diagram, functions, sheets, work
 from grading.staff.questions import faults, record
 from grading.staff.questions.bench import Outcome
 from handout import assignments, labs, leaks, owned, tree
@@ -75,20 +75,9 @@ def test_an_open_form_is_not_told_the_guided_design(assignment):
     }
     for asked in catalog.of_assignment(assignment):
         assert asked.rule or asked.run.file in own.owned
-        item = sheets.Item(asked, [])
+        item = work.Item(asked, work.State.WRITTEN, [])
         shown = sheets.subject(item) + sheets.supposition(item)
         assert not names & {*re.findall(r"\w+_\w+", shown)}
-
-
-@pytest.mark.parametrize("assignment", ASKED)
-def test_the_reference_has_each_function(assignment):
-    solved = record.lab_of(assignment).solved
-    program = functions.Program({path: text.decode() for path, text in solved.items()})
-    for asked in catalog.of_assignment(assignment):
-        if not asked.rule:
-            function = program.find(asked.question.function, asked.run.file)
-            assert function.path == asked.run.file
-            assert function.name not in command.given_functions(assignment)
 
 
 # --- From events to an answer ------------------------------------------------
@@ -150,7 +139,8 @@ def whole_tree():
 def plantings():
     """Each is a file's name and content, as a maintainer might copy it."""
     asked = catalog.of_assignment("2")[0]
-    sheet = sheets.Sheet("a", "Ann", "", "Lab 2", "3fa2", [sheets.Item(asked, [])], "")
+    item = work.Item(asked, work.State.NOT_FOUND, [])
+    sheet = sheets.Sheet("a", "Ann", "", "Lab 2", "3fa2", [item], "")
     return {
         "answer.html": f"<article>{asked.question.why}</article>".encode(),
         "question.html": asked.question.suppose.upper().encode(),
