@@ -218,7 +218,7 @@ def entering(sheet: Sheet, column: Column | None) -> str:
         f" Enter it in manual.csv: row <code>{markup.name(sheet.row)}</code>{where}."
     )
     if sheet.team:
-        text += " Give each teammate a row: a single row counts for the whole team."
+        text += " Each teammate needs a row: a member without one gets these points."
     return text + "</p>"
 
 

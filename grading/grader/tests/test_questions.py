@@ -16,6 +16,7 @@ import pytest
 from grading.grader.base.errors import Fatal
 from grading.grader.intake import lab_releases
 from grading.grader.intake.lab_releases import Lab
+from grading.grader.ledger.class_scores import Ledger
 from grading.grader.questions import catalog, command, draw, functions, sheets, work
 from grading.grader.records import results
 from grading.grader.reports import report
@@ -345,11 +346,18 @@ def test_points_reach_the_grade_and_no_answer_a_report(scratch):
             assert "questions" in path.parts or not has_answer(text)
 
 
-def test_each_teammate_has_a_row(out):
+@pytest.mark.parametrize("second, points", [("3", {"oral": 3}), ("", {})])
+def test_each_teammate_gets_the_points_of_their_sheet(out, second, points):
     hand_in(out, "pair", people=[["Ann", "1"], ["Bob", "2"]])
     ask(out)
-    for number, name in enumerate(("Ann", "Bob"), 1):
-        assert f"row {name}." in text_of(page(out, f"staff/pair@{number}"))
+    ann, bob = (
+        re.search(r"row (\w+)\.", text_of(page(out, f"staff/pair@{number}")))[1]
+        for number in (1, 2)
+    )
+    write(out, "manual.csv", f"student,oral (15)\n{ann},14\n{bob},{second}\n")
+    grades = Ledger(out).book(out, "2").checked().grades.values()
+    given = {g.person.name: g.applied.manual for g in grades if not g.doubt}
+    assert given["Ann"] == {"oral": 14} and given.get("Bob", {}) == points
 
 
 def test_without_an_item_the_command_says_how_to_add_one(out):
