@@ -117,7 +117,9 @@ class Matcher:
         owners: dict[str, str],
         declared: dict[str, list[Person]],
         is_list_new: bool,  # it is at least as recent as all submissions
+        was_anonymous: bool,  # Moodle's downloads may lack the names
     ) -> None:
+        self.was_anonymous = was_anonymous
         self.is_list_new = is_list_new
         self.index = index
         self.owners = owners  # Kept.owners, which match() updates
@@ -167,9 +169,12 @@ class Matcher:
     def _by_number(self, author: Author) -> list[Person]:
         """A group's number may equal a participant's, whose name may be hidden."""
         number = author.result.id
-        matches = people.with_number(self.index.having([number]), author.name, number)
+        near = self.index.having([number])
+        matches = people.with_number(near, author.name, number)
         if self.index.teams_called(author.team_name):
             return [person for person in matches if not person.is_anonymous]
+        if self.was_anonymous and author.system == "Moodle" and number:
+            return [person for person in near if person.number == number]
         return matches
 
     def _by_leading_login(self, author: Author) -> list[Person]:
@@ -294,5 +299,7 @@ def is_coincidence(author: Author, person: Person) -> bool:
 
 def may_be_group(author: Author, person: Person) -> bool:
     """Canvas gives a group's work the group's name and one member's id."""
+    if author.system == "Moodle":
+        return False
     has_other_name = author.keys[0] != author.name and not person.fits(author.name)
     return has_other_name and " " not in author.name and not person.team

@@ -48,6 +48,7 @@ class Kept:
     owners: dict[str, str] = dataclasses.field(default_factory=dict)
     seen: str = ""  # the checksum of the teams in DIR/roster.csv
     is_inherited: bool = False  # the teams are the term's, not this deadline's
+    was_anonymous: bool = False  # a worksheet has hidden the names
 
     def rename(self, uids: dict[str, str]) -> None:
         for old, new in uids.items():
@@ -66,6 +67,7 @@ class Kept:
             self.teams = self.teams | teams_of_missing(self.teams, new) | new
             self.is_inherited = False
         self.seen = checksum(listed)
+        self.was_anonymous |= listed.is_anonymous
         for uid, row in listed.rows.items():
             if row.number:
                 self.numbers[uid] = row.number
@@ -262,7 +264,11 @@ class Roster:
         """Returns the authors of each result."""
         self._check_who({result.name for result in results})
         matcher = Matcher(
-            self.index, self.kept.owners, self._declared, self.is_list_new
+            self.index,
+            self.kept.owners,
+            self._declared,
+            self.is_list_new,
+            self.kept.was_anonymous,
         )
         owners = list(map(self._owners, results, matcher.match(results)))
         self._assign_unmatched(results, owners)

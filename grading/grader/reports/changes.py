@@ -20,6 +20,7 @@ from grading.grader.base.text import clean
 from grading.grader.formats import datetimes
 from grading.grader.judging.trees import write_changed
 from grading.grader.ledger.book import Book
+from grading.grader.lists.people import number_of
 from grading.grader.records import grading_dir, results
 from grading.grader.scoring.grades import Grade, Rated
 from grading.grader.scoring.points import Score, number, total_of
@@ -282,12 +283,17 @@ class Pair(typing.NamedTuple):
     new: Shown
 
 
+def is_anonymous(uid: str, grade: Shown) -> bool:
+    """Such a uid is Moodle's "Participant 12", in any language."""
+    return uid == grade.name and number_of(uid).isdecimal()
+
+
 def strangers_by_attempt(grades: dict[str, Shown]) -> dict[str, list[str]]:
     """Groups the uids of submitters who were on no class list, or anonymous."""
     strangers: dict[str, list[str]] = {}
     for uid, grade in grades.items():
         attempt = grade.facts.get("attempt")
-        if attempt and (uid.startswith("?") or uid == grade.name):
+        if attempt and (uid.startswith("?") or is_anonymous(uid, grade)):
             strangers.setdefault(attempt, []).append(uid)
     return strangers
 
@@ -302,7 +308,11 @@ def pairs(old: dict[str, Shown], new: dict[str, Shown]) -> list[Pair]:
         candidates = strangers.get(grade.facts.get("attempt", ""))
         as_stranger = gone.pop(candidates.pop()) if candidates else None
         matched.append(Pair(old.get(uid, as_stranger), grade))
-    return matched + [Pair(grade, Shown(grade.name, NONE)) for grade in gone.values()]
+    return matched + [
+        Pair(grade, Shown(grade.name, NONE))
+        for uid, grade in gone.items()
+        if grade.facts.get("attempt") or not is_anonymous(uid, grade)
+    ]
 
 
 @dataclasses.dataclass

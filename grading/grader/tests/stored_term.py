@@ -35,8 +35,8 @@ CANVAS = (
 )
 
 
-def edition(one: int = 10, two: int = 30) -> editions.Edition:
-    """Each part has the tests `one` and `two`, with these points."""
+def edition(one: int = 10, two: int = 30, *three: int) -> editions.Edition:
+    """Each part has the tests `one`, `two` and perhaps `three`, with these points."""
     tests = [
         {
             "suite": part,
@@ -50,7 +50,7 @@ def edition(one: int = 10, two: int = 30) -> editions.Edition:
             "hidden": False,
         }
         for part in PARTS.values()
-        for name, points in (("one", one), ("two", two))
+        for name, points in zip(("one", "two", "three"), (one, two, *three))
     ]
     return editions.Edition(
         "1",

@@ -10,7 +10,9 @@ from unittest import mock
 
 import pytest
 
+from grading.grader.commands import replay
 from grading.grader.intake import intake
+from grading.grader.judging.runs import read_json
 from grading.grader.lists import class_list, worksheet
 from grading.grader.tests.stored_term import CANVAS, Interruption, StoredTerm, edition
 from grading.support import workbench
@@ -714,6 +716,127 @@ def test_late_work_without_a_time_asks_for_the_time_first(scratch):
         course.run("1-b", download, *course.roster(CLASS))
         assert course.exported(deadline="b") == {}
         assert "days late are unknown" in course.output
+
+
+# --- contradictions ----------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "listed",
+    [
+        sheet("2020-10-20 12:00", f"{SUBMITTED} - Suspected of copying"),
+        sheet("2020-10-20 12:00,Kyllä").replace(
+            "(submission)", "(submission),Grade can be changed"
+        ),
+    ],
+    ids=["status", "lock"],
+)
+def test_a_word_that_is_not_understood_withholds_the_grade(course, listed):
+    course.moodle("one", listed)
+    assert course.exported(listed) == {}
+    assert "is not understood" in course.output
+    course.run("confirm", "1-a", "Ann Ames")
+    assert course.exported(listed) == {"Ann": "10"}
+
+
+def test_a_graded_upload_that_was_removed_is_in_doubt(course):
+    course.moodle("one", sheet("2020-10-20 12:00"))
+    removed = sheet("-", "No submission")
+    assert course.exported(removed) == {}
+    assert "the list shows no submission" in course.output
+    course.run("confirm", "1-a", "Ann Ames")
+    assert course.exported(removed) == {"Ann": "10"}
+
+
+def test_anonymous_work_waits_if_a_line_names_a_student(course):
+    course.run("term", "table", *course.roster(CLASS))
+    named = sheet("2020-10-20 12:00")
+    anonymous = named.replace("Full name,", "").replace("Ann Ames,", "")
+    download = course.download({"Participant_7_assignsubmission_file/app_wc.c": "one"})
+    course.run("1-a", download, *course.roster(anonymous))
+    course.decide("late", "due,2020-10-26,901")
+    assert "reveal the identities" in course.run("export", "1-a", "moodle")
+    assert course.term.rows("grades/lab1-a/export/moodle.csv") == []
+    course.run("report", "1-a", *course.roster(named))
+    assert course.exported(named) == {"Ann": "10"}
+
+
+def test_an_upload_time_after_the_grading_is_in_doubt(course):
+    course.canvas(50, "one", "_LATE")
+    course.decide("late", "uploaded,2999-10-25 09:00,901")
+    assert course.exported() == {}
+    assert "late.csv:2 has a time after the download" in course.output
+    course.decide("late", "uploaded,2020-10-25 09:00,901")
+    assert course.exported() == {"Ann": "9"}
+
+
+@pytest.mark.parametrize(
+    "remedy, exported",
+    [("report", {"Ann": "40", "Bob": "10"}), ("confirm", {"Ann": "10", "Bob": "10"})],
+)
+def test_personal_uploads_contradict_the_terms_teams(course, remedy, exported):
+    course.run("term", "table", *course.roster(TEAM))
+    files = {"amesann_1_50_app_wc.c": "one two", "birchbob_2_51_app_wc.c": "one"}
+    course.run("1-a", course.download(files))
+    assert course.exported() == {}
+    assert "have handed in under their own names" in course.output
+    course.run(
+        remedy, "1-a", *(course.roster(CLASS) if remedy == "report" else ["901"])
+    )
+    assert course.exported() == exported
+
+
+@pytest.mark.parametrize("names", [["red_1_50"], ["amesann_1_50", "birchbob_2_50"]])
+def test_a_groups_upload_fits_the_terms_teams(course, names):
+    course.run("term", "table", *course.roster(TEAM))
+    course.run("1-a", course.download({f"{name}_app_wc.c": "one" for name in names}))
+    assert course.exported() == {"Ann": "10", "Bob": "10"}
+
+
+def test_all_of_a_students_doubts_are_shown_at_once(course):
+    course.canvas(50, "none")
+    course.decide("overrides", "901,one,6,nearly,,")
+    course.run("report", "1-a")
+    course.canvas(51, "two", "_LATE")
+    assert course.exported() == {}
+    assert "days late are unknown" in course.output
+    assert "may be outdated" in course.output
+
+
+# --- teammates ---------------------------------------------------------------
+
+
+def test_manual_points_may_differ_within_a_team(scratch):
+    with StoredTerm(scratch, more="manual = {oral = 5}\n") as term:
+        course, listed = Course(term), CLASS + "Cy Cole,3,903,s,,,,\n"
+        course.canvas(50, "one", listed=TEAM + "Cy Cole,3,red\n")
+        rows = term.rows("grades/lab1-a/manual.csv")
+        assert [row["student"] for row in rows] == ["Ann Ames", "Bob Birch", "Cy Cole"]
+
+        def exported(*lines):
+            term.write("grades/lab1-a/manual.csv", "\n".join(["student,oral", *lines]))
+            return course.exported(listed)
+
+        assert exported("1,5") == {"Ann": "15", "Bob": "15", "Cy": "15"}
+        assert "Individually" not in course.output
+        assert exported("1,5", "2,1", "3,") == {"Ann": "15", "Bob": "11"}
+        assert "Individually" in course.output
+        assert exported("1,5", "2,1") == {"Ann": "15", "Bob": "11"}
+        assert "no row for a member): Cy Cole" in course.output
+        assert exported("1,5", "2,1", "3,5") == {"Ann": "15", "Bob": "11", "Cy": "15"}
+
+
+@pytest.mark.parametrize("name", ["Bob Birch", "902", "birchbob_2", "blue"])
+def test_commands_take_the_names_that_files_take(course, name):
+    listed = "name,id,sid,team\nAnn Ames,1,901,red\nBob Birch,2,902,blue\n"
+    files = {"amesann_1_50_app_wc.c": "one", "birchbob_2_51_app_wc.c": "two"}
+    course.run("1-a", course.download(files), *course.roster(listed), "--skip", name)
+    assert course.exported() == {"Ann": "10"}
+    course.run("1-a", course.download(files))
+    out = f"{course.term.top}/grades/lab1-a"
+    assert replay.names_of(out, read_json(f"{out}/results.json"), name) == [
+        "birchbob_2"
+    ]
 
 
 # --- pages -------------------------------------------------------------------
