@@ -65,6 +65,8 @@ class ColumnHistory:
     shown: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # The students whom an export has asked to be given 0, since they had no work.
     without_work: list[str] = dataclasses.field(default_factory=list)
+    # The students whom a file has given points, even if these are forgotten.
+    with_points: list[str] = dataclasses.field(default_factory=list)
 
     def origin(self, student: str) -> Origin:
         return self.origins.get(student, Origin.BY_HAND)
@@ -173,6 +175,7 @@ class ColumnHistory:
                 if value == self.last_listed.get(student):
                     # The grader agrees with the cell, and takes it over.
                     self.origins[student] = Origin.EXPORTED
+        self.with_points = sorted({*self.with_points, *file})
         self.files = [earlier for earlier in self.files if earlier]
         if file and self.files[-1:] != [file]:
             self.files.append(file)

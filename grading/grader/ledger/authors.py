@@ -117,9 +117,7 @@ class Matcher:
         owners: dict[str, str],
         declared: dict[str, list[Person]],
         is_list_new: bool,  # it is at least as recent as all submissions
-        was_anonymous: bool,  # Moodle's downloads may lack the names
     ) -> None:
-        self.was_anonymous = was_anonymous
         self.is_list_new = is_list_new
         self.index = index
         self.owners = owners  # Kept.owners, which match() updates
@@ -169,12 +167,9 @@ class Matcher:
     def _by_number(self, author: Author) -> list[Person]:
         """A group's number may equal a participant's, whose name may be hidden."""
         number = author.result.id
-        near = self.index.having([number])
-        matches = people.with_number(near, author.name, number)
+        matches = people.with_number(self.index.having([number]), author.name, number)
         if self.index.teams_called(author.team_name):
             return [person for person in matches if not person.is_anonymous]
-        if self.was_anonymous and author.system == "Moodle" and number:
-            return [person for person in near if person.number == number]
         return matches
 
     def _by_leading_login(self, author: Author) -> list[Person]:

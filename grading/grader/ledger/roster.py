@@ -48,7 +48,6 @@ class Kept:
     owners: dict[str, str] = dataclasses.field(default_factory=dict)
     seen: str = ""  # the checksum of the teams in DIR/roster.csv
     is_inherited: bool = False  # the teams are the term's, not this deadline's
-    was_anonymous: bool = False  # a worksheet has hidden the names
 
     def rename(self, uids: dict[str, str]) -> None:
         for old, new in uids.items():
@@ -67,7 +66,6 @@ class Kept:
             self.teams = self.teams | teams_of_missing(self.teams, new) | new
             self.is_inherited = False
         self.seen = checksum(listed)
-        self.was_anonymous |= listed.is_anonymous
         for uid, row in listed.rows.items():
             if row.number:
                 self.numbers[uid] = row.number
@@ -227,7 +225,7 @@ class Roster:
     def named(self, text: str) -> Person | None:
         """Returns the only person with this name or id, or None."""
         matches = self.index.find(text, [text])
-        if not matches:
+        if not matches and (text.isdecimal() or people.is_hidden(text)):
             number = people.number_of(text)
             near = self.index.having([number])
             matches = [person for person in near if person.number == number]
@@ -264,11 +262,7 @@ class Roster:
         """Returns the authors of each result."""
         self._check_who({result.name for result in results})
         matcher = Matcher(
-            self.index,
-            self.kept.owners,
-            self._declared,
-            self.is_list_new,
-            self.kept.was_anonymous,
+            self.index, self.kept.owners, self._declared, self.is_list_new
         )
         owners = list(map(self._owners, results, matcher.match(results)))
         self._assign_unmatched(results, owners)

@@ -12,6 +12,7 @@ import re
 import unicodedata
 from collections.abc import Iterable, Sequence
 
+from grading.grader.formats import translations
 from grading.grader.formats.spreadsheet import Table
 from grading.grader.lists import status
 from grading.grader.lists.columns import Use, Word, titles
@@ -67,7 +68,7 @@ class Person:
 
     def fits(self, called: str) -> bool:
         """Matches a name; Moodle may prefix a group, or hide the name."""
-        if not self.names:
+        if not self.names or is_hidden(called):
             return True
         written = "".join(letters(called))
         return any(written.endswith(spelling) for spelling in self.names)
@@ -95,6 +96,22 @@ def spellings(name: str) -> set[str]:
         return set()
     rotations = {"".join(words[i:] + words[:i]) for i in range(len(words))}
     return rotations | {" ".join(sorted(words))}
+
+
+def is_hidden(name: str) -> bool:
+    """Whether it is Moodle's word for an anonymous student, with or without the number.
+    File names lack the "/" of "Teilnehmer/in"."""
+    return translations.plain(re.sub(r"/|\d+$", "", name)) in hidden_names()
+
+
+@functools.cache
+def hidden_names() -> set[str]:
+    return {
+        word.replace("/", "")
+        for words in translations.languages().values()
+        for word, english in words.items()
+        if english == "participant"
+    }
 
 
 def number_of(text: str) -> str:

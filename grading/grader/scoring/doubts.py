@@ -373,6 +373,8 @@ def all_of(*doubts: Doubt | None) -> list[Doubt]:
 def about_draft(checker: outdated.Checker) -> Doubt | None:
     if checker.counted.barred != DRAFT or checker.pick is not None:
         return None
+    if any(line.sets_total for line in checker.grade.decisions):
+        return None  # if it was set for other files, the line is in doubt
     return Doubt(ONLY_DRAFT, evidence=(rules.acceptance(checker.counted.attempt),))
 
 

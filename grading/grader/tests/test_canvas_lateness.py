@@ -113,7 +113,7 @@ def test_a_grade_that_no_deduction_explains_was_typed(deducted, login, cell):
 def test_points_that_canvas_would_ignore_are_named(deducted):
     deducted.override("s2,,32")
     assert deducted.exported() == {}
-    assert "type these points in yourself: s2 (32)" in deducted.output
+    assert "again with a new gradebook: s2 (32)" in deducted.output
 
 
 def test_the_total_waits_for_the_deduction(term):
@@ -131,6 +131,19 @@ def test_points_replace_the_zero_for_missing_work(term):
     canvas.cells["s2"] = "0.00"
     canvas.grade(late=["s2"], s2="two")
     assert canvas.exported() == {"s2": 30}
+
+
+def test_a_zero_that_was_typed_after_an_export_stays(term):
+    canvas = Canvas(term)
+    canvas.grade(s1="one")
+    canvas.export_and_import()
+    canvas.grade(s2="two")
+    canvas.export_and_import()
+    canvas.cells["s2"] = "0.00"
+    for cell in "10.00", "10":  # two downloads
+        canvas.cells["s1"] = cell
+        assert canvas.exported() == {}
+        assert "s2 (0.00, not 30)" in canvas.output
 
 
 # --- the grader charges ------------------------------------------------------

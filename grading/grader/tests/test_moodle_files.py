@@ -26,6 +26,7 @@ percent_a_day = 10
 parts = ["I"]
 due = "2026-{due}"
 """
+DRAFT = "Draft (not submitted)"
 PLAIN = {"ann": 100, "bob": 80, "cy": 100, "eva": 90, "sean": 100, "wei": 25}
 PLAIN |= {"maria1": 100, "maria2": 81, "dmitri": 90, "jan": 0, "kim": 80}
 PROFILES = {"ann": 20, "bob": 16.2, "cy": 20, "eva": 18, "kim": 16}
@@ -210,6 +211,29 @@ def test_anonymous_work_before_and_after_the_names_are_revealed(term):
     assert moodle.exported("worksheet-2") == {"maria2": 12}
     assert "left out" not in moodle.output
     assert len(term.rows("grades/lab1-a/gradebook.csv")) == 13
+
+
+def test_anonymous_work_is_matched_with_a_worksheet_that_has_the_names(term):
+    moodle = Assignment(term, "4.5/blind", "03-20")
+    moodle.grade("submissions-1", "worksheet-2")
+    assert term.points("a")["Bob Birch"] == "16"
+
+
+@pytest.mark.parametrize("student", ["Participant 25", "25"])
+def test_a_participant_number_can_name_one_member_of_a_team(term, student):
+    moodle = Assignment(term, "4.5/groups", "02-23")
+    moodle.grade()
+    moodle.override(f"only {student},,7")
+    exported = moodle.exported()
+    assert (exported["ann"], exported["bob"]) == (20, 7)
+
+
+def test_a_total_settles_several_drafts(term):
+    moodle = Assignment(term, "4.5/drafts", "03-07")
+    moodle.grade(worksheet=moodle.edited("worksheet-1", "Submitted for grading", DRAFT))
+    moodle.grade("submissions-2", "worksheet-2")
+    moodle.override("Jan van der Berg,,0")
+    assert moodle.exported("worksheet-2")["jan"] == 0
 
 
 @pytest.mark.parametrize("profile", ["berlin", "angeles"])
