@@ -177,19 +177,20 @@ class Ledger:
     def _new_for(self, place: str) -> ClassList | None:
         return self.new if self.given.out == place else None
 
-    def _kept(self, out: str, place: str) -> Kept:
+    def _kept(self, out: str, lab: str, place: str) -> Kept:
         """Returns the deadline's teams."""
         kept = roster.read_kept(out) or self._first_kept(place)
         kept.rename(self.register.revealed)
         if own := self.old.get(place):
             kept.adopt(own, teams=kept.seen != roster.checksum(own))
+        if kept.is_inherited is None:
+            kept.is_inherited = self._has_terms_teams(kept, own)
         new = self._new_for(place)
         if new is None:
             return kept
         if self.given.corrects:
             kept.owners.clear()
-            is_confirmed = disputes.TEAMS_ID in line_memory.load(out).dismissed
-            if kept.is_inherited and not is_confirmed:
+            if kept.is_inherited and self._are_teams_in_doubt(out, lab):
                 kept.teams, kept.is_inherited = {}, False
         elif is_of_another_assignment(new, kept):
             raise Fatal(
@@ -200,17 +201,29 @@ class Ledger:
         kept.adopt(new, self.given.sets_teams)
         return kept
 
+    def _terms_teams(self) -> dict[str, str]:
+        main = self.old.get(self.home)
+        return {uid: row.team for uid, row in main.rows.items()} if main else {}
+
+    def _has_terms_teams(self, kept: Kept, own: ClassList | None) -> bool:
+        if own and own.has_teams:
+            return False
+        return any(kept.teams.values()) and kept.teams == self._terms_teams()
+
+    def _are_teams_in_doubt(self, out: str, lab: str) -> bool:
+        """Asks the grades as they are without the new list."""
+        grades = Ledger(self.home).book(out, lab).grades.values()
+        return any(grade.doubt == disputes.TEAMS for grade in grades)
+
     def _first_kept(self, place: str) -> Kept:
         """If no teams are stored, as with earlier releases, they come from the
         list that the deadline is first graded with."""
-        main = self.old.get(self.home)
-        if main is None or place in self.old:
+        if place in self.old:
             return Kept()
         brings_teams = self._new_for(place) is not None and self.given.sets_teams
         if brings_teams and not results.are_in(place):
             return Kept()
-        teams = {uid: row.team for uid, row in main.rows.items()}
-        return Kept(teams, is_inherited=any(teams.values()))
+        return Kept(self._terms_teams())
 
     # --- one deadline's grades ---
 
@@ -260,7 +273,7 @@ class Ledger:
         people = Roster(
             place,
             self.register,
-            self._kept(out, place),
+            self._kept(out, lab, place),
             self.lists.get(place),
             self.lists.get(self.home),
             self.listed,

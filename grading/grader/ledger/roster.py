@@ -47,7 +47,8 @@ class Kept:
     # The uid of an attempt's only author, by the attempt's label.
     owners: dict[str, str] = dataclasses.field(default_factory=dict)
     seen: str = ""  # the checksum of the teams in DIR/roster.csv
-    is_inherited: bool = False  # the teams are the term's, not this deadline's
+    # Whether the teams are the term's, not this deadline's. None: not recorded.
+    is_inherited: bool | None = None
 
     def rename(self, uids: dict[str, str]) -> None:
         for old, new in uids.items():

@@ -790,6 +790,7 @@ def test_personal_uploads_contradict_the_terms_teams(course, remedy, exported):
 def test_a_groups_upload_fits_the_terms_teams(course, names):
     course.run("term", "table", *course.roster(TEAM))
     course.run("1-a", course.download({f"{name}_app_wc.c": "one" for name in names}))
+    course.run("report", "1-a", *course.roster(CLASS))
     assert course.exported() == {"Ann": "10", "Bob": "10"}
 
 
