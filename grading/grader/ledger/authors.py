@@ -294,7 +294,5 @@ def is_coincidence(author: Author, person: Person) -> bool:
 
 def may_be_group(author: Author, person: Person) -> bool:
     """Canvas gives a group's work the group's name and one member's id."""
-    if author.system == "Moodle":
-        return False
     has_other_name = author.keys[0] != author.name and not person.fits(author.name)
     return has_other_name and " " not in author.name and not person.team

@@ -186,9 +186,10 @@ def check(term: Term, args: Namespace) -> int:
     for edition in drafts:
         describe(term, edition)
         print(f"  {state_of(term, edition)}")
-    terminal.say(" ".join(term.late.sentences()))
+    late_rules = term.late.sentences()
     if not term.late.charge:
-        terminal.say("Late work loses no points here; the course system may deduct.")
+        late_rules.append("Late work loses no points here; Canvas may deduct.")
+    terminal.say(" ".join(late_rules))
     conclude(term)
     return 0
 
