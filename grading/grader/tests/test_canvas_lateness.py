@@ -133,6 +133,16 @@ def test_points_replace_the_zero_for_missing_work(term):
     assert canvas.exported() == {"s2": 30}
 
 
+def test_a_deduction_may_leave_the_grade_that_was_deleted(term):
+    canvas = Canvas(term)
+    canvas.grade(late=["s2"], s2="one two")
+    canvas.cells["s2"] = "32.00"
+    assert canvas.exported() == {}
+    canvas.cells["s2"] = ""
+    assert canvas.export_and_import() == {"s2": 40}
+    assert canvas.totals() == {"s2": 80}
+
+
 def test_a_zero_that_was_typed_after_an_export_stays(term):
     canvas = Canvas(term)
     canvas.grade(s1="one")
