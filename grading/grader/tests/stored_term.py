@@ -82,6 +82,11 @@ def once(function, key_of):
     return cached
 
 
+def page_stand_in(book, result, score, *_) -> bytes:
+    """Says whose work a student's page would show, and with which points."""
+    return f"{score.total} of {score.most}\nfrom {result.path}".encode()
+
+
 def table_key(path, data, known):
     return path, data, frozenset(known)
 
@@ -235,14 +240,13 @@ class StoredTerm(contextlib.ExitStack):
         return f"{self.place}/in"
 
     def skip_pages(self) -> None:
-        """Saves time: leaves the HTML pages empty, returns no reports, and
-        parses each course.toml, table and date once."""
+        """Saves time: writes only a stand-in for each page, and parses each
+        course.toml, table and date once."""
         read, path = term_settings.read, self.top / "course.toml"
         cached = functools.cache(lambda _: read(self.top.resolve()))
         for name, new in (
-            ("reports.student_page.of_class", lambda *_: b""),
+            ("reports.student_page.of_class", page_stand_in),
             ("reports.class_page.index", lambda *_: b""),
-            ("exports.feedback.reports", lambda *_: []),
             ("formats.term_settings.read", lambda _: cached(path.read_bytes())),
             ("formats.term_settings.around", lambda _: cached(path.read_bytes())),
             ("formats.spreadsheet.table_in", once(spreadsheet.table_in, table_key)),

@@ -1,5 +1,5 @@
-"""Tests rules that test_random_terms.py rarely or never reaches: doubts,
-identity, other course systems, assistants, and terms of earlier releases."""
+"""Tests single rules about doubts, identity, course systems, assistants, and terms of
+earlier releases. tests/truth/ plays whole terms."""
 import itertools
 import os
 import shutil

@@ -1,14 +1,17 @@
 """Plays random terms, and compares every exported grade with the true one.
 
-    world.py       people, teams, uploads, extensions and decisions
-    traces.py      which of them the grader can know about
-    true_grade.py  the numbered rules of docs/teach/grading.md
-    systems.py     what each course system shows, hides and imports
-    desk.py        commands and files, the only contact with the grader
-    instructor.py  grades, exports and decides
-    remedies.py    what the instructor does about each doubt
-    invariants.py  what must hold after an export, and at the end
-    timeline.py    the events of one term
+    world.py          people, teams, uploads, extensions and decisions
+    traces.py         which of them the grader can know about
+    true_grade.py     the numbered rules of docs/teach/grading.md
+    systems.py        what a course system shows, hides and imports
+    canvas.py         Canvas with its late policy, and Gradescope
+    moodle.py         Moodle's settings and events in a term
+    moodle_server.py  Moodle's files, as real servers write them
+    desk.py           commands and files, the only contact with the grader
+    instructor.py     grades, exports and decides
+    remedies.py       what the instructor does about each doubt
+    invariants.py     what must hold after an export, and at the end
+    timeline.py       the events of one term
 
 Read next: test_true_grades.py.
 """

@@ -5,19 +5,28 @@ import datetime
 import random
 from collections import Counter, defaultdict
 
-from grading.grader.tests.stored_term import Interruption
-from grading.grader.tests.truth.desk import Desk, Export
-from grading.grader.tests.truth.systems import Column, name_of
+from grading.grader.tests.stored_term import Interruption, edition
+from grading.grader.tests.truth.desk import (
+    COPIED,
+    NEEDS_POINTS,
+    Desk,
+    Export,
+    Failure,
+    Refusal,
+)
+from grading.grader.tests.truth.systems import Column, content, name_of
 from grading.grader.tests.truth.traces import Document
-from grading.grader.tests.truth.true_grade import PENALTIES, TOTALS, Truth
+from grading.grader.tests.truth.true_grade import ADJUSTMENTS, TOTALS, Truth
 from grading.grader.tests.truth.world import (
-    ZONE,
+    TESTS_MAX,
     Deadline,
     Decision,
     Extension,
     Kind,
     Person,
     Upload,
+    random_files,
+    random_late_rules,
 )
 
 
@@ -36,6 +45,13 @@ class Grading:
     download: Document
     roster: Document | None
     is_finished: bool = False
+
+    def identified(self) -> set[Upload]:
+        """Returns the uploads that it shows with their times or numbers."""
+        held = set(self.download.held.values())
+        if self.download.is_numbered:
+            return held
+        return held.intersection(self.roster.timed) if self.roster else set()
 
 
 class Instructor:
@@ -57,8 +73,11 @@ class Instructor:
         self.desk.run("term", "table", roster=self.system.first_list())
 
     def list_to_grade_with(self, deadline: Deadline) -> Document | None:
-        needs_teams = self.world.has_teams and deadline not in self.has_list
-        if needs_teams and not self.system.hints_at_teams(deadline):
+        """The grader cannot know of teams that no file shows, or of new teams that
+        have the old ones' names."""
+        needs_teams = deadline.has_teams and deadline not in self.has_list
+        are_new = deadline.teams != self.world.deadlines[0].teams
+        if needs_teams and (are_new or not self.system.hints_at_teams(deadline)):
             return self.system.list_for_grading(deadline)
         if self.rng.random() < 0.25:
             return None
@@ -68,7 +87,7 @@ class Instructor:
 
     def grade_new_download(self, deadline: Deadline, is_careful: bool = False) -> None:
         """is_careful: passes a fresh list, and is not interrupted."""
-        if not deadline.uploads:
+        if not self.system.available_uploads(deadline):
             return
         download = self.system.download(deadline)
         if is_careful:
@@ -123,6 +142,27 @@ class Instructor:
 
     def export(self, column: Column) -> list[Export]:
         """Exports one deadline, or with None the whole term."""
+        try:
+            return self.try_to_export(column)
+        except Refusal as refusal:
+            if NEEDS_POINTS not in str(refusal) or not self.replace_scales():
+                raise
+        return self.try_to_export(column)
+
+    def replace_scales(self) -> bool:
+        """Returns whether Moodle, or a worksheet that the grader has, had one."""
+        self.counts["remedy: points for a scale"] += 1
+        had_scale = False
+        for column, assignment in self.system.assignments.items():
+            had_scale |= bool(assignment.scale)
+            assignment.scale = ()
+            if self.desk.traces.worksheet(column).has_scale:
+                had_scale = True
+                if self.desk.is_graded(column):
+                    self.report_with_list(column)
+        return had_scale
+
+    def try_to_export(self, column: Column) -> list[Export]:
         kind = self.system.export_format
         if column is not None:
             words = ["export", column.name, kind]
@@ -141,13 +181,21 @@ class Instructor:
 
     # --- lines in late.csv, overrides.csv and manual.csv ---
 
-    def student_cell(self, person: Person) -> str:
+    def id_of(self, deadline: Deadline, person: Person) -> str:
+        if self.desk.traces.worksheet(deadline).is_anonymous:
+            return self.system.key_of(person, deadline)
+        return person.student_id
+
+    def student_cell(self, deadline: Deadline, person: Person) -> str:
         """The grader refuses a line about a student whom no list has named."""
+        if self.system.key_of(person, deadline) == self.id_of(deadline, person):
+            if person in self.desk.traces.worksheet(deadline).grades:
+                return self.id_of(deadline, person)
         if person not in self.desk.listed:
             self.give_class_list()
         if self.world.has_namesake(person) or self.rng.random() < 0.5:
             return person.student_id
-        return person.name
+        return self.rng.choice([person.name, person.name.upper()])
 
     def add_line(
         self, deadline: Deadline, file: str, line: Line, is_first: bool = False
@@ -164,20 +212,25 @@ class Instructor:
         self.world.record(f"{deadline.name}/{file}: {change}")
         lines = self.lines[deadline, file]
         self.desk.write_table(deadline, file, [line.cells for line in lines])
-        if file == "overrides.csv":
-            deadline.decisions = [line.about for line in lines]
+        lines = self.lines[deadline, "overrides.csv"] + self.lines[deadline, "late.csv"]
+        abouts = [line.about for line in lines]
+        deadline.decisions = [each for each in abouts if isinstance(each, Decision)]
 
     def enter_extension(self, deadline: Deadline, extension: Extension) -> bool:
         """Returns False if late.csv has the extension already."""
         if any(line.about is extension for line in self.lines[deadline, "late.csv"]):
             return False
-        cells = ["due", str(extension.day), self.student_cell(extension.person)]
+        cells = [
+            "due",
+            str(extension.day),
+            self.student_cell(deadline, extension.person),
+        ]
         self.add_line(deadline, "late.csv", Line(cells, extension))
         self.desk.traces.extensions.add(extension)
         return True
 
     def enter_time(self, deadline: Deadline, upload: Upload, label: str) -> None:
-        time = f"{upload.time.astimezone(ZONE):%F %H:%M}"
+        time = self.system.as_copied(upload.time)
         self.add_line(deadline, "late.csv", Line(["uploaded", time, label], upload))
 
     def enter_days(self, deadline: Deadline, upload: Upload, student: str) -> None:
@@ -187,6 +240,8 @@ class Instructor:
     def points_cell(self, deadline: Deadline, decision: Decision) -> str:
         if decision.kind is Kind.EXCUSE:
             return "excused"
+        if decision.kind is Kind.BONUS:
+            return f"+{decision.value}"
         if decision.kind is Kind.PENALTY:
             return f"-{decision.value}"
         if decision.kind is Kind.PERCENT_PENALTY:
@@ -200,7 +255,7 @@ class Instructor:
     def enter(self, deadline: Deadline, decision: Decision, is_last: bool = False):
         """Writes a decision. A total comes first unless `is_last`, because it
         would otherwise cancel a penalty."""
-        student = self.student_cell(decision.person)
+        student = self.student_cell(deadline, decision.person)
         points = self.points_cell(deadline, decision)
         if decision.kind is Kind.STYLE:
             self.add_line(deadline, "manual.csv", Line([student, points, ""], decision))
@@ -217,11 +272,12 @@ class Instructor:
 
     def withdraw(self, deadline: Deadline, person: Person, kinds: tuple[Kind, ...]):
         """Removes the lines of these kinds that apply to a student."""
-        team = self.world.team_of(person)
-        for file in "overrides.csv", "manual.csv":
+        team = deadline.team_of(person)
+        for file in "overrides.csv", "manual.csv", "late.csv":
             for line in list(self.lines[deadline, file]):
-                if line.about.kind in kinds and line.about.is_about(person, team):
-                    self.remove_line(deadline, file, line)
+                if isinstance(line.about, Decision) and line.about.kind in kinds:
+                    if line.about.is_about(person, team):
+                        self.remove_line(deadline, file, line)
 
     # --- decisions ---
 
@@ -240,15 +296,69 @@ class Instructor:
         self.enter(deadline, Decision(kind, person, value, upload.files))
         self.maybe_report(deadline)
 
-    def penalize(self, deadline: Deadline, person: Person) -> None:
-        team = self.world.team_of(person)
+    def adjust(self, deadline: Deadline, person: Person) -> None:
+        team = deadline.team_of(person)
         for decision in deadline.decisions:
-            if decision.kind in PENALTIES and decision.person in team:
+            if decision.kind in ADJUSTMENTS and decision.person in team:
                 return
-        kind, value = self.rng.choice([(Kind.PENALTY, 8), (Kind.PERCENT_PENALTY, 20)])
+        kind, value = self.rng.choice(list(zip(ADJUSTMENTS, [8, 20, 5])))
         is_for_team = len(team) == 1 or self.rng.random() < 0.5
         self.enter(deadline, Decision(kind, person, value, is_for_team=is_for_team))
         self.maybe_report(deadline)
+
+    def settled_uploads(self, deadline: Deadline, person: Person) -> list[Upload]:
+        """Returns a team's uploads if the grader has each of those with a trace, has no
+        doubt about the grade, and can tell them apart by their files."""
+        if not self.desk.is_graded(deadline) or person not in self.desk.listed:
+            return []
+        traces, team = self.desk.traces, deadline.team_of(person)
+        uploads = list(filter(traces.counts, deadline.uploads_of(team)))
+        if not all(grading.is_finished for grading in self.gradings[deadline]):
+            return []
+        if not traces.downloaded.issuperset(uploads):
+            return []
+        copies = [copy for copy in deadline.by_hand if copy.author in team]
+        everything = deadline.uploads_of(team) + copies
+        if len({upload.files for upload in everything}) < len(everything):
+            return []
+        return [] if self.desk.is_in_doubt(deadline, person) else uploads
+
+    def decide_attempt(self, deadline: Deadline, person: Person) -> None:
+        """Picks an attempt, or forgives its lateness."""
+        uploads = self.settled_uploads(deadline, person)
+        upload = self.rng.choice(uploads or [None])
+        label = upload and self.desk.label_of(deadline, upload)
+        if not label:
+            return
+        kind = self.rng.choice([Kind.PICK, Kind.WAIVER])
+        cells = ["days", "0", label]
+        if kind is Kind.PICK:
+            cells = ["attempt", label, self.student_cell(deadline, person)]
+        self.withdraw(deadline, person, (kind,))
+        decision = Decision(kind, person, upload=upload)
+        self.add_line(deadline, "late.csv", Line(cells, decision))
+        self.desk.run("report", deadline.name)
+        self.counts[kind.name.lower()] += 1
+
+    def grade_by_hand(self, deadline: Deadline, person: Person) -> None:
+        """Grades a corrected copy of a student's work, or the first upload again."""
+        uploads = self.settled_uploads(deadline, person)
+        if not uploads:
+            return
+        number = next(self.world.numbers)
+        files = random_files(self.rng, number)
+        files = dataclasses.replace(files, passes=files.passes or ())
+        if number % 3 == 0 and uploads[0].files.passes is not None:
+            if not self.desk.traces.is_draft(uploads[0]):
+                files, uploads = uploads[0].files, uploads[:1]
+        copy = Upload(number, person, uploads[-1].time, files, tuple(uploads))
+        path = f"{self.system.place}/by-hand{number}/{person.student_id}"
+        name, text = content(copy)
+        self.system.write(f"{path}/{name}", text)
+        deadline.by_hand.append(copy)
+        self.world.record(f"{deadline.name}: copy {number} for {person}: {files}")
+        self.desk.run(deadline.name, download=Document(path, deadline, {path: copy}))
+        self.counts["graded by hand"] += 1
 
     def excuse(self, deadline: Deadline, person: Person) -> None:
         self.enter(deadline, Decision(Kind.EXCUSE, person, is_for_team=False))
@@ -256,9 +366,10 @@ class Instructor:
 
     def extend(self, deadline: Deadline, person: Person) -> None:
         """Grants an extension that is longer than the team's earlier ones."""
-        team = self.world.team_of(person)
+        team = deadline.team_of(person)
         days = [each.day for each in deadline.extensions if each.person in team]
-        day = max([deadline.due, *days]) + datetime.timedelta(self.rng.randint(1, 3))
+        day = max(deadline.due, deadline.due_in_system, *days)
+        day += datetime.timedelta(self.rng.randint(1, 3))
         where = self.rng.choice(["the course system", "late.csv", "both"])
         extension = Extension(person, day, is_in_system=where != "late.csv")
         deadline.extensions.append(extension)
@@ -271,10 +382,58 @@ class Instructor:
         deadline.due += datetime.timedelta(self.rng.randint(1, 2))
         where = self.rng.choice(["course.toml", "both"])
         if where == "both":
-            deadline.due_in_system = deadline.due
+            deadline.due_in_system = max(deadline.due, deadline.due_in_system)
         self.world.record(f"{deadline.name} is now due {deadline.due} ({where})")
         self.desk.write_settings()
         self.maybe_report(deadline)
+
+    def change_late_rules(self) -> None:
+        """Keeps the grace period, which `days` lines include; and removes the totals
+        that include a penalty. No doubt would remind her of either."""
+        for deadline in self.world.deadlines:
+            for person in self.world.people:
+                self.withdraw(deadline, person, (Kind.TOTAL_LESS_PENALTY,))
+        grace = self.world.late.grace_minutes
+        self.world.late = random_late_rules(self.rng, self.world.late.charge)
+        self.world.late.grace_minutes = grace
+        self.world.record(f"course.toml: {self.world.late}")
+        self.desk.write_settings()
+        self.desk.run("term", "check")
+        self.counts["new late rules"] += 1
+
+    def correct_tests(self) -> None:
+        one = self.rng.choice([15, 25])
+        self.world.test_points = {"one": one, "two": TESTS_MAX - one}
+        self.world.record(f"the tests' points are now {self.world.test_points}")
+        self.desk.term.draft = edition(**self.world.test_points)
+        self.desk.run("term", "correct", "1")
+        self.counts["corrected tests"] += 1
+
+    def make_a_mistake(self, deadline: Deadline) -> None:
+        """A line about an unknown student stops a command before any change."""
+        if not self.desk.is_graded(deadline):
+            return
+        if not self.system.available_uploads(deadline):
+            return
+        line = Line(["days", "1", "Eve Else"], deadline.uploads[0])
+        self.add_line(deadline, "late.csv", line)
+        words = self.rng.choice(
+            [
+                (deadline.name, self.system.download(deadline).path),
+                ("report", deadline.name),
+                ("export", deadline.name, "junit"),
+                ("term", "table"),
+            ]
+        )
+        before, error = self.desk.term.files(), ""
+        try:
+            self.desk.run(*words, roster=self.system.list_for_grading(deadline))
+        except Refusal as refusal:
+            error = str(refusal)
+        if "Eve Else" not in error or self.desk.term.files() != before:
+            raise Failure(f"the command did not stop before any change: {error}")
+        self.remove_line(deadline, "late.csv", line)
+        self.counts["mistake"] += 1
 
     # --- the course system's gradebook ---
 
@@ -285,21 +444,36 @@ class Instructor:
         if column and self.system.export_format == "canvas":
             choices.append("EX")
         text = self.rng.choice(choices)
-        if text == cell.text:
+        if self.system.as_shown(column, text) == self.system.as_shown(
+            column, cell.text
+        ):
             return
-        cell.text, cell.is_typed = text, [text] != cell.exported[-1:]
+        self.system.type_in(column, person, text)
+        if cell.text != text:
+            return
+        last = [self.system.as_shown(column, each) for each in cell.exported[-1:]]
+        cell.is_typed = [self.system.as_shown(column, text)] != last
         self.world.record(f"{name_of(column)}: types {text} for {person} in the system")
         self.counts["typed grade"] += 1
 
-    def take_to_system(self, export: Export) -> None:
-        """Imports the file, or not yet."""
+    def take_to_system(self, export: Export, agreed: dict[Person, float]) -> bool:
+        """Imports the file, or not yet; returns which. agreed: the points of the
+        students who have a row, or need none."""
+        column = export.column
         is_imported = export.has_fresh_list and self.rng.random() < 0.75
-        for person, points in export.points.items():
-            cell = self.system.cells[export.column, person]
-            text = f"{float(points):.2f}"
+        if is_imported:
+            if COPIED in export.text and column:
+                self.system.grade_individually(column)
+            for person, row in export.rows.items():
+                self.system.import_row(column, person, row)
+                latest = self.system.latest_upload(column, person)
+                is_known = latest in self.desk.traces.downloaded
+                self.system.cells[column, person].is_deduction_known = is_known
+            self.world.record(f"imports {name_of(column)}")
+        for person, points in agreed.items():
+            cell, text = self.system.cells[column, person], f"{points:.2f}"
             if [text] != cell.exported[-1:]:
                 cell.exported.append(text)
-            if is_imported or cell.text == text:
-                cell.text, cell.is_typed = text, False
-        if is_imported:
-            self.world.story[-1] += f"; imports {name_of(export.column)}"
+            if self.system.has_points(column, person, points):
+                cell.is_typed = False
+        return is_imported

@@ -1,9 +1,13 @@
-"""What the manual tells an instructor to do about each doubt."""
+"""What the manual tells an instructor to do about each doubt.
 
+A remedy first checks, where that is simple, that its doubt has a cause in the world.
+"""
+
+import itertools
 import re
 from collections.abc import Callable
 
-from grading.grader.tests.truth.desk import KEPT, NO_ROW, Export, Failure
+from grading.grader.tests.truth.desk import IGNORED, KEPT, NO_ROW, Export, Failure
 from grading.grader.tests.truth.instructor import Instructor, Line
 from grading.grader.tests.truth.systems import Column, name_of
 from grading.grader.tests.truth.true_grade import TOTALS
@@ -15,6 +19,7 @@ from grading.grader.tests.truth.world import (
     Person,
     Team,
     Upload,
+    day_of,
 )
 
 # How each doubt's text starts, and the method of Round that deals with it.
@@ -27,7 +32,7 @@ REMEDIES = {
     "days late are unknown": "look_up_time",
     "has a time before the due date": "vouch_for_time",
     "may be outdated": "review_lines",
-    "an earlier list showed a longer extension": "copy_extensions",
+    "an earlier list showed a longer extension": "review_extension",
     "the list's extension is not understood": "copy_extensions",
     "its free days depend on": "grade_earlier_deadlines",
     "it is unknown which attempt came last": "download_again",
@@ -40,7 +45,17 @@ REMEDIES = {
     NO_ROW: "give_list",
     KEPT: "settle_cell",
     "the class list has": "settle_cell",
+    "the worksheet does not fit the due date": "set_clocks",
+    "the teams are those of the term's list": "settle_teams",
+    "the work is anonymous": "reveal",
+    "the work is a draft": "judge_draft",
+    "the list shows no submission": "look_for_upload",
+    "the attempt was reopened": "give_up_attempt",
+    "Moodle's gradebook locks": "adopt_override",
+    "Canvas may deduct": "import_first",
+    IGNORED: "empty_cell",
 }
+Doubts = dict[Column, dict[Person, list[str]]]
 LINE = r"(\w+\.csv):(\d+)"
 
 
@@ -66,18 +81,23 @@ class Round:
         self.system, self.rng = instructor.system, instructor.rng
         self.to_confirm: list[Person] = []
         self.to_write_off: list[Upload] = []
+        self.to_accept: list[Upload] = []  # drafts
         self.edits: dict[Team, Callable[[], None]] = {}
         self.commands: dict[str, Callable[[], None]] = {}
 
     def plan(self, person: Person, doubt: str) -> None:
         getattr(self, REMEDIES[kind_of(doubt)])(person, doubt)
 
+    def require(self, has_cause: object, person: Person, doubt: str) -> None:
+        if not has_cause:
+            raise Failure(f"I6: {name_of(self.deadline)}, {person}: needless: {doubt}")
+
     def count(self, remedy: str) -> None:
         self.instructor.counts[f"remedy: {remedy}"] += 1
 
     def edit(self, person: Person, remedy: str, action: Callable[[], None]) -> None:
         """Plans an edit, unless a teammate's doubt has led to one."""
-        team = self.world.team_of(person)
+        team = self.deadline.team_of(person)
         if team not in self.edits:
             self.count(remedy)
             self.edits[team] = action
@@ -91,16 +111,19 @@ class Round:
         people = [
             person
             for person in self.to_confirm
-            if self.world.team_of(person) not in self.edits
+            if self.deadline.team_of(person) not in self.edits
         ]
         if not people:
             return
         self.count("confirm")
-        students = [person.student_id for person in people]
+        students = [self.instructor.id_of(self.deadline, each) for each in people]
         self.desk.run("confirm", self.deadline.name, *students)
-        for upload in self.to_write_off:
-            if self.world.team_of(upload.author) not in self.edits:
-                self.desk.traces.written_off.add(upload)
+        confirmed = {
+            member for each in people for member in self.deadline.team_of(each)
+        }
+        traces = self.desk.traces
+        traces.written_off |= {u for u in self.to_write_off if u.author in confirmed}
+        traces.submitted |= {u for u in self.to_accept if u.author in confirmed}
 
     # --- downloads and lists ---
 
@@ -124,7 +147,7 @@ class Round:
         self.command("same download", resume)
 
     def traced_uploads(self, person: Person) -> list[Upload]:
-        uploads = self.deadline.uploads_of(self.world.team_of(person))
+        uploads = self.deadline.uploads_of(self.deadline.team_of(person))
         return list(filter(self.desk.traces.counts, uploads))
 
     def fetch_from_history(self, person: Person, doubt: str) -> None:
@@ -132,7 +155,10 @@ class Round:
         missing = [
             each for each in self.traced_uploads(person) if each not in downloaded
         ]
-        if self.deadline.uploads_of(self.world.team_of(person))[-1] not in downloaded:
+        if (
+            self.deadline.uploads_of(self.deadline.team_of(person))[-1]
+            not in downloaded
+        ):
             self.download_again(person, doubt)  # activating would hide the newest
         elif missing and self.rng.random() < 0.5:
             self.count("activate an upload")
@@ -145,8 +171,8 @@ class Round:
         gradings = self.instructor.gradings[self.deadline]
         missing = set(self.traced_uploads(person))
         for grading in gradings:
-            if grading.is_finished and (grading.roster or grading.download.is_numbered):
-                missing -= set(grading.download.held.values())
+            if grading.is_finished:
+                missing -= grading.identified()
         if missing & set(self.system.available_uploads(self.deadline)):
             self.download_again(person, doubt)
         elif not all(grading.is_finished for grading in gradings):
@@ -159,6 +185,9 @@ class Round:
 
     def grade_earlier_deadlines(self, person: Person, doubt: str) -> None:
         """The doubts of a graded deadline have remedies of their own."""
+        self.require(self.world.late.free_days, person, doubt)
+        if "reveal the identities" in doubt:
+            self.reveal(person, doubt)
 
         def grade() -> None:
             for deadline in self.world.deadlines:
@@ -191,14 +220,88 @@ class Round:
         self.desk.write_table(self.deadline, "who.csv", rows)
 
     def wait(self, person: Person, doubt: str) -> None:
+        due = self.instructor.truth().due(self.deadline, self.deadline.team_of(person))
+        self.require(due >= day_of(self.world.now), person, doubt)
         self.count("wait")
+
+    def settle_teams(self, person: Person, doubt: str) -> None:
+        self.require(self.world.deadlines[0].has_teams, person, doubt)
+        self.give_list(person, doubt)
+
+    # --- Moodle's settings ---
+
+    def set_clocks(self, person: Person, doubt: str) -> None:
+        worksheet = self.desk.traces.worksheet(self.deadline)
+        self.require(worksheet.has_other_zone or worksheet.later_due, person, doubt)
+
+        def correct() -> None:
+            self.system.zones = [ZONE]
+            self.deadline.due = max(self.deadline.due, self.deadline.due_in_system)
+            self.world.record("corrects the profile's zone and course.toml's due date")
+            self.desk.write_settings()
+            self.instructor.report_with_list(self.deadline)
+
+        self.command("zone and due date", correct)
+
+    def reveal(self, person: Person, doubt: str) -> None:
+        self.system.reveal(self.deadline)
+        self.give_list(person, doubt)
+
+    def judge_draft(self, person: Person, doubt: str) -> None:
+        attempt = self.instructor.truth().grades[self.deadline, person].attempt
+        self.require(attempt and attempt.is_draft, person, doubt)
+        if attempt.upload.number % 2:
+            self.count("accept a draft")
+            self.to_confirm.append(person)
+            self.to_accept.append(attempt.upload)
+        else:
+            zero = Decision(Kind.TOTAL, person, 0, attempt.upload.files)
+            self.replace("0 for a draft", zero)
+
+    def look_for_upload(self, person: Person, doubt: str) -> None:
+        """An upload that was removed after its grading keeps its points."""
+        if self.deadline.team_of(person) in self.system.current_uploads(self.deadline):
+            self.give_list(person, doubt)
+        else:
+            self.to_confirm.append(person)
+
+    def give_up_attempt(self, person: Person, doubt: str) -> None:
+        has_button = self.system.assignments[self.deadline].has_submit_button
+        self.require(has_button, person, doubt)
+        self.to_confirm.append(person)
+
+    def adopt_override(self, person: Person, doubt: str) -> None:
+        points = self.system.overrides.get((self.deadline, person))
+        self.require(points, person, doubt)
+        if (self.instructor.truth().grades[self.deadline, person].points or 0) == float(
+            points
+        ):
+            self.to_confirm.append(person)
+        else:
+            self.adopt("adopt an override", person, float(points))
+
+    # --- Canvas's late policy ---
+
+    def import_first(self, person: Person, doubt: str) -> None:
+        """The instructor imports most exports anyway."""
+        self.require(not self.world.late.charge, person, doubt)
+        is_zero = self.system.shown(self.deadline, person) == "0.00"
+        points = self.instructor.truth().grades[self.deadline, person].points
+        if is_zero and points and self.system.has_points(self.deadline, person, points):
+            self.adopt("0 after a deduction", person, 0)
+
+    def empty_cell(self, person: Person, doubt: str) -> None:
+        self.count("empty the cell")
+        self.world.record(f"{name_of(self.deadline)}: empties the cell of {person}")
+        self.system.type_in(self.deadline, person, "")
+        self.system.cells[self.deadline, person].is_typed = False
 
     # --- late.csv ---
 
     def copy_extensions(self, person: Person, doubt: str = "") -> bool:
         """Plans a `due` line if late.csv lacks the course system's extension.
         The instructor notices this whenever she looks up a student's dates."""
-        extension = self.deadline.extension_in_system(self.world.team_of(person))
+        extension = self.deadline.extension_in_system(self.deadline.team_of(person))
         lines = self.instructor.lines[self.deadline, "late.csv"]
         if extension is None or any(line.about is extension for line in lines):
             return False
@@ -209,13 +312,28 @@ class Round:
         )
         return True
 
+    def review_extension(self, person: Person, doubt: str) -> None:
+        """No extension is revoked, but one looks longer in a zone to the east."""
+        if not self.copy_extensions(person):
+            self.to_confirm.append(person)
+
     def look_up_time(self, person: Person, doubt: str) -> None:
-        label = re.search(r"uploaded,TIME,(\S+)", doubt)
-        if label is None:
-            raise Failure(f"the doubt names no attempt: {doubt}")
-        upload = self.desk.upload_labeled(self.deadline, label[1])
-        if limit := re.search(r"first of two uploads.* before ([-\d]+ [\d:]+)", doubt):
-            upload = self.same_files_before(upload, limit[1])
+        self.require(self.world.late.charge, person, doubt)
+        team = self.deadline.team_of(person)
+        labels = [
+            label
+            for label in self.desk.untimed_labels(self.deadline)
+            if self.desk.upload_labeled(self.deadline, label).author in team
+        ]
+        twice = re.search(
+            r"for (\S+), the first of two .* before ([-\d]+ [\d:]+)", doubt
+        )
+        if not labels and not twice:
+            raise Failure(f"late.csv has no line to fill in for {person}: {doubt}")
+        label = twice[1] if twice else labels[-1]
+        upload = self.desk.upload_labeled(self.deadline, label)
+        if twice:
+            upload = self.same_files_before(upload, twice[2])
         is_current = upload in self.system.available_uploads(self.deadline)
         if self.system.has_list_per_deadline and is_current and self.rng.random() < 0.7:
             self.download_again(person, doubt)
@@ -224,11 +342,11 @@ class Round:
             enter = self.instructor.enter_time
             if remedy == "days":
                 enter = self.instructor.enter_days
-            self.edit(person, remedy, lambda: enter(self.deadline, upload, label[1]))
+            self.edit(person, remedy, lambda: enter(self.deadline, upload, label))
 
     def same_files_before(self, upload: Upload, limit: str) -> Upload:
         """Looks into the course system's log."""
-        uploads = self.deadline.uploads_of(self.world.team_of(upload.author))
+        uploads = self.deadline.uploads_of(self.deadline.team_of(upload.author))
         return [
             other
             for other in uploads
@@ -261,6 +379,9 @@ class Round:
 
     def review_decision(self, person: Person, file: str, line: Line) -> None:
         decision = line.about
+        if decision.upload:
+            self.review_attempt(person, line)
+            return
         if decision.kind not in (*TOTALS, Kind.TEST, Kind.STYLE):
             raise Failure(f"a line that outlasts uploads is in doubt: {line.cells}")
         shown = self.desk.shown_upload(self.deadline, person)
@@ -276,6 +397,17 @@ class Round:
             meant = self.instructor.points_cell(self.deadline, decision)
             if meant != points:
                 self.correct(person, file, line, [student, test, meant, *rest])
+
+    def review_attempt(self, person: Person, line: Line) -> None:
+        """A pick or waiver may stay, unless its label has come to fit two uploads."""
+        uploads = self.deadline.uploads_of(self.deadline.team_of(person))
+        twins = [each for each in uploads if each.files == line.about.upload.files]
+        if len(twins) > 1 or len(uploads) % 2:
+            self.edit(
+                person,
+                "remove a line",
+                lambda: self.instructor.remove_line(self.deadline, "late.csv", line),
+            )
 
     def correct(self, person: Person, file: str, line: Line, cells: list[str]) -> None:
         def rewrite() -> None:
@@ -317,53 +449,69 @@ class Round:
     def settle_cell(self, person: Person, doubt: str) -> None:
         """Adopts a grade that was typed into the course system, or deletes it."""
         cell = self.system.cells[self.deadline, person]
-        if self.deadline is None or not cell.is_typed or self.rng.random() < 0.5:
-            self.count("empty the cell")
-            self.world.record(f"empties the cell of {person} in the course system")
-            cell.text, cell.is_typed = "", False
+        if self.deadline and not cell.is_typed and self.is_deducted(person):
+            is_last_export = [cell.text] == cell.exported[-1:]
+            self.require(
+                not (is_last_export and cell.is_deduction_known), person, doubt
+            )
+        if self.deadline and self.lacks_late_upload(person):
+            self.download_again(person, doubt)
+        elif self.deadline is None or not cell.is_typed or self.rng.random() < 0.5:
+            self.empty_cell(person, doubt)
         elif cell.text == "EX":
             excuse = Decision(Kind.EXCUSE, person, is_for_team=False)
             self.replace("adopt a typed grade", excuse, is_last=True)
         else:
-            upload = self.desk.shown_upload(self.deadline, person)
-            total = Decision(
-                Kind.TOTAL, person, float(cell.text), upload and upload.files
-            )
-            total.is_for_team = len(self.world.team_of(person)) == 1
-            self.replace("adopt a typed grade", total, is_last=True)
+            if self.is_deducted(person):
+                self.system.keep_score(self.deadline, person)
+            self.adopt("adopt a typed grade", person, float(cell.text))
+
+    def is_deducted(self, person: Person) -> bool:
+        text = self.system.cells[self.deadline, person].text
+        shown = self.system.as_shown(self.deadline, text)
+        return shown != self.system.shown(self.deadline, person)
+
+    def lacks_late_upload(self, person: Person) -> bool:
+        """Whether Canvas has deducted for an upload that no download has."""
+        if not self.is_deducted(person):
+            return False
+        latest = self.system.latest_upload(self.deadline, person)
+        return latest not in self.desk.traces.downloaded
+
+    def adopt(self, remedy: str, person: Person, points: float) -> None:
+        """Sets one student's total to what the course system has."""
+        upload = self.desk.shown_upload(self.deadline, person)
+        total = Decision(Kind.TOTAL, person, points, upload and upload.files)
+        total.is_for_team = len(self.deadline.team_of(person)) == 1
+        self.replace(remedy, total, is_last=True)
 
 
-def doubts_by_column(
-    instructor: Instructor, exports: list[Export]
-) -> dict[Column, dict[Person, str]]:
+def doubts_by_column(instructor: Instructor, exports: list[Export]) -> Doubts:
     """Attributes a doubt about the total, such as `lab 1-a: not graded yet`, to
-    its deadline."""
+    its deadline, unless that has doubts of its own about the student."""
     deadlines = {deadline.name: deadline for deadline in instructor.world.deadlines}
-    doubts: dict[Column, dict[Person, str]] = {}
+    doubts: Doubts = {}
     for export in exports:
-        for person, doubt in export.doubts.items():
+        for person, texts in export.doubts.items():
             column = export.column
-            if inherited := re.fullmatch(r"lab (1-\w): (.*)", doubt):
-                column, doubt = deadlines[inherited[1]], inherited[2]
-            doubts.setdefault(column, {}).setdefault(person, doubt)
+            if inherited := re.fullmatch(r"lab (1-\w): (.*)", texts[0]):
+                column, texts = deadlines[inherited[1]], [inherited[2]]
+            doubts.setdefault(column, {}).setdefault(person, texts)
     return doubts
 
 
-def add_causes(
-    instructor: Instructor,
-    exports: list[Export],
-    doubts: dict[Column, dict[Person, str]],
-) -> None:
+def add_causes(instructor: Instructor, exports: list[Export], doubts: Doubts) -> None:
     """Adds the doubts that only a later deadline names: a total that is set needs
     no upload time, but the free days that it leaves do."""
     exported = {name_of(export.column): export.column for export in exports}
-    for doubt in [doubt for some in doubts.values() for doubt in some.values()]:
+    lists = [texts for some in doubts.values() for texts in some.values()]
+    for doubt in itertools.chain(*lists):
         cause = re.search(r"free days depend on lab (1-\w) of (.*?): (.*)", doubt)
         if cause is None or cause[1] not in exported:
             continue
         earlier = doubts.setdefault(exported[cause[1]], {})
         for person in instructor.desk.people_in(cause[2]):
-            earlier.setdefault(person, cause[3])
+            earlier.setdefault(person, [cause[3]])
 
 
 def follow(instructor: Instructor, exports: list[Export]) -> None:
@@ -373,8 +521,9 @@ def follow(instructor: Instructor, exports: list[Export]) -> None:
     rounds = []
     for column in instructor.system.columns:
         rounds.append(Round(instructor, column))
-        for person, doubt in doubts.get(column, {}).items():
-            rounds[-1].plan(person, doubt)
+        for person, texts in doubts.get(column, {}).items():
+            for doubt in texts:
+                rounds[-1].plan(person, doubt)
     for each in reversed(rounds):  # a deadline can change the later ones
         each.confirm()
     for each in rounds:

@@ -14,12 +14,20 @@ from grading.grader.tests.stored_term import StoredTerm
 from grading.grader.tests.truth.desk import Failure
 from grading.grader.tests.truth.timeline import Term
 
-DEFAULT_SEEDS = range(536, 546)  # ten terms with many kinds of doubts
+DEFAULT_SEEDS = range(295, 311)  # terms with many kinds of doubts
 MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 # The default terms must contain these, or the test would pass without effort.
 EXPECTED = [
     "exported grade",
+    "report",
     "typed grade",
+    "graded by hand",
+    "pick",
+    "waiver",
+    "new late rules",
+    "corrected tests",
+    "mistake",
+    "dropped student",
     "older download",
     "Ctrl-C",
     "kill",
@@ -30,6 +38,13 @@ EXPECTED = [
     "doubt: its free days depend on",
     "doubt: the submission could not be read",
     "doubt: until you empty their cells",
+    "doubt: Canvas may deduct",
+    "doubt: Moodle's gradebook locks",
+    "doubt: the teams are those of the term's list",
+    "doubt: the work is a draft",
+    "doubt: the work is anonymous",
+    "doubt: the worksheet does not fit the due date",
+    "remedy: points for a scale",
     "remedy: new download",
     "remedy: uploaded",
     "remedy: days",

@@ -3,25 +3,28 @@
 import dataclasses
 import datetime
 import functools
-import itertools
 import random
 from collections.abc import Callable
 
 from grading.grader.tests.stored_term import StoredTerm
 from grading.grader.tests.truth import remedies
+from grading.grader.tests.truth.canvas import Canvas, Gradescope
 from grading.grader.tests.truth.desk import Desk, Export, Failure
 from grading.grader.tests.truth.instructor import Instructor
 from grading.grader.tests.truth.invariants import Check
-from grading.grader.tests.truth.systems import SYSTEMS, Column, name_of
+from grading.grader.tests.truth.moodle import Moodle
+from grading.grader.tests.truth.systems import Blackboard, Brightspace, Column, name_of
 from grading.grader.tests.truth.world import (
     Deadline,
     Person,
     Upload,
     moment,
     random_files,
+    random_teams,
     random_world,
 )
 
+SYSTEMS = [Canvas, Moodle, Gradescope, Moodle, Canvas, Blackboard, Moodle, Brightspace]
 UPLOAD_DAYS = [-2, -1, -1, 0, 0, 0, 1, 1, 1, 2, 2, 3, 4]  # after the due date
 UPLOAD_CLOCKS = ["00:00:10", "00:19:30", "08:15:20", "13:40:45", "23:59:30"]
 OFFICE_CLOCKS = ["09:00", "11:00", "15:00", "17:00", "20:00"]
@@ -41,26 +44,22 @@ class Term:
 
     def __init__(self, seed: int, stored: StoredTerm) -> None:
         self.rng = rng = random.Random(seed)
-        self.world = random_world(rng)
-        self.system = SYSTEMS[seed % len(SYSTEMS)](self.world, stored.place, rng)
+        system = SYSTEMS[seed % len(SYSTEMS)]
+        charge = not system.has_late_policy or rng.random() < 0.4
+        self.world = random_world(rng, charge)
+        self.system = system(self.world, stored.place, rng)
         self.desk = Desk(self.world, self.system, stored)
         self.instructor = Instructor(self.desk, rng)
         self.habit = rng.choice(["at once", "at once", "late", "never"])
-        self.numbers = itertools.count(1)
         self.events: list[Event] = []
 
     def setting(self) -> list[str]:
-        people = [f"{each} {each.team}".strip() for each in self.world.people]
-        deadlines = [
-            f"{each.name} due {each.due:%m-%d}"
-            + (" with style" if each.has_style else "")
-            for each in self.world.deadlines
-        ]
-        return [
-            f"{self.system.name}; remedies {self.habit}; {self.world.late}",
-            ", ".join(people),
-            ", ".join(deadlines),
-        ]
+        lines = [self.system.setting(), f"remedies {self.habit}; {self.world.late}"]
+        for deadline in self.world.deadlines:
+            people = [f"{each} {team}".strip() for each, team in deadline.teams.items()]
+            style = " with style" if deadline.has_style else ""
+            lines.append(f"{deadline.name} due {deadline.due}{style}: {people}")
+        return lines
 
     def play(self) -> None:
         self.world.story += self.setting()
@@ -71,6 +70,8 @@ class Term:
             self.world.now = max(self.world.now, event.time)
             event.action()
         self.finish()
+        if self.rng.random() < 0.2:
+            self.drop_a_student()
 
     # --- planning ---
 
@@ -101,9 +102,12 @@ class Term:
         for chance, days, action in [
             (0.25, range(-2, 7), instructor.extend),
             (0.25, range(0, 5), instructor.decide_points),
-            (0.1, range(-1, 6), instructor.penalize),
+            (0.12, range(-1, 6), instructor.adjust),
+            (0.15, range(2, 8), instructor.decide_attempt),
+            (0.1, range(2, 8), instructor.grade_by_hand),
             (0.04, range(-1, 8), instructor.excuse),
             (0.12, range(1, 9), instructor.type_grade),
+            *self.system.surprises(deadline),
         ]:
             self.maybe(chance, deadline, days, self.about, action, deadline, person)
         self.maybe(
@@ -115,6 +119,9 @@ class Term:
             self.maybe(chance, deadline, days, self.grade, deadline)
         self.maybe(0.25, deadline, range(2, 9), self.regrade, deadline)
         self.maybe(0.15, deadline, range(-1, 6), self.instructor.postpone, deadline)
+        self.maybe(0.08, deadline, range(0, 9), self.instructor.change_late_rules)
+        self.maybe(0.08, deadline, range(0, 9), self.instructor.correct_tests)
+        self.maybe(0.1, deadline, range(2, 9), self.instructor.make_a_mistake, deadline)
         self.maybe(0.4, deadline, range(0, 9), self.export_and_resolve, deadline)
 
     # --- events ---
@@ -134,14 +141,14 @@ class Term:
     def upload(self, deadline: Deadline, person: Person) -> None:
         if not person.is_enrolled:
             return
-        number = next(self.numbers)
-        earlier = deadline.uploads_of(self.world.team_of(person))
+        number = next(self.world.numbers)
+        earlier = deadline.uploads_of(deadline.team_of(person))
         if earlier and self.rng.random() < 0.3:
             files = self.rng.choice(earlier).files
         else:
             files = random_files(self.rng, number)
-        deadline.uploads.append(Upload(number, person, self.world.now, files))
         self.world.record(f"{deadline.name}: upload {number} by {person}: {files}")
+        self.system.receive(deadline, Upload(number, person, self.world.now, files))
         self.world.wait(2)  # some systems show no seconds
 
     def grade(self, deadline: Deadline) -> None:
@@ -157,22 +164,25 @@ class Term:
     def export(self, column: Column) -> list[Export]:
         exports = self.instructor.export(column)
         check = Check(self.desk)
-        for export in exports:
-            check.export(export)
+        agreed = [check.export(export) for export in exports]
         if column is None:
             check.table()
-        for export in exports:
-            self.instructor.take_to_system(export)
-            self.instructor.counts["exported grade"] += len(export.points)
+        for export, points in zip(exports, agreed):
+            before = check.entered(export.column)
+            if self.instructor.take_to_system(export, points):
+                check.imported(export, points, before)
+            self.instructor.counts["exported grade"] += len(export.rows)
+            self.instructor.counts["report"] += len(export.reports)
         self.record_doubts(exports)
         return exports
 
     def record_doubts(self, exports: list[Export]) -> None:
         by_column = remedies.doubts_by_column(self.instructor, exports)
         for column, doubts in by_column.items():
-            for person, doubt in doubts.items():
-                self.world.story.append(f"    {name_of(column)}, {person}: {doubt}")
-                self.instructor.counts[f"doubt: {remedies.kind_of(doubt)}"] += 1
+            for person, texts in doubts.items():
+                self.world.story.append(f"    {name_of(column)}, {person}: {texts}")
+                kinds = map(remedies.kind_of, texts)
+                self.instructor.counts.update(f"doubt: {kind}" for kind in kinds)
 
     def export_and_resolve(self, deadline: Deadline) -> None:
         if not self.desk.is_graded(deadline):
@@ -196,6 +206,8 @@ class Term:
         """Follows all remedies, after all extensions have ended."""
         self.world.now += datetime.timedelta(days=30)
         for deadline in self.world.deadlines:
+            if not self.system.available_uploads(deadline):
+                self.upload_first(deadline)
             if not self.desk.is_graded(deadline) or self.rng.random() < 0.3:
                 self.instructor.grade_new_download(deadline, is_careful=True)
         for _ in range(ROUNDS_MAX):
@@ -203,8 +215,22 @@ class Term:
             if not has_doubts(exports):
                 return
             remedies.follow(self.instructor, exports)
-        doubts = {doubt for export in exports for doubt in export.doubts.values()}
-        raise Failure(f"I5: the remedies do not resolve: {'; '.join(sorted(doubts))}")
+        doubts = [texts for export in exports for texts in export.doubts.values()]
+        raise Failure(f"I5: the remedies do not resolve: {doubts}")
+
+    def drop_a_student(self) -> None:
+        """No grade changes if a student drops, or if an export gets other teams."""
+        person = self.rng.choice(self.world.enrolled)
+        person.is_enrolled = False
+        self.world.record(f"{person} drops")
+        self.instructor.give_class_list()
+        deadline = self.rng.choice(self.world.deadlines)
+        self.instructor.report_with_list(deadline)
+        if not self.system.has_list_per_deadline:
+            teams = self.system.list_of_teams(random_teams(self.rng, self.world.people))
+            self.desk.run("export", deadline.name, "junit", roster=teams)
+        Check(self.desk).table()
+        self.instructor.counts["dropped student"] += 1
 
 
 def has_doubts(exports: list[Export]) -> bool:

@@ -3,12 +3,14 @@
 import dataclasses
 import datetime
 import enum
+import itertools
 import random
 import zoneinfo
+from collections.abc import Iterator
 
 ZONE = zoneinfo.ZoneInfo("America/New_York")
 FIRST_DUE = datetime.date(2020, 10, 24)  # daylight saving time ends 8 days later
-TEST_POINTS = {"one": 10, "two": 30}
+TESTS_MAX = 40  # the points of the tests `one` and `two`
 STYLE_MAX = 5
 NAMES = [
     ("Ann", "Ames"),
@@ -19,7 +21,13 @@ NAMES = [
     ("芳", "王"),
     ("Ida", "van Eck-Li"),
 ]
-TEAM_NAMES = [("red", "blue"), ("C", "C++"), ("A+", "A-"), ("Team 1", "Team 2")]
+TEAM_NAMES = [
+    ("red", "blue"),
+    ("C", "C++"),
+    ("A+", "A-"),
+    ("Team 1", "Team 2"),
+    ("Team_Blue & Co", "R&D"),
+]
 
 
 @dataclasses.dataclass(eq=False)
@@ -27,7 +35,6 @@ class Person:
     number: int  # all ids derive from it
     first: str
     last: str
-    team: str = ""
     is_enrolled: bool = True
 
     @property
@@ -70,16 +77,17 @@ class Files:
     def __str__(self) -> str:
         if self.passes is None:
             return f"files {self.number} (unreadable)"
-        points = sum(TEST_POINTS[test] for test in self.passes)
-        return f"files {self.number} ({points} points)"
+        return f"files {self.number} (passing {' and '.join(self.passes) or 'none'})"
 
 
 @dataclasses.dataclass(eq=False)
 class Upload:
     number: int
     author: Person
-    time: datetime.datetime
+    time: datetime.datetime  # of the click, if it is submitted with a button
     files: Files
+    # Of an archive that is graded by hand: the uploads whose time it may inherit.
+    follows: tuple["Upload", ...] = ()
 
 
 @dataclasses.dataclass(eq=False)
@@ -96,18 +104,22 @@ class Kind(enum.Enum):
     STYLE = "manual points"
     PENALTY = "a penalty in points"
     PERCENT_PENALTY = "a penalty in percent"
+    BONUS = "a bonus in points"
     EXCUSE = "an excuse"
+    PICK = "the attempt that counts"
+    WAIVER = "0 days late for one attempt"
 
 
 @dataclasses.dataclass(eq=False)
 class Decision:
-    """What the instructor means by a line of overrides.csv or manual.csv."""
+    """What the instructor means by a line about points or attempts."""
 
     kind: Kind
     person: Person
     value: float = 0
     files: Files | None = None  # the work that points are for; None: no work
     is_for_team: bool = True
+    upload: Upload | None = None  # of a pick or a waiver
 
     def is_about(self, person: Person, team: Team) -> bool:
         return self.person in team if self.is_for_team else self.person is person
@@ -120,7 +132,9 @@ class Deadline:
     due_in_system: datetime.date
     weight: int
     has_style: bool
+    teams: dict[Person, str]  # the name of each person's; "": works alone
     uploads: list[Upload] = dataclasses.field(default_factory=list)  # oldest first
+    by_hand: list[Upload] = dataclasses.field(default_factory=list)
     extensions: list[Extension] = dataclasses.field(default_factory=list)
     decisions: list[Decision] = dataclasses.field(default_factory=list)
 
@@ -130,10 +144,24 @@ class Deadline:
 
     @property
     def maximum(self) -> int:
-        return sum(TEST_POINTS.values()) + (STYLE_MAX if self.has_style else 0)
+        return TESTS_MAX + (STYLE_MAX if self.has_style else 0)
+
+    @property
+    def has_teams(self) -> bool:
+        return any(self.teams.values())
+
+    def team_of(self, person: Person) -> Team:
+        name = self.teams[person]
+        if not name:
+            return (person,)
+        return tuple(other for other in self.teams if self.teams[other] == name)
 
     def uploads_of(self, team: Team) -> list[Upload]:
         return [upload for upload in self.uploads if upload.author in team]
+
+    def decided(self, kind: Kind) -> list[Upload]:
+        """Returns the uploads that picks or waivers are about."""
+        return [each.upload for each in self.decisions if each.kind is kind]
 
     def extension_in_system(self, team: Team) -> Extension | None:
         """Returns the longest one, if it ends after the system's due date."""
@@ -153,9 +181,13 @@ class LateRules:
 
     percent_a_day: int
     free_days: int
-    last_day: int
+    last_day: int | None
     grace_minutes: int
     attempt: str
+
+    @property
+    def charge(self) -> bool:
+        return self.percent_a_day > 0
 
 
 @dataclasses.dataclass
@@ -164,24 +196,15 @@ class World:
     deadlines: list[Deadline]  # by due date
     late: LateRules
     now: datetime.datetime  # in UTC
+    test_points: dict[str, int]
     story: list[str] = dataclasses.field(default_factory=list)
+    numbers: Iterator[int] = dataclasses.field(  # of uploads and files
+        default_factory=lambda: itertools.count(1)
+    )
 
     @property
     def enrolled(self) -> list[Person]:
         return [person for person in self.people if person.is_enrolled]
-
-    @property
-    def has_teams(self) -> bool:
-        return any(person.team for person in self.people)
-
-    @property
-    def teams(self) -> list[Team]:
-        return list(dict.fromkeys(self.team_of(person) for person in self.enrolled))
-
-    def team_of(self, person: Person) -> Team:
-        if not person.team:
-            return (person,)
-        return tuple(other for other in self.people if other.team == person.team)
 
     def has_namesake(self, person: Person) -> bool:
         """Counts Eva Molnar as a namesake of Éva Molnár."""
@@ -212,30 +235,56 @@ def random_people(rng: random.Random) -> list[Person]:
     people = [Person(number, *name) for number, name in enumerate(names, 1)]
     if rng.random() < 0.35:
         people[-1].is_enrolled = False  # joins later, and works alone
-    if rng.random() < 0.35:
-        first, second = rng.choice(TEAM_NAMES)
-        people[0].team = people[1].team = first
-        people[2].team = rng.choice([second, second, ""])
-        if people[3].is_enrolled:
-            people[3].team = people[2].team
     return people
 
 
-def random_world(rng: random.Random) -> World:
-    deadlines = []
-    for week, letter in enumerate(rng.choice(["ab", "ab", "ab", "abc"])):
-        due = FIRST_DUE + datetime.timedelta(weeks=week)
-        has_style = letter == "a" and rng.random() < 0.25
-        deadlines.append(Deadline(letter, due, due, rng.randint(1, 3), has_style))
-    late = LateRules(
+def random_teams(rng: random.Random, people: list[Person]) -> dict[Person, str]:
+    first, second = rng.choice(TEAM_NAMES)
+    second = rng.choice([second, second, ""])
+    enrolled = [person for person in people if person.is_enrolled]
+    if rng.random() < 0.3:
+        rng.shuffle(enrolled)
+    names = dict(zip(enrolled, [first, first, second, second]))
+    return {person: names.get(person, "") for person in people}
+
+
+def teams_by_deadline(
+    rng: random.Random, people: list[Person]
+) -> Iterator[dict[Person, str]]:
+    """After a team lab the teams stay, end or change."""
+    alone = dict.fromkeys(people, "")
+    teams = random_teams(rng, people) if rng.random() < 0.45 else alone
+    while True:
+        yield dict(teams)
+        if teams is not alone:
+            teams = rng.choice([teams, teams, alone, alone, random_teams(rng, people)])
+
+
+def random_late_rules(rng: random.Random, charge: bool) -> LateRules:
+    attempt = rng.choice(["latest", "latest", "best"])
+    if not charge:
+        return LateRules(0, 0, None, 0, attempt)
+    return LateRules(
         percent_a_day=rng.choice([10, 10, 50]),
         free_days=rng.randint(0, 2),
         last_day=rng.choice([1, 3, 3]),
         grace_minutes=rng.choice([0, 20]),
-        attempt=rng.choice(["latest", "latest", "best"]),
+        attempt=attempt,
     )
+
+
+def random_world(rng: random.Random, charge: bool) -> World:
+    """charge: whether the grader charges for late work."""
+    people, deadlines = random_people(rng), []
+    teams = teams_by_deadline(rng, people)
+    for week, letter in enumerate(rng.choice(["ab", "ab", "ab", "ab", "abc"])):
+        due = FIRST_DUE + datetime.timedelta(weeks=week)
+        has_style = letter == "a" and rng.random() < 0.25
+        weight = rng.randint(1, 3)
+        deadlines.append(Deadline(letter, due, due, weight, has_style, next(teams)))
     start = moment(FIRST_DUE - datetime.timedelta(days=5), "09:00")
-    return World(random_people(rng), deadlines, late, start)
+    late = random_late_rules(rng, charge)
+    return World(people, deadlines, late, start, {"one": 10, "two": 30})
 
 
 def random_files(rng: random.Random, number: int) -> Files:
