@@ -324,13 +324,15 @@ class Instructor:
         return [] if self.desk.is_in_doubt(deadline, person) else uploads
 
     def decide_attempt(self, deadline: Deadline, person: Person) -> None:
-        """Picks an attempt, or forgives its lateness."""
+        """Picks an earlier attempt, or decides on the only one."""
         uploads = self.settled_uploads(deadline, person)
-        upload = self.rng.choice(uploads or [None])
+        upload = self.rng.choice(uploads[:-1] or uploads or [None])
         label = upload and self.desk.label_of(deadline, upload)
         if not label:
             return
         kind = self.rng.choice([Kind.PICK, Kind.WAIVER])
+        if upload is not uploads[-1]:
+            kind = Kind.PICK
         cells = ["days", "0", label]
         if kind is Kind.PICK:
             cells = ["attempt", label, self.student_cell(deadline, person)]
