@@ -47,7 +47,7 @@ def confirmable(book: Book, student: str) -> dict[str, list[Doubt]]:
         if not any(doubts.values()):
             raise Fatal(f"confirm: no line of lab {book.name} is in doubt")
         return {uid: some for uid, some in doubts.items() if some}
-    named = decisions.grades_of(book, "confirm", student)
+    named = decisions.grades_of([book], "confirm", student)
     if any(grade.confirmable for grade in named):
         return {grade.person.uid: grade.confirmable for grade in named}
     for grade in named:

@@ -10,17 +10,6 @@ from grading.grader.records import grading_dir, results
 from grading.grader.reports import changes, derivation
 
 
-def whom(books: list[Book], student: str) -> list[str]:
-    """Resolves a name to uids, using the first deadline that knows it."""
-    errors = []
-    for book in books:
-        try:
-            return list(decisions.uids_of(book, "explain", student, "any deadline"))
-        except Fatal as error:
-            errors.append(error)
-    raise errors[0] if errors else Fatal("nothing has been graded yet")
-
-
 def say(book: Book, uid: str) -> None:
     grade = book.grades.get(uid)
     if grade is None:
@@ -49,10 +38,10 @@ def explain(out: str | None, student: str) -> int:
         for place in places
         for lab in results.labs(place)
     ]
-    whom(books, student)
+    decisions.uids_of(books, "explain", student)
     for book in books:
         try:
-            uids = whom([book], student)
+            uids = decisions.uids_of([book], "explain", student)
         except Fatal:
             continue
         for uid in uids:

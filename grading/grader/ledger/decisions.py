@@ -271,14 +271,22 @@ class Reader:
         return None
 
 
-def uids_of(book: Book, command: str, student: str, what: str) -> tuple[str, ...]:
-    """Resolves a command's argument as the instructor's files resolve their lines."""
-    return Reader(book, book.attempts, []).whom(command, student, what)
+def uids_of(books: list[Book], command: str, student: str) -> tuple[str, ...]:
+    """Resolves a command's argument as the instructor's files resolve their lines, in
+    the first deadline that knows it."""
+    errors = []
+    for book in books:
+        what = f"lab {book.name}" if len(books) == 1 else "any deadline"
+        try:
+            return Reader(book, book.attempts, []).whom(command, student, what)
+        except Fatal as error:
+            errors.append(error)
+    raise errors[0] if errors else Fatal("nothing has been graded yet")
 
 
-def grades_of(book: Book, command: str, student: str) -> list[Grade]:
-    uids = uids_of(book, command, student, f"lab {book.name}")
-    return [book.grades[uid] for uid in uids if uid in book.grades]
+def grades_of(books: list[Book], command: str, student: str) -> list[Grade]:
+    uids = uids_of(books, command, student)
+    return [book.grades[uid] for book in books for uid in uids if uid in book.grades]
 
 
 def names_of_student(result: Result) -> list[str]:

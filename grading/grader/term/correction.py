@@ -14,6 +14,7 @@ from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import UPGRADED, Lab
 from grading.grader.judging.checker import CHECKS
 from grading.grader.ledger import class_scores
+from grading.grader.ledger.book import Book
 from grading.grader.records import evidence, results
 from grading.grader.records.results import Result
 from grading.grader.reports import changes
@@ -192,15 +193,18 @@ def chosen(
     if not given:
         return {}
     lab = editions.lab_of(term, edition)
+    deadlines = term.deadlines_of(term.lab(edition.name))
     stored: list[Submission] = [
         Stored(result, lab)
-        for deadline in term.deadlines_of(term.lab(edition.name))
+        for deadline in deadlines
         for result in results.load_brief(deadline.out, deadline.number).values()
     ]
+
+    def books() -> list[Book]:
+        return class_scores.Ledger(str(term.top)).graded_books(deadlines)
+
     return {
-        check: {
-            submission.name for submission in grade_class.chosen(check, whom, stored)
-        }
+        check: {one.name for one in grade_class.chosen(check, whom, stored, books)}
         for check, whom in given.items()
     }
 

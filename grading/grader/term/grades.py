@@ -11,7 +11,7 @@ from grading.grader.commands.usage import COMMAND
 from grading.grader.exports import course_systems
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
-from grading.grader.ledger import point_files
+from grading.grader.ledger import decisions, point_files
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.lists.class_list import ClassList
@@ -147,7 +147,7 @@ def examine(term: Term, args: Namespace) -> int:
 def explain_all(term: Term, student: str) -> int:
     ledger = Ledger(str(term.top))
     term_table = Table(term, ledger, books_of(term, ledger))
-    for uid in explain.whom(list(term_table.books.values()), student):
+    for uid in decisions.uids_of(list(term_table.books.values()), "explain", student):
         for book in term_table.books.values():
             explain.say(book, uid)
         if uid in term_table.rows:

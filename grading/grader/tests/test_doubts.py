@@ -3,6 +3,7 @@ each remedy releases it. tests/truth/ plays whole terms."""
 import os
 import re
 import shutil
+import types
 import zoneinfo
 from datetime import datetime
 from pathlib import Path
@@ -11,9 +12,11 @@ from unittest import mock
 import pytest
 
 from grading.grader.commands import replay
+from grading.grader.formats import term_settings
 from grading.grader.intake import intake
 from grading.grader.judging.runs import read_json
 from grading.grader.lists import class_list, worksheet
+from grading.grader.term import correction
 from grading.grader.tests.stored_term import CANVAS, Interruption, StoredTerm, edition
 from grading.support import workbench
 from handout.labs import TOP
@@ -739,6 +742,22 @@ def test_a_word_that_is_not_understood_withholds_the_grade(course, listed):
     assert course.exported(listed) == {"Ann": "10"}
 
 
+@pytest.mark.parametrize("titles", ["Status,Lateness (H:M:S)", "Late,Section"])
+def test_so_does_one_in_another_systems_list(course, titles):
+    course.canvas(50, "one", listed=f"Name,SID,{titles}\nAnn Ames,1,Queued,0:00:00")
+    assert 'the status "Queued" is not understood' in course.output
+
+
+@pytest.mark.parametrize(
+    "due, exported", [("10-24 23:59", {"Ann": "10"}), ("10-25 05:59", {})]
+)
+def test_the_worksheets_due_date_shows_its_time_zone(course, due, exported):
+    listed = sheet("2020-10-20 12:00").replace("Status", "Status,Due date")
+    listed = listed.replace('",', f'",2020-{due},')
+    course.moodle("one", listed)
+    assert course.exported(listed) == exported
+
+
 def test_a_graded_upload_that_was_removed_is_in_doubt(course):
     course.moodle("one", sheet("2020-10-20 12:00"))
     removed = sheet("-", "No submission")
@@ -835,9 +854,13 @@ def test_commands_take_the_names_that_files_take(course, name):
     assert course.exported() == {"Ann": "10"}
     course.run("1-a", course.download(files))
     out = f"{course.term.top}/grades/lab1-a"
-    assert replay.names_of(out, read_json(f"{out}/results.json"), name) == [
-        "birchbob_2"
-    ]
+    assert replay.default_folder(name, "one", os.path.dirname(out)) == out
+    names = replay.names_of(out, read_json(f"{out}/results.json"), name)
+    assert names == ["birchbob_2"]
+    options = types.SimpleNamespace(memory=name, search=None)
+    settings = term_settings.read(course.term.top)
+    chosen = correction.chosen(settings, course.term.edition, options)
+    assert chosen == {"memory": {"birchbob_2"}}
 
 
 # --- pages -------------------------------------------------------------------

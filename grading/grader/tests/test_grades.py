@@ -278,7 +278,7 @@ def test_an_id_corrects_a_match_by_name(term):
         term.write("../l.csv", CANVAS + "Ann Ames,1,901,s,,,,\nAnn Ames,3,903,s,,,,\n"),
     )
     assert "no longer in the class list" in term.run("explain", "902")
-    assert term.run("explain", "xyz", refused=True).endswith("deadline)")
+    assert 'no student "xyz"' in term.run("explain", "xyz", refused=True)
 
 
 def test_manual_points_do_not_end_an_extension(scratch):

@@ -72,7 +72,7 @@ class Assignment:
         assert count
         return self.term.write("../edited.csv", text).removesuffix(".csv")
 
-    def grade(self, listing="submissions-1", worksheet="worksheet-1"):
+    def grade(self, listing="submissions-1", worksheet="worksheet-1", deadline="1-a"):
         path = self.term.place / "download.zip"
         lines = Path(f"{self.directory / listing}.list").read_text().splitlines()
         with zipfile.ZipFile(path, "w") as download:
@@ -81,7 +81,7 @@ class Assignment:
                 download.writestr(
                     entry, "<p>" if kind == "text" else archive(kind, name)
                 )
-        self.run("1-a", str(path), *self.roster(worksheet))
+        self.run(deadline, str(path), *self.roster(worksheet))
 
     def rows(self, worksheet, out="grades/lab1-a"):
         """Returns the grades in the import file, by login or participant number."""
@@ -234,6 +234,20 @@ def test_a_total_settles_several_drafts(term):
     moodle.grade("submissions-2", "worksheet-2")
     moodle.override("Jan van der Berg,,0")
     assert moodle.exported("worksheet-2")["jan"] == 0
+
+
+def test_anonymous_work_in_a_later_deadline_waits_for_the_free_days(term):
+    moodle = Assignment(term, "4.5/blind", "03-20")
+    settings = SETTINGS.format(due="03-20").replace("[late]", "[late]\nfree_days = 2")
+    earlier = '[lab.1.deadline.b]\nparts = ["II"]\ndue = "2026-02-02"\n'
+    term.write("course.toml", settings + earlier)
+    moodle.grade("../plain/submissions-1", "../plain/worksheet-1", "1-b")
+    moodle.grade()
+    assert moodle.exported() == {"43": 20, "52": 20, "54": 18, "51": 5}
+    moodle.run("report", "1-b")
+    assert "Participant" not in moodle.output
+    assert moodle.exported("worksheet-2") == {}, "Moodle has Bob's 16 already"
+    assert "the points of 4 other students" in moodle.output
 
 
 @pytest.mark.parametrize("profile", ["berlin", "angeles"])
