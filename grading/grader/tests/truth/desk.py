@@ -21,6 +21,7 @@ NO_ROW = "the class list has no row"
 LOCKED = "the gradebook locks or overrides"
 IGNORED = "Canvas ignores an import"
 DEDUCTED = "taken for Canvas's deduction"
+ZEROS = "points replace the 0"
 COPIED = "Assign Grades to Each Student Individually"
 NEEDS_POINTS = "the worksheet has no maximum grade"
 ALL_EXCUSED = "no deadline counts"  # no total exists, so none is withheld
@@ -56,6 +57,7 @@ class Export:
     text: str  # what the command printed
     locked: list[Person]  # named as having no row for that reason
     deducted: list[Person]  # named because a row replaces a lower grade
+    zeros: list[Person]  # named because a row replaces a 0
     reports: dict[str, bytes]  # the zip's files, by path
 
     @property
@@ -292,6 +294,7 @@ class Desk:
                     about,
                     self.named_after(LOCKED, about),
                     self.named_after(DEDUCTED, about),
+                    self.named_after(ZEROS, about),
                     self.reports(column),
                 )
             )

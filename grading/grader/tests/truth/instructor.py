@@ -342,6 +342,12 @@ class Instructor:
         self.desk.run("report", deadline.name)
         self.counts[kind.name.lower()] += 1
 
+    def is_tested(self, deadline: Deadline, upload: Upload) -> bool:
+        """The grader skips a download's earlier attempts unless they may count."""
+        if upload.files.passes is None or self.desk.traces.is_draft(upload):
+            return False
+        return self.desk.label_of(deadline, upload) is not None
+
     def grade_by_hand(self, deadline: Deadline, person: Person) -> None:
         """Grades a corrected copy of a student's work, or the first upload again."""
         uploads = self.settled_uploads(deadline, person)
@@ -350,9 +356,8 @@ class Instructor:
         number = next(self.world.numbers)
         files = random_files(self.rng, number)
         files = dataclasses.replace(files, passes=files.passes or ())
-        if number % 3 == 0 and uploads[0].files.passes is not None:
-            if not self.desk.traces.is_draft(uploads[0]):
-                files, uploads = uploads[0].files, uploads[:1]
+        if number % 3 == 0 and self.is_tested(deadline, uploads[0]):
+            files, uploads = uploads[0].files, uploads[:1]
         copy = Upload(number, person, uploads[-1].time, files, tuple(uploads))
         path = f"{self.system.place}/by-hand{number}/{person.student_id}"
         name, text = content(copy)
@@ -476,6 +481,8 @@ class Instructor:
             cell, text = self.system.cells[column, person], f"{points:.2f}"
             if [text] != cell.exported[-1:]:
                 cell.exported.append(text)
+            if cell.is_typed and cell.text != text == self.system.shown(column, person):
+                self.system.keep_score(column, person)
             if self.system.has_points(column, person, points):
                 cell.is_typed = False
         return is_imported

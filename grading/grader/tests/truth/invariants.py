@@ -91,8 +91,9 @@ class Check:
             return self.system.looks_like(column, listed, points)
         if self.system.has_points(column, person, points):
             return True
-        if points == 0 and self.system.shown(column, person) == "0.00":
-            return True  # whatever was entered, Canvas has deducted all of it
+        if self.system.shown(column, person) == f"{points:.2f}":
+            # Canvas's deduction from something else has left these points.
+            return points == 0 or self.system.cells[column, person].is_typed
         return self.looks_deducted(column, person, points)
 
     def looks_deducted(self, column: Column, person: Person, points: float) -> bool:
@@ -115,6 +116,8 @@ class Check:
             return
         if not self.system.would_change(column, person, row):
             raise Failure(f"I6: {where}: the row changes nothing")
+        if person in export.zeros and self.system.shown(column, person) == "0.00":
+            return  # Canvas may have deducted all of a typed grade
         if cell.is_typed and person not in export.deducted:
             if not self.system.has_points(column, person, float(row["points"])):
                 raise Failure(
@@ -202,6 +205,8 @@ class Check:
     ) -> float:
         points = grade.points or 0
         if self.world.late.charge:
+            return points
+        if self.system.shown(deadline, person) == f"{points:.2f}":
             return points
         has_points = self.system.has_points(deadline, person, points)
         if has_points or self.looks_deducted(deadline, person, points):
