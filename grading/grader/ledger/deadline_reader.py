@@ -113,6 +113,8 @@ class DeadlineReader:
             for stamp in [] if result.uploaded else further:
                 attempt = self.attempt(result, stamp)
                 attempt.label = attempt.result.label  # this includes the time
+                first_seen = max(result.seen.first, stamp.received)
+                attempt.result.seen = result.seen._replace(first=first_seen)
                 attempts.append(attempt)
         return attempts
 

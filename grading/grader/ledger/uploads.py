@@ -39,6 +39,7 @@ class Stamp(typing.NamedTuple):
 
     time: str = ""  # as the list writes it
     is_late: bool = False
+    received: float = 0  # by the grader, with the download that the list describes
 
 
 @dataclasses.dataclass
@@ -365,7 +366,7 @@ class Stamper:
             )
             stamps = [Stamp()] if came_twice else []
         if not any(self.clock.are_same(row.time, text) for text in times):
-            stamp = Stamp(row.time, row.status.is_late)
+            stamp = Stamp(row.time, row.status.is_late, result.seen.last)
             self.uploads.stamps[result.label] = [*stamps, stamp]
         self.uploads.described[result.label] = result.seen.last
 

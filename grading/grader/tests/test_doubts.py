@@ -396,6 +396,15 @@ def test_the_same_files_at_another_time_are_another_attempt(course):
     assert course.exported(sheet("2020-10-25 12:00")) == {"Ann": "36"}
 
 
+def test_the_same_files_may_come_again_after_an_archive_graded_by_hand(course):
+    course.moodle("one two", sheet("2020-10-20 12:00"))
+    path = course.term.write("../Ann Ames/app_wc.c", "one")
+    course.run("1-a", os.path.dirname(path))
+    assert course.exported(sheet("2020-10-20 12:00")) == {"Ann": "10"}
+    course.moodle("one two", sheet("2020-10-25 12:00"))
+    assert course.exported(sheet("2020-10-25 12:00")) == {"Ann": "36"}
+
+
 def test_earlier_files_without_a_worksheet_may_be_a_new_upload(course):
     course.moodle("one two", sheet("2020-10-20 12:00"))
     course.moodle("none", sheet("2020-10-21 12:00"))
