@@ -44,8 +44,8 @@ def repeats(table: Table) -> str:
     return (
         f"It counts if {table.numbers['REPEATS_FAILING']} of "
         f"{table.numbers['REPEATS']} further runs with the same seed fail too.\n"
-        f"If {' or '.join(by_twin)}, it also counts if the test's simulation ends in "
-        "the same way.\n"
+        "It counts at once if the test and its simulation each end in one of these "
+        f"ways: {', or '.join(by_twin)}.\n"
     )
 
 

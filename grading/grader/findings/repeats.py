@@ -1,7 +1,7 @@
 """Decides which runs of a graded test count, and which are still needed.
 
 The first repetition runs alone, since its finding may stop the others. A finding
-that is to be repeated counts if the simulated twin ends in it too. Otherwise the
+that is to be repeated counts if the simulated twin confirms it. Otherwise the
 reference must pass with the same seed, and enough further runs must fail.
 grading/harness/runner/repeats.c has the same steps, without the reference.
 """
@@ -126,10 +126,13 @@ class Decision:
         return ""
 
     def is_confirmed_by_twin(self, repetition: int, failure: Record) -> bool:
-        finding = failure["finding"]
-        if not self.has_twin or Price.TEST not in self.table.price(finding, Step.TWIN):
+        if not self.has_twin or not self.is_for_twins(failure["finding"]):
             return False
-        return bool(self.find(repetition, TWIN) == finding)
+        finding = self.find(repetition, TWIN)
+        return bool(finding) and self.is_for_twins(finding)
+
+    def is_for_twins(self, finding: str) -> bool:
+        return Price.TEST in self.table.price(finding, Step.TWIN)
 
     def reference_passes(self, repetition: int, failure: Record) -> bool:
         for attempt in CONTROLS:

@@ -108,8 +108,9 @@ class Checker:
 
     def run_twin(self, work: Work, test: Test, seed: int) -> Record:
         check = search_check.Searches(work.course, work.tests)
+        tree, loop_scale = self.tree_of(work, check), work.loop_scale(test.part)
         return self.known_failure(check) or self.trusted(
-            check, check.run_twin(self.tree_of(work, check), test, seed)
+            check, check.run_twin(tree, test, seed, loop_scale)
         )
 
     # --- checks ---

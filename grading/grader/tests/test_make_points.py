@@ -90,11 +90,18 @@ def random_endings(dice):
     for key in filter(lambda key: key.startswith("memory"), endings):
         endings[key] = endings[key][-1:]  # the grader runs it again, for the report
     twins = (f"sim:{part}-live:1" for part in PARTS if dice.random() < 0.5)
-    return endings | dict.fromkeys(twins, ["waited"])
+    return endings | dict.fromkeys(twins, [dice.choice(["waited", "endless_loop"])])
 
 
 SUBMISSIONS = {
     **{name: course.answer(in_each_step(name)) for name in TABLE.rules},
+    "waits-for-a-loop": course.answer(
+        in_each_step(findings.PASSED)
+        | {
+            "real:twin-live:1": ["waited", "passed"],
+            "sim:twin-live:1": ["endless_loop"],
+        }
+    ),
     "wrong-behind-another-finding": course.answer(
         {
             "sim:search-first:1": ["not_simulated"],
@@ -194,6 +201,7 @@ def test_the_grader_charges_what_the_table_says(finding, by_the_grader):
 @pytest.mark.slow
 def test_a_wait_counts_at_once_if_the_twin_waits_too(by_the_grader):
     assert by_the_grader["waited"]["twin"] == 11
+    assert by_the_grader["waits-for-a-loop"]["twin"] == 11
     assert by_the_grader["crashed"]["twin"] == 12, "it passes when it is repeated"
     assert by_the_grader["killed"]["twin"] == 12, "the run is made again"
 

@@ -45,8 +45,8 @@ enum { STEPS = STEP_MEMORY + 1 };
 // A price is a set of these.
 enum price {
     PRICE_FREE = 0,
-    // The points of the test. For a twin: the same finding counts in the test
-    // without being repeated.
+    // The points of the test. For a twin: if the test and its twin both end in
+    // findings with this price, the failure counts without being repeated.
     PRICE_TEST = 1 << 0,
     // A busy machine can cause the finding, so the rest of the price applies
     // only if the twin or RULE_REPEATS_FAILING further runs fail too.

@@ -8,17 +8,21 @@ static unsigned price_of(const struct probe *probe)
     return finding_price(probe->finding, test_step(probe->test));
 }
 
+static bool is_for_twins(enum finding finding)
+{
+    return (finding_price(finding, STEP_TWIN) & PRICE_TEST) != 0;
+}
+
 // Returns false if the twin has yet to run.
 static bool ask_twin(struct run *run, const struct probe *failure,
-                     struct test *twin, bool *is_same)
+                     struct test *twin, bool *confirms)
 {
-    *is_same = false;
-    if (twin == NULL ||
-        (finding_price(failure->finding, STEP_TWIN) & PRICE_TEST) == 0)
+    *confirms = false;
+    if (twin == NULL || !is_for_twins(failure->finding))
         return true;
     const struct probe *probe =
         probes_ask(run, twin, PROBE_SLOW, failure->repetition, 0);
-    *is_same = probe->finding == failure->finding;
+    *confirms = is_for_twins(probe->finding);
     return !probe->is_wanted;
 }
 
@@ -57,10 +61,10 @@ static bool settle(struct run *run, const struct probe *failure,
     unsigned adds = price & ~failure->test->price & (PRICE_TEST | PRICE_CAP);
     if ((price & PRICE_REPEAT) == 0 || adds == 0)
         return true;
-    bool is_same = false;
-    if (!ask_twin(run, failure, twin, &is_same))
+    bool twin_confirms = false;
+    if (!ask_twin(run, failure, twin, &twin_confirms))
         return false;
-    if (!is_same)
+    if (!twin_confirms)
         return repeat(run, failure);
     probe_charge(failure, failure->test);
     return true;
