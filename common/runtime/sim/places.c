@@ -15,6 +15,8 @@
 
 enum {
     PATH_BYTES = 4096,
+    REMEMBERED = 8,
+    TEXT_BYTES = 256,
 };
 
 struct place {
@@ -105,6 +107,27 @@ void places_find(const void *const *where, size_t count, char **texts)
     for (size_t i = 0; i < count; i++)
         if (texts[i] == NULL)
             texts[i] = xstrdup(place_offset(where[i]));
+}
+
+const char *place_text(const void *where)
+{
+    // Not on a heap, since each node has its own.
+    static struct {
+        char offset[PATH_BYTES + 32];
+        char text[TEXT_BYTES];
+    } known[REMEMBERED];
+    static size_t next;
+    const char *offset = place_offset(where);
+    for (size_t i = 0; i < REMEMBERED; i++)
+        if (strcmp(known[i].offset, offset) == 0)
+            return known[i].text;
+    size_t i = next++ % REMEMBERED;
+    snprintf(known[i].offset, sizeof known[i].offset, "%s", offset);
+    char *text;
+    places_find(&where, 1, &text);
+    snprintf(known[i].text, sizeof known[i].text, "%s", text);
+    free(text);
+    return known[i].text;
 }
 
 char *place_find_offset(const char *text)

@@ -12,6 +12,10 @@ enum {
 // slow, for when something has gone wrong. Texts are owned, never NULL.
 void places_find(const void *const *where, size_t count, char **texts);
 
+// The same for one place; borrowed until the next call. It remembers the last
+// few, since hundreds of threads may wait at the same line.
+const char *place_text(const void *where);
+
 // "build/debug/sim/lab2.so+0x1234": the same in each run, and at once. Static,
 // until the next call.
 const char *place_offset(const void *where);

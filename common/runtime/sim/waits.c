@@ -63,10 +63,7 @@ const char *sim_thread_text(const struct thread *t)
 void sim_print_place(const char *what, const struct thread *t,
                      const void *where)
 {
-    char *place;
-    places_find(&where, 1, &place);
-    dprintf(2, "%s at %s by %s\n", what, place, sim_thread_text(t));
-    free(place);
+    dprintf(2, "%s at %s by %s\n", what, place_text(where), sim_thread_text(t));
 }
 
 // --- The circle -------------------------------------------------------------
