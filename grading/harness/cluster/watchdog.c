@@ -74,20 +74,35 @@ static enum finding check_locked(struct watchdog *w, const struct member *home,
     return usage_check(used, w->cpu_limit_s);
 }
 
+// Kills the first node that exceeds a limit, which fails the test. Others are
+// stopped, so that they use nothing while the failure is reported.
+static void halt_locked(struct watchdog *w, const struct member *home,
+                        enum finding finding)
+{
+    bool is_first = w->culprit == NULL;
+    if (is_first) {
+        w->culprit = home;
+        w->finding = finding;
+        trial_declare(finding);
+    }
+    w->nodes[home->number].runs = false;
+    cluster_note_stack(w->c, home);
+    if (is_first)
+        process_kill(home->process);
+    else
+        process_stop(home->process);
+}
+
 static void look_locked(struct watchdog *w)
 {
     uint64_t progress = atomic_load(&w->c->progress);
-    for (int i = 0; i < NAMES_MAX && w->culprit == NULL; i++) {
+    for (int i = 0; i < NAMES_MAX; i++) {
         const struct member *home = &w->c->members[i];
         if (!w->nodes[i].runs)
             continue;
-        w->finding = check_locked(w, home, progress != w->progress);
-        if (w->finding == FINDING_PASSED)
-            continue;
-        w->culprit = home;
-        trial_declare(w->finding);
-        cluster_note_stack(w->c, home);
-        process_kill(home->process);
+        enum finding finding = check_locked(w, home, progress != w->progress);
+        if (finding != FINDING_PASSED)
+            halt_locked(w, home, finding);
     }
     w->progress = progress;
 }
