@@ -110,7 +110,8 @@ if ! said=$(LC_ALL=C make -s -C "$tree" graded "LAB=$lab" V=1 2>&1); then
     fail "it does not build. If \`make test\` works, your solution needs a \
 file or a change that was left out"
 fi
-warnings=$(make -s -C "$tree" warnings "LAB=$lab" 2>/dev/null) ||
+# With -s, V=1 hides the lines of progress.
+warnings=$(make -s -C "$tree" warnings "LAB=$lab" V=1 2>/dev/null) ||
     unchecked "it builds, but not for the simulation; \`make test SIM=1\` says why"
 if [ -n "$warnings" ]; then
     printf '%s\n' "$warnings"
