@@ -22,6 +22,7 @@ from grading.grader.lists.people import Person
 from grading.grader.lists.people_index import Index
 
 FILE, REGISTER, WHO = "roster.csv", "people.json", "who.csv"
+LOST = "?"  # what Excel writes for a letter that the file's encoding lacks
 # Other tables that name students, and their sorted titles if these are fixed.
 NOT_LISTS = {
     "late.csv": "rule,student,value",
@@ -257,9 +258,11 @@ class Register:
         elif signature(row) not in self.known:
             person.keys |= row.keys
             person.names |= row.names
-            if row.names or not person.names:
+            if (row.names or not person.names) and LOST not in row.name:
                 person.name = row.name
             self.index.add(person)
+        elif row.names and LOST in person.name:
+            person.name = row.name
         for kind, keys in row.ids.items():
             person.ids.setdefault(kind, set()).update(keys)
         self.known[signature(row)] = person.uid
