@@ -105,10 +105,11 @@ class Reader:
     ) -> str:
         if LABEL.fullmatch(text):
             return f'there is no attempt "{text}", or it is withdrawn: remove the line'
-        if len(matches) > 1:
+        namesakes = self.people.index.find(text, [text])
+        if len(matches) > 1 and len(matches) >= len(namesakes):
             pages = sorted(f"{attempt.result.name}.html" for attempt in matches)
             return f'"{text}" may be {" or ".join(pages)}: write one of these'
-        if self.people.index.find(text, [text]):
+        if namesakes:
             return f'several students are called "{text}": write an id'
         names = [person.name for person in self.people.people.values()]
         for attempt in self.known:

@@ -227,7 +227,9 @@ def summary_rows(
         table_row(*known[at][1:], parts, most)._replace(name=name, note="")
         for name, at in places.items()
     ]
-    note = f"{len(scored)} submissions, {len(scored) - len(known)} without a total"
+    note = f"{len(scored)} submissions"
+    if len(known) < len(scored):
+        note += f", {len(scored) - len(known)} without a total"
     blank = [""] * (len(parts) + 1 + has_percent_column(most))
     return [terminal.Row("", blank, note), *rows]
 
