@@ -472,9 +472,12 @@ class Instructor:
             if COPIED in export.text and column:
                 self.system.grade_individually(column)
             for person, row in export.rows.items():
+                before = self.system.shown(column, person)
                 self.system.import_row(column, person, row)
                 latest = self.system.latest_upload(column, person)
-                is_known = latest in self.desk.traces.downloaded
+                # A cell that stays as it was may have been typed back by hand.
+                has_changed = before != self.system.shown(column, person)
+                is_known = has_changed and latest in self.desk.traces.downloaded
                 self.system.cells[column, person].is_deduction_known = is_known
             self.world.record(f"imports {name_of(column)}")
         for person, points in agreed.items():

@@ -32,7 +32,7 @@ Row = dict[str, str]
 class Cell:
     text: str = ""  # as it was entered
     is_typed: bool = False  # entered by hand, and no export agrees with it
-    is_deduction_known: bool = False  # the import was for an upload that was graded
+    is_deduction_known: bool = False  # the import changed it, for a graded upload
     exported: list[str] = dataclasses.field(default_factory=list)  # oldest first
 
 
