@@ -9,7 +9,8 @@ H2. The value of the student's last file was exported.
 H3. The value of an earlier file was exported if the later files were not
     imported, and typed back by hand if one of them was. Other students' cells
     may show which; otherwise the origin is undecided. It also is if the value
-    has arrived only after a list that lacked it: its file was outdated by then.
+    has arrived only after a list that lacked it, since its file was outdated by
+    then; or if that file was not imported either.
 H4. A value is forgotten once a list shows that another one replaced it.
 
 A cell may stand for another value than it shows: see ImportFile.
@@ -156,7 +157,8 @@ class ColumnHistory:
             return Origin.EXPORTED  # H2
         if later_files & imported:
             return Origin.BY_HAND  # H3
-        if later_files <= not_imported and cell not in self.missed.get(student, ()):
+        is_missed = cell in self.missed.get(student, ()) or not_imported >= set(sources)
+        if later_files <= not_imported and not is_missed:
             return Origin.EXPORTED  # H3
         return Origin.UNDECIDED
 

@@ -129,10 +129,19 @@ def test_the_same_download_can_be_exported_again_without_an_import(corrected):
 
 
 def test_a_cell_that_stays_empty_shows_that_a_file_was_not_imported(course):
+    course.set_totals(bob=0)
     course.canvas["ann"] = course.export_fresh()["ann"]
-    course.set_totals(ann=10)
+    course.set_totals(ann=10, bob=90)
     course.export_fresh()
     assert course.export_fresh() == {"ann": "10", "bob": "90"}
+
+
+def test_the_value_of_a_file_that_was_not_imported_may_have_been_typed(course):
+    course.export_fresh()
+    course.set_totals(ann=10)
+    course.export()
+    assert course.export_fresh(ann="90") == {"bob": "90"}
+    assert UNDECIDED in course.output
 
 
 def test_a_skipped_zero_does_not_show_that_a_file_was_not_imported(course):
