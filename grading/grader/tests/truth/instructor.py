@@ -14,7 +14,7 @@ from grading.grader.tests.truth.desk import (
     Failure,
     Refusal,
 )
-from grading.grader.tests.truth.systems import Column, content, name_of
+from grading.grader.tests.truth.systems import Column, Row, content, name_of
 from grading.grader.tests.truth.traces import Document
 from grading.grader.tests.truth.true_grade import ADJUSTMENTS, TOTALS, Truth
 from grading.grader.tests.truth.world import (
@@ -463,6 +463,15 @@ class Instructor:
         self.world.record(f"{name_of(column)}: types {text} for {person} in the system")
         self.counts["typed grade"] += 1
 
+    def import_row(self, column: Column, person: Person, row: Row) -> None:
+        before = self.system.shown(column, person)
+        self.system.import_row(column, person, row)
+        latest = self.system.latest_upload(column, person)
+        # A cell that stays as it was may have been typed back by hand.
+        has_changed = before != self.system.shown(column, person)
+        is_known = has_changed and latest in self.desk.traces.downloaded
+        self.system.cells[column, person].is_deduction_known = is_known
+
     def take_to_system(self, export: Export, agreed: dict[Person, float]) -> bool:
         """Imports the file, or not yet; returns which. agreed: the points of the
         students who have a row, or need none."""
@@ -472,13 +481,7 @@ class Instructor:
             if COPIED in export.text and column:
                 self.system.grade_individually(column)
             for person, row in export.rows.items():
-                before = self.system.shown(column, person)
-                self.system.import_row(column, person, row)
-                latest = self.system.latest_upload(column, person)
-                # A cell that stays as it was may have been typed back by hand.
-                has_changed = before != self.system.shown(column, person)
-                is_known = has_changed and latest in self.desk.traces.downloaded
-                self.system.cells[column, person].is_deduction_known = is_known
+                self.import_row(column, person, row)
             self.world.record(f"imports {name_of(column)}")
         for person, points in agreed.items():
             cell, text = self.system.cells[column, person], f"{points:.2f}"
