@@ -46,8 +46,9 @@ def disturb(place, kinds, count, **setting):
     if subprocess.run([*namespace, "true"], check=False).returncode != 0:
         pytest.skip("a disk that can be filled needs a mount namespace")
     script = [sys.executable, "-B", course.HERE / "disturb.py", place / "setting.json"]
+    first = os.environ.get("SEED") or "1"  # make passes an empty one
     run = subprocess.run(
-        suites.dying_with_us([*namespace, *script, os.environ.get("SEED", "1"), count]),
+        suites.dying_with_us([*namespace, *script, first, count]),
         env=course.environment(PYTHONPATH=setting["course"]),
         check=False,
     )
@@ -60,7 +61,7 @@ def test_a_disturbed_grade_is_true_or_withheld(tmp_path):
     disturb(
         tmp_path,
         KINDS,
-        os.environ.get("GRADINGS", "5"),
+        os.environ.get("GRADINGS") or "5",
         course=f"{tmp_path}/course",
         options=["--no-sandbox", "--release", "checkout"],
         most=12,

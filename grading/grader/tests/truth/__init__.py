@@ -4,9 +4,7 @@
     traces.py         which of them the grader can know about
     true_grade.py     the numbered rules of docs/teach/grading.md
     systems.py        what a course system shows, hides and imports
-    canvas.py         Canvas with its late policy, and Gradescope
-    moodle.py         Moodle's settings and events in a term
-    moodle_server.py  Moodle's files, as real servers write them
+    lms/              Canvas, Gradescope and Moodle
     desk.py           commands and files, the only contact with the grader
     instructor.py     grades, exports and decides
     remedies.py       what the instructor does about each doubt

@@ -8,11 +8,11 @@ from collections.abc import Callable
 
 from grading.grader.tests.stored_term import StoredTerm
 from grading.grader.tests.truth import remedies
-from grading.grader.tests.truth.canvas import Canvas, Gradescope
 from grading.grader.tests.truth.desk import Desk, Export, Failure
 from grading.grader.tests.truth.instructor import Instructor
 from grading.grader.tests.truth.invariants import Check
-from grading.grader.tests.truth.moodle import Moodle
+from grading.grader.tests.truth.lms.canvas import Canvas, Gradescope
+from grading.grader.tests.truth.lms.moodle import Moodle
 from grading.grader.tests.truth.systems import Blackboard, Brightspace, Column, name_of
 from grading.grader.tests.truth.world import (
     Deadline,

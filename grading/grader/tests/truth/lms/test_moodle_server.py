@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.grader.tests.truth.moodle_server import (
+from grading.grader.tests.truth.lms.moodle_server import (
     VERSIONS,
     Assignment,
     File,
@@ -21,7 +21,7 @@ from grading.grader.tests.truth.moodle_server import (
 )
 from grading.grader.tests.truth.world import ZONE
 
-REAL = Path(__file__).parents[1] / "data/moodle"
+REAL = Path(__file__).parents[2] / "data/moodle"
 ARCHIVE = "submission-lab1.tar.gz"
 PEOPLE = {
     "ann": "Ann Ames",

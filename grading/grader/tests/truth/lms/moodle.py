@@ -7,8 +7,8 @@ import zipfile
 import zoneinfo
 from pathlib import Path
 
-from grading.grader.tests.truth import moodle_server as server
-from grading.grader.tests.truth.moodle_server import DEFAULT_GROUP, State
+from grading.grader.tests.truth.lms import moodle_server as server
+from grading.grader.tests.truth.lms.moodle_server import DEFAULT_GROUP, State
 from grading.grader.tests.truth.systems import (
     Column,
     Row,
