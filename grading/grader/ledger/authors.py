@@ -114,12 +114,14 @@ class Matcher:
     def __init__(
         self,
         index: Index,
+        listed: Index,  # the list's rows, whose teams the deadline may not have
         owners: dict[str, str],
         declared: dict[str, list[Person]],
         is_list_new: bool,  # it is at least as recent as all submissions
     ) -> None:
         self.is_list_new = is_list_new
         self.index = index
+        self.listed = listed
         self.owners = owners  # Kept.owners, which match() updates
         self.declared = declared  # the authors in who.csv, by submission
         # By course system and shape of an id: the kinds that such ids match.
@@ -168,7 +170,7 @@ class Matcher:
         """A group's number may equal a participant's, whose name may be hidden."""
         number = author.result.id
         matches = people.with_number(self.index.having([number]), author.name, number)
-        if self.index.teams_called(author.team_name):
+        if any(one.teams_called(author.team_name) for one in (self.index, self.listed)):
             return [person for person in matches if not person.is_anonymous]
         return matches
 

@@ -102,10 +102,14 @@ class Book:
                     uploaders[name].update(attempt.owners)
         return list(uploaders.values())
 
-    def is_pending(self, doubt: str) -> bool:
+    def is_pending(self, person: Person, doubt: str) -> bool:
         """Whether this doubt means that a student without an attempt probably has
-        work, or will have."""
-        return not self.fits if doubt == STRANGERS else bool(doubt)
+        work, or will have. A deadline's list that lacks the student lacks their
+        team and number too, by which their work would be found."""
+        if doubt != STRANGERS:
+            return bool(doubt)
+        own = self.people.own_list
+        return not self.fits or (own is not None and person.uid not in own.rows)
 
     def remember(self, grades: dict[str, Grade], decisions: list[Decision]) -> None:
         """Notes the facts that the lines were made for, and today's."""
@@ -191,7 +195,8 @@ class Book:
         return [
             grade.person
             for grade in self.grades.values()
-            if not (grade.counted or grade.excused or self.is_pending(grade.doubt))
+            if not (grade.counted or grade.excused)
+            and not self.is_pending(grade.person, grade.doubt)
         ]
 
     def rated(self, result: Result) -> Rated:

@@ -128,9 +128,10 @@ class DeadlineReader:
         members = self.people.members(owners)
         attempt = Attempt(copy, result.label, uids(owners), uids(members))
         attempt.by_hand = result.by_hand and stamp == Stamp()
+        seconds = self.uploads.first_download(result)
+        attempt.downloaded = datetime.datetime.fromtimestamp(seconds).astimezone()
         if not stamp.time and len(self.uploads.stamps.get(result.label, ())) > 1:
-            seconds = self.uploads.first_download(result)
-            attempt.not_after = datetime.datetime.fromtimestamp(seconds).astimezone()
+            attempt.not_after = attempt.downloaded
         attempt.is_draft = self.is_draft(attempt.members, stamp.time)
         attempt.came_again = self.uploads.came_again(result)
         if time := self.clock.moment(copy.uploaded):

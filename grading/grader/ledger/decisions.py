@@ -258,7 +258,7 @@ class Reader:
         self, decision: Decision, person: Person, unknown: dict[str, str]
     ) -> Attempt | None:
         gives_points = decision.gives_points_without_work
-        may_have_work = self.book.is_pending(unknown.get(person.uid, ""))
+        may_have_work = self.book.is_pending(person, unknown.get(person.uid, ""))
         if gives_points and self.attempts and not may_have_work:
             team = [member.uid for member in self.people.members([person])]
             for uid in team:

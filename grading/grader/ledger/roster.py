@@ -262,8 +262,9 @@ class Roster:
     def assign(self, results: list[Result]) -> list[list[Person]]:
         """Returns the authors of each result."""
         self._check_who({result.name for result in results})
+        listed = Index(list(self.own_list.rows.values()) if self.own_list else [])
         matcher = Matcher(
-            self.index, self.kept.owners, self._declared, self.is_list_new
+            self.index, listed, self.kept.owners, self._declared, self.is_list_new
         )
         owners = list(map(self._owners, results, matcher.match(results)))
         self._assign_unmatched(results, owners)

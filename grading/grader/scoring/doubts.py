@@ -55,9 +55,7 @@ EXTENSION_IMPLIED = (
 EXTENSION_UNKNOWN = "the list's extension is not understood: add it to late.csv"
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
 DAYS_UNKNOWN = "days late are unknown: enter the upload's time in late.csv"
-CAME_TWICE = (
-    ", for {attempt}, the first of two uploads of these files, before {limit:%F %R}"
-)
+WHICH_UPLOAD = ", for {attempt}, whose files were uploaded before {limit:%F %R}"
 TIME_IS_LATE = "{line} has a time after the download: correct it, or use `confirm`"
 TIME_IS_EARLY = (
     "{line} has a time before the due date, but the upload is marked late: correct "
@@ -217,7 +215,7 @@ class Doubts:
         if not is_picked and self.is_tied(grade):
             return Doubt(ORDER_UNKNOWN)
         for rated in grade.attempts:
-            if has_impossible_time(rated.attempt):
+            if self.follows_its_download(rated, grade):
                 return self.days_unknown(rated.attempt)
         if self.lacks_time(grade.counted, grade):
             return self.days_unknown(grade.counted.upload)
@@ -225,11 +223,30 @@ class Doubts:
         return first_of(*impossible, self.about_early_time(grade.counted.upload))
 
     def days_unknown(self, upload: Attempt) -> Doubt:
+        """If there is a later upload, the course system shows the time of that one."""
         text = DAYS_UNKNOWN
-        if upload.not_after:
-            limit = upload.not_after.astimezone(self.rules.zone)
-            text += CAME_TWICE.format(attempt=upload.label, limit=limit)
+        if upload.downloaded and (upload.not_after or self.has_later_upload(upload)):
+            limit = upload.downloaded.astimezone(self.rules.zone)
+            text += WHICH_UPLOAD.format(attempt=upload.label, limit=limit)
         return Doubt(text, untimed=upload.label)
+
+    def has_later_upload(self, upload: Attempt) -> bool:
+        """Whether an upload that is not graded followed this one's first download."""
+        assert upload.downloaded is not None
+        others = (other for uid in upload.members for other in self.ungraded_of[uid])
+        return any(other.time and other.time > upload.downloaded for other in others)
+
+    def follows_its_download(self, rated: Rated, grade: Grade) -> bool:
+        """Whether a line puts an upload after the download that had it. The line is
+        then about the second upload of the same files."""
+        attempt = rated.attempt
+        if attempt.not_after is None:
+            return False
+        if attempt.time is not None and attempt.time > attempt.not_after:
+            return True
+        if grade.due is None or rated.days is None:
+            return False
+        return rated.days > self.rules.days_late(grade.due, attempt.not_after)
 
     def about_late_time(self, upload: Attempt) -> Doubt | None:
         """Finds a typo in an `uploaded` line: no upload follows its own grading."""
@@ -342,13 +359,6 @@ def matters_although_too_late(upload: Ungraded, grade: Grade) -> bool:
     if not grade.counted.is_too_late or not grade.points:
         return False
     return not upload.is_before(grade.counted.upload)
-
-
-def has_impossible_time(attempt: Attempt) -> bool:
-    """Whether an `uploaded` line puts an upload after the download that had it."""
-    if attempt.time is None or attempt.not_after is None:
-        return False
-    return attempt.time > attempt.not_after
 
 
 def is_unplaced(upload: Attempt, attempts: list[Attempt]) -> bool:

@@ -30,6 +30,7 @@ class Attempt:
     by_hand: bool = False  # it did not come from a course system
     is_empty: bool = False  # no work; it only carries manual points
     not_after: datetime.datetime | None = None  # a bound for an unknown time
+    downloaded: datetime.datetime | None = None  # when a download first had its files
     is_draft: bool = False  # the course system has it, but it was not submitted
     came_again: bool = False  # in a download without a list: uploads.py
     # Of a copy for some members of the team: their uids.

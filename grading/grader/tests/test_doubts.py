@@ -507,6 +507,14 @@ def test_a_student_in_doubt_is_named_although_the_worksheet_lacks_her(course):
     assert "(not graded yet): Bea Bell" in course.run("export", "1-a", "moodle")
 
 
+def test_a_strangers_work_may_be_of_a_student_whom_the_worksheet_lacks(course):
+    course.moodle("one", sheet("2020-10-20 12:00"))
+    course.run("term", "table", *course.roster("name\nAnn Ames\nBea Bell\n"))
+    course.run("1-a", course.download({"red_8_assignsubmission_file/app_wc.c": "one"}))
+    output = course.run("export", "1-a", "moodle")
+    assert "matches no student: see who.csv): Bea Bell" in output
+
+
 def test_a_listed_upload_that_is_gone_can_be_dismissed(course):
     course.moodle("one", sheet("2020-10-20 12:00"))
     course.exported(sheet("2020-10-22 12:00"))
@@ -532,16 +540,26 @@ def test_files_that_were_downloaded_in_time_stay_on_time(course):
     assert course.exported(too_late) == {"Ann": "10"}
 
 
-def test_an_upload_cannot_be_later_than_its_download(course):
+@pytest.mark.parametrize(
+    "wrong, right",
+    [("uploaded,2020-11-20 12:00", "uploaded,2020-10-23 12:00"), ("days,29", "days,1")],
+)
+def test_an_upload_cannot_be_later_than_its_download(course, wrong, right):
     course.term.settle("percent_a_day = 10\nlast_day = 3", ("10-22", "10-31", "11-07"))
     course.moodle("one", None, packed=True)
     too_late = sheet("2020-11-20 12:00", f"{SUBMITTED} - 28 days 13 hours late")
     course.moodle("one", too_late)
     assert course.exported(too_late) == {}
     label = course.label()
-    for time, exported in ("11-20", {}), ("10-23", {"Ann": "9"}):
-        course.decide("late", f"uploaded,2020-{time} 12:00,{label}")
+    for line, exported in (wrong, {}), (right, {"Ann": "9"}):
+        course.decide("late", f"{line},{label}")
         assert course.exported(too_late) == exported
+
+
+def test_a_request_for_a_time_excludes_the_draft_that_moodle_shows(course):
+    course.moodle("one", None, packed=True)
+    assert course.exported(sheet("2020-10-24 12:00", "Draft (not submitted)")) == {}
+    assert "whose files were uploaded before 2020-10-23 20:40" in course.output
 
 
 def test_a_line_that_waited_for_an_attempt_is_not_for_any_of_several(course):
@@ -787,6 +805,17 @@ def test_anonymous_work_waits_if_a_line_names_a_student(course):
     assert course.term.rows("grades/lab1-a/export/moodle.csv") == []
     course.run("report", "1-a", *course.roster(named))
     assert course.exported(named) == {"Ann": "10"}
+
+
+def test_a_groups_number_is_not_that_of_an_anonymous_participant(course):
+    course.run("1-a", course.download({"red_8_assignsubmission_file/app_wc.c": "one"}))
+    anonymous = (
+        "Identifier,Status,Group,Grade,Maximum grade,Last modified (grade)\n"
+        f"Participant 7,{SUBMITTED},red,,40,-\n"
+        "Participant 8,No submission,blue,,40,-\n"
+    )
+    output = course.run("export", "1-a", "moodle", *course.roster(anonymous))
+    assert "matches no student: see who.csv): Participant 7; Participant 8" in output
 
 
 def test_an_upload_time_after_the_grading_is_in_doubt(course):

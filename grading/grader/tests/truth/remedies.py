@@ -325,9 +325,7 @@ class Round:
             for label in self.desk.untimed_labels(self.deadline)
             if self.desk.upload_labeled(self.deadline, label).author in team
         ]
-        twice = re.search(
-            r"for (\S+), the first of two .* before ([-\d]+ [\d:]+)", doubt
-        )
+        twice = re.search(r"for (\S+), whose files .* before ([-\d]+ [\d:]+)", doubt)
         if not labels and not twice:
             raise Failure(f"late.csv has no line to fill in for {person}: {doubt}")
         label = twice[1] if twice else labels[-1]
@@ -450,10 +448,7 @@ class Round:
         """Adopts a grade that was typed into the course system, or deletes it."""
         cell = self.system.cells[self.deadline, person]
         if self.deadline and not cell.is_typed and self.is_deducted(person):
-            is_last_export = [cell.text] == cell.exported[-1:]
-            self.require(
-                not (is_last_export and cell.is_deduction_known), person, doubt
-            )
+            self.require(not self.is_plain_deduction(person), person, doubt)
         if self.deadline and self.lacks_late_upload(person):
             self.download_again(person, doubt)
         elif self.deadline is None or not cell.is_typed or self.rng.random() < 0.5:
@@ -465,6 +460,14 @@ class Round:
             if self.is_deducted(person):
                 self.system.keep_score(self.deadline, person)
             self.adopt("adopt a typed grade", person, float(cell.text))
+
+    def is_plain_deduction(self, person: Person) -> bool:
+        """If a deduction leaves the points of an earlier export, the cell may also
+        mean that the last export was not imported, and the deduction was waived."""
+        cell = self.system.cells[self.deadline, person]
+        if self.system.shown(self.deadline, person) in cell.exported:
+            return False
+        return [cell.text] == cell.exported[-1:] and cell.is_deduction_known
 
     def is_deducted(self, person: Person) -> bool:
         text = self.system.cells[self.deadline, person].text
