@@ -275,7 +275,8 @@ static const struct cluster_test tests[] = {
     TEST("2.2", 1, GRADED_SAFETY, "clients share keys", clients_share_keys,
          "The history of all clients is linearizable, and the servers have "
          "equal states in the end.",
-         .open.claim = "The history of all clients is linearizable."),
+         .open.claim = "The history of all clients is linearizable.",
+         .load = true),
     TEST("2.5", 1, GRADED_SAFETY, "messages are lost and late",
          messages_are_lost_and_late,
          "The history is linearizable although messages are lost and late.",
@@ -283,17 +284,21 @@ static const struct cluster_test tests[] = {
                   "KeyValue.Append;lose-request Paxos.Accept;lose-reply "
                   "Paxos.Accept;lose-request Paxos.Decide;late "
                   "KeyValue.Append;late Paxos.Accept;wait Paxos.Accept",
-         .open.marks = "lose-reply c>s;lose-reply s>s;late c>s;late s>s"),
+         .open.marks = "lose-reply c>s;lose-reply s>s;late c>s;late s>s",
+         .load = true),
     TEST("2.4", 1, GRADED_SAFETY, "servers crash", servers_crash,
-         "The history is linearizable although two of five servers crash."),
+         "The history is linearizable although two of five servers crash.",
+         .load = true),
     TEST("2.2", 1, GRADED_SAFETY, "servers pause and are partitioned",
          servers_pause_and_are_partitioned,
          "The history is linearizable although servers pause, and although "
          "some clients reach a server that is partitioned from the others. "
-         "Meanwhile the others are as fast as before."),
+         "Meanwhile the others are as fast as before.",
+         .load = true),
     TEST("2.3", 1, GRADED_SAFETY, "gaps are left", gaps_are_left,
          "A partition during agreements stops only clients of the minority, "
-         "and only while it lasts."),
+         "and only while it lasts.",
+         .load = true),
     {.about = {.part = "3b",
                .name = "anything happens",
                .claim = "The history is linearizable under random faults, and "
@@ -302,6 +307,7 @@ static const struct cluster_test tests[] = {
                .section = "2.4",
                WEIGHT(2),
                .kind = GRADED_SAFETY,
+               .load = true,
                .marks = "deed kill;deed crash;deed pause;deed hold;deed cut;"
                         "deed part;lose-reply KeyValue.Append;"
                         "lose-request Paxos.Accept;lose-reply Paxos.Prepare;"
@@ -320,7 +326,8 @@ static const struct cluster_test tests[] = {
     TEST("2.6", 1, GRADED_LIMIT, "memory is small after random faults",
          memory_is_small_after_faults,
          "After a run with random faults and small values, a server has at "
-         "most 20 MiB of memory."),
+         "most 20 MiB of memory.",
+         .load = true),
 };
 
 int main(int argc, char **argv)

@@ -302,12 +302,14 @@ static const struct cluster_test tests[] = {
          .marks =
              "lose-request Paxos.Prepare;lose-reply Paxos.Prepare;lose-request "
              "Paxos.Accept;lose-reply Paxos.Accept;lose-request Paxos.Decide;"
-             "late Paxos.Prepare;late Paxos.Accept;wait Paxos.Accept"),
+             "late Paxos.Prepare;late Paxos.Accept;wait Paxos.Accept",
+         .load = true),
     TEST("1.9", 1, GRADED_PROGRESS, "partitions come and go",
          partitions_come_and_go,
          "However the network is partitioned, no two peers learn different "
          "values. When a majority is connected again, it decides soon.",
-         .marks = "lose-request Paxos.Prepare;lose-reply Paxos.Accept"),
+         .marks = "lose-request Paxos.Prepare;lose-reply Paxos.Accept",
+         .load = true),
     {.about = {.part = "3a",
                .name = "anything happens",
                .claim = "No two peers ever learn different values, whatever "
@@ -315,6 +317,7 @@ static const struct cluster_test tests[] = {
                .section = "1.7",
                WEIGHT(1),
                .kind = GRADED_SAFETY,
+               .load = true,
                .marks = "deed kill;deed crash;deed pause;deed hold;deed cut;"
                         "deed part;lose-request Paxos.Accept;"
                         "lose-reply Paxos.Prepare;lose-request Paxos.Decide;"

@@ -202,18 +202,19 @@ static void disks_are_lost_under_load(struct cluster *c)
 static const struct cluster_test tests[] = {
     TEST("power fails at all servers", power_fails_at_all_servers,
          "Each acknowledged write survives, once, whenever the power fails.",
-         .marks = "tear;fail-flush"),
+         .marks = "tear;fail-flush", .load = true),
     TEST(
         "power fails at one server", power_fails_at_one_server,
         "Each acknowledged write survives, once, whichever server loses power.",
-        .marks = "tear;fail-flush"),
-    TEST(
-        "a disk is full for a while", a_disk_is_full_for_a_while,
-        "A server whose disk is full exits, and recovers when there is space."),
+        .marks = "tear;fail-flush", .load = true),
+    TEST("a disk is full for a while", a_disk_is_full_for_a_while,
+         "A server whose disk is full exits, and recovers when there is space.",
+         .load = true),
     TEST("all disks are lost, one by one", all_disks_are_lost_one_by_one,
-         "The service outlives each of its disks."),
+         "The service outlives each of its disks.", .load = true),
     TEST("disks are lost under load", disks_are_lost_under_load,
-         "The history is linearizable while fewer than half lose their disks."),
+         "The history is linearizable while fewer than half lose their disks.",
+         .load = true),
 };
 
 int main(int argc, char **argv)

@@ -316,12 +316,14 @@ static const struct cluster_test tests[] = {
          "restarted."),
     TEST("R3", "3.3", 3, GRADED_SAFETY, "all servers crash under load",
          all_servers_crash_under_load,
-         "The history is linearizable although all servers crash at once."),
+         "The history is linearizable although all servers crash at once.",
+         .load = true),
     TEST("R3", "3.3", 2, GRADED_SAFETY,
          "the service is linearizable under random faults",
          the_service_is_linearizable_under_random_faults,
          "The history is linearizable under random faults, and no term has "
-         "two leaders."),
+         "two leaders.",
+         .load = true),
     TEST("R3", "3.4", 1, GRADED_LIMIT, "a Put takes one flush",
          a_put_takes_one_flush,
          "A server flushes when something has changed, and not otherwise."),
@@ -339,7 +341,8 @@ static const struct cluster_test tests[] = {
     TEST("R4", "4.3", 3, GRADED_SAFETY,
          "servers restart while the log is replaced",
          servers_restart_while_the_log_is_replaced,
-         "The history is linearizable while snapshots are taken and sent."),
+         "The history is linearizable while snapshots are taken and sent.",
+         .load = true),
 };
 
 int main(int argc, char **argv)

@@ -329,36 +329,45 @@ static void random_faults(struct cluster *c)
 static const struct cluster_test tests[] = {
     TEST("2.3", 1, "groups join and leave under load",
          groups_join_and_leave_under_load,
-         "What clients see is linearizable while groups join and leave."),
+         "What clients see is linearizable while groups join and leave.",
+         .load = true),
     TEST("2.3", 1, "rapid changes under load", rapid_changes_under_load,
          "What clients see is linearizable, however fast configurations "
-         "follow each other."),
+         "follow each other.",
+         .load = true),
     TEST("2.4", 1, "shards move in both directions",
          shards_move_in_both_directions,
          "What clients see is linearizable while shards move in both "
-         "directions."),
+         "directions.",
+         .load = true),
     TEST("2.4", 1, "messages are lost under load", messages_are_lost_under_load,
          "What clients see is linearizable, though messages are lost.",
          .marks = "lose-request KeyValue.Append;lose-reply "
                   "KeyValue.Append;lose-request Paxos.Accept;lose-reply "
-                  "a>b;lose-reply b>a;lose-reply Master.Query"),
+                  "a>b;lose-reply b>a;lose-reply Master.Query",
+         .load = true),
     TEST("2.4", 1, "messages are late under load", messages_are_late_under_load,
          "What clients see is linearizable, though messages are late.",
          .marks = "late KeyValue.Append;late Paxos.Accept;late "
-                  "a>b;late Master.Query"),
+                  "a>b;late Master.Query",
+         .load = true),
     TEST("2.4", 1, "servers crash under load", servers_crash_under_load,
          "What clients see is linearizable though a server of each group and a "
-         "master crash."),
+         "master crash.",
+         .load = true),
     TEST("2.4", 1, "servers pause under load", servers_pause_under_load,
-         "What clients see is linearizable though servers pause and resume."),
+         "What clients see is linearizable though servers pause and resume.",
+         .load = true),
     TEST("2.4", 1, "groups are partitioned under load",
          groups_are_partitioned_under_load,
          "What clients see is linearizable though groups cannot reach each "
-         "other for a while."),
+         "other for a while.",
+         .load = true),
     TEST("2.3", 1, "groups reconfigure at different times",
          groups_reconfigure_at_different_times,
          "What clients see is linearizable though groups adopt configurations "
-         "at very different times."),
+         "at very different times.",
+         .load = true),
     {.about = {.part = "4b",
                .name = "random faults",
                .claim = "What clients see is linearizable whatever fails, and "
@@ -366,6 +375,7 @@ static const struct cluster_test tests[] = {
                .section = "2.4",
                WEIGHT(1),
                .kind = GRADED_SAFETY,
+               .load = true,
                // STAFF BEGIN guided
                .marks = RANDOM_MARKS ";lose-reply Shards.Fetch",
                // STAFF END

@@ -113,6 +113,7 @@ static const struct cluster_test tests[] = {
                .section = "2.4",
                WEIGHT(1),
                .kind = GRADED_SAFETY,
+               .load = true,
                // STAFF BEGIN guided
                .marks = "deed kill;deed crash;deed pause;deed cut;deed part;"
                         "deed hold;lose-reply KeyValue.Append;"
@@ -130,7 +131,7 @@ static const struct cluster_test tests[] = {
                           memory_is_small_after_faults,
                           "After a run with random faults and small values, a "
                           "server has at most 20 MiB of memory.",
-                          .open.section = "2.7"),
+                          .open.section = "2.7", .load = true),
 };
 
 int main(int argc, char **argv)

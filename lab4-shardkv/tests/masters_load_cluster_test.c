@@ -121,16 +121,19 @@ static void random_faults(struct cluster *c)
 static const struct cluster_test tests[] = {
     TEST(1, "1.6", 1, "clients see one history", clients_see_one_history,
          "What clients see at all masters is one history: each change makes "
-         "one configuration, and no answer is stale."),
+         "one configuration, and no answer is stale.",
+         .load = true),
     TEST(1, "1.7", 1, "masters pause and are partitioned",
          masters_pause_and_are_partitioned,
-         "Clients see one history, though masters pause and are partitioned."),
+         "Clients see one history, though masters pause and are partitioned.",
+         .load = true),
     TEST(5, "1.7", 3, "random faults", random_faults,
          "Clients see one history, whatever fails, and the masters go on as "
          "soon as a majority is connected.",
          .marks = "a crash;a pause;a cut;no clients;lose-request "
                   "Paxos.Accept;lose-reply Master.Query;lose-reply "
-                  "Master.Join;late Paxos.Accept"),
+                  "Master.Join;late Paxos.Accept",
+         .load = true),
 };
 
 int main(int argc, char **argv)

@@ -431,7 +431,8 @@ static const struct cluster_test tests[] = {
     TEST("2.4", 2, "a shard has one owner at a time",
          a_shard_has_one_owner_at_a_time,
          "Clients of the old and of the new owner see one history, whichever "
-         "group learns of the move first."),
+         "group learns of the move first.",
+         .load = true),
     TEST("2.4", 2, "a shard survives the crash of its first receiver",
          a_shard_survives_the_crash_of_its_first_receiver,
          "A shard is not lost with the only server of its new group that has "

@@ -713,7 +713,7 @@ static void transfers_under_random_faults(struct cluster *c)
 static const struct cluster_test tests[] = {
     TEST("T1", "1.1", 10, SAFETY, "transfers within a group",
          transfers_within_a_group,
-         "Transactions within one group are serializable."),
+         "Transactions within one group are serializable.", .load = true),
     TEST("T1", "1.2", 11, SAFETY, "a retry within a group runs once",
          a_retry_within_a_group_runs_once,
          "A transaction runs once, although replies are lost."),
@@ -726,7 +726,8 @@ static const struct cluster_test tests[] = {
     TEST("T2", "2.2", 1, SAFETY, "all or nothing", all_or_nothing,
          "A transaction of two groups writes all its values, or none."),
     TEST("T2", "2.2", 2, SAFETY, "transfers keep the sum",
-         transfers_keep_the_sum, "Transactions are serializable."),
+         transfers_keep_the_sum, "Transactions are serializable.",
+         .load = true),
     TEST("T2", "2.3", 2, SAFETY, "a wounded transaction begins again",
          a_wounded_transaction_begins_again,
          "A client gets the decision in the log, which may differ from the "
@@ -737,7 +738,8 @@ static const struct cluster_test tests[] = {
     TEST("T2", "2.3", 1, SAFETY, "transfers while servers crash",
          transfers_while_servers_crash,
          "Transactions are serializable while servers of all groups "
-         "crash."),
+         "crash.",
+         .load = true),
     TEST("T2", "2.4", 2, PROGRESS, "a deadlock is broken", a_deadlock_is_broken,
          "Two transactions that need each other's keys both end, soon."),
     TEST("T2", "2.4", 0, PROGRESS, "a large transaction is not starved",
@@ -777,20 +779,23 @@ static const struct cluster_test tests[] = {
     TEST("T3", "3.2", 4, SAFETY, "transfers while messages are lost",
          transfers_while_messages_are_lost,
          "Transactions are serializable while messages are lost and "
-         "late."),
+         "late.",
+         .load = true),
     TEST("T3", "3.3", 5, SAFETY, "a shard with a locked key does not move",
          a_shard_with_a_locked_key_does_not_move,
          "A shard moves when its last locked key is free."),
     TEST("T3", "3.3", 7, SAFETY, "transfers while shards move",
          transfers_while_shards_move,
          "Transactions are serializable while groups join and leave and shards "
-         "move."),
+         "move.",
+         .load = true),
     {.about = {.part = "T3",
                .section = "3.4",
                .name = "transfers under random faults",
                .claim = "Transactions are serializable whatever "
                         "fails, and all of them end.",
                .kind = GRADED_SAFETY,
+               .load = true,
                .marks = "deed kill;deed crash;deed pause;deed cut;deed part;"
                         "deed hold;lose-reply Groups.Prepare;"
                         "lose-reply Groups.Finish;late Groups.Prepare",

@@ -94,7 +94,8 @@ static void five_are_causal(struct cluster *c)
 
 #define RANDOM(part, section, weight, ...)                                     \
     WEIGHTED_CLUSTER_TEST(part, 60, NODES, section, weight, GRADED_SAFETY,     \
-                          __VA_ARGS__, .marks = "deed kill", .repetitions = 2)
+                          __VA_ARGS__, .marks = "deed kill", .repetitions = 2, \
+                          .load = true)
 #define CONVERGE "No write is lost, and the servers converge."
 #define CAUSAL "The store is causally consistent under all faults."
 

@@ -176,6 +176,7 @@ void listing_write(FILE *out, size_t index, const char *suite,
     fprintf(out, "{\"index\": %zu, ", index);
     put_text(out, "marks", test->marks);
     fprintf(out, ", \"generated\": %d", test->generated);
+    fprintf(out, ", \"load\": %d", test->load);
     fprintf(out, ", \"open\": %d", form_is_open());
     fprintf(out, ", \"faults\": %d", test->faults);
     fprintf(out, ", %s}\n", about);
@@ -209,6 +210,7 @@ bool listing_read(FILE *in, struct listing *l)
             .alone = field_is(line, "kind", kind_text(GRADED_LIMIT)) &&
                      !setting_is_simulated(program),
             .generated = json_number(line, "generated") != 0,
+            .load = json_number(line, "load") != 0,
             .repetitions = (int)json_number(line, "repetitions"),
             .is_safety = field_is(line, "kind", kind_text(GRADED_SAFETY)),
             .is_open = json_number(line, "open") != 0,

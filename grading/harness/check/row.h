@@ -71,11 +71,12 @@ enum finding row_finding(const char *row); // also for a row of a seed
 enum cause row_cause(const char *row);
 
 // A test as its program lists it for run-tests: `index`, `marks`,
-// `generated`, `open` and `faults`, and then the first half of its row.
+// `generated`, `load`, `open` and `faults`, and then the first half of its row.
 struct listing {
     size_t index;    // what UNIT_RUN takes
     bool alone;      // nothing else may run beside it
     bool generated;  // see struct graded_test
+    bool load;       // the same
     int repetitions; // at least 1
     bool is_safety;
     bool is_search;

@@ -170,7 +170,8 @@ static const char *part_of(const struct test *test)
 
 static bool is_scripted(const struct test *test)
 {
-    return !test->about.generated && !test->about.is_search;
+    return !test->about.load && !test->about.generated &&
+           !test->about.is_search;
 }
 
 static bool has_section(const struct test *test)
