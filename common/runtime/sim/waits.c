@@ -256,7 +256,8 @@ static void print_others(FILE *out, const struct thread **shown, char **places,
     size_t others = 0;
     for (size_t k = i + 1; k < count; k++) {
         const struct thread *t = shown[k];
-        if (t == NULL || t->state != THREAD_WAITING || wants_lock(t) ||
+        if (t == NULL || t->state != THREAD_WAITING ||
+            (wants_lock(t) && t->channel != shown[i]->channel) ||
             t->what != shown[i]->what || strcmp(places[k], places[i]) != 0 ||
             (t->deadline.place != 0) != (shown[i]->deadline.place != 0))
             continue;

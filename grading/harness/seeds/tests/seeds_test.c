@@ -280,6 +280,27 @@ START_TEST(a_circle_of_locks_is_shown)
 }
 END_TEST
 
+// Each run of addr2line takes some milliseconds.
+START_TEST(a_queue_for_a_lock_is_looked_up_and_shown_once)
+{
+    static char text[TEXT_MAX];
+    ck_assert_int_eq(system("cd \"$TMPDIR\" && printf '#!/bin/sh\\n"
+                            "printf . >>$0.runs; exec %s \"$@\"' "
+                            "$(command -v addr2line) >addr2line && "
+                            "chmod +x addr2line"),
+                     0);
+    char *path = xasprintf("%s:%s", getenv("TMPDIR"), getenv("PATH"));
+    char *runs = xasprintf("%s/addr2line.runs", getenv("TMPDIR"));
+    setenv("PATH", path, 1);
+    run_and_read(CIRCLE, text);
+    assert_said(text, " and 34 more\n");
+    read_text(runs, text);
+    ck_assert_uint_lt(strlen(text), 10);
+    free(runs);
+    free(path);
+}
+END_TEST
+
 START_TEST(a_lost_wakeup_is_shown)
 {
     static char text[TEXT_MAX];
@@ -656,6 +677,8 @@ static int tests_main(int argc, char **argv)
         {"seeds", "a trace is read as it was written",
          a_trace_is_read_as_it_was_written, 0},
         {"seeds", "a circle of locks is shown", a_circle_of_locks_is_shown, 30},
+        {"seeds", "a queue for a lock is looked up and shown once",
+         a_queue_for_a_lock_is_looked_up_and_shown_once, 30},
         {"seeds", "a lost wake-up is shown", a_lost_wakeup_is_shown, 30},
         {"seeds", "a circle through a call is shown",
          a_circle_through_a_call_is_shown, 30},

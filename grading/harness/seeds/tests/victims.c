@@ -221,6 +221,13 @@ static void lock_back(void *arg)
     mutex_unlock(&p->second);
 }
 
+static void join_queue(void *arg)
+{
+    struct pair *p = arg;
+    clock_sleep_ms(2);
+    mutex_lock(&p->first);
+}
+
 static void run_circle(void *arg)
 {
     (void)arg;
@@ -231,6 +238,9 @@ static void run_circle(void *arg)
     mutex_init(&p.second);
     thread_start("forth", lock_forth, &p, &forth);
     thread_start("back", lock_back, &p, &back);
+    struct thread *queued;
+    for (int i = 0; i < 40; i++)
+        thread_start("queued", join_queue, &p, &queued);
     thread_join(forth);
     thread_join(back);
 }
