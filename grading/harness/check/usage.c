@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,11 +15,48 @@
 
 enum {
     LOOK_NS = 50000000, // of processor time
+    BLOCK_BYTES = 4096,
+    BLOCKS_TIMED = 150,
 };
+
+// Since glibc 2.41 getrandom() computes in our process: only the system call is
+// the kernel's work.
+bool usage_compute_block(void)
+{
+    char bytes[BLOCK_BYTES];
+    return syscall(SYS_getrandom, bytes, sizeof bytes, 0) >= 0;
+}
+
+static double thread_cpu_ns(void)
+{
+    struct timespec used = {0};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return (double)used.tv_sec * 1e9 + (double)used.tv_nsec;
+}
+
+// Returns the part of the machine's factor that is due to its processor.
+static double processor_factor(double machine_factor)
+{
+    if (machine_factor <= 1)
+        return machine_factor;
+    double begun_ns = thread_cpu_ns();
+    for (int i = 0; i < BLOCKS_TIMED; i++)
+        if (!usage_compute_block())
+            return machine_factor;
+    double factor =
+        (thread_cpu_ns() - begun_ns) / (BLOCKS_TIMED * USAGE_BLOCK_NS);
+    if (factor > machine_factor)
+        return machine_factor;
+    return factor > 1 ? factor : 1;
+}
 
 double usage_cpu_limit_s(double seconds)
 {
-    return seconds * setting_number("LAB_LOOP_SCALE", 1);
+    double machine_factor = setting_number("LAB_MACHINE_FACTOR", 1);
+    if (machine_factor > setting_number("LAB_TIME_SCALE", 1))
+        machine_factor = 1; // the time limits do not include all of it
+    return seconds / machine_factor * processor_factor(machine_factor) *
+           setting_number("LAB_LOOP_SCALE", 1);
 }
 
 static int memory_mib(void)

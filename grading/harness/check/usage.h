@@ -15,8 +15,20 @@ struct usage {
     double cpu_s;
 };
 
-// Returns a limit of processor time, multiplied by LAB_LOOP_SCALE. Runners
-// lower that setting once a part is known to loop.
+enum {
+    // What usage_compute_block() takes at most on our own machine when it is
+    // idle: see runner/machine.c.
+    USAGE_BLOCK_NS = 13500,
+};
+
+// A fixed amount of the kernel's work, which costs the same in all variants.
+// False: the kernel refuses it.
+bool usage_compute_block(void);
+
+// Turns a time limit, which includes LAB_MACHINE_FACTOR, into a limit of
+// processor time. That grows only as far as the processor is slow: neither
+// other programs nor slow wakeups use it up. It is also multiplied by
+// LAB_LOOP_SCALE, which runners lower once a part is known to loop.
 double usage_cpu_limit_s(double seconds);
 
 // Returns the finding for the first limit that is exceeded, or FINDING_PASSED.

@@ -13,15 +13,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "grading/harness/check/usage.h"
+
 enum {
     SPANS = 7, // of each kind: 84 ms in all
     SPAN_US = 6000,
-    BLOCK_BYTES = 4096,
     FACTOR_MAX = 10,
 };
 
@@ -31,7 +31,7 @@ enum {
 // depends on whether the two processes share a core). The slowest counts, so
 // that an idle machine is no slower than usual. With a busy loop on each core:
 // 1478 and 404 in the middle; with two on each: 1097 and 205.
-static const double USUAL_BLOCKS = 1850.0 * SPAN_US / 25000;
+static const double USUAL_BLOCKS = 1000.0 * SPAN_US / USAGE_BLOCK_NS;
 static const double USUAL_WAKES = 510.0 * SPAN_US / 25000;
 
 static int64_t now_us(void)
@@ -41,16 +41,13 @@ static int64_t now_us(void)
     return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
 }
 
-// Blocks of random bytes that the kernel computes in SPAN_US. Since glibc 2.41
-// getrandom() computes them in our process: only the system call is the
-// kernel's work.
+// Blocks of random bytes that the kernel computes in SPAN_US.
 static double count_blocks(void)
 {
-    char bytes[BLOCK_BYTES];
     int64_t until_us = now_us() + SPAN_US;
     int blocks = 0;
     for (; now_us() < until_us; blocks++)
-        if (syscall(SYS_getrandom, bytes, sizeof bytes, 0) < 0)
+        if (!usage_compute_block())
             break;
     return blocks;
 }

@@ -7,6 +7,7 @@
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/trial.h"
 #include "grading/harness/check/unit.h"
+#include "grading/harness/check/usage.h"
 
 static const double SEARCH_S = 0.25;
 
@@ -67,6 +68,19 @@ START_TEST(a_tick_grows_up_to_a_limit)
 }
 END_TEST
 
+// No processor is a thousand times slower than ours.
+START_TEST(processor_time_grows_only_with_a_slow_processor)
+{
+    setenv("LAB_LOOP_SCALE", "1", 1);
+    setenv("LAB_TIME_SCALE", "1000", 1);
+    setenv("LAB_MACHINE_FACTOR", "1", 1);
+    ck_assert_double_eq(usage_cpu_limit_s(2000), 2000);
+    setenv("LAB_MACHINE_FACTOR", "1000", 1);
+    ck_assert_double_ge(usage_cpu_limit_s(2000), 2);
+    ck_assert_double_lt(usage_cpu_limit_s(2000), 2000);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     if (setting("UNIT_LIST") == NULL) {
@@ -77,6 +91,8 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"check", "a search ends at its limit", a_search_ends_at_its_limit, 30},
         {"check", "a tick grows up to a limit", a_tick_grows_up_to_a_limit, 30},
+        {"check", "processor time grows only with a slow processor",
+         processor_time_grows_only_with_a_slow_processor, 30},
     };
-    return unit_main(argc, argv, "limit", tests, 2);
+    return unit_main(argc, argv, "limit", tests, 3);
 }
