@@ -1,8 +1,10 @@
 """Generates a handout's page of the headers that its assignment needs."""
 import os
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
+from typing import NamedTuple
 
+INCLUDED = re.compile(r'(?m)^\s*(?:#\s*include|import)\s+"([^"]+)"')
 NOT_CODE = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"')
 FUNCTION = re.compile(  # a declaration or a definition, or a macro
     r"(?m)^(?!typedef|_Static)(?:#define |\w[^;{}()#=]*?)\b(\w+)"
@@ -12,6 +14,23 @@ STEPS = re.compile(r"(?ms)^## Steps$.*?(?=^## |\Z)")
 NAMED = re.compile(r"`([\w./-]+\.(?:h|proto))`")
 # A header's guard and its includes.
 BOILERPLATE = re.compile(r"(?m)^#ifndef (\w+_H)\n#define \1$|^#include .*|^#endif\s*\Z")
+LIBRARIES = ("common/kv/", "common/clerks/", "common/rpc/")  # the highest layer first
+
+
+class Headers(NamedTuple):
+    """The headers and .proto files of a page, in its order."""
+
+    of_steps: list[str]  # as the assignment's steps name them
+    of_labs: list[str]
+    of_libraries: list[str]
+
+    def paths(self) -> list[str]:
+        return [*self.of_steps, *self.of_labs, *self.of_libraries]
+
+
+def included(source: str) -> list[str]:
+    """What a C or .proto file includes; a .proto file stands for its header."""
+    return [name.replace(".pb-c.h", ".proto") for name in INCLUDED.findall(source)]
 
 
 def functions(source: bytes) -> dict[str, str]:
@@ -42,23 +61,102 @@ def named_in_steps(path: str, files: Mapping[str, bytes]) -> list[str]:
     return paths
 
 
-def page(path: str, name: str, headers: Mapping[str, bytes]) -> bytes:
+def included_files(path: str, source: bytes, files: Mapping[str, bytes]) -> list[str]:
+    """The headers and .proto files among `files` that `source` includes."""
+    paths = []
+    for name in included(source.decode()):
+        beside = os.path.normpath(os.path.join(os.path.dirname(path), name))
+        paths.append(beside if beside in files else name)
+    return [each for each in paths if each in files and each.endswith((".h", ".proto"))]
+
+
+def distance(header: str, assignment: str) -> int:
+    """0 for the assignment's directory, and more for each layer below it."""
+    lab = assignment.partition("/")[0]
+    places = [f"{os.path.dirname(assignment)}/", f"{lab}/", "lab", *LIBRARIES, ""]
+    return next(i for i, place in enumerate(places) if header.startswith(place))
+
+
+def choose(
+    assignment: str,
+    listed: Iterable[str],
+    files: Mapping[str, bytes],
+    solution: Mapping[str, bytes],
+) -> Headers:
+    """What the steps name, what lab.json has `listed`, what the solution's files
+    include, and what the .proto files among all these import."""
+    of_steps = list(dict.fromkeys(named_in_steps(assignment, files)))
+    paths = [*of_steps, *listed]
+    for path, source in solution.items():
+        paths += included_files(path, source, files)
+    for path in paths:  # the list grows during the loop
+        if path.endswith(".proto"):
+            imported = included_files(path, files[path], files)
+            paths += [each for each in imported if each not in paths]
+    others = [path for path in dict.fromkeys(paths) if path not in of_steps]
+    others.sort(key=lambda path: distance(path, assignment))
+    return Headers(
+        of_steps,
+        [path for path in others if path.startswith("lab")],
+        [path for path in others if not path.startswith("lab")],
+    )
+
+
+def anchor(path: str) -> str:
+    """That of a file's heading, on GitHub and on the site."""
+    return re.sub(r"[./]", "", path.lower())
+
+
+def contents(headers: Headers) -> str:
+    titles = "Named in the steps, in their order", "From the labs", "From the libraries"
+    lines = []
+    for title, paths in zip(titles, headers):
+        links = [f"[{path}](#{anchor(path)})" for path in paths]
+        if links:
+            lines.append(f"- **{title}:** {', '.join(links)}")
+    return "\n".join(lines)
+
+
+def about_imports(headers: Headers, written: Collection[str]) -> list[str]:
+    """A paragraph for students who write a .proto file, and have one to import."""
+    theirs = [path for path in written if path.endswith(".proto")]
+    given = [p for p in headers.paths() if p.endswith(".proto") and p not in theirs]
+    if not theirs or not given:
+        return []
+    return [
+        f"`{theirs[0]}` may import other `.proto` files, by their paths from the top "
+        f'directory: `import "{given[0]}";`. Write an imported message with its '
+        "package, as in `package.Message`."
+    ]
+
+
+def section(path: str, header: str, source: bytes) -> list[str]:
+    link = os.path.relpath(header, os.path.dirname(path))
+    language = "c" if header.endswith(".h") else "proto"
+    text = BOILERPLATE.sub("", source.decode())
+    text = re.sub(r"\n{3,}", "\n\n", text).strip()
+    return [f"## {header}", f"[Open the file]({link}).", f"```{language}\n{text}\n```"]
+
+
+def page(
+    path: str,
+    name: str,
+    headers: Headers,
+    files: Mapping[str, bytes],
+    written: Collection[str],
+) -> bytes:
+    """written: the files that students write."""
     lines = [
         f"# Lab {name}: the headers that you need",
         "These are the headers and messages that the assignment's steps name, and "
-        "the headers whose functions our solution calls; yours may need fewer. "
-        "This page shows them as they were handed out: edit the files themselves.",
+        "those that our solution includes or calls; yours may need fewer. Look each "
+        "up when you need it. This page shows them as they were handed out: edit "
+        "the files themselves.",
+        contents(headers),
+        *about_imports(headers, written),
     ]
-    for header, source in headers.items():
-        link = os.path.relpath(header, os.path.dirname(path))
-        language = "c" if header.endswith(".h") else "proto"
-        text = BOILERPLATE.sub("", source.decode())
-        text = re.sub(r"\n{3,}", "\n\n", text).strip()
-        lines += [
-            f"## {header}",
-            f"[Open the file]({link}).",
-            f"```{language}\n{text}\n```",
-        ]
+    for header in headers.paths():
+        lines += section(path, header, files[header])
     return "\n\n".join(lines).encode() + b"\n"
 
 

@@ -84,8 +84,8 @@ def manual_faults(files: Files) -> Iterator[str]:
 
 
 def unlisted(handout: tree.Handout) -> Iterator[str]:
-    """Describes the headers that the solution needs and lab.json omits.
-    Functions in the students' own .c files need none."""
+    """Describes the headers whose functions the solution calls, and that the page
+    of headers lacks. Functions in the students' own .c files need none."""
     lab, parts = labs.LABS[handout.number], tree.parts(handout.number)
     solution = "".join(
         line
@@ -94,13 +94,47 @@ def unlisted(handout: tree.Handout) -> Iterator[str]:
         if piece.part in parts
         for line in piece.lines
     )
-    known = [*lab.headers, *(p for p in handout.owned if p.endswith(".c"))]
+    known = [*handout.headers.paths(), *(p for p in handout.owned if p.endswith(".c"))]
     for path, names in api.unlisted(solution, handout.files, known).items():
         if lab.headers:
             yield (
                 f"{lab.folder}/lab.json: add {path} to headers: the "
                 f"solution calls {', '.join(names)}"
             )
+
+
+def not_on_page(handout: tree.Handout) -> Iterator[str]:
+    """Describes the files that the solution includes, and the text of the page of
+    headers lacks."""
+    if not handout.api:
+        return
+    page = handout.files[handout.api].decode()
+    parts = tree.parts(handout.number)
+    for path, source in tree.solved_files(handout, parts).items():
+        if set(parts).isdisjoint(handout.owned[path]):
+            continue  # an earlier lab's
+        for header in api.included_files(path, source, handout.files):
+            if f"\n## {header}\n" not in page:
+                yield f"{handout.api}: lacks {header}, which {path} includes"
+
+
+def out_of_sight(handout: tree.Handout) -> Iterator[str]:
+    """Describes the hidden files that the README, the assignment or the page of
+    headers links to."""
+    for page in "README.md", tree.text_path(handout.number), handout.api:
+        text = handout.files.get(page, b"").decode()
+        for path, _ in markdown.links(page, text):
+            if path in handout.hidden:
+                yield f"{page}: links to {path}, which handout/visibility.py hides"
+
+
+def handout_faults(handout: tree.Handout) -> list[str]:
+    return [
+        *faults(handout.files),
+        *unlisted(handout),
+        *not_on_page(handout),
+        *out_of_sight(handout),
+    ]
 
 
 def handouts(
@@ -127,8 +161,7 @@ def main() -> int:
     for name, handout in handouts(tree.Reference(), list(assignments.NAMES)):
         path = tree.text_path(handout.number)
         found[f"handout {name}"] = [
-            *faults(handout.files),
-            *unlisted(handout),
+            *handout_faults(handout),
             *(
                 f"{path}: {why}"
                 for why in texts.stale(tree.text_of(path), texts.blocks_of(handout))

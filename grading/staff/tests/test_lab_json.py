@@ -1,5 +1,6 @@
 """Tests that make, the handout and the grader agree on a lab's description."""
 import json
+import re
 import subprocess
 
 import pytest
@@ -60,7 +61,7 @@ def test_a_handout_lists_the_headers_that_its_solution_needs(monkeypatch):
     assert b"(lab1-mapreduce/api.md)" in handout.files["README.md"]
     assert b"void mutex_lock(" in handout.files[handout.api]
     assert not list(pages.unlisted(handout))
-    monkeypatch.setitem(labs.LABS, 1, lab._replace(headers=lab.headers[1:]))
+    handout.headers.of_steps.remove(lab.headers[0])
     [said] = pages.unlisted(handout)
     assert f"add {lab.headers[0]} to headers" in said
     monkeypatch.setitem(labs.LABS, 1, lab._replace(headers=("gone.h",)))
@@ -77,6 +78,33 @@ def test_the_page_of_headers_has_comments_and_what_the_steps_name():
         assert f"\n## lab4-shardkv/{name}\n" in page
     assert "// Records that attempt `count`" in page
     assert "#include" not in page and "SOLUTION" not in page
+    assert "may import" not in page, "its .proto files are given"
+
+
+def test_the_page_of_an_open_form_has_what_its_reference_includes():
+    for _, handout in pages.handouts(tree.Reference(), ["4-open"]):
+        page = handout.files[handout.api].decode()
+        wanted = [
+            "lab4-shardkv/balance.h",  # step 1
+            "lab4-shardkv/open/peer.proto",
+            "lab4-shardkv/api.proto",
+            "lab4-shardkv/shardkvd.h",
+            "lab3-paxos/engine.h",
+            "common/kv/api.proto",
+            "common/kv/group_commit.h",
+            "common/runtime/mutex.h",
+            "common/runtime/thread.h",
+        ]
+        shown = re.findall("(?m)^## (.*)", page)
+        assert [path for path in shown if path in wanted] == wanted
+        assert "`lab4-shardkv/open/peer.proto` may import" in page
+        assert "Parcel" not in page, "the reference's own message"
+        assert pages.handout_faults(handout) == []
+        handout.files[handout.api] = page.replace("## lab3-paxos/e", "## e").encode()
+        assert (
+            f"{handout.api}: lacks lab3-paxos/engine.h, which "
+            "lab4-shardkv/open/server.c includes"
+        ) in pages.handout_faults(handout)
 
 
 def test_functions_are_told_from_other_declarations():
