@@ -213,7 +213,8 @@ class Ledger:
     def _are_teams_in_doubt(self, out: str, lab: str) -> bool:
         """Asks the grades as they are without the new list."""
         grades = Ledger(self.home).book(out, lab).grades.values()
-        return any(grade.doubt == disputes.TEAMS for grade in grades)
+        doubts = (doubt for grade in grades for doubt in grade.doubts)
+        return any(disputes.TEAMS_ID in doubt.evidence for doubt in doubts)
 
     def _first_kept(self, place: str) -> Kept:
         """If no teams are stored, as with earlier releases, they come from the

@@ -31,10 +31,11 @@ REOPENED = (
     "hand, or `confirm`"
 )
 TEAMS = (
-    "the teams are those of the term's list, but their members have handed in under "
-    "their own names: pass `report` this deadline's teams, or a list without teams; "
-    "or `confirm` one student"
+    "the teams are those of the term's list, but {fact}: pass `report` this "
+    "deadline's teams, or a list without teams; or `confirm` one student"
 )
+PERSONAL = "their members have handed in under their own names"
+UNCONFIRMED = "a line gives points to one, and none has handed in work"
 TEAMS_ID = "the term's teams"
 REVEAL = "reveal the identities in Moodle, and pass a new worksheet to `report`"
 HIDDEN = f"the work is anonymous: {REVEAL}"
@@ -111,25 +112,44 @@ def contradicts_team(attempts: list[Attempt]) -> bool:
     return 0 in numbers or 1 in numbers.values()
 
 
-def of_teams(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
-    people = book.people
-    if not people.kept.is_inherited:
-        return
+def against_teams(
+    book: Book, attempts: list[Attempt], decisions: list[Decision], members: set[str]
+) -> str:
+    """Returns the fact that makes the teams doubtful, or "". members: of all teams."""
     by_team = collections.defaultdict(list)
     for attempt in attempts:
         if is_personal(book, attempt):
             by_team[frozenset(attempt.members)].append(attempt)
     if any(map(contradicts_team, by_team.values())):
-        for uid, person in people.people.items():
-            if len(people.members([person])) > 1:
-                yield uid, Doubt(TEAMS, evidence=(TEAMS_ID,))
+        return PERSONAL
+    if any(len(attempt.members) > 1 for attempt in attempts):
+        return ""
+    lines = [line for line in decisions if line.gives_points_without_work]
+    is_shared = any(line.is_about(members) and not line.is_personal for line in lines)
+    return UNCONFIRMED if is_shared else ""
+
+
+def of_teams(
+    book: Book, attempts: list[Attempt], decisions: list[Decision]
+) -> Iterator[Dispute]:
+    people = book.people
+    if not people.kept.is_inherited:
+        return
+    members = {
+        uid
+        for uid, person in people.people.items()
+        if len(people.members([person])) > 1
+    }
+    if fact := against_teams(book, attempts, decisions, members):
+        for uid in members:
+            yield uid, Doubt(TEAMS.format(fact=fact), evidence=(TEAMS_ID,))
 
 
 def find(
     book: Book, attempts: list[Attempt], decisions: list[Decision], clock: list[str]
 ) -> dict[str, Doubt]:
     """Returns, by uid, the doubt to resolve first."""
-    found = [*of_clock(book, clock), *of_teams(book, attempts)]
+    found = [*of_clock(book, clock), *of_teams(book, attempts, decisions)]
     if own := book.people.own_list:
         found += [*of_anonymity(book, own, decisions), *of_rows(book, own, attempts)]
     disputes: dict[str, Doubt] = {}

@@ -851,6 +851,17 @@ def test_a_groups_upload_fits_the_terms_teams(course, names):
     assert course.exported() == {"Ann": "10", "Bob": "10"}
 
 
+def test_points_without_work_do_not_reach_a_teammate_of_the_last_lab(course):
+    course.run("term", "table", *course.roster(TEAM + "Cy Cole,3,\n"))
+    course.run("1-a", course.download({"colecy_3_50_app_wc.c": "one"}))
+    course.decide("overrides", "1,,12,oral exam,,")
+    listed = CLASS + "Cy Cole,3,903,s,,,,\n"
+    assert course.exported(listed) == {"Cy": "10"}
+    assert "none has handed in work" in course.output
+    course.run("report", "1-a", *course.roster(listed))
+    assert course.exported(listed) == {"Ann": "12", "Cy": "10"}
+
+
 def test_all_of_a_students_doubts_are_shown_at_once(course):
     course.canvas(50, "none")
     course.decide("overrides", "901,one,6,nearly,,")

@@ -249,6 +249,11 @@ class Round:
 
     def judge_draft(self, person: Person, doubt: str) -> None:
         attempt = self.instructor.truth().grades[self.deadline, person].attempt
+        if attempt and not attempt.is_draft and self.world.late.free_days:
+            # The draft is too late once an earlier deadline's doubt is settled.
+            drafts = filter(self.desk.traces.is_draft, self.traced_uploads(person))
+            self.require(list(drafts), person, doubt)
+            return
         self.require(attempt and attempt.is_draft, person, doubt)
         if attempt.upload.number % 2:
             self.count("accept a draft")
