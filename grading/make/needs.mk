@@ -50,7 +50,7 @@ NEEDS.bugs-check       := $(scripts) git
 NEEDS.questions-check  := $(scripts) python3-tomli
 NEEDS.questions-record := $(NEEDS.questions-check)
 NEEDS.bench            := $(scripts) bible-kjv
-NEEDS.bench-commands   := $(pytest) gdb bible-kjv
+NEEDS.bench-commands   := $(pytest) patch gdb bible-kjv
 NEEDS.fuzz             := student clang sanitizers
 NEEDS.lint             := $(scripts) git clang lint complexity
 

@@ -132,3 +132,39 @@ char *again_gdb(const struct block *b)
         fprintf(c.out, " NODE=%s", node->text);
     return finish(&c);
 }
+
+// --- Printing ----------------------------------------------------------------
+
+// The size of the first word, as a shell reads it.
+static int word_size(const char *text)
+{
+    bool is_quoted = false;
+    int size = 0;
+    for (; text[size] != '\0' && (is_quoted || text[size] != ' '); size++) {
+        if (text[size] == '\'')
+            is_quoted = !is_quoted;
+        else if (!is_quoted && text[size] == '\\' && text[size + 1] != '\0')
+            size++;
+    }
+    return size;
+}
+
+void again_print(FILE *out, const char *command, int indent, int margin,
+                 int columns)
+{
+    static const char goes_on[] = " \\";
+    int size = word_size(command);
+    int column = indent + fprintf(out, "%.*s", size, command);
+    for (const char *at = command + size; *at == ' '; at += size) {
+        size = word_size(++at);
+        int needed = size + (at[size] != '\0' ? (int)strlen(goes_on) : 0);
+        if (columns == 0 || column + 1 + needed <= columns) {
+            column += fprintf(out, " ");
+        } else { // a long word gets the room of the indentation
+            column = indent + needed <= columns ? indent : margin;
+            fprintf(out, "%s\n%*s", goes_on, column - margin, "");
+        }
+        column += fprintf(out, "%.*s", size, at);
+    }
+    fputc('\n', out);
+}

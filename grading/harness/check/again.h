@@ -16,4 +16,11 @@ char *again_search(const struct block *b); // of a small world
 char *again_trace(const struct block *b);
 char *again_gdb(const struct block *b);
 
+// Prints a command from column `indent` on, and a newline. If the terminal's
+// `columns` (0: there is none) are too few, it goes on in further lines after a
+// backslash, so that no word is cut and a shell reads it as one command. The
+// caller adds `margin` blanks to each line, which `indent` includes.
+void again_print(FILE *out, const char *command, int indent, int margin,
+                 int columns);
+
 #endif

@@ -327,6 +327,17 @@ static void put_labeled(FILE *out, const char *label, char *text)
     free(text);
 }
 
+// `margin`: the blanks that screen_print will add to each line.
+static void put_command(FILE *out, const struct block *b, int margin,
+                        const char *label, char *command)
+{
+    fprintf(out, "%*s%-*s", SCREEN_INDENT - margin, "", SCREEN_LABEL_COLUMNS,
+            label);
+    again_print(out, command, SCREEN_INDENT + SCREEN_LABEL_COLUMNS, margin,
+                b->columns);
+    free(command);
+}
+
 static void put_logs(FILE *out, const struct block *b)
 {
     char *path = xasprintf("%s/log", b->folder);
@@ -371,7 +382,8 @@ static char *commands_of(const struct block *b)
         put_logs(out, b);
     if (b->rows == 0)
         put_labeled(out, "seed", xasprintf("%" PRIu64, b->seed));
-    put_labeled(out, "again", is_saved ? again_replay(b) : again_test(b));
+    put_command(out, b, SCREEN_INDENT, "again",
+                is_saved ? again_replay(b) : again_test(b));
     if (is_saved && !is_search)
         put_labeled(out, "whole run", again_test(b));
     if (b->kept && block_has_file(b, ".", "page.html"))
@@ -434,8 +446,7 @@ void block_print(FILE *out, const struct block *b)
 
 void block_print_again(FILE *out, const struct block *b)
 {
-    fprintf(out, "%*s", SCREEN_INDENT, "");
-    put_labeled(out, "again", again_test(b));
+    put_command(out, b, 0, "again", again_test(b));
 }
 
 void block_save(const struct block *b)

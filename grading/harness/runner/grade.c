@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "grading/harness/check/setting.h"
+#include "grading/harness/runner/order.h"
 #include "grading/harness/runner/points.h"
 #include "grading/harness/runner/probes.h"
 #include "grading/harness/runner/receipt.h"
@@ -14,11 +15,7 @@
 
 static bool are_twins(const struct test *graded, const struct test *simulated)
 {
-    size_t size = strlen(graded->about.suite);
-    return test_is_graded(graded) &&
-           strncmp(graded->about.suite, simulated->about.suite, size) == 0 &&
-           strcmp(simulated->about.suite + size, " sim") == 0 &&
-           strcmp(graded->about.name, simulated->about.name) == 0;
+    return test_is_graded(graded) && tests_are_twins(graded, simulated);
 }
 
 static struct test *find_simulated(const struct run *run,

@@ -6,8 +6,9 @@
 // and each repetition; both sides are in grading/harness/check/unit.c, and
 // unit.h has further environment variables. A program that has no test has
 // failed, unless T or PART picked some. Read next, for -a: points.h; --points:
-// grade.h; -e: estimate.h; -o: grading/harness/check/row.h; --search:
-// grading/search.h; V=1 and NO_COLOR: show.h.
+// grade.h; --build: build.h; -e: estimate.h; -l: last_failures.h; -o:
+// grading/harness/check/row.h; --search: grading/search.h; V=1 and NO_COLOR:
+// show.h.
 //
 // Nothing survives it: neither a process nor a file under /tmp. What a SIGKILL
 // leaves there the next call removes.
@@ -31,6 +32,7 @@
 #include "grading/harness/runner/debug.h"
 #include "grading/harness/runner/estimate.h"
 #include "grading/harness/runner/grade.h"
+#include "grading/harness/runner/last_failures.h"
 #include "grading/harness/runner/machine.h"
 #include "grading/harness/runner/points.h"
 #include "grading/harness/runner/pool.h"
@@ -40,11 +42,12 @@
 
 enum {
     FILES_LEAST = 1024, // that a process must be able to open
+    FINDINGS_MAX = 16,  // files of -f
 };
 
 static const char usage[] =
-    "usage: run-tests [-a] [-j N] [-o FILE] [-e FILE] [-f FILE]\n"
-    "                 [-u 'COMMAND ...'] PROGRAM...\n"
+    "usage: run-tests [-a] [-j N] [-o FILE] [-e FILE] [-l FILE] [-f FILE]\n"
+    "                 [-u 'COMMAND ...'] [--build 'COMMAND ...'] PROGRAM...\n"
     "       run-tests [-j N] [-o FILE] [-f FILE] --points DIRECTORY "
     "PROGRAM...\n"
     "       run-tests --gdb NODE PROGRAM...\n"
@@ -62,10 +65,15 @@ static const char help[] =
     "\n"
     "Runs the tests of many programs in parallel, each in a process of its "
     "own.\n"
-    "A test that dies without a report has failed. Tests that measure a limit "
-    "in\n"
-    "real time run alone, after the others. The last line is \"N passed, N\n"
-    "failed\".\n"
+    "A test that dies without a report has failed. Unit and simulated tests "
+    "run\n"
+    "first, by part. Tests that measure a limit in real time run alone, after "
+    "the\n"
+    "others. The last line is \"N passed, N failed\". On a terminal, unless "
+    "V=1, a\n"
+    "test that has hung in the simulation is not run in real time, and the "
+    "line\n"
+    "ends with \", N not run\".\n"
     "\n"
     "A test program DIR/tests/LAB/NAME starts the nodes' program\n"
     "DIR/bin/PROGRAM. If its name ends in -sim, it loads DIR/sim/PROGRAM.so\n"
@@ -77,11 +85,16 @@ static const char help[] =
     "  -o FILE          write a line of JSON for each test and repetition\n"
     "  -e FILE          keep the tests' times here, to estimate the next "
     "run's\n"
+    "  -l FILE          keep the failed tests' names here, to run them first\n"
     "  -f FILE          price these findings of the build too; may be "
     "repeated\n"
     "  -u COMMAND       run each program under this command, such as valgrind\n"
     "  -a               show points: the programs have all graded tests of\n"
     "                   their parts\n"
+    "  --build COMMAND  build the programs meanwhile, with this shell "
+    "command;\n"
+    "                   it may name each one that is ready in a line of the\n"
+    "                   file $UNIT_BUILT\n"
     "  --points DIR     compute points as the grader does; the programs below\n"
     "                   DIR are built with AddressSanitizer\n"
     "  --gdb NODE       run the one test that T selects, with this node under\n"
@@ -107,7 +120,7 @@ static const char help[] =
     "  LAB_BIN          the directory of the nodes' programs, if not DIR/bin\n"
     "\n"
     "Exit status: 0, all tests passed; 1, one failed or none ran; 2, invalid\n"
-    "arguments; 130, Ctrl-C.\n";
+    "arguments, or the build failed; 130, Ctrl-C.\n";
 static const char sim_help[] =
     "\n"
     "Runs simulated tests under many seeds. The same seed gives the same run.\n"
@@ -185,6 +198,7 @@ static void release(struct run *run)
         free(run->built[i].message);
     free(run->built);
     free(run->tally.first_row);
+    build_release(&run->build);
     if (run->rows != NULL)
         fclose(run->rows);
 }
@@ -257,13 +271,45 @@ struct request {
     bool help;          // --help
     bool version;       // --version
     const char *out;    // -o; NULL, here and below: not asked for
-    const char *past;   // -e
+    const char *build;  // a command
     const char *gdb;    // a node, or a call's number
     const char *trace;  // a program
     const char *replay; // a file
     const char *search; // how many faults
     const char *show;   // a server, or ""
+    const char *findings[FINDINGS_MAX]; // -f
+    size_t finding_count;
 };
+
+static bool add_findings(struct request *r, const char *path)
+{
+    if (r->finding_count == FINDINGS_MAX) {
+        fprintf(stderr, "run-tests: -f may be given at most %d times\n",
+                FINDINGS_MAX);
+        return false;
+    }
+    r->findings[r->finding_count++] = path;
+    return true;
+}
+
+static bool read_all_findings(struct run *run, const struct request *r)
+{
+    for (size_t i = 0; i < r->finding_count; i++)
+        if (!read_build_findings(run, r->findings[i]))
+            return false;
+    return true;
+}
+
+// The other modes need all their programs from the start.
+static bool can_build(const struct run *run, const struct request *r)
+{
+    bool can = run->deal.seeds == 0 && run->sanitized == NULL &&
+               r->gdb == NULL && r->trace == NULL && r->replay == NULL &&
+               r->search == NULL && r->show == NULL;
+    if (!can)
+        fputs("run-tests: --build is only for a plain run of tests\n", stderr);
+    return can;
+}
 
 static bool is_number_of_faults(const char *text)
 {
@@ -287,10 +333,30 @@ static bool parse_count(const char *name, const char *text, unsigned least,
     return false;
 }
 
+static bool take_seed_option(struct deal *d, int option)
+{
+    switch (option) {
+    case 'n':
+        return parse_count("N (-n)", optarg, 1, &d->seeds);
+    case 'k':
+        d->kept = optarg;
+        return true;
+    case 'T':
+        return parse_count("TIMES (--times)", optarg, 0, &d->times);
+    case '2':
+        return d->twice = true;
+    case 'h':
+        return d->hunt = true;
+    case 'w':
+        return d->whole = true;
+    default:
+        return false;
+    }
+}
+
 // False: the option makes no sense.
 static bool take_option(struct run *run, struct request *r, int option)
 {
-    struct deal *d = &run->deal;
     switch (option) {
     case 'j':
         return parse_parallel(run, optarg);
@@ -300,20 +366,21 @@ static bool take_option(struct run *run, struct request *r, int option)
         run->sanitized = optarg;
         return run->has_all = true;
     case 'f':
-        return read_build_findings(run, optarg);
-    case 'n':
-        return parse_count("N (-n)", optarg, 1, &d->seeds);
+        return add_findings(r, optarg);
     case 'o':
         r->out = optarg;
         return true;
     case 'e':
-        r->past = optarg;
+        run->times = optarg;
+        return true;
+    case 'l':
+        run->last_failures = optarg;
+        return true;
+    case 'b':
+        r->build = optarg;
         return true;
     case 'u':
         return split_under(run, optarg);
-    case 'k':
-        d->kept = optarg;
-        return true;
     case 'g':
         r->gdb = optarg;
         return true;
@@ -329,20 +396,12 @@ static bool take_option(struct run *run, struct request *r, int option)
     case 'S':
         r->show = optarg != NULL ? optarg : "";
         return true;
-    case 'T':
-        return parse_count("TIMES (--times)", optarg, 0, &d->times);
-    case '2':
-        return d->twice = true;
-    case 'h':
-        return d->hunt = true;
     case 'H':
         return r->help = true;
     case 'V':
         return r->version = true;
-    case 'w':
-        return d->whole = true;
     default:
-        return false;
+        return take_seed_option(&run->deal, option);
     }
 }
 
@@ -350,6 +409,7 @@ static bool take_option(struct run *run, struct request *r, int option)
 static bool parse(int argc, char **argv, struct run *run, struct request *r)
 {
     static const struct option options[] = {
+        {"build", required_argument, NULL, 'b'},
         {"gdb", required_argument, NULL, 'g'},
         {"trace", required_argument, NULL, 't'},
         {"points", required_argument, NULL, 'p'},
@@ -364,7 +424,7 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
         {"version", no_argument, NULL, 'V'},
         {"h", no_argument, NULL, 'h'}, // it meant --hunt before --help existed
         {0}};
-    const char *letters = r->sim ? "j:n:o:k:u:" : "+aj:n:o:e:f:k:u:";
+    const char *letters = r->sim ? "j:n:o:k:u:" : "+aj:n:o:e:l:f:k:u:";
     int c = 0;
     bool ok = true;
     while (ok && (c = getopt_long(argc, argv, letters, options, NULL)) != -1)
@@ -375,6 +435,8 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
     run->program_count = (size_t)(argc - optind);
     if (r->sim && run->program_count == 0 && r->replay == NULL)
         ok = false;
+    if (ok) // the files of -f are among those that a build makes
+        ok = r->build != NULL ? can_build(run, r) : read_all_findings(run, r);
     if (!ok)
         fputs(r->sim ? sim_usage : usage, stderr);
     return ok &&
@@ -409,15 +471,14 @@ static void charge_ungraded(struct run *run)
             points_deduct(run, run->tests[i], NULL);
 }
 
-static int test(struct run *run, const char *past)
+// After the tests have run. Returns the exit status.
+static int end_tests(struct run *run)
 {
-    show_scale(run);
-    if (past != NULL)
-        estimate_show(run, past);
-    test_jobs_run(run);
     charge_ungraded(run);
-    if (past != NULL)
-        estimate_keep(run, past);
+    if (run->times != NULL)
+        estimate_keep(run, run->times);
+    if (run->last_failures != NULL)
+        last_failures_keep(run, run->last_failures);
     return sum_up(run);
 }
 
@@ -425,8 +486,10 @@ static int deal_seeds(struct run *run, const char *out)
 {
     run->tally.begun_ms = clock_now_ms();
     deal_run(run);
-    if (process_interrupted() != 0)
+    if (process_interrupted() != 0) {
+        tally_print_interrupted(run);
         return interrupted();
+    }
     int status = tally_print(run);
     if (out != NULL)
         tally_append(run, out);
@@ -451,9 +514,11 @@ static int compare_parts(const void *a, const void *b)
                       (*(const struct test *const *)b)->about.part);
 }
 
-// For a run that has picked no test: lists the parts, if PART is not one.
+// Lists the parts, if the run has no test because PART is not one of them.
 static void explain_part(struct run *run)
 {
+    if (run->test_count > 0 || run->failed > 0 || setting("PART") == NULL)
+        return;
     char *part = setting_take("PART");
     char *name = setting_take("T");
     struct run all = *run;
@@ -461,6 +526,8 @@ static void explain_part(struct run *run)
     all.rows = NULL;
     all.built = NULL;
     all.built_count = 0;
+    all.build = (struct build){0};
+    all.early = (struct early){0};
     test_jobs_list(&all, 1);
     run->jobs_made = all.jobs_made;
     if (all.test_count > 0 && !has_part(&all, all.test_count, part)) {
@@ -481,17 +548,34 @@ static void explain_part(struct run *run)
     free(name);
 }
 
+static int build_and_test(struct run *run, const struct request *r)
+{
+    show_scale(run);
+    build_start(run, r->build);
+    test_jobs_run(run);
+    if (process_interrupted() != 0)
+        return end_tests(run);
+    if (run->build.has_failed) {
+        fputs("run-tests: the build has failed, so there is no result\n",
+              stderr);
+        return 2;
+    }
+    explain_part(run);
+    return read_all_findings(run, r) ? end_tests(run) : 2;
+}
+
 static int run_all(struct run *run, const struct request *r)
 {
     bool seeds = run->deal.seeds > 0;
     if (r->search != NULL)
         return debug_search(run, r->search, r->out);
+    if (r->build != NULL)
+        return build_and_test(run, r);
     // Which seed a test gets depends on its place.
     test_jobs_list(run, seeds ? 1 : run->parallel);
     if (process_interrupted() != 0)
         return interrupted();
-    if (run->test_count == 0 && run->failed == 0 && setting("PART") != NULL)
-        explain_part(run);
+    explain_part(run);
     if (seeds && run->test_count == 0) {
         printf("there is no simulated test");
         show_selection();
@@ -506,7 +590,11 @@ static int run_all(struct run *run, const struct request *r)
         int status = grade_run(run);
         return process_interrupted() != 0 ? interrupted() : status;
     }
-    return seeds ? deal_seeds(run, r->out) : test(run, r->past);
+    if (seeds)
+        return deal_seeds(run, r->out);
+    show_scale(run);
+    test_jobs_run(run);
+    return end_tests(run);
 }
 
 // What makes tests fail through no fault of what they test.

@@ -145,7 +145,8 @@ struct points points_of_part(const struct run *run, const char *part)
     const struct test *capping = NULL;
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
-        if (test->ended == 0 || !test_is_in_part(test, part))
+        bool counts = test->ended > 0 || test->is_not_run;
+        if (!counts || !test_is_in_part(test, part))
             continue;
         int points = points_of_test(run, test);
         bool is_open = rank_of(test->price) == rank_of(PRICE_WITHHOLD);

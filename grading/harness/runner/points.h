@@ -42,7 +42,8 @@ int points_of_test(const struct run *run, const struct test *test);
 // Whether a graded test has lost its points, to its own runs or to a check.
 bool points_are_lost(const struct test *test);
 
-// Of the part's tests that have run. A cap applies only if all tests have.
+// Of the part's tests that have run, or were left out after a hung simulation.
+// A cap applies only if these are all tests.
 struct points points_of_part(const struct run *run, const char *part);
 
 // Whether any finding of this step could still lower the part's points.

@@ -89,8 +89,9 @@ static void end_orphans(const struct run *run, int grace_ms)
     pid_t *keep = xcalloc(run->job_count + 1, sizeof *keep);
     for (size_t i = 0; i < run->job_count; i++)
         keep[i] = (pid_t)process_id(run->jobs[i]->process);
+    keep[run->job_count] = run->build.pid;
     char names[256];
-    orphans_end(keep, run->job_count, grace_ms, names, sizeof names);
+    orphans_end(keep, run->job_count + 1, grace_ms, names, sizeof names);
     free(keep);
 }
 
@@ -139,31 +140,51 @@ static void look_at_jobs(struct run *run,
     }
 }
 
+bool pool_is_listing(const struct run *run)
+{
+    for (size_t i = 0; i < run->job_count; i++)
+        if (run->jobs[i]->test == NULL)
+            return true;
+    return false;
+}
+
+static void start_jobs(struct run *run, int allowed,
+                       struct job *(*next)(struct run *run),
+                       void (*done)(struct run *run, struct job *job))
+{
+    while (run->job_count < (size_t)allowed) {
+        struct job *job = next(run);
+        if (job == NULL)
+            return;
+        if (start_job(run, job)) {
+            run->jobs[run->job_count++] = job;
+        } else {
+            done(run, job);
+            job_free(job);
+        }
+    }
+}
+
 void pool_run(struct run *run, int parallel, int extra,
               struct job *(*next)(struct run *run),
               void (*done)(struct run *run, struct job *job))
 {
     run->jobs = xcalloc((size_t)(parallel + extra), sizeof run->jobs[0]);
     struct idle idle = {.most = extra};
-    bool more = true;
-    while ((more || run->job_count > 0) && process_interrupted() == 0) {
-        int allowed = parallel + idle_extra(&idle);
-        while (more && run->job_count < (size_t)allowed) {
-            struct job *job = next(run);
-            more = job != NULL;
-            if (more && start_job(run, job)) {
-                run->jobs[run->job_count++] = job;
-            } else if (more) {
-                done(run, job);
-                job_free(job);
-            }
-        }
-        show_status(run);
-        if (run->job_count > 0)
-            wait_for_news();
+    while (process_interrupted() == 0 && !run->build.has_failed) {
+        start_jobs(run, parallel + idle_extra(&idle), next, done);
+        if (run->job_count == 0 && !build_is_running(run))
+            break;
+        early_tell(run);
+        // The build has a line of progress of its own.
+        if (!build_is_running(run) && !pool_is_listing(run))
+            show_status(run);
+        wait_for_news();
         look_at_jobs(run, done);
+        build_look(run);
     }
-    bool interrupted = run->job_count > 0;
+    bool interrupted = run->job_count > 0 || build_is_running(run);
+    build_stop(run);
     while (run->job_count > 0)
         job_free(run->jobs[--run->job_count]);
     if (interrupted)

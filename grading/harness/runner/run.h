@@ -5,7 +5,7 @@
 // a simulated test under some seeds. A program that does not know how to list
 // (UNIT_LIST) runs all it has instead, and counts as a whole.
 //
-// Read next: main.c, test_jobs.c, pool.c, judge.c, show.c; for seeds
+// Read next: main.c, test_jobs.c, order.c, pool.c, judge.c, show.c; for seeds
 // seed_jobs.c, tally.c; for points grade.c, probes.c, points.c.
 #ifndef GRADING_RUNNER_RUN_H
 #define GRADING_RUNNER_RUN_H
@@ -18,6 +18,8 @@
 #include "common/runtime/process.h"
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/scratch.h"
+#include "grading/harness/runner/build.h"
+#include "grading/harness/runner/early.h"
 #include "grading/harness/runner/seed_jobs.h"
 
 enum {
@@ -25,11 +27,22 @@ enum {
     SETTINGS_MAX = 16, // that a job gets
 };
 
+// Where a test runs, the cheapest first.
+enum test_world {
+    TEST_UNIT,      // it calls the code itself
+    TEST_SIMULATED, // it has simulated nodes
+    TEST_REAL_TIME, // it has processes, or waits for threads
+};
+
 struct test {
     struct listing about; // owned
     const char *program;
-    int started; // repetitions
-    int ended;   // the same, or seeds
+    enum test_world world;   // order_update sets these two
+    const struct test *twin; // the same test in the simulation; or NULL
+    bool failed_last_time;
+    bool is_not_run; // since the simulation has hung
+    int started;     // repetitions
+    int ended;       // the same, or seeds
     int failed;
     bool is_sanitized;   // built with AddressSanitizer, for `make points`
     bool is_left_out;    // `make points` has not needed this check
@@ -85,7 +98,11 @@ struct run {
     size_t under_count;
     const char *const *programs;
     size_t program_count;
-    size_t asked; // of these for their tests
+    size_t asked;   // of these for their tests
+    bool is_listed; // test_jobs_run has the tests of all programs
+    struct build build;
+    const char *times;         // -e; NULL: not asked for
+    const char *last_failures; // -l; the same
     uint64_t seed;
     double time_scale;           // what the jobs get, machine factor included
     double machine_factor;       // its part of it
@@ -98,12 +115,14 @@ struct run {
     const char *sanitized; // --points: the directory of sanitized programs
     bool sanitizer_fails;  // one of these could not start
     struct probes *probes; // --points
+    struct early early;
     struct deal deal;
     struct tally tally; // of seeds
 
     struct scratch tmp;
     struct test **tests; // owned
     size_t test_count;
+    size_t ordered; // of these, by order_update
     size_t tests_ended;
     size_t tests_due;  // of `make points`, in its current step; else 0
     size_t jobs_made;  // their files are numbered
@@ -111,6 +130,7 @@ struct run {
     size_t job_count;
     int passed; // tests
     int failed;
+    int not_run;
     bool stop; // start no more
 };
 

@@ -160,6 +160,7 @@ static void end_unit(struct run *run, struct job *job)
     if (in != NULL)
         fclose(in);
     unlink(job->result);
+    tally_estimate(run);
 }
 
 // --- Rerunning a hunt's first failure, to shrink and save it ----------------
@@ -169,6 +170,7 @@ static struct job *next_again(struct run *run)
     if (run->stop)
         return NULL;
     run->stop = true;
+    tally_print_shrinking(run);
     return new_unit(run, run->tally.first_test, run->tally.first, 1, true);
 }
 

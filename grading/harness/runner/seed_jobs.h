@@ -46,6 +46,9 @@ struct tally {
     uint64_t virtual_ms;
     uint64_t counts[PLAN_KINDS];
     int64_t begun_ms;
+    int64_t counted_ms; // when `seeds` last grew
+    bool has_estimated;
+    bool has_named_first; // with the command that repeats it
 };
 
 // Runs all seeds of run->deal and adds their results to run->tally.
@@ -56,6 +59,16 @@ void tally_add(struct run *run, struct test *test, uint64_t seed,
                const char *row);
 // Replaces the row of a hunt's first failure with that of its saved rerun.
 void tally_add_again(struct run *run, const char *row);
+
+// Writes the line of progress, with the time that is left.
+void tally_status(const struct run *run, char *text, size_t size);
+// Prints, once, how long all seeds will take, if that is known and minutes.
+void tally_estimate(struct run *run);
+
+// Before a hunt shrinks its failure: prints the seed, and how to repeat it.
+void tally_print_shrinking(struct run *run);
+// After Ctrl-C: prints the same of the first failure, unless that is done.
+void tally_print_interrupted(struct run *run);
 
 // Prints the summary. Returns the exit status.
 int tally_print(struct run *run);

@@ -10,6 +10,7 @@
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/points.h"
+#include "grading/harness/runner/test_jobs.h"
 
 enum {
     LINE_COLUMNS = 62, // where dots end, at least: "ok" and the time follow
@@ -48,15 +49,14 @@ static bool is_quiet(void)
     return isatty(STDOUT_FILENO) && !is_verbose();
 }
 
-// Are failures held back, until the most basic one is known?
-static bool chooses_failure(const struct run *run)
+bool show_chooses_failure(const struct run *run)
 {
     return is_quiet() && !run->keep;
 }
 
 char *show_screen_setting(const struct run *run, const char *output)
 {
-    if (!chooses_failure(run))
+    if (!show_chooses_failure(run))
         return xstrdup("UNIT_SCREEN=");
     int columns = screen_columns();
     // The title may need two rows, and other repetitions one.
@@ -70,17 +70,11 @@ static void set_color(enum color color)
         printf("\033[%dm", (int)color);
 }
 
-// A function that is not written yet is not a failure to look into.
-static bool has_failed(const struct test *test)
-{
-    return test->failed > 0 && test->to_do == NULL;
-}
-
 static size_t count_failures(const struct run *run)
 {
     size_t count = 0;
     for (size_t i = 0; i < run->test_count; i++)
-        count += has_failed(run->tests[i]);
+        count += test_has_failed(run->tests[i]);
     return count;
 }
 
@@ -141,7 +135,7 @@ static void print_test_line(const struct run *run, const struct test *test)
     char *word = about->repetitions > 1 && test->failed == 0
                      ? xasprintf("%s x%d", end, about->repetitions)
                      : xstrdup(end);
-    set_color(has_failed(test) ? RED : test->failed > 0 ? YELLOW : GREEN);
+    set_color(test_has_failed(test) ? RED : test->failed > 0 ? YELLOW : GREEN);
     line_print(stdout, head, is_quiet() ? LINE_COLUMNS : c.line, word,
                (double)test->took_ms / 1e3);
     set_color(PLAIN);
@@ -149,12 +143,12 @@ static void print_test_line(const struct run *run, const struct test *test)
     free(word);
 }
 
-// The end of a file, OUTPUT_MAX bytes at most.
-static void show_file(const char *path)
+// The end of a file, OUTPUT_MAX bytes at most. Returns the number of lines.
+static int show_file(const char *path)
 {
     FILE *file = path != NULL ? fopen(path, "re") : NULL;
     if (file == NULL)
-        return;
+        return 0;
     fseek(file, 0, SEEK_END);
     long size = ftell(file);
     long skipped = size > OUTPUT_MAX ? size - OUTPUT_MAX : 0;
@@ -162,35 +156,74 @@ static void show_file(const char *path)
         printf("(%ld bytes come before this)\n", skipped);
     fseek(file, skipped, SEEK_SET);
     char bytes[4096];
+    int lines = 0;
     for (size_t n = 1; n > 0;) {
         n = fread(bytes, 1, sizeof bytes, file);
         fwrite(bytes, 1, n, stdout);
+        for (size_t i = 0; i < n; i++)
+            lines += bytes[i] == '\n';
     }
     fclose(file);
+    return lines;
 }
 
-static void print_test(const struct run *run, const struct test *test)
+// Returns the rows of the test's line and of its output.
+static int print_test(const struct run *run, const struct test *test)
 {
     show_no_status();
     print_test_line(run, test);
+    int rows = 1;
     // A person who picks a test wants to see its output, even if it passes.
-    if (has_failed(test) || is_verbose() || (run->keep && test->failed > 0) ||
+    if (test_has_failed(test) || is_verbose() ||
+        (run->keep && test->failed > 0) ||
         (setting("T") != NULL && (test->to_do == NULL || run->test_count == 1)))
-        show_file(test->output);
+        rows += show_file(test->output);
     if (test->complaint != NULL)
         printf("FAILED %s: it %s\n", test->program, test->complaint);
     if (test->more != NULL && test->to_do == NULL)
         printf("%s\n", test->more);
     fflush(stdout);
+    return rows;
 }
 
 void show_test(struct run *run, struct test *test)
 {
-    bool is_wanted = test->failed == 0 && run->test_count <= LISTED_MAX;
-    if (is_wanted || !chooses_failure(run))
-        print_test(run, test);
-    if (!run->keep && !has_failed(test))
+    bool is_wanted =
+        test->failed == 0 && run->is_listed && run->test_count <= LISTED_MAX;
+    if (is_wanted || !show_chooses_failure(run))
+        run->early.rows += print_test(run, test);
+    if (!run->keep && !test_has_failed(test))
         unlink(test->output);
+}
+
+void show_listed(struct run *run)
+{
+    for (size_t i = 0; i < run->test_count; i++)
+        if (show_chooses_failure(run) && test_has_ended(run->tests[i]))
+            show_test(run, run->tests[i]);
+}
+
+static void print_going_on(void)
+{
+    printf("the other tests go on; Ctrl-C is safe\n");
+    fflush(stdout);
+}
+
+int show_early_failure(const struct run *run, const struct test *test)
+{
+    int rows = print_test(run, test);
+    print_going_on();
+    return rows;
+}
+
+void show_early_to_do(const struct test *test)
+{
+    int part = (int)strcspn(test->to_do, " ");
+    show_no_status();
+    set_color(YELLOW);
+    printf("to do   %-4.*s%s; ", part, test->to_do, test->to_do + part);
+    set_color(PLAIN);
+    print_going_on();
 }
 
 void show_program_end(const struct job *job, const char *complaint)
@@ -207,9 +240,7 @@ void show_program_end(const struct job *job, const char *complaint)
 static void put_status(char *text, size_t size, const struct run *run)
 {
     if (run->deal.seeds > 0) {
-        snprintf(text, size,
-                 "%" PRIu64 " of %" PRIu64 " seeds, %" PRIu64 " failed",
-                 run->tally.seeds, run->deal.seeds, run->tally.failed);
+        tally_status(run, text, size);
         return;
     }
     size_t due = run->tests_due > 0 ? run->tests_due : run->test_count;
@@ -218,8 +249,8 @@ static void put_status(char *text, size_t size, const struct run *run)
     if (count_failures(run) > 0)
         used += (size_t)snprintf(
             text + used, size - used, ", %zu failed%s", count_failures(run),
-            chooses_failure(run) && !run->is_brief ? " (Ctrl-C shows one)"
-                                                   : "");
+            show_chooses_failure(run) && !run->is_brief ? " (Ctrl-C shows one)"
+                                                        : "");
     for (size_t i = 0; i < run->job_count && used < size; i++)
         used += (size_t)snprintf(text + used, size - used, "%s%s",
                                  i > 0 ? ", " : "; ",
@@ -229,9 +260,8 @@ static void put_status(char *text, size_t size, const struct run *run)
 void show_status(const struct run *run)
 {
     int columns = screen_columns();
-    if (columns == 0 || run->job_count == 0 || run->jobs[0]->test == NULL ||
-        run->stop)
-        return; // asking for lists takes no time, looking at a failure much
+    if (columns == 0 || run->stop)
+        return; // the user looks at a failure, or a hunt shrinks one
     char text[SCREEN_COLUMNS_MAX];
     put_status(text, sizeof text, run);
     // One column is left free: a full line would scroll.
@@ -247,13 +277,14 @@ void show_no_status(void)
 
 // --- the end ---
 
-// Lists the failures in `order`, except for the one that is shown.
-static void list_failures(const struct test **order, const struct test *shown)
+// Lists the failures in `order`, except for the one that is shown. Returns
+// the number of rows.
+static int list_failures(const struct test **order, const struct test *shown)
 {
     size_t count = 0;
     for (; *order != NULL; order++) {
         const struct test *test = *order;
-        if (!has_failed(test) || test == shown || ++count > LISTED_MAX)
+        if (!test_has_failed(test) || test == shown || ++count > LISTED_MAX)
             continue;
         set_color(RED);
         printf("failed  ");
@@ -263,15 +294,17 @@ static void list_failures(const struct test **order, const struct test *shown)
     }
     if (count > LISTED_MAX)
         printf("        and %zu more; V=1 prints all\n", count - LISTED_MAX);
+    return at_most(count, LISTED_MAX + 1);
 }
 
 static void show_failures(const struct run *run, const struct test **order)
 {
-    while (*order != NULL && !has_failed(*order))
+    while (*order != NULL && !test_has_failed(*order))
         order++;
-    const struct test *shown = chooses_failure(run) ? *order : NULL;
-    list_failures(order, shown);
-    if (shown != NULL)
+    const struct test *shown = show_chooses_failure(run) ? *order : NULL;
+    int rows = run->early.rows + list_failures(order, shown);
+    bool is_in_sight = shown == run->early.explained && rows <= FAILURE_ROWS;
+    if (shown != NULL && !is_in_sight)
         print_test(run, shown);
 }
 
@@ -285,6 +318,7 @@ void show_again(const struct test *test, const char *command)
                     .seed = test->seed,
                     .is_open = test->about.is_open,
                     .command = command,
+                    .columns = screen_columns(),
                 });
 }
 
@@ -296,9 +330,10 @@ static void show_next(const struct run *run, const struct test *next)
         printf("next    write part %.*s, following the steps in your "
                "assignment.md\n",
                (int)strcspn(next->to_do, " "), next->to_do);
+    } else if (run->test_count > 1 && show_chooses_failure(run)) {
+        printf("next    look into the failure above; `again` repeats it\n");
     } else if (run->test_count > 1) {
-        printf("next    look into %s:\n",
-               chooses_failure(run) ? "the failure above" : "this failure");
+        printf("next    look into this failure:\n");
         show_again(next, NULL);
     }
 }
@@ -317,7 +352,7 @@ void show_interrupted(const struct run *run)
 {
     const struct test **order = sum_order(run);
     show_no_status();
-    if (chooses_failure(run) && !run->is_brief)
+    if (show_chooses_failure(run) && !run->is_brief)
         show_failures(run, order);
     free(order);
 }
@@ -346,6 +381,10 @@ void show_sum(const struct run *run)
     const struct test **order = sum_order(run);
     if (isatty(STDOUT_FILENO))
         show_failures(run, order);
+    if (run->not_run > 0)
+        printf("not run %d test%s in real time, as the simulation hung; "
+               "V=1 runs all\n",
+               run->not_run, run->not_run > 1 ? "s" : "");
     bool has_points = sum_parts(stdout, run, is_quiet());
     if (has_points)
         printf("not checked: %smemory errors, published seeds%s; `make points` "
@@ -361,6 +400,9 @@ void show_sum(const struct run *run)
         show_selection();
         printf(".\n");
     }
-    printf("%d passed, %d failed\n", run->passed, run->failed);
+    printf("%d passed, %d failed", run->passed, run->failed);
+    if (run->not_run > 0)
+        printf(", %d not run", run->not_run);
+    printf("\n");
     fflush(stdout);
 }

@@ -3,9 +3,9 @@
 // A line for each test, in the order in which they end; below that of a failed
 // one, what its program printed. Scripts read these lines.
 //
-// A terminal gets less, unless V=1: a line of progress, the names of the failed
-// tests, the most basic failure in 40 rows, and the next step. It gets colors,
-// unless NO_COLOR is set.
+// A terminal gets less, unless V=1: a line of progress, the most basic failure
+// in 40 rows as soon as it is known (early.h), the names of the failed tests,
+// and the next step. It gets colors, unless NO_COLOR is set.
 #ifndef GRADING_RUNNER_SHOW_H
 #define GRADING_RUNNER_SHOW_H
 
@@ -13,10 +13,19 @@
 
 void show_scale(const struct run *run); // nothing if time runs as usual
 
+// Are failures held back, until the most basic one is known?
+bool show_chooses_failure(const struct run *run);
+
 // Returns UNIT_SCREEN (unit.h) for a job that prints to `output`; owned.
 char *show_screen_setting(const struct run *run, const char *output);
 
 void show_test(struct run *run, struct test *test);
+// Once all tests are listed: if they are few, those that have passed meanwhile.
+void show_listed(struct run *run);
+
+// For early.h. The first returns how many rows it has printed.
+int show_early_failure(const struct run *run, const struct test *test);
+void show_early_to_do(const struct test *test);
 
 // A program that ran as a whole, or did not do what it should (`complaint`).
 void show_program_end(const struct job *job, const char *complaint);
@@ -47,11 +56,9 @@ void show_sum(const struct run *run);
 bool sum_parts(FILE *out, const struct run *run, bool brief);
 
 // Returns the tests that have not passed, the most basic first, and then NULL;
-// the array is owned. The order is: the earliest part; in it, unit tests,
-// simulated tests, tests with processes, and last those that reach an unwritten
-// function; then by cause (row.h); scripted tests before generated ones and
-// searches; then unit tests by section, and others as in their programs. It is
-// the same in each run.
+// the array is owned. The order is that of order.h, with two differences. Tests
+// that reach an unwritten function come last in that function's part, and the
+// cause (row.h) counts before a test's place. It is the same in each run.
 const struct test **sum_order(const struct run *run);
 
 #endif

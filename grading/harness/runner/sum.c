@@ -8,6 +8,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
+#include "grading/harness/runner/order.h"
 #include "grading/harness/runner/points.h"
 
 enum {
@@ -24,14 +25,6 @@ static size_t part_size(const char *to_do)
     return strcspn(to_do, " ");
 }
 
-static int compare_parts(const char *a, const char *b)
-{
-    size_t of_a = part_size(a);
-    size_t of_b = part_size(b);
-    int order = strncmp(a, b, of_a < of_b ? of_a : of_b);
-    return order != 0 ? order : (of_a > of_b) - (of_a < of_b);
-}
-
 // The part behind `after` (NULL: the first) in the order of their names: that
 // in which tests come is not the same in each run. NULL: there is none.
 static const char *next_part(const struct run *run, const char *after,
@@ -41,8 +34,8 @@ static const char *next_part(const struct run *run, const char *after,
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
         const char *part = to_do ? test->to_do : test->about.part;
-        if (part != NULL && (after == NULL || compare_parts(part, after) > 0) &&
-            (next == NULL || compare_parts(part, next) < 0))
+        if (part != NULL && (after == NULL || order_by_part(part, after) > 0) &&
+            (next == NULL || order_by_part(part, next) < 0))
             next = part;
     }
     return next;
@@ -71,7 +64,7 @@ static void print_part_to_do(FILE *out, const struct run *run, const char *part,
     const char *between = "";
     for (size_t i = 0; i < run->test_count; i++) {
         const char *what = run->tests[i]->to_do;
-        if (what == NULL || compare_parts(what, part) != 0 ||
+        if (what == NULL || order_by_part(what, part) != 0 ||
             count_like(run, i) == 0)
             continue;
         size_t count = count_like(run, i);
@@ -153,14 +146,9 @@ bool sum_parts(FILE *out, const struct run *run, bool brief)
 
 // --- the next step ---
 
-static int rank_of(const struct test *test)
+static bool is_to_do(const struct test *test)
 {
-    bool has_nodes = strstr(test->program, "cluster_test") != NULL ||
-                     strstr(test->program, "program_test") != NULL;
-    return test->to_do != NULL                   ? 3
-           : !has_nodes                          ? 0
-           : setting_is_simulated(test->program) ? 1
-                                                 : 2;
+    return test->to_do != NULL;
 }
 
 static const char *part_of(const struct test *test)
@@ -168,36 +156,19 @@ static const char *part_of(const struct test *test)
     return test->to_do != NULL ? test->to_do : test->about.part;
 }
 
-static bool is_scripted(const struct test *test)
-{
-    return !test->about.load && !test->about.generated &&
-           !test->about.is_search;
-}
-
-static bool has_section(const struct test *test)
-{
-    return test->about.section[0] != '\0';
-}
-
 static int compare_tests(const void *left, const void *right)
 {
     const struct test *a = *(const struct test *const *)left;
     const struct test *b = *(const struct test *const *)right;
     const int orders[] = {
-        compare_parts(part_of(a), part_of(b)),
-        rank_of(a) - rank_of(b),
+        order_by_part(part_of(a), part_of(b)), is_to_do(a) - is_to_do(b),
+        (int)a->world - (int)b->world,         order_by_script(a, b),
         (int)a->cause - (int)b->cause,
-        is_scripted(b) - is_scripted(a),
-        // A program of scenarios begins with the simplest, of any section.
-        rank_of(a) > 0 ? (int)a->about.index - (int)b->about.index : 0,
-        has_section(b) - has_section(a),
-        strverscmp(a->about.section, b->about.section),
-        (int)a->about.index - (int)b->about.index,
     };
     for (size_t i = 0; i < sizeof orders / sizeof *orders; i++)
         if (orders[i] != 0)
             return orders[i];
-    return strcmp(a->program, b->program);
+    return order_by_place(a, b);
 }
 
 const struct test **sum_order(const struct run *run)

@@ -2,6 +2,7 @@
 #include "grading/harness/runner/seed_jobs.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,8 @@ enum {
     SEEDS_MIN = 30,
     STUCK_PERCENT = 10,
     STUCK_PERCENT_GENERATED = 50, // at times, those faults are too much
+    MINUTE_S = 60,
+    ESTIMATE_AFTER_MS = 3000, // fewer seeds say too little about the others
 };
 
 // --- One seed ---------------------------------------------------------------
@@ -121,6 +124,7 @@ void tally_add(struct run *run, struct test *test, uint64_t seed,
 {
     struct tally *t = &run->tally;
     t->seeds++;
+    t->counted_ms = clock_now_ms();
     test->ended++;
     test->stuck += json_number(row, "stuck") > 0;
     t->calls += json_number(row, "calls");
@@ -150,6 +154,71 @@ void tally_add_again(struct run *run, const char *row)
     struct tally *t = &run->tally;
     set_first(t, row);
     add_replays(t, row);
+}
+
+// --- While the seeds run ----------------------------------------------------
+
+// Returns 0 if that is not known yet, or if a hunt is about to end.
+static double seeds_per_second(const struct run *run)
+{
+    const struct tally *t = &run->tally;
+    int64_t took_ms = t->counted_ms - t->begun_ms;
+    if (took_ms < ESTIMATE_AFTER_MS || (run->deal.hunt && t->failed > 0))
+        return 0;
+    return 1e3 * (double)t->seeds / (double)took_ms;
+}
+
+void tally_status(const struct run *run, char *text, size_t size)
+{
+    const struct tally *t = &run->tally;
+    size_t used = (size_t)snprintf(
+        text, size, "%" PRIu64 " of %" PRIu64 " seeds, %" PRIu64 " failed",
+        t->seeds, run->deal.seeds, t->failed);
+    double rate = seeds_per_second(run);
+    if (rate <= 0 || used >= size)
+        return;
+    double left_s = (double)(run->deal.seeds - t->seeds) / rate;
+    bool is_long = left_s > MINUTE_S;
+    snprintf(text + used, size - used, "; about %.0f %s left",
+             ceil(is_long ? left_s / MINUTE_S : left_s), is_long ? "min" : "s");
+}
+
+void tally_estimate(struct run *run)
+{
+    double a_minute = seeds_per_second(run) * MINUTE_S;
+    if (run->tally.has_estimated || a_minute <= 0)
+        return;
+    run->tally.has_estimated = true;
+    double minutes = (double)run->deal.seeds / a_minute;
+    if (minutes < 2)
+        return;
+    show_no_status();
+    printf("%" PRIu64 " seeds: about %.0f min; N=%.0f takes about a minute\n",
+           run->deal.seeds, minutes, 10 * ceil(a_minute / 10));
+}
+
+static void name_first(struct tally *t)
+{
+    char *message = json_text(t->first_row, "message");
+    show_no_status();
+    printf("seed %" PRIu64 " fails in %s: %s\n    %s\n", t->first,
+           t->first_test->about.suite, t->first_test->about.name, message);
+    free(message);
+    t->first_test->seed = t->first;
+    show_again(t->first_test, NULL);
+    t->has_named_first = true;
+}
+
+void tally_print_shrinking(struct run *run)
+{
+    name_first(&run->tally);
+    printf("looking for a shorter run that fails too; Ctrl-C is safe\n");
+}
+
+void tally_print_interrupted(struct run *run)
+{
+    if (run->tally.failed > 0 && !run->tally.has_named_first)
+        name_first(&run->tally);
 }
 
 // --- The summary ------------------------------------------------------------

@@ -6,8 +6,11 @@
 
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/runner/estimate.h"
 #include "grading/harness/runner/idle.h"
 #include "grading/harness/runner/judge.h"
+#include "grading/harness/runner/last_failures.h"
+#include "grading/harness/runner/order.h"
 #include "grading/harness/runner/points.h"
 #include "grading/harness/runner/pool.h"
 #include "grading/harness/runner/show.h"
@@ -29,7 +32,7 @@ static struct job *new_job(struct run *run, const char *program,
 // Asks the next program for its tests.
 static struct job *next_program(struct run *run)
 {
-    if (run->stop || run->asked == run->program_count)
+    if (run->stop || run->asked == run->program_count - run->build.unready)
         return NULL;
     struct job *job =
         new_job(run, run->programs[run->asked++], NULL, run->seed);
@@ -63,23 +66,81 @@ struct job *test_job_new(struct run *run, struct test *test, int repetition,
     return job;
 }
 
+static bool has_hung(const struct test *test)
+{
+    return test_has_failed(test) && (test->finding == FINDING_WAITED ||
+                                     test->finding == FINDING_ENDLESS_LOOP);
+}
+
+static bool has_hung_in_part(const struct run *run, const char *part)
+{
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct test *test = run->tests[i];
+        if (test->world == TEST_SIMULATED && test_is_in_part(test, part) &&
+            has_hung(test))
+            return true;
+    }
+    return false;
+}
+
+static void leave_out(struct run *run, struct test *test)
+{
+    test->is_not_run = true;
+    test->started = test->about.repetitions;
+    points_charge(test, FINDING_NOT_RUN);
+    run->not_run++;
+    run->tests_ended++;
+    if (run->rows == NULL)
+        return;
+    struct row_end end = {
+        .repetition = 1,
+        .finding = FINDING_NOT_RUN,
+        .verdict = VERDICT_ERROR,
+        .cause = CAUSE_OTHER,
+        .seed = run->seed,
+        .scale = run->time_scale,
+        .machine_factor = run->machine_factor,
+        .message = "not run, since the code has hung in the simulation",
+    };
+    char *row = row_make(test->about.about, &end);
+    fputs(row, run->rows);
+    free(row);
+}
+
+// A test without a twin goes by the simulated tests of its part, unless it has
+// points: such tests use the program as a person does, and wait for a minute.
+static bool is_known_to_hang(const struct run *run, const struct test *test)
+{
+    if (!show_chooses_failure(run) || test->world != TEST_REAL_TIME ||
+        test->started > 0)
+        return false;
+    if (test->twin != NULL)
+        return has_hung(test->twin);
+    return !test_is_graded(test) && has_hung_in_part(run, test->about.part);
+}
+
 // The next repetition of those tests that run alone, or of the others.
 static struct job *next_test(struct run *run, bool alone)
 {
-    for (size_t i = 0; i < run->test_count && !run->stop; i++) {
-        struct test *test = run->tests[i];
-        if (test->about.alone != alone ||
-            test->started == test->about.repetitions)
-            continue;
-        int repetition = ++test->started;
-        return test_job_new(run, test, repetition,
-                            setting_seed_of(run->seed, repetition));
-    }
-    return NULL;
+    if (run->stop)
+        return NULL;
+    struct test *test = order_next(run, alone);
+    for (; test != NULL && is_known_to_hang(run, test);
+         test = order_next(run, alone))
+        leave_out(run, test);
+    if (test == NULL)
+        return NULL;
+    int repetition = ++test->started;
+    return test_job_new(run, test, repetition,
+                        setting_seed_of(run->seed, repetition));
 }
 
+// A list may have more basic tests, so none starts while one is being made.
 static struct job *next_beside(struct run *run)
 {
+    struct job *listing = next_program(run);
+    if (listing != NULL || pool_is_listing(run))
+        return listing;
     return next_test(run, false);
 }
 
@@ -90,7 +151,7 @@ static struct job *next_alone(struct run *run)
 
 static bool go_on(const struct run *run)
 {
-    return !run->stop && process_interrupted() == 0;
+    return !run->stop && !run->build.has_failed && process_interrupted() == 0;
 }
 
 static int extra_tests(const struct run *run)
@@ -116,9 +177,50 @@ void test_jobs_pool(struct run *run, struct job *(*beside)(struct run *run),
         pool_run(run, 1, 0, alone, done);
 }
 
+// Takes in new lists, once no further one is being made.
+static void take_lists(struct run *run)
+{
+    if (pool_is_listing(run) ||
+        run->asked < run->program_count - run->build.unready)
+        return;
+    order_update(run);
+    if (run->last_failures != NULL)
+        last_failures_mark(run, run->last_failures);
+    if (run->asked < run->program_count)
+        return;
+    run->is_listed = true;
+    if (run->times != NULL)
+        estimate_show(run, run->times);
+    show_listed(run);
+}
+
+static void end_job(struct run *run, struct job *job)
+{
+    if (job->test != NULL) {
+        judge_test(run, job);
+        return;
+    }
+    judge_listing(run, job);
+    take_lists(run);
+}
+
 void test_jobs_run(struct run *run)
 {
-    test_jobs_pool(run, next_beside, next_alone, judge_test);
+    early_begin(run);
+    take_lists(run);
+    test_jobs_pool(run, next_beside, next_alone, end_job);
+    build_stop(run);   // Ctrl-C may have come before the pool began
+    order_update(run); // or between two lists
+}
+
+bool test_has_ended(const struct test *test)
+{
+    return test->ended == test->about.repetitions;
+}
+
+bool test_has_failed(const struct test *test)
+{
+    return test->failed > 0 && test->to_do == NULL;
 }
 
 void test_release(struct test *test)

@@ -2,7 +2,8 @@
 
 Runs them in a fresh clone of HEAD, without ccache, and prints the median cost.
 With BASE, it alternates with that commit and adds the median ratio. ONLY
-selects rows by the start of their names; N is the number of rounds.
+selects a row by its name, or several by the start of theirs; N is the number of
+rounds.
 
 Exit status: 0, even if a goal is missed; 2, a command has failed, or bad
 settings.
@@ -15,18 +16,19 @@ import time
 from typing import NamedTuple
 
 from grading.grader.judging.scheduler import Load
-from grading.staff import ci
+from grading.staff.bench import feedback
+from grading.staff.bench.calls import LOG, Failed, call
 from grading.support import record, suites, workbench
-from handout import labs
+from handout import assignments, labs
 
-LOG = "build/waits.log"
 ELAPSED, PROCESSOR, PER_RUN = "s", "processor s", "ms a run"
 
 
 class Row(NamedTuple):
     """Shell commands: `prepare` runs once, `reset` before each timed one.
     needs: a path without which a commit cannot run the command.
-    goal: a release, and the highest ratio to it that is wanted."""
+    goal: a release, and the highest ratio to it that is wanted.
+    assignment: the row stands for that assignment's lines of feedback.py."""
 
     name: str
     command: str
@@ -36,6 +38,7 @@ class Row(NamedTuple):
     reset: str = ":"
     needs: str = "Makefile"
     goal: "tuple[str, float] | None" = None
+    assignment: str = ""
 
 
 ROWS = [
@@ -97,21 +100,18 @@ ROWS = [
         )
         for lab in (2, 3, 4)
     ),
-]
-
-
-class Failed(Exception):
-    """A measurement could not be made."""
-
-
-def call(tree: str, command: str) -> None:
-    # When timeout(1) is terminated, it ends the whole process group.
-    words = ["timeout", "-k", "10", "1h", "sh", "-c", command]
-    if ci.follow(words, LOG, False, tree) != 0:
-        raise Failed(
-            f"`{command}` failed in {tree}/; {LOG} ends with:\n"
-            + (suites.tail(LOG) or "nothing (is the disk full?)")
+    *(
+        Row(
+            f"feedback, lab {name}",
+            "",
+            "",
+            1,
+            needs=labs.LABS[int(assignments.split(name)[0])].folder,
+            assignment=name,
         )
+        for name in feedback.ASSIGNMENTS
+    ),
+]
 
 
 def cost(row: Row, tree: str) -> float:
@@ -135,7 +135,7 @@ def cost(row: Row, tree: str) -> float:
 
 def measure(row: Row, trees: list[str], base: str) -> None:
     """Prints a row. `trees` are the clones of HEAD and, if given, `base`."""
-    print(f"{row.name:<20}", end="", flush=True)
+    print(f"{row.name:<23}", end="", flush=True)
     costs: dict[str, list[float]] = {tree: [] for tree in trees}
     for tree in trees:
         call(tree, row.prepare)
@@ -161,28 +161,28 @@ def chosen_rows() -> list[Row]:
     only, rounds = os.environ.get("ONLY", ""), os.environ.get("N", "")
     if not re.fullmatch("([1-9][0-9]?)?", rounds):
         raise Failed(f"N={rounds}: expected 1 to 99 rounds")
-    rows = [
-        row._replace(rounds=int(rounds or row.rounds))
-        for row in ROWS
-        if row.name.startswith(only)
-    ]
+    rows = [row for row in ROWS if row.name == only]
+    rows = rows or [row for row in ROWS if row.name.startswith(only)]
     if not rows:
         raise Failed(
             f"ONLY={only}: the rows are " + "; ".join(row.name for row in ROWS)
         )
-    return rows
+    return [row._replace(rounds=int(rounds or row.rounds)) for row in rows]
 
 
 def measure_all(rows: list[Row], trees: list[str], base: str) -> None:
-    heading = f"{'HEAD':>28}"
+    heading = f"{'HEAD':>31}"
     if base:
         heading += f"{'BASE':>8}{'':13}ratio (range)    goal"
     print(heading)
     for row in rows:
-        if all(os.path.exists(f"{tree}/{row.needs}") for tree in trees):
-            measure(row, trees, base)
+        if not all(os.path.exists(f"{tree}/{row.needs}") for tree in trees):
+            print(f"{row.name:<23}needs {row.needs}", flush=True)
+        elif row.assignment:
+            print(row.name, flush=True)
+            feedback.measure(row.assignment, trees, base, row.rounds)
         else:
-            print(f"{row.name:<20}needs {row.needs}", flush=True)
+            measure(row, trees, base)
 
 
 def main() -> int:

@@ -6,6 +6,7 @@ import pytest
 
 from grading.grader.base.errors import Rejected
 from grading.grader.intake.lab_releases import Releases
+from grading.staff.tests.builders import copy_tree, run
 from handout import assignments, tree
 
 
@@ -73,6 +74,34 @@ def test_make_picks_the_tests_of_an_assignment(name, word):
     said = call("make", "--eval=run:; @echo $(RUN)", "run", f"LAB={name}")
     assert {bool(re.search(word, p)) for p in said.stdout.split()} == {True}
     assert name in call("make", "test", "LAB=3-rafts").stderr
+
+
+UNIT_TEST = """
+#include <stdlib.h>
+#include "grading/harness/check/unit.h"
+START_TEST(notes) { ck_assert_int_eq(system("touch $LAB_NOTE"), 0); } END_TEST
+int main(int argc, char **argv)
+{
+    const struct unit_test test = {"0", "it notes that it ran", notes, 0};
+    return unit_main(argc, argv, "early", &test, 1);
+}
+"""
+
+
+@pytest.mark.slow
+def test_a_unit_test_runs_before_the_simulation_is_built(tmp_path):
+    """A prerequisite of the simulation waits for the test, and then fails."""
+    copy_tree(tmp_path, "0")
+    (tmp_path / "lab0-echo/tests/early_test.c").write_text(UNIT_TEST)
+    waits = "timeout 60 sh -c 'until [ -e ran ]; do sleep 0.05; done'"
+    done = run(
+        *("make", "test", "LAB=0", "--eval=build/debug/sim/lab0.so: | late"),
+        f"--eval=.PHONY: late\nlate:; @{waits} && echo it has run; false",
+        cwd=tmp_path,
+        LAB_NOTE=str(tmp_path / "ran"),
+    )
+    assert "it has run" in done.stdout and "passed" not in done.stdout, done
+    assert done.returncode == 2 and "the build has failed" in done.stderr
 
 
 def test_grading_one_assignment_rejects_the_other(place):

@@ -148,9 +148,8 @@ def check_links(tree, screen, again):
 
 
 def rows_of_failure(screen):
-    failure = re.search(
-        r"(?ms)^[^\n]*\. FAILED .*?(?=^(points|to do|next|\d+ passed)\b)", screen
-    )[0]
+    after = r"the other tests|not run|points|to do|next|\d+ passed"
+    failure = re.search(rf"(?ms)^[^\n]*\. FAILED .*?(?=^({after})\b)", screen)[0]
     return sum(1 + max(len(line) - 1, 0) // COLUMNS for line in failure.splitlines())
 
 
@@ -171,13 +170,19 @@ def changed(tree, files):
         workbench.lay({path: Path(path).read_bytes() for path in files}, tree)
 
 
+def commands_of(screen):
+    """The words of each `again`, which may go on after a backslash."""
+    unfolded = screen.replace("\\\n", "")
+    return [shlex.split(line) for line in re.findall(r"again +(make .*)", unfolded)]
+
+
 def screen_of(tree, lab, text, *more):
-    """The output without its line of progress, and the words of `next`."""
+    """The output without its line of progress, and the words of `again`."""
     words = ["make", "-s", "test", f"LAB={lab}", "SIM=1", f"T={text}", "SEED=1"]
     screen = on_terminal(tree, *words, *more, NO_COLOR="1", UNIT_COMMAND="make test")
     screen = re.sub(r"(?m)^.*\x1b\[K", "", screen.replace("\r\n", "\n"))
-    commands = re.findall(r"again +(make .*)", screen)
-    return screen, shlex.split(commands[-1]) if commands else None
+    commands = commands_of(screen)
+    return screen, commands[-1] if commands else None
 
 
 def bug_of(table, id_):
@@ -199,10 +204,9 @@ def check_bug(tree, bug):
         if again is None:
             assert re.search(r"(?m)^[1-9]\d* passed, 0 failed", screen), screen
             return None
-        assert screen.count(". FAILED") == 1, screen
-        assert set(re.findall(r"again +(make .*)", screen)) == {
-            re.search(r"again +(make .*)", screen)[1]
-        }
+        # An early explanation may come before the last screen's.
+        screen = screen[screen.rfind("\n", 0, screen.rindex(". FAILED")) + 1 :]
+        assert commands_of(screen) == [again], screen
         repeated = run(*again, cwd=tree)
         assert repeated.returncode != 0 and ". FAILED" in repeated.stdout, again
         # The output of a test that is picked comes before its failure, whole.

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from grading.staff.bench import waits
+from grading.staff.bench import feedback, waits
+from handout import assignments, tree
 from handout.labs import TOP
 
 
@@ -70,3 +71,48 @@ def test_a_goal_refers_to_one_release(monkeypatch, capsys, seconds, base, end):
     row = waits.ROWS[0]._replace(goal=("442a6d0c", 0.5))
     waits.measure(row, [seconds, 10], base)
     assert capsys.readouterr().out.endswith(end + "\n")
+
+
+def test_a_whole_name_selects_one_row(monkeypatch):
+    monkeypatch.setenv("N", "")
+    monkeypatch.setenv("ONLY", "feedback, lab 2")
+    assert [row.assignment for row in waits.chosen_rows()] == ["2"]
+    monkeypatch.setenv("ONLY", "feedback")
+    graded = set(assignments.NAMES) - {"0"}
+    assert {row.assignment for row in waits.chosen_rows()} == graded
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("assignment", feedback.ASSIGNMENTS)
+def test_an_assignment_has_four_different_states(assignment):
+    try:
+        states = feedback.states_of(assignment)
+    finally:
+        tree.choose(int(assignment[0]), "")
+    assert len({tuple(sorted(files.items())) for files in states.values()}) == 4
+
+
+@pytest.mark.parametrize(
+    "color, stop, is_early, is_stopped",
+    ((31, False, True, False), (32, False, False, False), (31, True, True, True)),
+)
+def test_a_run_has_explained_at_its_color(
+    tmp_path, monkeypatch, color, stop, is_early, is_stopped
+):
+    monkeypatch.setattr(feedback, "LOG", tmp_path / "log")
+    script = f'test -t 1 && printf "\\033[{color}m" && exec sleep {60 if stop else 0.2}'
+    timing = feedback.watch(f"sh -c '{script}'", tmp_path, (feedback.RED,), stop)
+    assert (timing.explained_s < timing.whole_s) == is_early
+    assert (timing.status != 0) == is_stopped
+
+
+@pytest.mark.parametrize(
+    "line, figures, base, end",
+    (
+        (0, [6, 10], feedback.RELEASE, "goal 5.00 missed"),
+        (0, [6, 10], "another", "processor s"),
+        (2, [9], "", "goal 10.00"),
+    ),
+)
+def test_goals_of_feedback(line, figures, base, end):
+    assert feedback.format_line(feedback.LINES[line], figures, base).endswith(end)

@@ -384,9 +384,9 @@ START_TEST(terminal_shows_the_most_basic_failure_last)
         "ordered  I   basic ...",
         "printed    line 1:??[8m\r\n",
         "line 100:??[8m\r\n",
+        "T='ordered: basic'",
         "V=1 prints all of this failure",
         "next    look into the failure above",
-        "T='ordered: basic'",
         NULL};
     char text[OUTPUT_MAX];
     run_on_terminal("VICTIMS=ordered", text);

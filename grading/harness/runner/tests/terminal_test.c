@@ -205,8 +205,10 @@ END_TEST
 START_TEST(interrupts_end_a_hunt)
 {
     struct terminal t;
-    start_sim(&t, "right", "-n", "1000000");
-    terminal_await(&t, " seeds, 0 failed");
+    start_sim(&t, "right", "-n", "1000000000");
+    terminal_await(&t, "\033[K1000000000 seeds: about ");
+    terminal_await(&t, " takes about a minute");
+    terminal_await(&t, " seeds, 0 failed; about ");
     terminal_type(&t, "\003");
     terminal_await(&t, "interrupted");
     ck_assert_int_eq(terminal_end(&t), 130);
@@ -258,7 +260,8 @@ int main(int argc, char **argv)
          a_failure_names_its_trace, LIMIT_S},
         {"runner", "a hunt ends with its failure", a_hunt_ends_with_its_failure,
          LIMIT_S},
-        {"runner", "Ctrl-C ends a hunt", interrupts_end_a_hunt, LIMIT_S},
+        {"runner", "a long hunt shows an estimate, and Ctrl-C ends it",
+         interrupts_end_a_hunt, LIMIT_S},
         {"runner", "gdb in a simulation leaves nothing",
          gdb_in_a_simulation_leaves_nothing, LIMIT_S},
     };

@@ -1,0 +1,198 @@
+#include "grading/harness/runner/order.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "grading/harness/check/setting.h"
+#include "grading/harness/runner/pool.h"
+#include "grading/harness/runner/show.h"
+#include "grading/harness/runner/test_jobs.h"
+
+// --- Worlds and twins --------------------------------------------------------
+
+static bool is_followed_by(const char *text, const char *begin, const char *end)
+{
+    size_t size = strlen(begin);
+    return strncmp(text, begin, size) == 0 && strcmp(text + size, end) == 0;
+}
+
+// A program's name says how it is linked: grading/make/tests.mk.
+static enum test_world world_of(const struct run *run, const char *program)
+{
+    bool has_nodes = strstr(program, "cluster_test") != NULL ||
+                     strstr(program, "program_test") != NULL;
+    if (has_nodes)
+        return setting_is_simulated(program) ? TEST_SIMULATED : TEST_REAL_TIME;
+    // A unit test is simulated too only if it has threads and timeouts.
+    for (size_t i = 0; i < run->program_count; i++)
+        if (is_followed_by(run->programs[i], program, "-sim"))
+            return TEST_REAL_TIME;
+    return TEST_UNIT;
+}
+
+bool tests_are_twins(const struct test *real, const struct test *simulated)
+{
+    return is_followed_by(simulated->about.suite, real->about.suite, " sim") &&
+           strcmp(real->about.name, simulated->about.name) == 0;
+}
+
+static void find_twin(const struct run *run, struct test *test)
+{
+    for (size_t i = 0; i < run->test_count && test->twin == NULL; i++)
+        if (tests_are_twins(test, run->tests[i]))
+            test->twin = run->tests[i];
+}
+
+// --- Which is more basic -----------------------------------------------------
+
+int order_by_part(const char *a, const char *b)
+{
+    size_t of_a = strcspn(a, " ");
+    size_t of_b = strcspn(b, " ");
+    int order = strncmp(a, b, of_a < of_b ? of_a : of_b);
+    return order != 0 ? order : (of_a > of_b) - (of_a < of_b);
+}
+
+static int script_rank(const struct listing *about)
+{
+    if (about->generated || about->is_search)
+        return 2;
+    return about->load ? 1 : 0;
+}
+
+int order_by_script(const struct test *a, const struct test *b)
+{
+    return script_rank(&a->about) - script_rank(&b->about);
+}
+
+static bool has_section(const struct test *test)
+{
+    return test->about.section[0] != '\0';
+}
+
+int order_by_place(const struct test *a, const struct test *b)
+{
+    int by_index = (int)a->about.index - (int)b->about.index;
+    // A program of scenarios begins with the simplest, of any section.
+    bool are_scenarios = a->world != TEST_UNIT && b->world != TEST_UNIT;
+    int order = are_scenarios ? by_index : 0;
+    if (order == 0)
+        order = has_section(b) - has_section(a);
+    if (order == 0)
+        order = strverscmp(a->about.section, b->about.section);
+    if (order == 0)
+        order = by_index;
+    return order != 0 ? order : strcmp(a->program, b->program);
+}
+
+static int compare_basic(const struct test *a, const struct test *b)
+{
+    int order = order_by_part(a->about.part, b->about.part);
+    if (order == 0)
+        order = (int)a->world - (int)b->world;
+    if (order == 0)
+        order = order_by_script(a, b);
+    return order != 0 ? order : order_by_place(a, b);
+}
+
+bool order_awaits_more_basic(const struct run *run, const struct test *test)
+{
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct test *other = run->tests[i];
+        if (other->world != TEST_REAL_TIME && !other->about.alone &&
+            !test_has_ended(other) && compare_basic(other, test) < 0)
+            return true;
+    }
+    return false;
+}
+
+bool order_has_unit_tests(const struct run *run)
+{
+    for (size_t i = run->asked; i < run->program_count; i++)
+        if (world_of(run, run->programs[i]) == TEST_UNIT &&
+            !setting_is_simulated(run->programs[i]))
+            return false;
+    return !pool_is_listing(run);
+}
+
+// --- Which runs next ---------------------------------------------------------
+
+static int compare_starts(const void *left, const void *right, void *arg)
+{
+    const struct test *a = *(const struct test *const *)left;
+    const struct test *b = *(const struct test *const *)right;
+    const struct run *run = arg;
+    int order = 0;
+    if (run->keep) // O3
+        order =
+            setting_is_simulated(a->program) - setting_is_simulated(b->program);
+    if (order == 0) // O1
+        order = (a->world == TEST_REAL_TIME) - (b->world == TEST_REAL_TIME);
+    return order != 0 ? order : compare_basic(a, b);
+}
+
+void order_update(struct run *run)
+{
+    if (run->ordered == run->test_count)
+        return;
+    for (; run->ordered < run->test_count; run->ordered++) {
+        struct test *test = run->tests[run->ordered];
+        test->world = world_of(run, test->program);
+    }
+    for (size_t i = 0; i < run->test_count; i++)
+        if (run->tests[i]->world == TEST_REAL_TIME)
+            find_twin(run, run->tests[i]);
+    qsort_r(run->tests, run->test_count, sizeof(struct test *), compare_starts,
+            run);
+}
+
+static bool may_start(const struct run *run, const struct test *test)
+{
+    if (test->started == test->about.repetitions)
+        return false;
+    if (test->world != TEST_REAL_TIME && !run->keep)
+        return true;
+    // If the twin hangs, this test is left out.
+    bool awaits_twin = show_chooses_failure(run) && test->twin != NULL &&
+                       test->twin->started > test->twin->ended;
+    return run->is_listed && !build_is_running(run) && !awaits_twin;
+}
+
+static bool has_failure(const struct run *run)
+{
+    for (size_t i = 0; i < run->test_count; i++)
+        if (test_has_failed(run->tests[i]))
+            return true;
+    return false;
+}
+
+static bool runs_in_real_time(const struct run *run)
+{
+    for (size_t i = 0; i < run->job_count; i++)
+        if (run->jobs[i]->test->world == TEST_REAL_TIME)
+            return true;
+    return false;
+}
+
+// O2.
+static bool goes_ahead(const struct run *run, const struct test *test)
+{
+    return test->failed_last_time &&
+           (test->world != TEST_REAL_TIME || !runs_in_real_time(run));
+}
+
+struct test *order_next(const struct run *run, bool alone)
+{
+    bool looks_back = !run->keep && !has_failure(run);
+    struct test *first = NULL;
+    for (size_t i = 0; i < run->test_count; i++) {
+        struct test *test = run->tests[i];
+        if (test->about.alone != alone || !may_start(run, test))
+            continue;
+        if (!looks_back || goes_ahead(run, test))
+            return test;
+        if (first == NULL)
+            first = test;
+    }
+    return first;
+}

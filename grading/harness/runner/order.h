@@ -1,0 +1,45 @@
+// order.h - which test is more basic than another, and which one runs next.
+//
+// The more basic of two tests is in the earlier part. Within a part, unit tests
+// come first, then simulated ones, then those in real time. Among these,
+// scripted tests come before tests under load, and then searches and generated
+// faults. What remains goes by section for unit tests, and otherwise by the
+// place in the program.
+//
+// Tests start in that order, with these exceptions:
+//   O1. Tests in real time wait for their timeouts, so they start after the
+//       unit and simulated tests of all parts, and after the build.
+//   O2. Tests that failed last time start first, until a test fails. From then
+//       on they would only delay its explanation (early.h). Of those in real
+//       time, one at a time goes ahead.
+//   O3. With KEEP=1 simulated tests come last: they leave no nodes to look at.
+#ifndef GRADING_RUNNER_ORDER_H
+#define GRADING_RUNNER_ORDER_H
+
+#include "grading/harness/runner/run.h"
+
+// Takes in the tests that have been listed since the last call: sets their
+// `world` and `twin`, and sorts run->tests.
+void order_update(struct run *run);
+
+// Returns the test that is to start a repetition now, among those that run
+// alone or among the others; NULL if none may.
+struct test *order_next(const struct run *run, bool alone);
+
+// Whether a unit or simulated test that is more basic than `test` has been
+// listed, and has not ended. Tests that run alone do not count.
+bool order_awaits_more_basic(const struct run *run, const struct test *test);
+
+// Whether all programs of unit tests have been built and listed.
+bool order_has_unit_tests(const struct run *run);
+
+// The steps of the comparison, for sum_order; each returns a value as strcmp
+// does. Only the first word of a part counts.
+int order_by_part(const char *a, const char *b);
+int order_by_script(const struct test *a, const struct test *b);
+int order_by_place(const struct test *a, const struct test *b);
+
+// Whether these are one test, in real time and in the simulation.
+bool tests_are_twins(const struct test *real, const struct test *simulated);
+
+#endif

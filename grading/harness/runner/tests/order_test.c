@@ -1,0 +1,396 @@
+// order_test.c - which tests run first, and what a terminal learns when.
+//
+// Links to this program stand for a lab's test programs. Their tests note that
+// they have started, and do what the environment says: FAILS, HANGS, TO_DO and
+// HELD each have titles between commas. A held test waits for the file "go".
+#include <check.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
+#include "grading/harness/check/graded.h"
+#include "grading/harness/check/setting.h"
+#include "grading/harness/check/trial.h"
+#include "grading/harness/check/unit.h"
+#include "grading/harness/runner/tests/call.h"
+#include "grading/harness/runner/tests/terminal.h"
+
+// The least basic first, so that this order explains nothing.
+#define PROGRAMS "./program_test ./cluster_test ./cluster_test-sim ./core_test"
+
+// --- The lab -----------------------------------------------------------------
+
+static const char *own_suite;
+
+static bool is_named(const char *variable, const char *title)
+{
+    char *all = xasprintf(",%s,", setting(variable) ? setting(variable) : "");
+    char *one = xasprintf(",%s,", title);
+    bool is = strstr(all, one) != NULL;
+    free(one);
+    free(all);
+    return is;
+}
+
+static void append(const char *path, const char *line)
+{
+    FILE *file = fopen(path, "ae");
+    ck_assert_ptr_nonnull(file);
+    fprintf(file, "%s\n", line);
+    fclose(file);
+}
+
+static void act(void *name)
+{
+    char title[64];
+    snprintf(title, sizeof title, "%s: %s", own_suite, (char *)name);
+    ck_assert_int_eq(chdir(setting("ORDER_FOLDER")), 0);
+    append("started", title);
+    while (is_named("HELD", title) && access("go", F_OK) != 0)
+        clock_sleep_ms(5);
+    if (is_named("TO_DO", title))
+        unit_unsolved("a core_step");
+    if (is_named("HANGS", title))
+        trial_declare(FINDING_WAITED);
+    if (is_named("FAILS", title) || is_named("HANGS", title))
+        ck_abort_msg("the mistake in %s", title);
+}
+
+// A hunt's seed 1 fails at once. All others, and shrinking, take forever.
+static int run_seeds(const char *unit)
+{
+    unsigned seed = 0;
+    if (sscanf(unit, "%*u %u", &seed) != 1 || setting("SIM_KEPT") != NULL ||
+        seed != 1)
+        for (;;)
+            pause();
+    FILE *out = fopen(setting("SIM_OUT"), "we");
+    fputs("{\"verdict\": \"fail\", \"message\": \"a stale value\"}\n", out);
+    return fclose(out);
+}
+
+#define ENTRY(part_, name_, ...)                                               \
+    {                                                                          \
+        .part = part_, .name = name_, .run = act, .arg = (char[]){name_},      \
+        __VA_ARGS__                                                            \
+    }
+
+static int lab_main(int argc, char **argv)
+{
+    if (setting("SIM_RUN") != NULL)
+        return run_seeds(setting("SIM_RUN"));
+    bool is_simulated = setting_is_simulated(argv[0]);
+    int points = is_simulated ? 0 : 5;
+    const struct graded_test core[] = {ENTRY("b", "two", .points = 1),
+                                       ENTRY("a", "one", .points = 1)};
+    const struct graded_test program[] = {ENTRY("a", "typed", .points = 0)};
+    const struct graded_test cluster[] = {
+        ENTRY("b", "later", .points = points),
+        ENTRY("a", "crowd", .points = points, .load = true),
+        ENTRY("a", "script", .points = points),
+    };
+    if (strstr(argv[0], "/core_test") != NULL)
+        return graded_main(argc, argv, own_suite = "core", core, 2);
+    if (strstr(argv[0], "/program_test") != NULL)
+        return graded_main(argc, argv, own_suite = "program", program, 1);
+    own_suite = is_simulated ? "nodes sim" : "nodes";
+    return graded_main(argc, argv, "nodes", cluster, 3);
+}
+
+// --- Running it --------------------------------------------------------------
+
+// Returns a shell command that runs `words` among the lab's programs; owned.
+// "$RUN" and "$SIM" are the runners.
+static char *in_lab(const char *words)
+{
+    char *own = process_own_path();
+    int out = (int)(strstr(own, "/tests/grading-harness-runner/") - own);
+    char *command = xasprintf(
+        "cd \"$TMPDIR\" && rm -f started && for p in " PROGRAMS "; do "
+        "ln -sf '%s' $p; done; RUN='%.*s/bin/run-tests'; SIM='%.*s/bin/sim'; "
+        "unset T PART KEEP V UNIT_FAILED UNIT_COMMAND; "
+        "export ORDER_FOLDER=\"$PWD\" LAB_MACHINE_FACTOR=1 SEED=1; exec env %s",
+        own, out, own, out, own, words);
+    free(own);
+    return command;
+}
+
+// Returns the exit status. The file "output" gets what is printed.
+static int run_piped(const char *words)
+{
+    char *piped = xasprintf("%s >output 2>&1", words);
+    char *command = in_lab(piped);
+    int status = system(command);
+    free(command);
+    free(piped);
+    ck_assert(WIFEXITED(status));
+    return WEXITSTATUS(status);
+}
+
+static void start_on_terminal(struct terminal *t, const char *words)
+{
+    char *command = in_lab(words);
+    terminal_start(t, (const char *const[]){"/bin/sh", "-c", command, NULL});
+    free(command);
+}
+
+static void release_held(void)
+{
+    char *path = in_tmp("go");
+    append(path, "");
+    free(path);
+}
+
+static void expect_started(const char *titles)
+{
+    char text[OUTPUT_MAX];
+    await_text("started", "\n", text);
+    ck_assert_str_eq(text, titles);
+}
+
+static int count_of(const char *text, const char *what)
+{
+    int count = 0;
+    for (; (text = strstr(text, what)) != NULL; text++)
+        count++;
+    return count;
+}
+
+// --- The order ---------------------------------------------------------------
+
+#define CHEAP_A "core: one\nnodes sim: script\nnodes sim: crowd\n"
+#define CHEAP_B "core: two\nnodes sim: later\n"
+#define REAL_A "program: typed\nnodes: script\nnodes: crowd\n"
+
+START_TEST(cheap_and_basic_tests_run_first)
+{
+    ck_assert_int_eq(run_piped("\"$RUN\" " PROGRAMS), 0);
+    expect_started(CHEAP_A CHEAP_B REAL_A "nodes: later\n");
+}
+END_TEST
+
+START_TEST(keep_needs_real_nodes)
+{
+    ck_assert_int_eq(run_piped("KEEP=1 T=script \"$RUN\" " PROGRAMS), 0);
+    expect_started("nodes: script\nnodes sim: script\n");
+}
+END_TEST
+
+START_TEST(failures_go_first_until_one_fails)
+{
+    const char *failing =
+        "FAILS='nodes sim: later,nodes: later' \"$RUN\" -l last " PROGRAMS;
+    ck_assert_int_eq(run_piped(failing), 1);
+    ck_assert_int_eq(run_piped(failing), 1);
+    expect_started("nodes sim: later\n" CHEAP_A "core: two\n" REAL_A
+                   "nodes: later\n");
+
+    // One passes, and the other is not forgotten.
+    ck_assert_int_eq(run_piped("T='sim: later' \"$RUN\" -l last " PROGRAMS), 0);
+    ck_assert_int_eq(run_piped("\"$RUN\" -l last " PROGRAMS), 0);
+    expect_started("nodes: later\n" CHEAP_A CHEAP_B REAL_A);
+}
+END_TEST
+
+// --- While the programs are built --------------------------------------------
+
+// The build names core_test, and goes on when both its tests have started.
+#define BUILD(rest)                                                            \
+    "\"$RUN\" --build 'echo ./core_test >>$UNIT_BUILT; "                       \
+    "until grep -qs two started; do sleep 0.02; done; " rest "' "
+
+START_TEST(a_test_starts_when_its_program_is_ready)
+{
+    ck_assert_int_eq(
+        run_piped(BUILD("echo ./cluster_test >>$UNIT_BUILT; sleep 0.5; "
+                        "echo built >>started; echo forgeable it forges "
+                        ">found") "-f found " PROGRAMS),
+        0);
+    expect_started("core: one\ncore: two\nbuilt\nnodes sim: script\n"
+                   "nodes sim: crowd\nnodes sim: later\n" REAL_A
+                   "nodes: later\n");
+    char text[OUTPUT_MAX];
+    await_text("output", "\n9 passed, 0 failed\n", text);
+    assert_said(text, "it forges");
+}
+END_TEST
+
+START_TEST(a_failed_build_has_no_result)
+{
+    ck_assert_int_eq(
+        run_piped("HELD='core: two' " BUILD("echo an error; false") PROGRAMS),
+        2);
+    char text[OUTPUT_MAX];
+    await_text("output", "an error\n", text);
+    assert_last_line(
+        text, "\nrun-tests: the build has failed, so there is no result\n");
+    ck_assert_int_eq(run_piped("\"$RUN\" --build : --gdb s1 " PROGRAMS), 2);
+}
+END_TEST
+
+START_TEST(what_is_to_do_is_told_during_the_build)
+{
+    struct terminal t;
+    start_on_terminal(
+        &t, "TO_DO='core: one' " BUILD("trap \"echo cleaned up; exit\" TERM; "
+                                       "sleep 100 & wait") PROGRAMS);
+    terminal_await(&t, "to do   a    core_step; ");
+    terminal_await(&t, "Ctrl-C is safe");
+    terminal_type(&t, "\003");
+    terminal_await(&t, "cleaned up");
+    ck_assert_int_eq(terminal_end(&t), 130);
+    terminal_release(&t);
+}
+END_TEST
+
+// --- A terminal --------------------------------------------------------------
+
+START_TEST(a_failure_is_explained_while_tests_run)
+{
+    struct terminal t;
+    start_on_terminal(&t, "FAILS='nodes sim: crowd,core: two' "
+                          "HELD='nodes: script,nodes sim: later' "
+                          "\"$RUN\" -j 4 " PROGRAMS);
+    terminal_await(&t, "the mistake in nodes sim: crowd");
+    terminal_await(&t, "Ctrl-C is safe");
+    release_held();
+    terminal_await(&t, "failed  b    core: two");
+    terminal_await(&t, "\n7 passed, 2 failed\r\n");
+    ck_assert_int_eq(terminal_end(&t), 1);
+    ck_assert_int_eq(count_of(t.said, "make test T="), 1);
+    terminal_release(&t);
+}
+END_TEST
+
+START_TEST(a_more_basic_test_is_awaited)
+{
+    struct terminal t;
+    start_on_terminal(&t, "FAILS='nodes sim: script,core: two' "
+                          "HELD='nodes sim: script' \"$RUN\" -j 4 " PROGRAMS);
+    clock_sleep_ms(1500); // longer than a short run: early.c
+    release_held();
+    ck_assert_int_eq(terminal_end(&t), 1);
+    assert_said(t.said, "the mistake in nodes sim: script");
+    assert_not_said(t.said, "the mistake in core: two");
+    terminal_release(&t);
+}
+END_TEST
+
+START_TEST(the_last_screen_has_the_most_basic_failure)
+{
+    struct terminal t;
+    start_on_terminal(&t, "FAILS='nodes: script,core: two' "
+                          "HELD='nodes: script' \"$RUN\" -j 4 " PROGRAMS);
+    terminal_await(&t, "the mistake in core: two");
+    release_held();
+    terminal_await(&t, "the mistake in nodes: script");
+    ck_assert_int_eq(terminal_end(&t), 1);
+    terminal_release(&t);
+}
+END_TEST
+
+#define HUNG                                                                   \
+    "HANGS='nodes sim: script' FAILS='nodes sim: later' \"$RUN\" -a -o "       \
+    "rows " PROGRAMS
+
+START_TEST(what_has_hung_is_not_run_on_a_terminal)
+{
+    struct terminal t;
+    start_on_terminal(&t, HUNG);
+    terminal_await(&t, "points  a       6 of 11, not final");
+    terminal_await(&t, "\n5 passed, 2 failed, 2 not run\r\n");
+    ck_assert_int_eq(terminal_end(&t), 1);
+    terminal_release(&t);
+    expect_started(CHEAP_A CHEAP_B "nodes: crowd\nnodes: later\n");
+    char text[OUTPUT_MAX];
+    await_text("rows", "\n", text);
+    ck_assert_int_eq(count_of(text, "\"finding\": \"not_run\""), 2);
+    ck_assert_int_eq(count_of(text, "\"verdict\": \"pass\""), 5);
+
+    ck_assert_int_eq(run_piped(HUNG), 1);
+    await_text("output", "\n7 passed, 2 failed\n", text);
+}
+END_TEST
+
+START_TEST(a_long_command_is_folded_between_words)
+{
+    struct terminal t;
+    start_on_terminal(&t, "FAILS='nodes: script' UNIT_COMMAND='make test "
+                          "VARIANT=release CC=clang' SEED=1234567890 "
+                          "\"$RUN\" " PROGRAMS);
+    terminal_await(&t, "\n    again      make test VARIANT=release CC=clang "
+                       "T='nodes: script' \\\r\n"
+                       "               SEED=1234567890\r\n");
+    ck_assert_int_eq(terminal_end(&t), 1);
+    terminal_release(&t);
+}
+END_TEST
+
+// --- Hunts -------------------------------------------------------------------
+
+static void interrupt_hunt(const char *words, const char *when)
+{
+    struct terminal t;
+    start_on_terminal(&t, words);
+    terminal_await(&t, when);
+    terminal_type(&t, "\003");
+    ck_assert_int_eq(terminal_end(&t), 130);
+    assert_said(t.said,
+                "seed 1 fails in nodes sim: later\r\n    a stale value");
+    ck_assert_int_eq(count_of(t.said, "T='nodes sim: later' SEED=1"), 1);
+    terminal_release(&t);
+}
+
+START_TEST(a_hunt_names_its_seed_before_it_shrinks)
+{
+    interrupt_hunt("\"$SIM\" --hunt -k kept -n 1 ./cluster_test-sim",
+                   "Ctrl-C is safe");
+}
+END_TEST
+
+START_TEST(an_interrupted_hunt_names_its_seed)
+{
+    interrupt_hunt("TERM=xterm \"$SIM\" --hunt -n 9 ./cluster_test-sim",
+                   " seeds, 1 failed");
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    if (setting("ORDER_FOLDER") != NULL)
+        return lab_main(argc, argv);
+    const struct unit_test tests[] = {
+        {"runner", "cheap and basic tests run first",
+         cheap_and_basic_tests_run_first, 0},
+        {"runner", "with KEEP, tests with processes run first",
+         keep_needs_real_nodes, 0},
+        {"runner", "what failed last time runs first, until a test fails",
+         failures_go_first_until_one_fails, 0},
+        {"runner", "a test starts when its program is ready",
+         a_test_starts_when_its_program_is_ready, 0},
+        {"runner", "a failed build has no result", a_failed_build_has_no_result,
+         0},
+        {"runner", "what is to do is told during the build",
+         what_is_to_do_is_told_during_the_build, 0},
+        {"runner", "a failure is explained while tests run",
+         a_failure_is_explained_while_tests_run, 0},
+        {"runner", "an explanation waits for more basic tests",
+         a_more_basic_test_is_awaited, 0},
+        {"runner", "the last screen has the most basic failure",
+         the_last_screen_has_the_most_basic_failure, 0},
+        {"runner", "what has hung is not run again, on a terminal only",
+         what_has_hung_is_not_run_on_a_terminal, 0},
+        {"runner", "a long command is folded between words",
+         a_long_command_is_folded_between_words, 0},
+        {"runner", "a hunt names its seed before it shrinks the run",
+         a_hunt_names_its_seed_before_it_shrinks, 0},
+        {"runner", "an interrupted hunt names its seed",
+         an_interrupted_hunt_names_its_seed, 0},
+    };
+    return unit_main(argc, argv, "order", tests,
+                     sizeof tests / sizeof tests[0]);
+}
