@@ -50,8 +50,9 @@ Echo__StatusReply status_of(struct cluster *c, const char *name)
     struct rpc_answer answer;
     enum rpc_outcome outcome =
         cluster_ask(c, name, &method, &request.base, &answer);
-    ck_assert_msg(outcome == RPC_OK, "%s does not answer Status: %s", name,
-                  rpc_outcome_text(outcome));
+    if (outcome != RPC_OK)
+        cluster_fail_waiting(c, "%s does not answer Status: %s", name,
+                             rpc_outcome_text(outcome));
     Echo__StatusReply status = *(const Echo__StatusReply *)answer.reply;
     rpc_answer_release(&answer);
     return status;

@@ -192,7 +192,7 @@ static void propose_waits_for_the_decision(struct cluster *c)
     cluster_expect_eq(c, cluster_sent(c, "s2", NULL, NULL).calls - before, 0,
                       "calls of s2 during a Wait");
     peers_start(p, "s1", 2, "e");
-    expect_enum(fate_name, peers_wait(p, "s2", 2, SOON), FATE_DECIDED,
+    expect_enum(fate_name, peers_wait_for_end(p, "s2", 2, SOON), FATE_DECIDED,
                 "after s1 has started instance 2, paxos_wait at s2");
     expect_others_to_take_over(c, p, 3);
     expect_a_wait_to_go_on(c, p);

@@ -163,7 +163,7 @@ static void expect_no_wait(struct cluster *c, struct peers *p, int64_t instance)
             ", which s1 has forgotten",
             instance);
     begun_ms = clock_now_ms();
-    if (peers_wait(p, "s1", instance, SOON / 2) != FATE_FORGOTTEN)
+    if (peers_wait_for_end(p, "s1", instance, SOON / 2) != FATE_FORGOTTEN)
         cluster_fail(c,
                      "s1 has forgotten instance %" PRId64
                      ": the result of paxos_wait is not ERR_NOT_FOUND",
@@ -188,7 +188,7 @@ static void expect_a_wait_to_end(struct cluster *c, struct peers *p)
                                              .delay_max_ticks = 6});
     peers_done(p, "s2", 29);
     peers_start(p, "s1", 31, "news");
-    if (peers_wait(p, "s1", 25, SOON) != FATE_FORGOTTEN)
+    if (peers_wait_for_end(p, "s1", 25, SOON) != FATE_FORGOTTEN)
         cluster_fail(c, "s1 forgets instance 25 while paxos_wait waits for "
                         "it: the result is not ERR_NOT_FOUND");
 }
@@ -213,8 +213,9 @@ static void forgotten_instances_stay_forgotten(struct cluster *c)
     uint64_t before = peers_status(p, "s1").instances;
     probe_expect(p, probe_prepare(p, "s1", 3, ballot), FORGOTTEN);
     probe_expect(p, probe_accept(p, "s1", 3, ballot, "late"), FORGOTTEN);
-    ck_assert_msg(probe_decide(p, "s1", 3, "late") != NULL,
-                  "s1 does not answer a Decide of the forgotten instance 3");
+    if (probe_decide(p, "s1", 3, "late") == NULL)
+        cluster_fail_waiting(
+            c, "s1 does not answer a Decide of the forgotten instance 3");
     cluster_expect_eq(c, peers_status(p, "s1").instances, before,
                       "instances at s1 after calls for a forgotten one");
     cluster_expect_eq(c, peers_max(p, "s1"), 6, "Max at s1");

@@ -90,6 +90,9 @@ void peers_begin_propose(struct peers *p, const char *name, int64_t instance,
 // paxos_wait at one peer, for so many ticks. FATE_PENDING: it has timed out.
 enum fate peers_wait(struct peers *p, const char *name, int64_t instance,
                      int ticks);
+// The same, and it must not time out.
+enum fate peers_wait_for_end(struct peers *p, const char *name,
+                             int64_t instance, int ticks);
 // Begins it in a thread of the peer, like peers_begin_propose.
 void peers_begin_wait(struct peers *p, const char *name, int64_t instance,
                       int ticks);
@@ -135,6 +138,7 @@ void probe_expect_value(struct peers *p, const Px__ProbeReply *reply,
 #define peers_propose(...) CLUSTER_AT(peers_propose(__VA_ARGS__))
 #define peers_decide(...) CLUSTER_AT(peers_decide(__VA_ARGS__))
 #define peers_fail_to_decide(...) CLUSTER_AT(peers_fail_to_decide(__VA_ARGS__))
+#define peers_wait_for_end(...) CLUSTER_AT(peers_wait_for_end(__VA_ARGS__))
 #define peers_wait(...) CLUSTER_AT(peers_wait(__VA_ARGS__))
 #define probe_expect(...) CLUSTER_AT(probe_expect(__VA_ARGS__))
 #define probe_expect_value(...) CLUSTER_AT(probe_expect_value(__VA_ARGS__))

@@ -380,6 +380,18 @@ enum fate peers_wait(struct peers *p, const char *name, int64_t instance,
     return ask_for_fate(p, name, "Wait", &request.base, instance);
 }
 
+enum fate peers_wait_for_end(struct peers *p, const char *name,
+                             int64_t instance, int ticks)
+{
+    enum fate fate = peers_wait(p, name, instance, ticks);
+    if (fate == FATE_PENDING)
+        cluster_fail_waiting(p->c,
+                             "paxos_wait for instance %" PRId64
+                             " at %s times out; it was given %d ticks",
+                             instance, name, ticks);
+    return fate;
+}
+
 void peers_decide(struct peers *p, const char *name, int64_t instance,
                   const char *value, int ticks)
 {

@@ -474,13 +474,13 @@ static void open_accounts(struct bank *b, struct customer *auditor)
     call(b, auditor, ops, b->accounts);
     txn_end(b->cluster, auditor->name);
     const Txn__Answer *answer = returned(b, auditor);
-    ck_assert_msg(
-        answer != NULL && answer->status == TXN__STATUS__OK,
-        "the transaction of %s that opens the accounts gets %s; expected OK",
-        auditor->name,
-        answer != NULL
-            ? unit_proto_enum(&txn__status__descriptor, (int)answer->status)
-            : "no answer");
+    if (answer == NULL)
+        client_fail_unanswered(b->cluster, auditor->name);
+    if (answer->status != TXN__STATUS__OK)
+        cluster_fail(b->cluster,
+                     "the transaction of %s that opens the accounts gets %s; "
+                     "expected OK",
+                     auditor->name, status_name(answer->status));
 }
 
 struct bank *bank_open(struct cluster *c, const char *clients,

@@ -198,10 +198,11 @@ static void a_writer_starves_no_write(struct cluster *c)
     for (int ticks = 0, get = GET(r, 3, 3, 2); r->ops[get].count == 0;
          ticks += PAUSE, get = GET(r, 3, 3, 2)) {
         if (ticks > SOON)
-            cluster_fail(c,
-                         "v%d, which s1 has, has not reached s3 in %d ticks, "
-                         "while c1 keeps writing at s1",
-                         put, SOON);
+            cluster_fail_waiting(
+                c,
+                "v%d, which s1 has, has not reached s3 in %d ticks, "
+                "while c1 keeps writing at s1",
+                put, SOON);
         GET(r, 1, 1, 1);
         PUT(r, 1, 1, 1);
         never(c, false, PAUSE);
