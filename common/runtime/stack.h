@@ -24,7 +24,9 @@ struct stack_note {
     int32_t signal;      // the fatal signal; 0 if the thread has not crashed
     int32_t thread;      // the thread's number
     int32_t holder;      // the thread holding the awaited mutex; 0 if none
-    uint32_t locked_at;  // where that mutex, or a misused one, was locked
+    // Where that mutex, or a misused one, was locked. Otherwise, in a
+    // simulation, where the thread has locked one that it holds.
+    uint32_t locked_at;
     uint32_t frames[STACK_FRAMES]; // offsets, innermost first; 0 ends the list
     char name[16];
     char waits_for[16]; // "a condition"; "": unknown

@@ -50,13 +50,32 @@ static const char *answer_text(struct job_answer answer)
                                     : shown_order((int)answer.order);
 }
 
-// Each question to the job is followed by a check of its invariants.
+static void note_changes(void)
+{
+    struct job_status status = job_status(job);
+    unit_count("maps_done", status.maps_done);
+    unit_count("reduces_done", status.reduces_done);
+    unit_count("live", status.live);
+    unit_count("reexecutions", status.reexecutions);
+    unit_count("backups", status.backups);
+    unit_count("failures", status.failures);
+    unit_state("job_is_over", "false", unit_bool(job_is_over(job)));
+}
+
+// Each call of the job is followed by a check of its invariants.
+static void end_call(void)
+{
+    if (unit_observes())
+        note_changes();
+    job_check(job);
+}
+
 static struct job_answer ask(const char *worker)
 {
     unit_call("job_request(%s, at %d ms)", worker, shown_ms());
     struct job_answer answer = job_request(job, worker, now_ms);
     unit_result("%s", answer_text(answer));
-    job_check(job);
+    end_call();
     return answer;
 }
 
@@ -88,7 +107,7 @@ static void done(const char *worker, struct assignment work)
     unit_call("job_report(%s, %s, done, at %d ms)", worker, shown_work(work),
               shown_ms());
     job_report(job, worker, &work, NULL, now_ms);
-    job_check(job);
+    end_call();
 }
 
 static void failed_by(const char *worker, struct assignment work,
@@ -97,7 +116,7 @@ static void failed_by(const char *worker, struct assignment work,
     unit_call("job_report(%s, %s, failure \"%s\", at %d ms)", worker,
               shown_work(work), why, shown_ms());
     job_report(job, worker, &work, why, now_ms);
-    job_check(job);
+    end_call();
 }
 
 static void failed(const char *worker, struct assignment work)
@@ -110,7 +129,7 @@ static bool heard(const char *worker, struct assignment work)
     unit_call("job_heartbeat(%s, %s, at %d ms)", worker, shown_work(work),
               shown_ms());
     bool wanted = unit_truth(job_heartbeat(job, worker, &work, now_ms));
-    job_check(job);
+    end_call();
     return wanted;
 }
 
@@ -118,7 +137,7 @@ static bool tick(void)
 {
     unit_call("job_tick(at %d ms)", shown_ms());
     bool any = unit_truth(job_tick(job, now_ms));
-    job_check(job);
+    end_call();
     return any;
 }
 

@@ -11,6 +11,7 @@
 enum {
     ANN = 11,
     BOB = 22,
+    DESCRIBED_MAX = 8, // sessions; of more, a failure shows only the count
 };
 
 static struct sessions *table;
@@ -39,11 +40,30 @@ static enum sessions_verdict find(uint64_t client, uint64_t sequence)
     return find_answer(client, sequence, &answer);
 }
 
+static void note_changes(void)
+{
+    if (!unit_observes())
+        return;
+    unit_count("sessions", sessions_count(table));
+    if (sessions_count(table) > DESCRIBED_MAX)
+        return;
+    Kv__State state = KV__STATE__INIT;
+    sessions_fill(table, &state);
+    for (size_t i = 0; i < state.n_sessions; i++) {
+        const Kv__Session *s = state.sessions[i];
+        unit_state(unit_text("client %d", (int)s->client), "",
+                   unit_text("has last %d%s", (int)s->last,
+                             s->closed ? " and is closed" : ""));
+    }
+    sessions_unfill(&state);
+}
+
 static void record(uint64_t client, uint64_t sequence, struct slice answer)
 {
     unit_call("sessions_record(client %d, sequence %d, %zu bytes)", (int)client,
               (int)sequence, answer.size);
     sessions_record(table, client, sequence, answer);
+    note_changes();
 }
 
 static void close_session(uint64_t client, uint64_t sequence)
@@ -51,6 +71,7 @@ static void close_session(uint64_t client, uint64_t sequence)
     unit_call("sessions_close(client %d, sequence %d)", (int)client,
               (int)sequence);
     sessions_close(table, client, sequence);
+    note_changes();
 }
 
 // Runs the client's operations 1 to `last`.

@@ -21,9 +21,20 @@ static const char *shown_verdict(int verdict)
     return unit_proto_enum(&px__verdict__descriptor, verdict);
 }
 
+static void note_changes(void)
+{
+    if (!unit_observes())
+        return;
+    unit_state("promised", "none", shown_ballot(a.promised));
+    unit_state("accepted", "none", shown_ballot(a.accepted));
+    unit_state("value", "\"\"", unit_quoted(buf_slice(&a.value)));
+    unit_state("decided", "false", unit_bool(a.decided));
+}
+
 static Px__Vote noted(Px__Vote vote)
 {
     unit_result("%s", shown_vote(&vote));
+    note_changes();
     return vote;
 }
 
@@ -65,7 +76,9 @@ static Px__Vote accept(uint64_t b, const char *value)
 static bool decide(const char *value)
 {
     unit_call("acceptor_decide(\"%s\")", value);
-    return unit_truth(acceptor_decide(&a, slice_text(value)));
+    bool result = unit_truth(acceptor_decide(&a, slice_text(value)));
+    note_changes();
+    return result;
 }
 
 static bool is_valid(uint64_t b)

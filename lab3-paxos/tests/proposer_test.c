@@ -18,11 +18,33 @@
 
 static struct proposer p;
 
+// "{0, 2}" for the bits 0 and 2.
+static const char *shown_peers(uint32_t bits)
+{
+    const char *text = "";
+    for (unsigned peer = 0; peer < PAXOS_PEERS_MAX; peer++)
+        if ((bits >> peer & 1) != 0)
+            text = unit_text("%s%s%u", text, text[0] != '\0' ? ", " : "", peer);
+    return unit_text("{%s}", text);
+}
+
+static void note_changes(void)
+{
+    if (!unit_observes())
+        return;
+    unit_state("yes", "{}", shown_peers(p.yes));
+    unit_state("no", "{}", shown_peers(p.no));
+    unit_state("seen", "none", shown_ballot(p.seen));
+    unit_state("adopted_ballot", "none", shown_ballot(p.adopted_ballot));
+    unit_state("adopted", "\"\"", unit_quoted(buf_slice(&p.adopted)));
+}
+
 static void begin_round(void)
 {
     unit_call("proposer_begin(peer 0)");
     proposer_begin(&p, 0);
     unit_effect("ballot %s", shown_ballot(p.ballot));
+    note_changes();
 }
 
 static void begin(unsigned peers, uint64_t seen)
@@ -44,6 +66,7 @@ static enum proposer_state on_vote(unsigned peer, const Px__Vote *vote)
     unit_call("proposer_on_vote(peer %u, %s)", peer, shown_vote(vote));
     enum proposer_state state = proposer_on_vote(&p, peer, vote);
     unit_result("%s", shown_state((int)state));
+    note_changes();
     return state;
 }
 

@@ -84,6 +84,21 @@ static const char *shown_operation(const Shard__MasterOperation *op)
                      (int)op->sequence);
 }
 
+static void note_changes(void)
+{
+    if (!unit_observes())
+        return;
+    const Shard__Config *newest = master_config(master, CONFIG_NEWEST);
+    const char *owners = "";
+    for (size_t i = 0; i < newest->n_owners && i < SHARDS; i++)
+        owners = unit_text("%s %" PRIu64, owners, newest->owners[i]);
+    unit_count("newest", newest->number);
+    unit_count("groups", newest->n_groups);
+    if (newest->number > 0 && newest->n_owners <= SHARDS)
+        unit_state("owners", "", owners + (owners[0] == ' '));
+    unit_count("sessions", master_sessions(master));
+}
+
 static Shard__MasterAnswer *noted_apply(const Shard__MasterOperation *op)
 {
     unit_call("master_apply(%s)", shown_operation(op));
@@ -95,6 +110,7 @@ static Shard__MasterAnswer *noted_apply(const Shard__MasterOperation *op)
     else
         unit_result("%s, configuration %" PRIu64,
                     master_status_name(got->status), got->config->number);
+    note_changes();
     return got;
 }
 

@@ -28,7 +28,7 @@ static struct shards *groups[GROUPS + 1]; // by gid
 
 static void begin(void)
 {
-    unit_scenario("owners are a gid for each shard, 0 for none");
+    unit_scenario("owners: each shard's gid, or 0; 2/1 is group 2's shard 1");
     groups[1] = shards_new(1);
     groups[2] = shards_new(2);
     groups[3] = shards_new(3);
@@ -38,6 +38,38 @@ static void end(void)
 {
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
         shards_free(groups[gid]);
+}
+
+// --- What a call has changed -----------------------------------------------
+
+static const char *shown_shard(uint64_t gid, uint32_t shard)
+{
+    Shard__ShardStatus s = SHARD__SHARD_STATUS__INIT;
+    shards_describe(groups[gid], shard, &s);
+    const char *text =
+        unit_proto_enum(&shard__shard_status__state__descriptor, (int)s.state);
+    if (s.state == SHARD__SHARD_STATUS__STATE__INCOMING)
+        text = unit_text("%s from %s", text, unit_number("", s.donor));
+    if (s.keys + s.sessions == 0)
+        return text;
+    return unit_text("%s (keys %d, bytes %d, sessions %d)", text, (int)s.keys,
+                     (int)s.bytes, (int)s.sessions);
+}
+
+// "2/1" is shard 1 at group 2.
+static void note_changes(uint64_t gid)
+{
+    if (!unit_observes())
+        return;
+    const Shard__Config *current = shards_current(groups[gid]);
+    for (uint32_t i = 0; current != NULL && i < current->n_owners; i++)
+        unit_state(unit_text("%d/%u", (int)gid, i), "ABSENT",
+                   shown_shard(gid, i));
+    Shard__ShardsStatusReply counts = SHARD__SHARDS_STATUS_REPLY__INIT;
+    shards_count(groups[gid], &counts);
+    unit_count(unit_text("%d/frozen", (int)gid), counts.frozen);
+    unit_count(unit_text("%d/pending_deletes", (int)gid),
+               counts.pending_deletes);
 }
 
 // --- Configurations --------------------------------------------------------
@@ -80,6 +112,7 @@ static bool adopt(uint64_t gid, uint64_t number, const char *owners)
     unit_call("shards_reconfigure(group %d, configuration %d, owners %s)",
               (int)gid, (int)number, owners);
     bool is_adopted = unit_truth(shards_reconfigure(groups[gid], next));
+    note_changes(gid);
     const Shard__Config *current = shards_current(groups[gid]);
     ck_assert_msg(current == NULL || !shares(current, next),
                   "shards_reconfigure keeps the configuration that it was "
@@ -182,7 +215,9 @@ static bool noted_client(uint64_t gid, const Kv__Operation *op,
                   (int)gid, kind,
                   unit_quoted(slice_of(op->value.data, op->value.len)), where,
                   (int)op->client, (int)op->sequence);
-    return unit_truth(shards_client(groups[gid], op, answer));
+    bool is_answered = unit_truth(shards_client(groups[gid], op, answer));
+    note_changes(gid);
+    return is_answered;
 }
 
 // The answer is valid until the next operation.
@@ -330,11 +365,14 @@ static Kv__State fetch(int line, uint64_t donor, struct frozen_id id,
 static void install(int line, uint64_t gid, struct frozen_id id, uint64_t from,
                     const Kv__State *piece, bool last, bool wanted)
 {
-    unit_call("shards_install(group %d, %s, from item %d, %zu items%s)",
-              (int)gid, shown_id(id), (int)from,
-              piece->n_pairs + piece->n_sessions, last ? ", last" : "");
-    if (unit_truth(shards_install(groups[gid], id, from, piece, last)) !=
-        wanted)
+    unit_call(
+        "shards_install(group %d, %s, from item %d, %zu pairs, %zu sessions%s)",
+        (int)gid, shown_id(id), (int)from, piece->n_pairs, piece->n_sessions,
+        last ? ", last" : "");
+    bool is_installed =
+        unit_truth(shards_install(groups[gid], id, from, piece, last));
+    note_changes(gid);
+    if (is_installed != wanted)
         fail_last_call(line, unit_bool(wanted));
 }
 
@@ -376,12 +414,14 @@ static void delete_at(uint64_t gid, struct frozen_id id)
 {
     unit_call("shards_delete(group %d, %s)", (int)gid, shown_id(id));
     shards_delete(groups[gid], id);
+    note_changes(gid);
 }
 
 static void confirm_at(uint64_t gid, struct frozen_id id)
 {
     unit_call("shards_confirm_delete(group %d, %s)", (int)gid, shown_id(id));
     shards_confirm_delete(groups[gid], id);
+    note_changes(gid);
 }
 
 // All donors of a group delete what has arrived there, and confirm it.
@@ -538,14 +578,15 @@ static void expect_a_donor_with_a_large_gid(void)
         next->groups[1]->gid = large;
         for (size_t i = 0; i < SHARDS; i++)
             next->owners[i] = next->owners[i] == 3 ? large : 1;
-        expect_bool(shards_reconfigure(groups[1], next), true,
-                    "shards_reconfigure(configuration %d, with the gids 1 and "
-                    "2^63 + 1)",
-                    (int)number);
-        expect_bool(shards_reconfigure(groups[3], next), true,
-                    "shards_reconfigure(configuration %d, with the gids 1 and "
-                    "2^63 + 1)",
-                    (int)number);
+        for (uint64_t gid = 1; gid <= 3; gid += 2) {
+            unit_call("shards_reconfigure(group %d, configuration %d, where "
+                      "group 3 has the gid 2^63 + 1)",
+                      (int)gid, (int)number);
+            bool is_adopted = unit_truth(shards_reconfigure(groups[gid], next));
+            note_changes(gid);
+            if (!is_adopted)
+                fail_last_call(__LINE__, "true");
+        }
         config_free(next);
     }
     expect_value(3, 1, NULL);

@@ -154,6 +154,8 @@ bool sim_is_lab(const void *where); // is it in the node program's own code?
 // the stack of `t`. Returns how many.
 size_t sim_stack_walk(const struct thread *t, const void *const *frame,
                       uint32_t *offsets, size_t max);
+// Where `t` has locked the mutex that it locked last; NULL: it holds none.
+const void *sim_held_place(const struct thread *t);
 // If `t` waits for a mutex: its holder, and in *place where that locked it.
 const struct thread *sim_lock_holder(const struct thread *t,
                                      const void **place);

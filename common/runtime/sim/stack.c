@@ -139,7 +139,8 @@ size_t stack_ask(struct process *node)
         const void *locked_at = NULL;
         const struct thread *holder = sim_lock_holder(t, &locked_at);
         note.holder = holder != NULL ? holder->id + 1 : 0;
-        note.locked_at = offset_in(node, locked_at);
+        note.locked_at =
+            offset_in(node, holder != NULL ? locked_at : sim_held_place(t));
         node->self.on_stack(node->self.arg, &note);
     }
     return 0;

@@ -167,10 +167,12 @@ static bool waits_for(const struct thread *t, const char *what)
     return t->state == THREAD_WAITING && strcmp(t->what, what) == 0;
 }
 
-// Threads that wait for requests or for time do what they should.
+// Threads that wait for requests do what they should, and so do those that wait
+// for time outside of a handler.
 static bool is_idle(const struct thread *t)
 {
-    return waits_for(t, "a request") || waits_for(t, "time");
+    return waits_for(t, "a request") ||
+           (waits_for(t, "time") && t->task.method == NULL);
 }
 
 static bool is_asking(const struct thread *t)
@@ -225,6 +227,27 @@ static void leave_out_test(struct picture *p)
             p->shown[kept++] = p->shown[i];
     if (kept > 0)
         p->count = kept;
+}
+
+static bool waits_for_thread(const struct thread *t)
+{
+    struct wait_cause causes[WAIT_CAUSES_MAX];
+    size_t count = causes_of(t, causes);
+    for (size_t i = 0; i < count; i++)
+        if (causes[i].thread != NULL)
+            return true;
+    return false;
+}
+
+// The threads that others wait for come first: a screen may have room for one.
+static void put_ends_first(struct picture *p)
+{
+    const struct picture old = *p;
+    p->count = 0;
+    for (int follows = 0; follows < 2; follows++)
+        for (size_t i = 0; i < old.count; i++)
+            if (waits_for_thread(old.shown[i]) == follows)
+                p->shown[p->count++] = old.shown[i];
 }
 
 static void print_thread(FILE *out, const struct thread *t, const char *place)
@@ -299,8 +322,10 @@ void sim_print_waits(FILE *out, bool all)
 {
     struct picture p = {.count = 0};
     choose(&p, all);
-    if (!all)
+    if (!all) {
         leave_out_test(&p);
+        put_ends_first(&p);
+    }
     if (!all && p.count == 0)
         return;
     fprintf(out, "who waits for what, at %" PRId64 " ms of simulated time:\n",

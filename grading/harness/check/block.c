@@ -13,6 +13,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/again.h"
 #include "grading/harness/check/crash.h"
+#include "grading/harness/check/kept_age.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/screen.h"
 #include "grading/harness/check/setting.h"
@@ -86,6 +87,42 @@ static char *read_kept(const struct block *b, const char *name)
     char *text = read_end(path);
     free(path);
     return text;
+}
+
+// A text whose lines have ranks (screen.h); both are owned.
+struct ranked {
+    char *text;
+    int *ranks; // NULL: the file is missing or empty
+};
+
+// Reads a file of trace/account.h.
+static struct ranked read_ranked(const struct block *b, const char *name)
+{
+    struct ranked r = {.ranks = NULL};
+    size_t size = 0;
+    FILE *out = open_memstream(&r.text, &size);
+    char *path = xasprintf("%s/%s", b->folder, name);
+    FILE *file = fopen(path, "re");
+    free(path);
+    char *line = NULL;
+    size_t room = 0;
+    size_t count = 0;
+    while (file != NULL && getline(&line, &room, file) > 0) {
+        char *text = NULL;
+        long rank = strtol(line, &text, 10);
+        int length = (int)strcspn(text, "\n");
+        if (text == line || length <= 1)
+            continue;
+        r.ranks = xrealloc(r.ranks, (count + 1) * sizeof *r.ranks);
+        r.ranks[count++] = (int)rank;
+        fprintf(out, "%.*s\n", length - 1, text + 1);
+    }
+    free(line);
+    if (file != NULL)
+        fclose(file);
+    fclose(out);
+    make_printable(r.text, size);
+    return r;
 }
 
 // Leaves the first `head` and the last `tail` lines of `text`, which is owned.
@@ -231,76 +268,60 @@ static char *locks_of(const struct block *b)
 }
 
 // `trace` writes the story from its first fault on, where that program exists.
-static char *story_of(const struct block *b)
+static struct ranked story_of(const struct block *b)
 {
-    bool is_told = block_has_file(b, ".", "story");
-    char *text = read_kept(b, is_told ? "story" : "log/harness");
-    return shorten(text, 1, STORY_LINES - 1);
+    if (block_has_file(b, ".", "story"))
+        return read_ranked(b, "story");
+    return (struct ranked){
+        .text = shorten(read_kept(b, "log/harness"), 1, STORY_LINES - 1)};
 }
 
 // --- The rule ---------------------------------------------------------------
 
-// Does the failed check belong to the test's claim? A test of safety also waits
-// for its steps, and a test of anything else also checks its answers.
-static bool breaks_claim(const struct block *b)
+// A crash, or a failure of the harness, says nothing about any rule.
+static bool has_failed_check(const struct block *b)
 {
-    bool is_safety = b->test->kind == GRADED_SAFETY;
-    if (b->trial->cause == CAUSE_WAIT)
-        return !is_safety;
-    return b->trial->cause == CAUSE_CHECK &&
-           (is_safety || !b->trial->wrong_answer);
+    return b->trial->cause == CAUSE_CHECK || b->trial->cause == CAUSE_WAIT;
 }
 
-// The rule that the failed check belongs to; NULL: none.
-static const char *rule_of(const struct block *b, const char **section)
+// The rule that the failed check has declared (rule.h); NULL: none.
+static const char *rule_of(const struct block *b)
 {
-    const struct trial *t = b->trial;
-    bool has_own = t->rule.sentence[0] != '\0' &&
-                   (t->cause == CAUSE_CHECK || t->cause == CAUSE_WAIT);
-    *section = has_own ? t->rule.section : b->test->section;
-    if (has_own)
-        return t->rule.sentence;
-    return breaks_claim(b) ? b->test->claim : NULL;
+    const char *sentence = b->trial->rule.sentence;
+    return has_failed_check(b) && sentence[0] != '\0' ? sentence : NULL;
 }
 
-static char *claim_of(const struct block *b)
+// Otherwise the test's claim, which that check need not be about; or NULL.
+static const char *aim_of(const struct block *b)
 {
-    const char *section = NULL;
-    const char *rule = rule_of(b, &section);
-    if (rule == NULL)
-        return NULL;
-    if (section == NULL || !isdigit((unsigned char)section[0]))
-        return xstrdup(rule);
-    return xasprintf("%s (handout section %s)", rule, section);
+    return has_failed_check(b) && rule_of(b) == NULL ? b->test->claim : NULL;
 }
 
-// The claim of a test that has failed on its way to checking that.
-static char *aim_of(const struct block *b)
+static char *copy_of(const char *text)
 {
-    const char *section = NULL;
-    enum cause cause = b->trial->cause;
-    if (b->test->claim == NULL || rule_of(b, &section) != NULL ||
-        (cause != CAUSE_CHECK && cause != CAUSE_WAIT))
-        return NULL;
-    return xstrdup(b->test->claim);
+    return text != NULL ? xstrdup(text) : NULL;
 }
 
-// Returns where the rule's section is, and keeps its text for the page.
-static char *place_of_rule(const struct block *b)
+// Returns the section of the rule or the aim and where it is, and keeps its
+// text for the page.
+static char *section_of(const struct block *b)
 {
-    const char *section = NULL;
-    if (rule_of(b, &section) == NULL)
+    const char *section =
+        rule_of(b) != NULL ? b->trial->rule.section : b->test->section;
+    if ((rule_of(b) == NULL && aim_of(b) == NULL) || section == NULL)
         return NULL;
     char *rule = rule_read(b->program, b->test->part, section);
     if (rule == NULL)
-        return NULL;
+        return isdigit((unsigned char)section[0]) ? xstrdup(section) : NULL;
     FILE *file = b->kept ? create_in(b->folder, "rule") : NULL;
     if (file != NULL) {
         fputs(rule, file);
         fclose(file);
     }
-    rule[strcspn(rule, "\n")] = '\0';
-    return rule;
+    char *text =
+        xasprintf("%s, at %.*s", section, (int)strcspn(rule, "\n"), rule);
+    free(rule);
+    return text;
 }
 
 static char *cost_of(const struct block *b)
@@ -314,8 +335,8 @@ static char *cost_of(const struct block *b)
     if ((finding_price(finding, step) & PRICE_CAP) == 0 ||
         term_wrong_answer_cap() == 100)
         return NULL;
-    return xasprintf("in grading, this caps its part at %d %%: %s",
-                     term_wrong_answer_cap(), finding_text(finding));
+    return xasprintf("caps its part at %d %%: %s", term_wrong_answer_cap(),
+                     finding_text(finding));
 }
 
 // --- The commands -----------------------------------------------------------
@@ -401,18 +422,34 @@ static char *commands_of(const struct block *b)
 
 // --- All of it --------------------------------------------------------------
 
+// They have the end of a node's log, or the operations that contradict each
+// other, or else only the nodes' states.
+static int weight_of_details(const struct trial *t)
+{
+    if (t->cause == CAUSE_CRASH)
+        return 12;
+    return t->wrong_answer ? 8 : 4;
+}
+
 void block_print(FILE *out, const struct block *b)
 {
     bool has_waits = block_has_file(b, ".", "waits");
+    struct ranked calls = read_ranked(b, "calls");
+    struct ranked story = story_of(b);
     struct screen_section sections[] = {
         {.text = verdict_of(b), .is_prose = true},
         {.text = details_of(b),
-         .weight = b->trial->cause == CAUSE_CRASH ? 12 : 4,
+         .weight = weight_of_details(b->trial),
          .is_attached = true},
-        {.text = code_of(b), .weight = 12},
+        {.text = code_of(b), .weight = 12, .has_heading = true},
         {.label = "locks", .text = locks_of(b), .weight = 4, .is_prose = true},
-        {.text = read_kept(b, "waits"), .weight = 5},
-        {.text = read_kept(b, "calls"), .weight = 6, .is_attached = has_waits},
+        {.text = read_kept(b, "waits"), .weight = 8},
+        {.text = calls.text,
+         .ranks = calls.ranks,
+         .has_heading = true,
+         .hides_gaps = true,
+         .weight = has_waits ? 5 : 12,
+         .is_attached = has_waits},
         {.text = shorten(read_kept(b, "log/waits"), THREAD_LINES, 0),
          .weight = 3},
         {.label = "printed",
@@ -420,12 +457,14 @@ void block_print(FILE *out, const struct block *b)
          .is_by_line = true,
          .weight = 2,
          .keeps_end = true},
-        {.label = "must hold", .text = claim_of(b), .is_prose = true},
-        {.label = "test's aim", .text = aim_of(b), .is_prose = true},
-        {.label = "rule", .text = place_of_rule(b), .is_attached = true},
+        {.label = "must hold", .text = copy_of(rule_of(b)), .is_prose = true},
+        {.label = "test's aim", .text = copy_of(aim_of(b)), .is_prose = true},
+        {.label = "section", .text = section_of(b), .is_attached = true},
         {.label = "cost", .text = cost_of(b), .is_attached = true},
         {.label = "story",
-         .text = story_of(b),
+         .text = story.text,
+         .ranks = story.ranks,
+         .entries_max = story.ranks != NULL ? STORY_LINES : 0,
          .weight = 3,
          .keeps_end = true,
          .is_attached = b->rows > 0},
@@ -442,6 +481,8 @@ void block_print(FILE *out, const struct block *b)
     fputc('\n', out);
     for (size_t i = 0; i < count; i++)
         free(sections[i].text);
+    free(calls.ranks);
+    free(story.ranks);
 }
 
 void block_print_again(FILE *out, const struct block *b)
@@ -451,16 +492,17 @@ void block_print_again(FILE *out, const struct block *b)
 
 void block_save(const struct block *b)
 {
-    const char *section = NULL;
     bool passes = b->trial->verdict == VERDICT_PASS;
-    const char *claim = passes ? b->test->claim : rule_of(b, &section);
+    const char *rule = passes ? NULL : rule_of(b);
+    const char *aim = passes ? b->test->claim : aim_of(b);
     FILE *file = create_in(b->folder, "verdict");
     if (file != NULL) {
-        fprintf(file, "%s: %s%c%s%c%s%c", b->suite, b->test->name, 0,
+        fprintf(file, "%s: %s%c%s%c%s%c%s%c", b->suite, b->test->name, 0,
                 passes ? "This run passes." : b->trial->message, 0,
-                claim != NULL ? claim : "", 0);
+                rule != NULL ? rule : "", 0, aim != NULL ? aim : "", 0);
         fclose(file);
     }
+    kept_age_note_failure(b->folder);
     file = create_in(b->folder, "failure");
     if (file == NULL)
         return;

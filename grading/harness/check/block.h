@@ -31,13 +31,13 @@ struct block {
     bool follows_output; // all of that stands above the block
 };
 
-// Where, why, the calls that tell most, the rule if the failed check belongs to
+// Where, why, the calls that tell most, the rule if the failed check declares
 // one, what was done to the cluster, and the commands to type next (again.h).
 void block_print(FILE *out, const struct block *b);
 
 // Writes the block to the folder's file `failure`, after the test's title. For
 // the page, `verdict` there has its parts, each ended by a NUL: the title, the
-// message and the claim.
+// message, the rule and the test's aim.
 void block_save(const struct block *b);
 
 // Only the command that repeats the run: of `b`, the trial and the folder are

@@ -154,8 +154,8 @@ static void take_turn(const char *suite)
     }
 }
 
-// Owned. With an empty name, the suite's directory.
-static char *place_of(const char *base, const char *suite, const char *name)
+// With an empty name, the suite's directory.
+char *kept_place(const char *base, const char *suite, const char *name)
 {
     char suite_slug[SLUG_MAX];
     char name_slug[SLUG_MAX];
@@ -166,7 +166,7 @@ static char *place_of(const char *base, const char *suite, const char *name)
 
 bool kept_has_trace(const char *base, const char *suite, const char *name)
 {
-    char *place = place_of(base, suite, name);
+    char *place = kept_place(base, suite, name);
     char *path = xasprintf("%s/run.trace", place);
     bool has = access(path, F_OK) == 0;
     free(path);
@@ -176,11 +176,11 @@ bool kept_has_trace(const char *base, const char *suite, const char *name)
 
 static char *await_place(const char *base, const char *suite, const char *name)
 {
-    char *place = place_of(base, suite, "");
+    char *place = kept_place(base, suite, "");
     make_folders(place);
     take_turn(place);
     free(place);
-    return place_of(base, suite, name);
+    return kept_place(base, suite, name);
 }
 
 // Makes a mark in `run`. False: another process has made it already.
@@ -188,7 +188,7 @@ static bool make_mark(const char *run, const char *kind, const char *suite,
                       const char *name)
 {
     char *base = xasprintf("%s/%s", run, kind);
-    char *mark = place_of(base, suite, name);
+    char *mark = kept_place(base, suite, name);
     bool is_first = make_folders(mark) || errno != EEXIST;
     free(mark);
     free(base);

@@ -18,6 +18,9 @@ char *kept_copy(const char *base, const char *suite, const char *name,
                 const char *folder);
 void kept_release(void);
 
+// That place, whether or not it exists; owned.
+char *kept_place(const char *base, const char *suite, const char *name);
+
 // Call it before kept_copy. False: another repetition has been kept, and stays.
 // The first failure is kept, until the first wrong answer takes its place.
 // `run` is a temporary directory that the repetitions share, or NULL.

@@ -2,9 +2,9 @@
 #ifndef GRADING_CHECK_RULE_H
 #define GRADING_CHECK_RULE_H
 
-// Called in a test's process. Attributes the following checks to `sentence` and
-// `section` of the assignment instead of the test's claim. Both strings are
-// copied. unit_rule_end switches back to the claim.
+// Called in a test's process. Declares that the checks up to unit_rule_end test
+// `sentence`, of this section of the assignment. Only such a rule is cited as
+// broken; other checks show the test's claim as its aim. Copies both strings.
 void unit_rule(const char *section, const char *sentence);
 void unit_rule_end(void);
 

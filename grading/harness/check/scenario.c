@@ -1,5 +1,6 @@
 #include "grading/harness/check/scenario.h"
 
+#include <inttypes.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,6 +12,8 @@
 
 enum {
     SHOWN_LINES = 12,
+    OBSERVED_LINES = 18, // such a failure has no stack to show
+    STATES_MAX = 64,
     COLUMNS = 74,
     TEXT_MAX = SCENARIO_TEXT - 1, // the test's process may have erased a NUL
 };
@@ -21,6 +24,13 @@ static struct scenario *scenario; // the same, or NULL while it is muted
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned notes;
 static unsigned kept; // calls up to unit_calls_begin; 0: it has ended
+
+// The last values of unit_state.
+static struct state {
+    char name[SCENARIO_TEXT];
+    char value[SCENARIO_TEXT];
+} states[STATES_MAX];
+static size_t state_count;
 
 // --- In the test's process -------------------------------------------------
 
@@ -57,6 +67,7 @@ void unit_scenario(const char *format, ...)
     pthread_mutex_lock(&lock);
     vsnprintf(scenario->title, SCENARIO_TEXT, format, arguments);
     scenario->count = kept = 0;
+    state_count = 0;
     pthread_mutex_unlock(&lock);
     va_end(arguments);
 }
@@ -141,6 +152,20 @@ bool unit_truth(bool result)
     return result;
 }
 
+// Half of a number would be a false statement, and so would silence.
+static void add_effect(struct scenario_call *call, const char *effect)
+{
+    static const char more[] = "...";
+    char *all = call->effects;
+    size_t used = strlen(all);
+    if (used >= strlen(more) && strcmp(all + used - strlen(more), more) == 0)
+        return;
+    bool fits =
+        used + strlen(", , ") + strlen(effect) + strlen(more) < SCENARIO_TEXT;
+    snprintf(all + used, SCENARIO_TEXT - used, "%s%s", used > 0 ? ", " : "",
+             fits ? effect : more);
+}
+
 void unit_effect(const char *format, ...)
 {
     if (scenario == NULL)
@@ -151,13 +176,53 @@ void unit_effect(const char *format, ...)
     vsnprintf(effect, sizeof effect, format, arguments);
     va_end(arguments);
     pthread_mutex_lock(&lock);
-    char *all = last_call()->effects;
-    size_t used = strlen(all);
-    // Half of a number would be a false statement.
-    if (used + strlen(", ") + strlen(effect) < SCENARIO_TEXT)
-        memcpy(stpcpy(all + used, used > 0 ? ", " : ""), effect,
-               strlen(effect) + 1);
+    add_effect(last_call(), effect);
     pthread_mutex_unlock(&lock);
+}
+
+bool unit_observes(void)
+{
+    if (scenario == NULL)
+        return false;
+    scenario->could_observe = true;
+    return scenario->observes;
+}
+
+// NULL: there is no room for another one.
+static struct state *state_of(const char *name, const char *initial)
+{
+    for (size_t i = 0; i < state_count; i++)
+        if (strcmp(states[i].name, name) == 0)
+            return &states[i];
+    if (state_count == STATES_MAX)
+        return NULL;
+    struct state *state = &states[state_count++];
+    snprintf(state->name, SCENARIO_TEXT, "%s", name);
+    snprintf(state->value, SCENARIO_TEXT, "%s", initial);
+    return state;
+}
+
+// Of many calls that are noted as one, only that note stays.
+void unit_state(const char *name, const char *initial, const char *value)
+{
+    if (scenario == NULL)
+        return;
+    pthread_mutex_lock(&lock);
+    struct state *state = state_of(name, initial);
+    if (state != NULL && strncmp(state->value, value, TEXT_MAX) != 0) {
+        snprintf(state->value, SCENARIO_TEXT, "%s", value);
+        char *effect = xasprintf("%s %s", name, value);
+        add_effect(kept > 0 ? call_at(kept - 1) : last_call(), effect);
+        free(effect);
+    }
+    pthread_mutex_unlock(&lock);
+}
+
+void unit_count(const char *name, uint64_t value)
+{
+    char text[32];
+    snprintf(text, sizeof text, "%" PRIu64, value);
+    unit_state(name, "0", text);
 }
 
 const char *unit_last_call(void)
@@ -224,7 +289,8 @@ char *scenario_explain(const struct scenario *s, char *message)
     unsigned first = s->count;
     while (first > 0) { // ends: each call takes a line
         char *lines = call_lines(&s->calls[(first - 1) % SCENARIO_CALLS]);
-        bool fits = count_lines(lines) + count_lines(list) <= SHOWN_LINES;
+        bool fits = count_lines(lines) + count_lines(list) <=
+                    (s->observes ? OBSERVED_LINES : SHOWN_LINES);
         char *longer = xasprintf("%s%s", fits ? lines : "", list);
         free(lines);
         free(list);

@@ -13,6 +13,7 @@
 #define GRADING_CHECK_SCENARIO_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #define UNIT_PRINTF(at) __attribute__((format(printf, at, (at) + 1)))
 
@@ -30,6 +31,15 @@ void unit_result(const char *format, ...) UNIT_PRINTF(1);
 bool unit_truth(bool result);
 // Adds something that the last call has changed: "term 5".
 void unit_effect(const char *format, ...) UNIT_PRINTF(1);
+
+// For state that takes calls to read, which could change a test's outcome. A
+// test asks unit_observes before it makes them. That is true only when a failed
+// test runs once more, to add these notes to its failure.
+bool unit_observes(void);
+// Adds "NAME VALUE" as an effect, if the value differs from the last one of
+// this name in the scenario, or else from `initial`.
+void unit_state(const char *name, const char *initial, const char *value);
+void unit_count(const char *name, uint64_t value); // initially 0
 
 // Notes many calls as one, such as "10 times views_tick". Until unit_calls_end,
 // each call replaces the one before it, so a failure shows the last one too.
@@ -51,6 +61,8 @@ enum {
 
 struct scenario {
     char title[SCENARIO_TEXT]; // "": none
+    bool observes;             // what unit_observes returns
+    bool could_observe;        // the test has asked that
     unsigned count;            // of all calls, where repetitions count once
     struct scenario_call {
         char text[SCENARIO_TEXT];
@@ -63,8 +75,8 @@ struct scenario {
 // Called in the test's process. From now on, notes go to `shared`.
 void scenario_watch(struct scenario *shared);
 
-// Returns `message`, followed by as many of the last calls as fit in a dozen
-// lines. Takes ownership of `message`; the result is owned.
+// Returns `message`, followed by as many of the last calls as fit in half a
+// screen. Takes ownership of `message`; the result is owned.
 char *scenario_explain(const struct scenario *s, char *message);
 
 #endif

@@ -1,6 +1,7 @@
 #include "grading/harness/check/screen.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -120,44 +121,98 @@ static void layout_init(struct layout *l, const struct screen_section *section,
     while (at[strspn(at, "\n")] != '\0') {
         l->entries = xrealloc(l->entries, (l->count + 1) * sizeof *l->entries);
         struct entry *e = &l->entries[l->count++];
-        const char *end =
-            section->is_by_line ? next_line(at) : end_of_entry(at);
+        bool is_line = section->is_by_line || section->ranks != NULL;
+        const char *end = is_line ? next_line(at) : end_of_entry(at);
         *e = (struct entry){.text = at, .size = (size_t)(end - at)};
         e->rows = put_entry(NULL, columns, section, NULL, e);
         at += e->size;
     }
 }
 
+static bool can_grow(const struct layout *l)
+{
+    size_t max = l->section->entries_max;
+    return l->shown < l->count && (max == 0 || l->shown < max);
+}
+
 static struct entry *next_entry(const struct layout *l)
 {
-    bool from_end = l->section->keeps_end && l->shown > 0;
-    return &l->entries[from_end ? l->count - l->shown : l->shown];
+    const int *ranks = l->section->ranks;
+    if (ranks == NULL) {
+        bool from_end = l->section->keeps_end && l->shown > 0;
+        return &l->entries[from_end ? l->count - l->shown : l->shown];
+    }
+    size_t best = 0;
+    for (size_t i = 0; i < l->count; i++)
+        if (l->entries[best].is_shown ||
+            (!l->entries[i].is_shown && ranks[i] < ranks[best]))
+            best = i;
+    return &l->entries[best];
 }
 
-// The rows that showing the next entry adds, with the empty line and "...".
-static int cost_of_next(const struct layout *l)
+// Does "..." stand for entry `i`, and those that are missing after it?
+static bool begins_gap(const struct layout *l, size_t i)
 {
-    int rows = next_entry(l)->rows;
-    if (l->shown == 0)
-        rows += !l->section->is_attached + 1;
-    return l->shown + 1 == l->count ? rows - 1 : rows;
+    return i > 0 && !l->entries[i].is_shown && l->entries[i - 1].is_shown &&
+           !l->section->hides_gaps;
 }
 
-static int show_next(struct layout *l)
+static int rows_of(const struct layout *l)
 {
-    int rows = cost_of_next(l);
-    next_entry(l)->is_shown = true;
-    l->shown++;
-    l->rows += rows;
+    int rows = l->shown > 0 && !l->section->is_attached;
+    for (size_t i = 0; i < l->count; i++)
+        rows += l->entries[i].is_shown ? l->entries[i].rows : begins_gap(l, i);
     return rows;
 }
 
-// The section that has the fewest rows for its weight; NULL: none can grow.
-static struct layout *find_poorest(struct layout *all, size_t count)
+static struct entry *show_next(struct layout *l)
+{
+    struct entry *next = next_entry(l);
+    next->is_shown = true;
+    l->shown++;
+    return next;
+}
+
+// Shows the next entry if it fits, with the empty line and "...", into *left
+// rows, and takes those.
+static bool grow(struct layout *l, int *left)
+{
+    size_t shown = l->shown;
+    struct entry *first = show_next(l);
+    bool is_heading = shown == 0 && l->section->has_heading && can_grow(l);
+    struct entry *last = is_heading ? show_next(l) : first;
+    int rows = rows_of(l);
+    if (rows - l->rows > *left) {
+        first->is_shown = last->is_shown = false;
+        l->shown = shown;
+        return false;
+    }
+    *left -= rows - l->rows;
+    l->rows = rows;
+    return true;
+}
+
+// The rank of the entry that grow would show last; 0 without ranks.
+static int next_rank(const struct layout *l)
+{
+    const int *ranks = l->section->ranks;
+    if (ranks == NULL)
+        return 0;
+    if (l->shown > 0 || !l->section->has_heading)
+        return ranks[next_entry(l) - l->entries];
+    int best = INT_MAX;
+    for (size_t i = 1; i < l->count; i++)
+        best = ranks[i] < best ? ranks[i] : best;
+    return best;
+}
+
+// The section that has the fewest rows for its weight; NULL: none can grow by
+// an entry of at most this rank.
+static struct layout *find_poorest(struct layout *all, size_t count, int rank)
 {
     struct layout *poorest = NULL;
     for (struct layout *l = all; l < all + count; l++) {
-        if (l->shown == l->count || l->is_full)
+        if (!can_grow(l) || l->is_full || next_rank(l) > rank)
             continue;
         if (poorest == NULL || (l->rows + 1) * poorest->section->weight <
                                    (poorest->rows + 1) * l->section->weight)
@@ -168,18 +223,17 @@ static struct layout *find_poorest(struct layout *all, size_t count)
 
 static void share_rows(struct layout *all, size_t count, int rows)
 {
-    int left = rows;
+    int unlimited = INT_MAX;
     for (struct layout *l = all; l < all + count; l++)
-        while ((rows == 0 || l->section->weight == 0) && l->shown < l->count)
-            left -= show_next(l);
-    // Ends: each round shows an entry, or marks a section as full.
-    for (struct layout *l = find_poorest(all, count); l != NULL;
-         l = find_poorest(all, count)) {
-        if (cost_of_next(l) <= left)
-            left -= show_next(l);
-        else
-            l->is_full = true;
-    }
+        while ((rows == 0 || l->section->weight == 0) && can_grow(l))
+            grow(l, &unlimited);
+    int left = rows - (INT_MAX - unlimited);
+    static const int ranks[] = {SCREEN_SPARE_RANK - 1, INT_MAX};
+    for (size_t i = 0; i < sizeof ranks / sizeof *ranks; i++)
+        // Ends: each round shows an entry, or marks a section as full.
+        for (struct layout *l = find_poorest(all, count, ranks[i]); l != NULL;
+             l = find_poorest(all, count, ranks[i]))
+            l->is_full = !grow(l, &left);
 }
 
 static void put_section(FILE *out, int columns, const struct layout *l)
@@ -189,12 +243,14 @@ static void put_section(FILE *out, int columns, const struct layout *l)
         return;
     if (!s->is_attached)
         fputc('\n', out);
+    const char *label = s->label;
     for (size_t i = 0; i < l->count; i++) {
-        if (l->entries[i].is_shown)
-            put_entry(out, columns, s, i == 0 ? s->label : NULL,
-                      &l->entries[i]);
-        else if (l->entries[i - 1].is_shown) // the first entry always is
+        if (l->entries[i].is_shown) {
+            put_entry(out, columns, s, label, &l->entries[i]);
+            label = NULL;
+        } else if (begins_gap(l, i)) {
             fprintf(out, "%*s...\n", margin_of(s), "");
+        }
     }
 }
 
@@ -209,7 +265,7 @@ bool screen_print(FILE *out, struct screen screen,
     bool is_whole = true;
     for (size_t i = 0; i < count; i++) {
         put_section(out, screen.columns, &all[i]);
-        is_whole = is_whole && all[i].shown == all[i].count;
+        is_whole = is_whole && !can_grow(&all[i]);
         free(all[i].entries);
     }
     return is_whole;

@@ -38,7 +38,8 @@ enum {
     NAMES_MAX = 512,    // bytes of the processes that were left
 };
 
-static const double LATER_S = 0.5; // Check ends what has not ended itself
+static const double OBSERVED_S = 2; // the limit of a run that only observes
+static const double LATER_S = 0.5;  // Check ends what has not ended itself
 
 struct page {
     pid_t parent;
@@ -197,8 +198,20 @@ static void close_own(const int fds[2])
             close(fds[i]);
 }
 
+static void discard_output(void)
+{
+    int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    if (null < 0)
+        return;
+    dup2(null, STDOUT_FILENO);
+    dup2(null, STDERR_FILENO);
+    close(null);
+}
+
 static void enter_test(void)
 {
+    if (page->scenario.observes)
+        discard_output();
     self_get()->on_unsolved = note_unsolved;
     if (setting("UNIT_GDB") != NULL)
         leave_interrupts_to_gdb();
@@ -428,6 +441,7 @@ static void keep_check(struct trial *t)
     memcpy(t->rule.section, page->rule.section, sizeof t->rule.section - 1);
     memcpy(t->rule.sentence, page->rule.sentence, sizeof t->rule.sentence - 1);
     t->stack = page->crash.stack;
+    t->could_observe = page->scenario.could_observe;
     t->wrong_answer = t->finding == FINDING_WRONG_ANSWER;
     t->waited =
         t->cause == CAUSE_WAIT || (t->cause == CAUSE_OTHER && page->waited);
@@ -472,6 +486,7 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
     page->parent = getpid();
     page->cause = CAUSE_CHECK;
     page->limit_s = o->limit_s;
+    page->scenario.observes = o->observes;
     memcpy(page->own_fds, o->own_fds, sizeof page->own_fds);
     current = test;
 
@@ -493,6 +508,32 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
     munmap(done, sizeof *done);
     focus_use(page != NULL ? &page->focus : NULL);
     current = outer;
+}
+
+static bool is_same_failure(const struct trial *a, const struct trial *b)
+{
+    return a->finding == b->finding && a->where != NULL && b->where != NULL &&
+           strcmp(a->where, b->where) == 0 &&
+           strncmp(a->message, b->message, strcspn(a->message, "\n") + 1) == 0;
+}
+
+void trial_add_changes(const struct graded_test *test,
+                       const struct trial_options *o, struct trial *t)
+{
+    if (!t->could_observe || t->finding != FINDING_FAILED_CHECK || !o->fork ||
+        o->keep || t->seconds > OBSERVED_S)
+        return;
+    struct trial_options observing = *o;
+    observing.observes = true;
+    observing.limit_s = OBSERVED_S;
+    struct trial again;
+    trial_run(test, &observing, &again);
+    if (is_same_failure(t, &again)) {
+        char *message = t->message;
+        t->message = again.message;
+        again.message = message;
+    }
+    trial_release(&again);
 }
 
 void trial_release(struct trial *t)

@@ -15,7 +15,7 @@
 
 struct trial_rule {
     char section[16];
-    char sentence[256]; // "": the test's claim applies
+    char sentence[256]; // "": the check has declared none
 };
 
 struct trial {
@@ -23,12 +23,13 @@ struct trial {
     enum verdict verdict;
     enum cause cause;
     double seconds;
-    char *message;     // owned; why it has not passed; NULL: it has
-    char *where;       // owned; "file:line", or NULL if that says nothing
-    bool behind;       // somewhere behind that line
-    bool wrong_answer; // it has failed, since a client got one: rule.h
-    bool waited;       // it has failed only since it waited too long
-    int exit_status;   // of a test's process that has exited early; else 0
+    char *message;      // owned; why it has not passed; NULL: it has
+    char *where;        // owned; "file:line", or NULL if that says nothing
+    bool behind;        // somewhere behind that line
+    bool wrong_answer;  // it has failed, since a client got one: rule.h
+    bool waited;        // it has failed only since it waited too long
+    bool could_observe; // see unit_observes (scenario.h)
+    int exit_status;    // of a test's process that has exited early; else 0
     char *to_do; // owned; "II job_request" is not implemented; NULL: all is
     struct trial_rule rule;  // of the check that failed: rule.h
     struct stack_note stack; // of a crash outside of the nodes of a cluster
@@ -40,6 +41,7 @@ struct trial_options {
     double limit_s; // as it is
     int grace_ms;   // for processes that the test killed and did not wait for
     bool keep;      // leave what runs as it is if the test fails
+    bool observes;  // for unit_observes; what the test prints is discarded
     int own_fds[2]; // closed in the test's process: what is written there is a
                     // result; 0 or -1: there is none
 };
@@ -48,6 +50,11 @@ struct trial_options {
 void trial_run(const struct graded_test *test, const struct trial_options *o,
                struct trial *t);
 void trial_release(struct trial *t);
+
+// If a check of `t` has failed and the test could observe more (scenario.h),
+// runs it again. If the same check fails, t->message gets that run's calls.
+void trial_add_changes(const struct graded_test *test,
+                       const struct trial_options *o, struct trial *t);
 
 // In the test's process: if a check fails from now on, that is the cause. No
 // rule of the assignment is cited for CAUSE_CRASH and CAUSE_OTHER.

@@ -24,6 +24,7 @@
 #include "grading/harness/check/crash.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/kept.h"
+#include "grading/harness/check/kept_age.h"
 #include "grading/harness/check/orphans.h"
 #include "grading/harness/check/renamed.h"
 #include "grading/harness/check/row.h"
@@ -214,12 +215,27 @@ static void add_row(struct run *run, const struct graded_test *test,
 // Only programs that are linked with the simulation have it.
 #pragma weak states_add_to_test
 
-// A run that a search has saved took long to find, so it stays.
+// A run that a search has saved took long to find, so it stays. Owned.
+static char *name_to_keep(const struct run *run, const struct graded_test *test)
+{
+    bool is_taken = kept_has_trace(run->kept, run->suite, test->name);
+    return xasprintf("%s%s", is_taken ? "test " : "", test->name);
+}
+
+static void note_pass(const struct run *run, const struct graded_test *test,
+                      uint64_t seed)
+{
+    char *name = name_to_keep(run, test);
+    char *folder = kept_place(run->kept, run->suite, name);
+    kept_age_note_pass(folder, seed);
+    free(folder);
+    free(name);
+}
+
 static char *keep(struct run *run, const struct graded_test *test,
                   const struct trial *t, uint64_t seed, const char *folder)
 {
-    bool is_taken = kept_has_trace(run->kept, run->suite, test->name);
-    char *name = xasprintf("%s%s", is_taken ? "test " : "", test->name);
+    char *name = name_to_keep(run, test);
     char *kept = NULL;
     // TMPDIR is different for each start of run-tests or of this program.
     if (kept_claim(run->kept, run->suite, name, run->tmp, t->wrong_answer)) {
@@ -245,6 +261,8 @@ static void report(struct run *run, const struct graded_test *test,
     run->failed += !passed;
     if (run->one == NULL || run->result == NULL) // else run-tests prints it
         print_line(test, t);
+    if (passed && run->kept != NULL)
+        note_pass(run, test, end->seed);
     char *kept = NULL;
     if (!passed) {
         if (run->kept != NULL)
@@ -325,6 +343,8 @@ static void run_test(struct run *run, const struct graded_test *test,
     };
     struct trial trial;
     trial_run(test, &options, &trial);
+    if (!run->is_under_tool && interrupted == 0)
+        trial_add_changes(test, &options, &trial);
     struct row_end end = {.repetition = repetition, .seed = seed};
     if (interrupted == 0)
         report(run, test, &trial, folder.path, &end);

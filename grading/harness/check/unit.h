@@ -33,6 +33,7 @@
 //                   of it that is for a slow machine
 //   LAB_LOOP_SCALE  multiplies the limits of processor time (usage.h)
 //   UNIT_COMMAND    the command that a failure suggests (make test)
+//   UNIT_BEGUN      when run-tests started (kept_age.h)
 //   UNIT_FAILED     the directory for files of failed tests (kept.h)
 //   UNIT_KEEP=1     stops at a failure and keeps the processes that the test
 //                   has left, until SIGINT or SIGTERM

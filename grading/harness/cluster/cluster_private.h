@@ -47,6 +47,7 @@ struct member {
     int rule_count;
     unsigned points[FAULT_CRASHES_MAX];
     int point_count;
+    char point_method[64]; // of its last point; "": that names none
 
     const struct cluster_role *role; // NULL: never started
     int home;                        // the member whose process it is in
@@ -100,7 +101,8 @@ struct cluster {
     // The nodes that the current wait has asked, and its last method.
     uint64_t polled;
     const char *polled_method;
-    struct node *asking; // the harness's own end of control calls
+    const struct member *awaited; // the current wait has asked if it is held
+    struct node *asking;          // the harness's own end of control calls
     struct member members[NAMES_MAX];
     int count;
     atomic_int_least64_t stamps; // of clients' operations, from 1 on
@@ -282,6 +284,9 @@ void partitions_undo(struct cluster *c, unsigned fault);
 
 // Whether the point is in a call, so that it has a method.
 bool crash_is_in_call(enum crash_kind kind);
+// The node has not reached its last point: has the failure show where the calls
+// of that method went.
+void member_focus_on_point(const struct member *m);
 
 // --- clients.c ---
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/runtime/err.h"
+#include "grading/harness/check/focus.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 static uint32_t ppm(double percent)
@@ -172,6 +173,8 @@ void cluster_step_clock(struct cluster *c, const char *name, int64_t step_ms)
         cluster_fact(c, FACT_DETAIL, 0, 0, "");
     if (cluster_starts(c, name) > 0) // before that, the step is its skew
         cluster_fact(c, FACT_FAULT, 0, 0, "");
+    else
+        cluster_fact(c, FACT_SET_UP, 0, 0, "");
     fault_step_clock(clock_to_set(c, name), step_ms);
 }
 
@@ -212,8 +215,11 @@ static void add_point(struct cluster *c, const char *name, enum crash_kind kind,
     cluster_fact(c, FACT_PLAN, 0, 0, "");
     cluster_allow_ahead(c, m, holds ? ALLOW_PAUSE : ALLOW_KILL,
                         holds ? "hold" : "crash");
-    if (what != NULL && crash_is_in_call(kind))
+    bool has_method = what != NULL && crash_is_in_call(kind);
+    if (has_method)
         member_needs_method(c, m, what);
+    snprintf(m->point_method, sizeof m->point_method, "%s",
+             has_method ? what : "");
     struct fault_crash crash = {
         .kind = (uint32_t)kind, .count = count, .holds = holds};
     snprintf(crash.method, sizeof crash.method, "%s", what != NULL ? what : "");
@@ -234,10 +240,17 @@ void cluster_hold_at(struct cluster *c, const char *name, enum crash_kind kind,
     add_point(c, name, kind, what, count, true);
 }
 
+void member_focus_on_point(const struct member *m)
+{
+    if (m->point_method[0] != '\0')
+        focus_add(focus_now(), FOCUS_METHOD, slice_text(m->point_method));
+}
+
 bool cluster_is_held(struct cluster *c, const char *name)
 {
-    struct count_life life = member_life(c, cluster_member(c, name));
-    return life.held > 0;
+    struct member *m = cluster_member(c, name);
+    c->awaited = m;
+    return member_life(c, m).held > 0;
 }
 
 void cluster_release(struct cluster *c, const char *name)

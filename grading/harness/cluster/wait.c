@@ -56,6 +56,7 @@ struct cluster_wait cluster_wait_begin(struct cluster *c, const char *condition,
     atomic_fetch_add(&c->progress, 1);
     c->nap_ms = 1;
     c->polled = 0;
+    c->awaited = NULL;
     focus_keep_methods();
     return (struct cluster_wait){
         .cluster = c,
@@ -106,6 +107,8 @@ _Noreturn static void fail_late(const struct cluster_wait *w)
         if ((c->polled >> i & 1) != 0)
             fprintf(out, " %s", c->members[i].name);
     fclose(out);
+    if (c->awaited != NULL)
+        member_focus_on_point(c->awaited);
     cluster_fail_waiting(c, "not within %d ticks: %s%s", w->ticks, words_of(w),
                          polls);
 }

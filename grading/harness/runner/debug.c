@@ -5,12 +5,14 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "grading/harness/check/kept.h"
+#include "grading/harness/check/kept_age.h"
 #include "grading/harness/check/orphans.h"
 #include "grading/harness/check/renamed.h"
 #include "grading/harness/check/setting.h"
@@ -239,6 +241,24 @@ static void become_trace(const char *trace, char *folder, char **options)
     free(argv);
 }
 
+// A trace is long, so on a terminal its age is repeated where the eye is.
+// Returns the exit status.
+static int show_trace(const char *trace, char *folder, char **options)
+{
+    fflush(stdout);
+    pid_t child = isatty(STDOUT_FILENO) ? fork() : -1;
+    if (child <= 0)
+        become_trace(trace, folder, options);
+    if (child == 0)
+        _exit(2);
+    int status = 0;
+    if (child < 0 || waitpid(child, &status, 0) < 0 || !WIFEXITED(status))
+        return 2;
+    putchar('\n');
+    kept_age_print(stdout, folder);
+    return WEXITSTATUS(status);
+}
+
 // Of a test without nodes, and of a search, only the failure's text is kept.
 static void show_failure(const char *folder)
 {
@@ -272,17 +292,24 @@ int debug_trace(const char *trace, char **options)
     char *folder =
         base != NULL ? kept_find(base, name, print_title, out) : NULL;
     fclose(out);
+    if (folder != NULL) {
+        kept_age_print(stdout, folder);
+        putchar('\n');
+    }
     int status = 2;
     if (folder != NULL && !has_nodes(folder)) {
         show_failure(folder);
         status = 0;
     } else if (folder != NULL)
-        become_trace(trace, folder, options);
+        status = show_trace(trace, folder, options);
     else if (size > 0)
         fprintf(stderr, "No saved failure matches '%s'. Saved failures:\n%s",
                 name, titles);
     else
         fprintf(stderr, "Nothing is kept: no test has failed.\n");
+    if (folder == NULL)
+        fprintf(stderr,
+                "`make show T=...` draws a run of a test that passes.\n");
     free(folder);
     free(titles);
     return status;

@@ -18,9 +18,9 @@ int debug_gdb(struct run *run, const char *where);
 // status: 0 if there is a page, 2 if T or FAULTS is invalid.
 int debug_show(struct run *run, const char *server);
 
-// Becomes `trace` on what was kept of the latest failed test with T in its
-// name, with `options` (NULL at the end). Returns only if there is none: the
-// exit status, 2.
+// Runs `trace` on what was kept of the latest failed test with T in its name,
+// with `options` (NULL at the end), and says how old that is. The exit status:
+// that of `trace`, or 2 if there is no such failure.
 int debug_trace(const char *trace, char **options);
 
 // Becomes the test program of a trace that was kept of a simulated test, one of

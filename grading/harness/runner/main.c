@@ -27,6 +27,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/process.h"
+#include "grading/harness/check/kept_age.h"
 #include "grading/harness/check/scratch.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/debug.h"
@@ -634,6 +635,7 @@ static int describe(const struct request *r)
 
 int main(int argc, char **argv)
 {
+    kept_age_begin_run();
     struct run run = {.parallel = 1};
     struct request r = {.sim = strcmp(basename(argv[0]), "sim") == 0};
     if (r.sim) {

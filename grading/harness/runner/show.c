@@ -186,6 +186,13 @@ static int print_test(const struct run *run, const struct test *test)
     return rows;
 }
 
+// For the one failure that a terminal gets. Returns its rows.
+static int print_failure(const struct run *run, const struct test *test)
+{
+    int rows = print_test(run, test);
+    return rows + sum_passed_units(stdout, run, test);
+}
+
 void show_test(struct run *run, struct test *test)
 {
     bool is_wanted =
@@ -211,7 +218,7 @@ static void print_going_on(void)
 
 int show_early_failure(const struct run *run, const struct test *test)
 {
-    int rows = print_test(run, test);
+    int rows = print_failure(run, test);
     print_going_on();
     return rows;
 }
@@ -305,7 +312,7 @@ static void show_failures(const struct run *run, const struct test **order)
     int rows = run->early.rows + list_failures(order, shown);
     bool is_in_sight = shown == run->early.explained && rows <= FAILURE_ROWS;
     if (shown != NULL && !is_in_sight)
-        print_test(run, shown);
+        print_failure(run, shown);
 }
 
 void show_again(const struct test *test, const char *command)

@@ -55,6 +55,12 @@ void show_sum(const struct run *run);
 // part's functions. Returns whether it has printed points.
 bool sum_parts(FILE *out, const struct run *run, bool brief);
 
+// Below the failure of a test with nodes: one line with the suites whose unit
+// tests of that part have all passed. Nothing if T has picked the tests.
+// Returns whether it has printed the line.
+bool sum_passed_units(FILE *out, const struct run *run,
+                      const struct test *failed);
+
 // Returns the tests that have not passed, the most basic first, and then NULL;
 // the array is owned. The order is that of order.h, with two differences. Tests
 // that reach an unwritten function come last in that function's part, and the

@@ -10,6 +10,7 @@
 #include "grading/harness/check/term.h"
 #include "grading/harness/runner/order.h"
 #include "grading/harness/runner/points.h"
+#include "grading/harness/runner/test_jobs.h"
 
 enum {
     LABEL_COLUMNS = 8,
@@ -96,8 +97,10 @@ static void print_points(FILE *out, const char *part, struct points p)
     fprintf(out, "%-*s%-*s%4g of %g", LABEL_COLUMNS, "points", PART_COLUMNS,
             part, p.got / 100.0, p.of / 100.0);
     if (p.capped_by != NULL)
-        fprintf(out, ", capped at %d %%: %s", term_wrong_answer_cap(),
-                finding_text(p.capped_by->priced));
+        fprintf(out, ", capped at %d %%: %s\n%*sin '%s: %s'",
+                term_wrong_answer_cap(), finding_text(p.capped_by->priced),
+                LABEL_COLUMNS + PART_COLUMNS, "", p.capped_by->about.suite,
+                p.capped_by->about.name);
     if (p.withheld_by != NULL)
         fprintf(out, "%snot final: %s",
                 p.capped_by != NULL ? ";\n             " : ", ",
@@ -181,4 +184,50 @@ const struct test **sum_order(const struct run *run)
             order[count++] = run->tests[i];
     qsort(order, count, sizeof(struct test *), compare_tests);
     return order;
+}
+
+// --- what is not at fault ---
+
+static bool is_unit_test_of(const struct test *test, const char *part)
+{
+    return test->world == TEST_UNIT && !setting_is_simulated(test->program) &&
+           order_by_part(test->about.part, part) == 0;
+}
+
+// Is test `at` the first of its suite in this part, and have all those passed?
+static bool begins_passed_suite(const struct run *run, size_t at,
+                                const char *part)
+{
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct test *test = run->tests[i];
+        if (!is_unit_test_of(test, part) ||
+            strcmp(test->about.suite, run->tests[at]->about.suite) != 0)
+            continue;
+        if (i < at || test->failed > 0 || !test_has_ended(test))
+            return false;
+    }
+    return is_unit_test_of(run->tests[at], part);
+}
+
+bool sum_passed_units(FILE *out, const struct run *run,
+                      const struct test *failed)
+{
+    const char *part = failed->about.part;
+    if (setting("T") != NULL || failed->world == TEST_UNIT)
+        return false;
+    int column = 0;
+    for (size_t i = 0; i < run->test_count; i++) {
+        const char *suite = run->tests[i]->about.suite;
+        if (!begins_passed_suite(run, i, part))
+            continue;
+        if (column == 0)
+            column = fprintf(out, "%-*sall unit tests of part %.*s in %s",
+                             LABEL_COLUMNS, "passed", (int)part_size(part),
+                             part, suite);
+        else if (column + (int)(strlen(", ") + strlen(suite)) <= TEXT_COLUMNS)
+            column += fprintf(out, ", %s", suite);
+    }
+    if (column > 0)
+        fputc('\n', out);
+    return column > 0;
 }

@@ -1,32 +1,110 @@
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/alloc.h"
+#include "grading/harness/check/screen.h"
 #include "grading/harness/trace/account.h"
 #include "grading/harness/trace/call_text.h"
 
-// Does the step at `first` have a fact of this kind?
-static bool has_fact(const struct facts *facts, size_t first,
-                     enum fact_kind kind)
+enum {
+    LAST_LINES = 4,     // that rank with the first fault
+    JOINED_BYTES = 110, // of steps that share a line: two rows of a screen
+};
+
+// The steps of one millisecond.
+struct line {
+    double ms;
+    char *text;     // owned
+    bool is_set_up; // FACT_SET_UP
+};
+
+struct lines {
+    const struct printer *p;
+    struct line *all; // owned
+    size_t count;
+    bool has_begun; // a step has done more than set up or start a node
+};
+
+// Takes ownership of `text`.
+static void add_step(struct lines *l, int64_t time_ns, char *text,
+                     bool is_set_up)
+{
+    struct line line = {call_text_ms(l->p, time_ns), text, is_set_up};
+    l->has_begun = l->has_begun || !is_set_up;
+    struct line *last = l->count > 0 ? &l->all[l->count - 1] : NULL;
+    if (last != NULL && last->ms == line.ms &&
+        last->is_set_up == line.is_set_up &&
+        strlen(last->text) + strlen(text) <= JOINED_BYTES) {
+        line.text = xasprintf("%s; %s", last->text, text);
+        free(last->text);
+        free(text);
+        *last = line;
+        return;
+    }
+    l->all = xrealloc(l->all, (l->count + 1) * sizeof *l->all);
+    l->all[l->count++] = line;
+}
+
+// The first fact of this kind about the step at `first`, or NULL.
+static const struct fact *find_fact(const struct facts *facts, size_t first,
+                                    enum fact_kind kind)
 {
     for (size_t i = first + 1;
          i < facts->count && facts->all[i].kind != FACT_STEP; i++)
         if (facts->all[i].kind == kind)
-            return true;
-    return false;
+            return &facts->all[i];
+    return NULL;
 }
 
-static void print_line(const struct printer *p, int64_t time_ns,
-                       const char *note, const char *text)
+// Names the nodes, without their command line; owned.
+static char *start_text(const struct lines *l, const struct facts *facts,
+                        size_t step)
 {
-    fprintf(p->out, "%.0f ms: %s%s\n", call_text_ms(p, time_ns), note, text);
+    char *text = NULL;
+    for (size_t i = step + 1;
+         i < facts->count && facts->all[i].kind != FACT_STEP; i++) {
+        if (facts->all[i].kind != FACT_ALIVE)
+            continue;
+        char *longer = xasprintf("%s %s", text != NULL ? text : "start",
+                                 print_node(l->p, facts->all[i].node));
+        free(text);
+        text = longer;
+    }
+    return text != NULL ? text : xstrdup(facts->all[step].text);
 }
 
-// Prints the chosen events from *next on, up to a time. False: there is none.
-static bool print_events(const struct scene *s, const struct printer *p,
-                         size_t *next, int64_t until_ns)
+static void add_fact(struct lines *l, const struct facts *facts, size_t step)
 {
-    size_t first = *next;
-    const struct chosen_event *all = s->chosen.all;
-    for (; *next < s->chosen.count && all[*next].time_ns < until_ns; ++*next)
-        print_line(p, all[*next].time_ns, "", all[*next].text);
-    return *next > first;
+    const struct fact *f = &facts->all[step];
+    bool is_start = find_fact(facts, step, FACT_START) != NULL;
+    bool is_plan = find_fact(facts, step, FACT_PLAN) != NULL;
+    if (is_start && !l->has_begun)
+        return;
+    add_step(l, f->time_ns,
+             is_start ? start_text(l, facts, step)
+                      : xasprintf("%s%s", is_plan ? "plan to " : "", f->text),
+             find_fact(facts, step, FACT_SET_UP) != NULL);
+}
+
+// Adds the chosen events from *next on, up to a time.
+static void add_events(struct lines *l, const struct chosen *chosen,
+                       size_t *next, int64_t until_ns)
+{
+    const struct chosen_event *all = chosen->all;
+    for (; *next < chosen->count && all[*next].time_ns < until_ns; ++*next)
+        add_step(l, all[*next].time_ns, xstrdup(all[*next].text), false);
+}
+
+// The first fault ranks first, then the later lines from the end, and the
+// set-up last.
+static size_t rank_of(const struct lines *l, size_t i)
+{
+    if (l->all[i].is_set_up)
+        return SCREEN_SPARE_RANK + l->count + i;
+    if (i == 0 || l->all[i - 1].is_set_up)
+        return 0;
+    size_t from_end = l->count - i;
+    return from_end <= LAST_LINES ? from_end : SCREEN_SPARE_RANK + from_end;
 }
 
 void account_print_story(const struct scene *s, const struct printer *p)
@@ -34,20 +112,22 @@ void account_print_story(const struct scene *s, const struct printer *p)
     const struct facts *facts = &s->story->facts;
     const struct subject *end = focus_find(&s->focus, FOCUS_END, NULL);
     int64_t end_ns = end != NULL ? end->until_ns : INT64_MAX;
+    struct lines l = {.p = p};
     size_t next = 0;
-    bool has_begun = false;
     for (size_t i = 0; i < facts->count; i++) {
         const struct fact *f = &facts->all[i];
-        if (f->kind != FACT_STEP || has_fact(facts, i, FACT_DETAIL))
+        if (f->kind != FACT_STEP || find_fact(facts, i, FACT_DETAIL) != NULL)
             continue;
-        if (f->time_ns > end_ns || has_fact(facts, i, FACT_FAILED))
+        if (f->time_ns > end_ns || find_fact(facts, i, FACT_FAILED) != NULL)
             break;
-        has_begun = print_events(s, p, &next, f->time_ns) || has_begun ||
-                    !has_fact(facts, i, FACT_START);
-        if (has_begun)
-            print_line(p, f->time_ns,
-                       has_fact(facts, i, FACT_PLAN) ? "plan to " : "",
-                       f->text);
+        add_events(&l, &s->chosen, &next, f->time_ns);
+        add_fact(&l, facts, i);
     }
-    print_events(s, p, &next, end_ns);
+    add_events(&l, &s->chosen, &next, end_ns);
+    for (size_t i = 0; i < l.count; i++) {
+        fprintf(p->out, "%zu %.0f ms: %s\n", rank_of(&l, i), l.all[i].ms,
+                l.all[i].text);
+        free(l.all[i].text);
+    }
+    free(l.all);
 }

@@ -1,13 +1,52 @@
 #include "grading/harness/trace/call_text.h"
 
+#include <ctype.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 
 enum {
-    TEXT_BYTES = 150,   // of a message that is shown
-    WHOLE_BYTES = 4000, // of one that is compared
+    TEXT_BYTES = 120,    // of a message that is shown
+    CENTRAL_BYTES = 180, // of a central one
+    WHOLE_BYTES = 4000,  // of one that is compared
+    WORD_BYTES = FOCUS_TEXT_BYTES + 16,
+    CHANGES_MAX = 2, // fields in which a request differs from another
+};
+
+// Fields of the course's messages that say nothing about a failure.
+static const char *const fillers[] = {
+    "checksum",
+    "mr.Job.folder",
+    "mr.Job.out",
+    "mr.Job.temporary",
+    "mr.Job.has_arg",
+    "done: {needs: [0, 0, 0]}",
+    "done: {needs: [0, 0, 0, 0, 0]}",
+    "raft.AppendRequest.rejoined: 0",
+    "new_disk: 0",
+    "shard.Config.groups",
+    "shard.MasterOperation.checks_gids",
+    "txn.Operation.condition: NONE",
+    "txn.Operation.writes: true",
+    "txn.Transaction.groups",
+    "txn.Transaction.wait_ms",
+    "txn.PrepareRequest.ticket",
+    "txn.Answer.refused: 0",
+    "txn.Answer.silent: 0",
+    "txn.Answer.round_trip_ms",
+    "causal.Reply.stamp_ms: 0",
+    "causal.Reply.stamp_count: 0",
+};
+enum { FILLERS = sizeof fillers / sizeof *fillers };
+
+// What the printing of a message borrows.
+struct style {
+    char kind[WORD_BYTES]; // "kind: PUT", which the method Put says already
+    const char *hidden[FILLERS + 2];
+    char words[FOCUS_MAX][WORD_BYTES];
+    const char *wanted[FOCUS_MAX + 1];
 };
 
 double call_text_ms(const struct printer *p, int64_t time_ns)
@@ -16,12 +55,40 @@ double call_text_ms(const struct printer *p, int64_t time_ns)
     return (double)whole_ms;
 }
 
-char *call_text_message(const struct scene *s, const struct printer *p,
-                        size_t item)
+static void style_init(struct style *style, const struct scene *s, size_t item)
 {
+    *style = (struct style){.hidden = {style->kind}};
+    memcpy(style->hidden + 1, fillers, sizeof fillers);
+    snprintf(style->kind, WORD_BYTES, "kind: %s", scene_short_method(s, item));
+    for (char *at = strchr(style->kind, ' '); *at != '\0'; at++)
+        *at = (char)toupper((unsigned char)*at);
+    size_t count = 0;
+    for (size_t i = 0; i < s->focus.count; i++) {
+        const struct subject *subject = &s->focus.all[i];
+        char *word = style->words[count];
+        if (subject->kind == FOCUS_KEY || subject->kind == FOCUS_VALUE)
+            snprintf(word, WORD_BYTES, "\"%s\"", subject->text);
+        else if (subject->kind == FOCUS_OPERATION ||
+                 subject->kind == FOCUS_RERUN)
+            snprintf(word, WORD_BYTES, "client: %s", subject->text);
+        else
+            continue;
+        style->wanted[count++] = word;
+    }
+}
+
+static char *print_tersely(const struct scene *s, const struct printer *p,
+                           size_t item, size_t max, size_t items_max)
+{
+    struct style style;
+    style_init(&style, s, item);
     struct printing contents;
-    printing_init(&contents, TEXT_BYTES);
+    printing_init(&contents, max);
     contents.is_terse = true;
+    contents.hidden = style.hidden;
+    contents.items_max = items_max;
+    contents.wanted = style.wanted;
+    contents.sessions = &s->sessions;
     print_contents(&contents, p, s->items[item].step);
     struct slice text = buf_slice(&contents.text);
     char *owned = xasprintf("%.*s", (int)text.size, (const char *)text.data);
@@ -29,42 +96,73 @@ char *call_text_message(const struct scene *s, const struct printer *p,
     return owned;
 }
 
-char *call_text_changes(const struct scene *s, const struct printer *p,
-                        size_t before, size_t item)
+char *call_text_fitted(const struct scene *s, const struct printer *p,
+                       size_t item, bool is_central)
 {
-    bool is_whole = scene_is_whole(s, item);
-    if (scene_is_same_message(s, before, item))
-        return is_whole
-                   ? xstrdup("with the same request")
-                   : xasprintf("with the same first %d bytes", TRACE_BYTES);
+    static const size_t items_max[] = {0, 3, 2};
+    size_t max = is_central ? CENTRAL_BYTES : TEXT_BYTES;
+    for (size_t i = 0; i < sizeof items_max / sizeof *items_max; i++) {
+        char *text = print_tersely(s, p, item, max, items_max[i]);
+        if (strlen(text) < max)
+            return text;
+        free(text);
+    }
+    return print_tersely(s, p, item, max, 1);
+}
+
+char *call_text_message(const struct scene *s, const struct printer *p,
+                        size_t item)
+{
+    return call_text_fitted(s, p, item, false);
+}
+
+static bool has_same_paths(const struct printing *a, const struct printing *b)
+{
+    if (a->field_count != b->field_count)
+        return false;
+    for (size_t i = 0; i < a->field_count; i++)
+        if (strcmp(a->fields[i].path, b->fields[i].path) != 0)
+            return false;
+    return true;
+}
+
+char *call_text_changes(const struct scene *s, const struct printer *p,
+                        size_t other, size_t item)
+{
+    double ms = call_text_ms(p, s->items[other].time_ns);
+    bool is_whole = scene_is_whole(s, item) && scene_is_whole(s, other);
+    if (scene_is_same_message(s, other, item))
+        return is_whole ? xasprintf("as at %.0f ms", ms)
+                        : xasprintf("with the first %d bytes as at %.0f ms",
+                                    TRACE_BYTES, ms);
     struct printing both[2];
     for (int i = 0; i < 2; i++) {
         printing_init(&both[i], WHOLE_BYTES);
-        both[i].lists_fields = true;
-        print_contents(&both[i], p, s->items[i == 0 ? before : item].step);
+        both[i].lists_fields = both[i].outermost = true;
+        print_contents(&both[i], p, s->items[i == 0 ? other : item].step);
     }
     const struct printing *now = &both[1];
     char *text = NULL;
     size_t size = 0;
     size_t changed = 0;
     FILE *out = open_memstream(&text, &size);
+    fprintf(out, "as at %.0f ms, but", ms);
     for (size_t k = 0; k < now->field_count; k++) {
         const struct printed_field *f = &now->fields[k];
         if (!printing_has_field(&both[0], now, f))
-            fprintf(out, "%s %s: %.*s",
-                    changed++ > 0 ? "," : "with the same request, except for",
-                    f->path, (int)(f->end - f->begin),
+            fprintf(out, "%s %s: %.*s", changed++ > 0 ? "," : "", f->path,
+                    (int)(f->end - f->begin),
                     (const char *)now->text.data + f->begin);
     }
     fclose(out);
-    bool says_all = is_whole && changed > 0 && size <= TEXT_BYTES &&
-                    now->field_count == both[0].field_count;
+    bool says_all = is_whole && changed > 0 && changed <= CHANGES_MAX &&
+                    has_same_paths(&both[0], now);
     printing_release(&both[0]);
     printing_release(&both[1]);
     if (says_all)
         return text;
     free(text);
-    return call_text_message(s, p, item);
+    return NULL;
 }
 
 // How far a call came whose caller has no reply.
@@ -98,13 +196,13 @@ static char *late_text(const struct scene *s, const struct printer *p,
 }
 
 char *call_text_outcome(const struct scene *s, const struct printer *p,
-                        const struct scene_call *c)
+                        const struct scene_call *c, bool is_central)
 {
     if (c->end == SCENE_NONE)
         return progress_of(s, p, c);
     if (scene_is_answered(s, c) ||
         (c->arrived == SCENE_NONE && c->lost == SCENE_NONE))
-        return call_text_message(s, p, c->end);
+        return call_text_fitted(s, p, c->end, is_central);
     if (c->arrived != SCENE_NONE &&
         scene_kind(&s->items[c->arrived]) == TRACE_LATE)
         return late_text(s, p, c);

@@ -8,17 +8,24 @@
 
 double call_text_ms(const struct printer *p, int64_t time_ns); // of the test
 
-// The message of an item; a long one is cut.
-char *call_text_message(const struct scene *s, const struct printer *p,
-                        size_t item);
+// In the place of a server's name, if a call's path leads to no node.
+#define CALL_TEXT_NO_NODE "a name that no node has"
 
-// A request by how it differs from the request `before`: "the same, but
-// sequence: 2". If that does not say it all, the whole message.
+// The message of an item, without the fields that only fill a screen. Clients
+// go by their names. A long message first loses the items of its lists that the
+// failed check is not about, and is then cut; a central one may be longer.
+char *call_text_fitted(const struct scene *s, const struct printer *p,
+                       size_t item, bool is_central);
+char *call_text_message(const struct scene *s, const struct printer *p,
+                        size_t item); // not a central one
+
+// A request by how it differs from the request `other`: "as at 39 ms, but
+// sequence: 2". NULL if that does not say it all.
 char *call_text_changes(const struct scene *s, const struct printer *p,
-                        size_t before, size_t item);
+                        size_t other, size_t item);
 
 // The reply that the caller got. Otherwise, how far the call came.
 char *call_text_outcome(const struct scene *s, const struct printer *p,
-                        const struct scene_call *c);
+                        const struct scene_call *c, bool is_central);
 
 #endif

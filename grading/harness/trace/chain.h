@@ -2,9 +2,9 @@
 // test's wait timed out: those of the client that it waited for, and below each
 // one those of its server.
 //
-//     c1 asks s1: KeyValue.Append {kind: APPEND, key: "a", value: "2"}
+//     c1 asks s1: Append {key: "a", value: "2"}
 //         since 1204 ms: it has arrived, and has no answer yet
-//       meanwhile s1 asks s2: Example.Update {view: 2, number: 7}
+//       meanwhile s1 asks s2: Update {view: 2, number: 7}
 //           103 times since 1210 ms: {done: false, stale: true}
 //
 // Each link is the end of a stream (streams.h), and a fact of the record. A

@@ -29,13 +29,14 @@ static const char *fate_text(const struct scene *s, const struct scene_call *c)
 char *chain_call_text(const struct scene *s, const struct printer *p,
                       const struct scene_link *link)
 {
-    const struct scene_item *send = &s->items[link->last->send];
     const struct scene_link *end = s->links + s->link_count;
     struct buf to;
     buf_init(&to, NAMES_BYTES);
     for (const struct scene_link *l = link; l < end && (l == link || l->beside);
          l++) {
-        const char *name = print_node(p, l->last->target);
+        int target = l->last->target;
+        const char *name =
+            target >= 0 ? print_node(p, target) : CALL_TEXT_NO_NODE;
         buf_append(&to, " ", 1);
         buf_append(&to, name, strlen(name));
     }
@@ -44,7 +45,7 @@ char *chain_call_text(const struct scene *s, const struct printer *p,
         xasprintf("%s%s asks%.*s: %s %s", link->depth > 0 ? "meanwhile " : "",
                   print_node(p, link->last->source), (int)to.size,
                   (const char *)buf_slice(&to).data,
-                  print_method(p, send->step), contents);
+                  scene_short_method(s, link->last->send), contents);
     buf_release(&to);
     free(contents);
     return text;
@@ -74,7 +75,7 @@ char *chain_outcome_text(const struct scene *s, const struct printer *p,
     if (link->unanswered > 0 && link->unanswered < link->count)
         snprintf(mixed, sizeof mixed, ", %zu of them unanswered; the last",
                  link->unanswered);
-    char *outcome = call_text_outcome(s, p, link->last);
+    char *outcome = call_text_outcome(s, p, link->last, false);
     char *text = xasprintf("%s%ssince %.0f ms%s: %s%s", to, times,
                            call_text_ms(p, first->time_ns), mixed, outcome,
                            fate_text(s, link->last));

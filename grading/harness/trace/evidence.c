@@ -6,17 +6,18 @@
 #include "grading/harness/trace/services.h"
 #include "grading/harness/trace/wire.h"
 
-void evidence_read(struct evidence *e, const struct focus *f)
+static void add_values(struct evidence *e, const struct focus *f,
+                       enum focus_kind kind)
+{
+    for (size_t i = 0; i < f->count; i++)
+        if (f->all[i].kind == kind && f->all[i].text[0] != '\0')
+            e->values[e->value_count++] = slice_text(f->all[i].text);
+}
+
+void evidence_read_keys(struct evidence *e, const struct focus *f)
 {
     *e = (struct evidence){.value_count = 0};
-    enum focus_kind wanted =
-        focus_find(f, FOCUS_VALUE, NULL) != NULL ? FOCUS_VALUE : FOCUS_KEY;
-    for (size_t i = 0; i < f->count; i++) {
-        if (f->all[i].kind == wanted && f->all[i].text[0] != '\0')
-            e->values[e->value_count++] = slice_text(f->all[i].text);
-        if (f->all[i].kind == FOCUS_SLOT)
-            evidence_add_slot(e, strtoull(f->all[i].text, NULL, 10));
-    }
+    add_values(e, f, FOCUS_KEY);
 }
 
 // Matches only whole fields, recognized by the tag and length before them.
@@ -43,21 +44,8 @@ bool evidence_has(const struct evidence *e, const struct trace_event *event)
     return false;
 }
 
-static const ProtobufCFieldDescriptor *
-slot_field(const ProtobufCMessageDescriptor *type)
-{
-    static const char *const names[] = {"instance", "slot", "index"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        const ProtobufCFieldDescriptor *field =
-            protobuf_c_message_descriptor_get_field_by_name(type, names[i]);
-        if (field != NULL)
-            return field;
-    }
-    return NULL;
-}
-
-bool evidence_slot(const struct story *s, const struct story_step *request,
-                   uint64_t *slot)
+bool evidence_number(const struct story *s, const struct story_step *request,
+                     const char *name, uint64_t *number)
 {
     const struct trace_event *e = request->event;
     struct count_page *counts = s->nodes[request->node].counts;
@@ -67,24 +55,70 @@ bool evidence_slot(const struct story *s, const struct story_step *request,
         services_method(count_method_package(counts, e->head.method),
                         count_method_name(counts, e->head.method));
     const ProtobufCFieldDescriptor *field =
-        method != NULL ? slot_field(method->input) : NULL;
+        method != NULL ? protobuf_c_message_descriptor_get_field_by_name(
+                             method->input, name)
+                       : NULL;
     if (field == NULL)
         return false;
-    *slot = 0; // protobuf omits a field whose value is 0
-    wire_find_number(slice_of(e->bytes, e->kept), field->id, slot);
+    *number = 0; // protobuf omits a field whose value is 0
+    wire_find_number(slice_of(e->bytes, e->kept), field->id, number);
     return true;
 }
 
-void evidence_add_slot(struct evidence *e, uint64_t slot)
+bool evidence_slot(const struct story *s, const struct story_step *request,
+                   uint64_t *slot)
 {
-    if (!evidence_has_slot(e, slot) && e->slot_count < EVIDENCE_SLOTS)
-        e->slots[e->slot_count++] = slot;
+    return evidence_number(s, request, "instance", slot) ||
+           evidence_number(s, request, "slot", slot) ||
+           evidence_number(s, request, "index", slot);
 }
 
-bool evidence_has_slot(const struct evidence *e, uint64_t slot)
+static bool has_slot(const struct evidence *e, uint64_t slot)
 {
     for (size_t i = 0; i < e->slot_count; i++)
         if (e->slots[i] == slot)
             return true;
     return false;
+}
+
+static void add_slot(struct evidence *e, uint64_t slot)
+{
+    if (!has_slot(e, slot) && e->slot_count < EVIDENCE_SLOTS)
+        e->slots[e->slot_count++] = slot;
+}
+
+static bool has_value(const struct evidence *e, const struct scene *s,
+                      const struct scene_call *c)
+{
+    return evidence_has(e, s->items[c->send].step->event) ||
+           (c->reply != SCENE_NONE &&
+            evidence_has(e, s->items[c->reply].step->event));
+}
+
+void evidence_find(struct evidence *e, const struct scene *s, size_t end)
+{
+    const struct focus *f = &s->focus;
+    *e = (struct evidence){.value_count = 0};
+    bool has_values = focus_find(f, FOCUS_VALUE, NULL) != NULL;
+    add_values(e, f, has_values ? FOCUS_VALUE : FOCUS_KEY);
+    for (size_t i = 0; i < f->count; i++)
+        if (f->all[i].kind == FOCUS_SLOT)
+            add_slot(e, strtoull(f->all[i].text, NULL, 10));
+    for (size_t i = s->call_count; i-- > 0;) {
+        const struct scene_call *c = &s->calls[i];
+        uint64_t slot = 0;
+        if (c->send < end && has_value(e, s, c) &&
+            evidence_slot(s->story, s->items[c->send].step, &slot))
+            add_slot(e, slot);
+    }
+}
+
+bool evidence_concerns(const struct evidence *e, const struct scene *s,
+                       const struct scene_call *c)
+{
+    uint64_t slot = 0;
+    return has_value(e, s, c) ||
+           (e->slot_count > 0 &&
+            evidence_slot(s->story, s->items[c->send].step, &slot) &&
+            has_slot(e, slot));
 }

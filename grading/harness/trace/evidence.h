@@ -12,7 +12,7 @@
 
 #include "common/runtime/buf.h"
 #include "grading/harness/check/focus.h"
-#include "grading/harness/trace/story.h"
+#include "grading/harness/trace/scene.h"
 
 enum {
     EVIDENCE_SLOTS = 16,
@@ -25,8 +25,16 @@ struct evidence {
     size_t slot_count;
 };
 
-// Collects the focus's slots and values, or its keys if it has no values.
-void evidence_read(struct evidence *e, const struct focus *f);
+// Collects the focus's slots and values, or its keys if it has no values. Adds
+// the slots of the calls that have these and begin before item `end`.
+void evidence_find(struct evidence *e, const struct scene *s, size_t end);
+
+// Collects only the focus's keys.
+void evidence_read_keys(struct evidence *e, const struct focus *f);
+
+// Is the call, which must have a `send`, about one of the values or slots?
+bool evidence_concerns(const struct evidence *e, const struct scene *s,
+                       const struct scene_call *c);
 
 // Does the message have one of the values in a field?
 bool evidence_has(const struct evidence *e, const struct trace_event *event);
@@ -36,7 +44,8 @@ bool evidence_has(const struct evidence *e, const struct trace_event *event);
 bool evidence_slot(const struct story *s, const struct story_step *request,
                    uint64_t *slot);
 
-void evidence_add_slot(struct evidence *e, uint64_t slot);
-bool evidence_has_slot(const struct evidence *e, uint64_t slot);
+// The same for any field of a request that is a number.
+bool evidence_number(const struct story *s, const struct story_step *request,
+                     const char *name, uint64_t *number);
 
 #endif

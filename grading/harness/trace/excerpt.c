@@ -60,12 +60,6 @@ static char *text_of(const struct excerpt *e, size_t item,
     return owned;
 }
 
-static const char *short_method(const struct scene *s, size_t item)
-{
-    const char *dot = strrchr(scene_method(s, item), '.');
-    return dot != NULL ? dot + 1 : scene_method(s, item);
-}
-
 static bool contains(const struct excerpt *e, size_t item, const char *part)
 {
     if (item == SCENE_NONE)
@@ -76,22 +70,16 @@ static bool contains(const struct excerpt *e, size_t item, const char *part)
     return found;
 }
 
-// A reply that is lost at its server has no other item.
-static size_t reply_of(const struct scene_call *c)
-{
-    return c->reply != SCENE_NONE ? c->reply : c->lost_reply;
-}
-
 static bool matches(const struct excerpt *e, const struct scene_call *c,
                     const char *wanted)
 {
     struct slice method = slice_of(wanted, strcspn(wanted, " "));
     if (!slice_equal(method, slice_text(scene_method(e->scene, c->send))) &&
-        !slice_equal(method, slice_text(short_method(e->scene, c->send))))
+        !slice_equal(method, slice_text(scene_short_method(e->scene, c->send))))
         return false;
     const char *part = wanted + method.size;
     return *part == '\0' || contains(e, c->send, part + 1) ||
-           contains(e, reply_of(c), part + 1);
+           contains(e, scene_reply(c), part + 1);
 }
 
 static bool is_injected(const struct scene *s, size_t item)
@@ -173,7 +161,7 @@ static void set_row(const struct excerpt *e, size_t item, struct words w)
 static char *request_text(const struct excerpt *e, const struct scene_call *c)
 {
     char *fields = text_of(e, c->send, e->choice.hide, TEXT_BYTES);
-    char *text = xasprintf("%s%s%s", short_method(e->scene, c->send),
+    char *text = xasprintf("%s%s%s", scene_short_method(e->scene, c->send),
                            fields[0] != '\0' ? " " : "", fields);
     free(fields);
     return text;
@@ -202,7 +190,7 @@ static void add_request(const struct excerpt *e, const struct scene_call *c)
     if (!is_slow(s, c, c->ran))
         return;
     w.kind = "arrival";
-    w.text = short_method(s, c->send);
+    w.text = scene_short_method(s, c->send);
     set_row(e, c->ran, w);
 }
 
@@ -210,9 +198,9 @@ static void add_request(const struct excerpt *e, const struct scene_call *c)
 static bool is_answered_at_once(const struct excerpt *e,
                                 const struct scene_call *c)
 {
-    if (is_slow(e->scene, c, reply_of(c)))
+    if (is_slow(e->scene, c, scene_reply(c)))
         return false;
-    for (size_t i = c->send + 1; i < reply_of(c); i++) {
+    for (size_t i = c->send + 1; i < scene_reply(c); i++) {
         const struct scene_item *item = &e->scene->items[i];
         if (e->rows[i].is_message && item->step->node == c->target &&
             !trace_is_of_reply(scene_kind(item)))
@@ -224,15 +212,15 @@ static bool is_answered_at_once(const struct excerpt *e,
 static void add_reply(const struct excerpt *e, const struct scene_call *c)
 {
     char *request = request_text(e, c);
-    char *reply = text_of(e, reply_of(c), e->choice.hide, TEXT_BYTES);
+    char *reply = text_of(e, scene_reply(c), e->choice.hide, TEXT_BYTES);
     struct words w = {.kind = "reply",
                       .source = print_node(e->printer, c->source),
                       .target = print_node(e->printer, c->target),
-                      .text = short_method(e->scene, c->send),
+                      .text = scene_short_method(e->scene, c->send),
                       .reply = reply[0] != '\0' ? reply : "(empty)",
                       .lost = c->lost_reply != SCENE_NONE ? "reply" : NULL,
                       .is_fault = is_injected(e->scene, c->lost_reply)};
-    size_t item = reply_of(c);
+    size_t item = scene_reply(c);
     if (is_answered_at_once(e, c)) {
         item = c->send;
         w.kind = "call";
@@ -279,7 +267,7 @@ static void add_rows(const struct excerpt *e)
             add_request(e, c);
     for (const struct scene_call *c = s->calls; c < end; c++)
         if (c->send != SCENE_NONE && e->rows[c->send].json != NULL &&
-            reply_of(c) != SCENE_NONE)
+            scene_reply(c) != SCENE_NONE)
             add_reply(e, c);
     bool has_begun = false; // until then, nodes start without a row
     for (size_t i = 0; i < s->count; i++) {

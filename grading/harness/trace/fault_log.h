@@ -27,6 +27,7 @@ enum fact_kind {
     FACT_DETAIL = 11, // the step does nothing to a node: a choice, or a count
     FACT_PLAN = 12,   // the step happens only if a node reaches a point
     FACT_REPAIR = 13, // the step undoes a fault, and no other fact says so
+    FACT_SET_UP = 14, // the step prepares a node that has not started
     FACT_KINDS,
 };
 

@@ -7,6 +7,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/postmortem.h"
 #include "grading/harness/check/source.h"
+#include "grading/harness/trace/call_text.h"
 #include "grading/harness/trace/node_faults.h"
 
 enum {
@@ -14,7 +15,6 @@ enum {
     LEADS_MAX = 2,
     OVERDUE_MS = 200, // a handler that keeps its deadline may be this late
     BLOCKED_MS = 500, // a longer wait for a mutex counts as blocked
-    MESSAGE_BYTES = 240,
     NS_PER_MS = 1000000,
 };
 
@@ -169,17 +169,33 @@ static void lead_overdue(struct lead *l, const struct story_stack *t)
     l->count++;
 }
 
+// Others may be slow because of it, without waiting at this moment.
+static void lead_holder(struct lead *l, const struct story_stack *t)
+{
+    static const char *const long_waits[] = {"time", "a reply", "a condition"};
+    bool waits = false;
+    for (size_t i = 0; i < sizeof long_waits / sizeof *long_waits; i++)
+        waits = waits || strcmp(t->note.waits_for, long_waits[i]) == 0;
+    if (!waits || t->note.locked_at == 0 || t->note.holder != 0 || l->count > 0)
+        return;
+    bool quotes = l->quotes;
+    l->quotes = false; // this need not be the mistake, so it gets few rows
+    char *verb =
+        xasprintf("holds a mutex while it waits for %s", t->note.waits_for);
+    print_stack(l, t, verb, "");
+    print_place(l, "the mutex was locked at", t->note.locked_at);
+    free(verb);
+    l->quotes = quotes;
+    l->count++;
+}
+
 // --- Calls ------------------------------------------------------------------
 
 static void print_item(const struct lead *l, const char *what, size_t item)
 {
-    const struct story_step *step = l->s->items[item].step;
-    struct printing text;
-    printing_init(&text, MESSAGE_BYTES);
-    print_contents(&text, l->p, step);
-    fprintf(l->out, "%*s%s %.*s\n", INDENT, "", what, (int)text.text.size,
-            (const char *)buf_slice(&text.text).data);
-    buf_release(&text.text);
+    char *text = call_text_fitted(l->s, l->p, item, true);
+    fprintf(l->out, "%*s%s %s\n", INDENT, "", what, text);
+    free(text);
     print_place(l, "  from", scene_place(&l->s->items[item]));
 }
 
@@ -216,7 +232,8 @@ static void lead_repeats(struct lead *l, const struct scene_link *series)
 char *lead_text(const struct scene *s, const struct printer *p, bool quotes)
 {
     static void (*const ways[])(struct lead *, const struct story_stack *) = {
-        lead_crash, lead_abandoned, lead_mutex, lead_overdue, lead_spin};
+        lead_crash,   lead_abandoned, lead_mutex,
+        lead_overdue, lead_spin,      lead_holder};
     char *text = NULL;
     size_t size = 0;
     struct lead l = {s, p, open_memstream(&text, &size), quotes, 0, {NULL}, 0};

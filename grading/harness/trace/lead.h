@@ -1,8 +1,9 @@
 // lead.h - the lines of the lab's code that a failure points to.
 //
 // In this order: a crash; a mutex that is not unlocked; a handler that outlives
-// its caller's deadline; a released message that was sent; a call that is
-// repeated without progress. The terminal and the page show the same text.
+// its caller's deadline; a thread that spins, or waits with a mutex; a released
+// message that was sent; a call that is repeated without progress. The terminal
+// and the page show the same text.
 #ifndef GRADING_TRACE_LEAD_H
 #define GRADING_TRACE_LEAD_H
 

@@ -76,9 +76,12 @@ void page_put_header(const struct page *p, const char *folder,
     put_tagged(out, passes ? "<h1 class=passes>" : "<h1>",
                first_line(p->scene.crash != NULL ? p->lead : v->message),
                "</h1>\n");
-    if (v->claim[0] != '\0' && !passes && p->scene.crash == NULL)
-        put_tagged(out, "<p><span class=dim>Must hold:</span> ",
-                   slice_text(v->claim), "</p>\n");
+    bool has_rule = v->rule[0] != '\0';
+    if ((has_rule || v->aim[0] != '\0') && !passes && p->scene.crash == NULL)
+        put_tagged(out,
+                   has_rule ? "<p><span class=dim>Must hold:</span> "
+                            : "<p><span class=dim>The test's aim:</span> ",
+                   slice_text(has_rule ? v->rule : v->aim), "</p>\n");
     fputs("<div class=more>", out);
     put_rule(out, folder);
     put_argument(out, folder);

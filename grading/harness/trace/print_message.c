@@ -16,6 +16,8 @@ enum {
     TEXT_SHOWN = 60, // bytes of a string
     RUN_MIN = 3,     // of text or zeros among other bytes
     RUNS_SHOWN = 40,
+    RUNS_PER_ITEM = 4, // if lists are shortened, so are bytes
+    ITEM_BYTES = 1024, // of an item's text that is searched
     ITEMS_SHOWN = 12,  // of a repeated field
     DEPTH_MAX = 8,     // of messages in messages
     NUMBER_MAX = 1000, // of a field whose type is not known
@@ -156,7 +158,9 @@ static void print_bytes(struct printing *out, struct slice bytes,
         return;
     }
     size_t at = 0;
-    for (int runs = 0; at < bytes.size && runs < RUNS_SHOWN; runs++) {
+    size_t most =
+        out->items_max > 0 ? RUNS_PER_ITEM * out->items_max : RUNS_SHOWN;
+    for (size_t runs = 0; at < bytes.size && runs < most; runs++) {
         add(out, at == 0 ? "<" : " ");
         at += add_run(out, slice_of(bytes.data + at, bytes.size - at));
     }
@@ -237,9 +241,16 @@ static void add_enum(struct printing *out, const ProtobufCEnumDescriptor *type,
 static void add_number(struct printing *out,
                        const ProtobufCFieldDescriptor *field, uint64_t number)
 {
-    if (number > UINT32_MAX && (strcmp(field->name, "client") == 0 ||
-                                strcmp(field->name, "replica") == 0 ||
-                                strcmp(field->name, "ticket") == 0))
+    bool is_client = strcmp(field->name, "client") == 0;
+    bool is_named_so = is_client || strcmp(field->name, "replica") == 0 ||
+                       strcmp(field->name, "ticket") == 0;
+    bool is_random = field->type == PROTOBUF_C_TYPE_FIXED64 && out->is_terse;
+    const char *name = is_client && out->sessions != NULL
+                           ? session_name(out->sessions, number)
+                           : NULL;
+    if (name != NULL)
+        add(out, "%s", name);
+    else if (number > UINT32_MAX && (is_named_so || is_random))
         add(out, "..%06" PRIu64, number % 1000000);
     else
         add(out, "%" PRIu64, number);
@@ -415,10 +426,55 @@ static bool is_there(const ProtobufCMessage *message,
     return !is_none(field, at);
 }
 
+static bool is_wanted(const struct printing *out,
+                      const ProtobufCFieldDescriptor *field, const void *at,
+                      int depth)
+{
+    struct printing item = *out;
+    item.lists_fields = false;
+    buf_init(&item.text, ITEM_BYTES);
+    add_value(&item, field, at, depth);
+    bool found = false;
+    size_t offset = 0;
+    for (size_t i = 0; out->wanted != NULL && out->wanted[i] != NULL; i++)
+        found = found || slice_find(buf_slice(&item.text),
+                                    slice_text(out->wanted[i]), &offset);
+    buf_release(&item.text);
+    return found;
+}
+
+// Prints `items_max` of the items, which are more than that.
+static void add_some_items(struct printing *out,
+                           const ProtobufCFieldDescriptor *field,
+                           const char *items, size_t count, int depth)
+{
+    size_t size = size_of(field->type);
+    size_t others = out->items_max; // that fit beside the wanted ones
+    for (size_t i = 0; i < count && others > 0; i++)
+        others -= is_wanted(out, field, items + i * size, depth);
+    add(out, "[");
+    for (size_t i = 0, shown = 0; i < count && shown < out->items_max; i++) {
+        bool wanted = is_wanted(out, field, items + i * size, depth);
+        if (!wanted && others == 0)
+            continue;
+        others -= !wanted;
+        shown++;
+        add_value(out, field, items + i * size, depth);
+        add(out, ", ");
+    }
+    add(out, "%zu more]", count - out->items_max);
+}
+
 static void add_items(struct printing *out,
                       const ProtobufCFieldDescriptor *field, const char *items,
                       size_t count, int depth)
 {
+    if (out->items_max > 0 && count > out->items_max &&
+        (field->type == PROTOBUF_C_TYPE_MESSAGE ||
+         field->type == PROTOBUF_C_TYPE_BYTES)) {
+        add_some_items(out, field, items, count, depth);
+        return;
+    }
     size_t shown = count < ITEMS_SHOWN ? count : ITEMS_SHOWN;
     add(out, "[");
     for (size_t i = 0; i < shown; i++) {
@@ -443,13 +499,16 @@ static bool prints_as(const ProtobufCFieldDescriptor *field, const void *at,
     return is_equal;
 }
 
-static bool is_hidden(const struct printing *out,
+static bool is_hidden(const struct printing *out, const char *type,
                       const ProtobufCFieldDescriptor *field, const void *at)
 {
     for (size_t i = 0; out->hidden != NULL && out->hidden[i] != NULL; i++) {
-        if (strncmp(out->hidden[i], field->name, strlen(field->name)) != 0)
+        const char *name = out->hidden[i];
+        if (strncmp(name, type, strlen(type)) == 0 && name[strlen(type)] == '.')
+            name += strlen(type) + 1;
+        if (strncmp(name, field->name, strlen(field->name)) != 0)
             continue;
-        const char *rest = out->hidden[i] + strlen(field->name);
+        const char *rest = name + strlen(field->name);
         if (*rest == '\0' ||
             (strncmp(rest, ": ", 2) == 0 && prints_as(field, at, rest + 2)))
             return true;
@@ -484,7 +543,9 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
         return false;
     if (out->is_terse && !repeated && is_minor_flag(message, field))
         return false;
-    if (is_hidden(out, field, at))
+    if (out->is_terse && repeated && field->type == PROTOBUF_C_TYPE_FIXED64)
+        return false;
+    if (is_hidden(out, message->descriptor->name, field, at))
         return false;
     if (!first)
         add(out, ", ");

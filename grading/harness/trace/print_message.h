@@ -14,6 +14,7 @@
 
 #include "common/runtime/buf.h"
 #include "grading/harness/trace/mend.h"
+#include "grading/harness/trace/session_names.h"
 
 // A field's value is at [begin, end) of the text.
 struct printed_field {
@@ -24,11 +25,19 @@ struct printed_field {
 struct printing {
     struct buf text;   // what does not fit is left out, and "..." ends it
     const char *types; // of bytes, as in a cluster_role; NULL: none
-    bool is_terse;     // a false flag is left out, unless it is the verdict
-    bool is_bare;      // only the fields: no outer braces, no "the reply"
+    // For a screen. Leaves out lists of random numbers, and a false flag unless
+    // it is the verdict; cuts any random number to its last digits.
+    bool is_terse;
+    bool is_bare; // only the fields: no outer braces, no "the reply"
     // Fields to leave out at any depth, up to NULL: "name", or "name: VALUE" to
-    // leave one out only if it prints so. NULL: none.
+    // leave one out only if it prints so; "package.Type.name" for one type's.
+    // NULL: none.
     const char *const *hidden;
+    // The most messages that a list shows; 0: the usual number. It prefers
+    // those whose text has one of `wanted`, up to NULL.
+    size_t items_max;
+    const char *const *wanted;
+    const struct session_names *sessions; // for fields `client`; NULL: none
     bool lists_fields;            // fill `fields` with the innermost fields,
     bool outermost;               // or with the outermost ones
     struct printed_field *fields; // owned

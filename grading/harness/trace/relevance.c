@@ -360,38 +360,19 @@ static void mark_faults(struct scene *s)
 
 // --- The focus --------------------------------------------------------------
 
-static bool has_evidence(const struct scene *s, const struct scene_call *c,
-                         const struct evidence *e)
-{
-    return evidence_has(e, s->items[c->send].step->event) ||
-           (c->reply != SCENE_NONE &&
-            evidence_has(e, s->items[c->reply].step->event));
-}
-
 // Marks the calls that concern the focus and begin before item `end`. Adds to
 // `covered` the methods whose other calls are about other keys or slots.
 static void mark_subjects(struct scene *s, size_t end, struct focus *covered)
 {
     const struct focus *f = &s->focus;
     struct evidence e;
-    uint64_t slot = 0;
-    evidence_read(&e, f);
-    for (size_t i = s->call_count; i-- > 0;) {
-        const struct scene_call *c = &s->calls[i];
-        if (c->send < end && has_evidence(s, c, &e) &&
-            evidence_slot(s->story, s->items[c->send].step, &slot))
-            evidence_add_slot(&e, slot);
-    }
+    evidence_find(&e, s, end);
     for (size_t i = 0; i < s->call_count; i++) {
         const struct scene_call *c = &s->calls[i];
         if (c->send >= end)
             continue;
         const char *method = method_of(s, &s->items[c->send]);
-        bool concerns =
-            has_evidence(s, c, &e) ||
-            (e.slot_count > 0 &&
-             evidence_slot(s->story, s->items[c->send].step, &slot) &&
-             evidence_has_slot(&e, slot));
+        bool concerns = evidence_concerns(&e, s, c);
         if (concerns && focus_find(covered, FOCUS_METHOD, method) == NULL)
             focus_add(covered, FOCUS_METHOD, slice_text(method));
         for (size_t k = 0; k < f->count; k++)

@@ -12,7 +12,8 @@
 
 enum {
     FILE_BYTES = 1 << 20,
-    VERDICT_PARTS = 3,
+    VERDICT_PARTS = 4,
+    SLOW_NS = 20000000,
 };
 
 enum trace_kind scene_kind(const struct scene_item *item)
@@ -47,6 +48,17 @@ bool scene_is_answered(const struct scene *s, const struct scene_call *c)
            scene_kind(&s->items[c->end]) == TRACE_ANSWER;
 }
 
+bool scene_is_slow(const struct scene *s, const struct scene_call *c)
+{
+    return s->items[c->end].time_ns - scene_sent_ns(s, c) > SLOW_NS;
+}
+
+// A reply that is lost at its server has no other item.
+size_t scene_reply(const struct scene_call *c)
+{
+    return c->reply != SCENE_NONE ? c->reply : c->lost_reply;
+}
+
 bool scene_is_whole(const struct scene *s, size_t item)
 {
     const struct trace_event *e = s->items[item].step->event;
@@ -68,6 +80,12 @@ const char *scene_method(const struct scene *s, size_t item)
     const struct story_step *step = s->items[item].step;
     return count_method_name(s->story->nodes[step->node].counts,
                              step->event->head.method);
+}
+
+const char *scene_short_method(const struct scene *s, size_t item)
+{
+    const char *dot = strrchr(scene_method(s, item), '.');
+    return dot != NULL ? dot + 1 : scene_method(s, item);
 }
 
 bool scene_is_of_operation(const struct scene *s, const struct scene_call *c,
@@ -244,13 +262,15 @@ void scene_init(struct scene *s, const struct story *story, const char *folder)
     struct scene_verdict *v = &s->verdict;
     v->title = scene_read_file(folder, "verdict");
     v->message = strchr(v->title, '\0') + 1;
-    v->claim = strchr(v->message, '\0') + 1;
+    v->rule = strchr(v->message, '\0') + 1;
+    v->aim = strchr(v->rule, '\0') + 1;
     s->steps = story_tell(story, &s->step_count);
     s->program = find_program(story);
     merge(s);
     fates_find(s);
     scene_join_calls(s);
     find_clients(s);
+    session_names_find(&s->sessions, s);
     streams_find_retries(s);
     load_focus(s, folder);
     chosen_load(&s->chosen, folder);

@@ -11,6 +11,7 @@
 
 #include "grading/harness/check/focus.h"
 #include "grading/harness/trace/chosen.h"
+#include "grading/harness/trace/session_names.h"
 #include "grading/harness/trace/story.h"
 
 #define SCENE_NONE SIZE_MAX
@@ -83,7 +84,8 @@ struct fate {
 struct scene_verdict {
     char *title; // owned, with the others
     const char *message;
-    const char *claim;
+    const char *rule;
+    const char *aim;
 };
 
 struct scene {
@@ -114,6 +116,7 @@ struct scene {
     struct focus focus; // the subjects of the failed check
     // A client only makes calls; it never serves any.
     bool is_client[FAULT_NODES_MAX];
+    struct session_names sessions;
 };
 
 // `folder` holds the recorded run. Its file `failure` has the test's failure
@@ -141,8 +144,13 @@ bool scene_is_same_message(const struct scene *s, size_t a, size_t b);
 int64_t scene_sent_ns(const struct scene *s, const struct scene_call *c);
 // Did the caller get a reply?
 bool scene_is_answered(const struct scene *s, const struct scene_call *c);
-// "Service.Method" of an item of a call; borrowed.
+// Of an answered call: did it take long enough for its end to be worth a word?
+bool scene_is_slow(const struct scene *s, const struct scene_call *c);
+// The item with the server's reply, also if that is lost; or SCENE_NONE.
+size_t scene_reply(const struct scene_call *c);
+// "Service.Method" of an item of a call, and "Method"; borrowed.
 const char *scene_method(const struct scene *s, size_t item);
+const char *scene_short_method(const struct scene *s, size_t item);
 // Did the client that `op` names send this call during that operation?
 bool scene_is_of_operation(const struct scene *s, const struct scene_call *c,
                            const struct subject *op);

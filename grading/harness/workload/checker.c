@@ -108,6 +108,7 @@ void recording_judge(struct recording *r)
     if (r->checker->is_legal(r->ops, r->count, &why))
         return;
     focus_on_cited(r, &why);
+    unit_rule_end();
     if (why.rule != NULL)
         unit_rule(why.section, why.rule);
     char *cited = NULL;

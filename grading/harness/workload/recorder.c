@@ -249,6 +249,7 @@ static void fail_with(struct recorder *r, const struct linear_report *report)
     }
     fclose(out);
     linear_explanation_release(&e);
+    unit_rule_end(); // of the check that was about to fail
     if (report->verdict == LINEAR_NO_ORDER)
         unit_answers_begin();
     cluster_fail(r->c, "%s\n%s", r->wrong, text);

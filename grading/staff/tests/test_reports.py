@@ -51,7 +51,7 @@ REFUSALS = {
 class Call(NamedTuple):
     caller: str
     server: str
-    method: str
+    method: str  # without its service, in a report
     sent_ms: float
 
 
@@ -116,7 +116,9 @@ def check_link(link, record, story):
     replies = [
         accepted
         for call, accepted in record.items()
-        if call[:3] == link[:3] and link.sent_ms <= call.sent_ms <= failed_ms
+        if call[:2] == link[:2]
+        and call.method.endswith("." + link.method)
+        and link.sent_ms <= call.sent_ms <= failed_ms
     ]
     # A call into a partition does not reach the transport.
     cuts = [set(line.replace(",", "").split()) for line in story.splitlines()]
@@ -244,4 +246,37 @@ def test_an_append_that_ran_twice_is_called_that(tree):
     with changed(tree, tables.plant(bug_of("lab2", "P45"))):
         screen, _ = screen_of(tree, "2", "lab2 sim: late requests do not run")
     assert "ran twice" in screen
-    assert re.search(r"Append has \d+ attempts?", screen)
+    assert re.search(r"attempts?\): Append", screen)
+
+
+@pytest.mark.long
+def test_a_missing_answer_names_the_line_that_hangs(tree):
+    path = "lab4-shardkv/transactions/commit.c"
+    hangs = '#include "common/runtime/clock.h"\n' + re.sub(
+        r"(?m)^Txn__Answer \*commit_decide\([^{]*\{",
+        r"\g<0> clock_sleep_ms(3600000);",
+        Path(path).read_text(),
+    )
+    line = hangs[: hangs.index("3600000")].count("\n") + 1
+    with changed(tree, {path: hangs}):
+        screen, _ = screen_of(tree, "4-transactions", "sim: transfers keep the sum")
+    assert f"{path}:{line} " in screen
+    assert "must hold" not in screen
+    waits = next(tree.glob("build/failed/*/transfers-keep-the-sum/log/waits"))
+    assert f"{path}:{line} " in waits.read_text().splitlines()[1]
+
+
+@pytest.mark.long
+def test_the_innermost_waiting_thread_is_on_the_screen(tree):
+    with changed(tree, tables.plant(bug_of("transactions", "X85"))):
+        screen, _ = screen_of(tree, "4-transactions", "sim: phase one: another server")
+    assert "transactions/commit.c:" in screen.partition("who waits for what")[2]
+    assert "meanwhile a1 asks b1 c1: Prepare" in screen
+
+
+@pytest.mark.long
+def test_a_slow_answer_names_the_holder_of_the_lock(tree):
+    with changed(tree, tables.plant(bug_of("lab1", "M91"))):
+        screen, _ = screen_of(tree, "1", "sim: idle workers ask seldom")
+    assert "RequestTask holds a mutex while it waits" in " ".join(screen.split())
+    assert "the mutex was locked at lab1-mapreduce/master.c:" in screen

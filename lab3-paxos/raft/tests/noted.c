@@ -137,6 +137,8 @@ static void note_changes(const struct raft *before, const struct raft *r)
     note_number("commit_index", before->commit_index, r->commit_index);
     if (r->election_ms != before->election_ms)
         unit_effect("timer reset");
+    if (r->durable.changes != before->durable.changes)
+        unit_effect("to be saved");
 }
 
 // Also what a leader knows of the server `peer`.

@@ -69,12 +69,25 @@ const char *call_of(unsigned entry)
     return entry > 0 ? calls[entry] : "votes_decide";
 }
 
+void note_changes(void)
+{
+    for (unsigned gid = 1; gid <= GROUPS && unit_observes(); gid++) {
+        char *parts = txns_describe(txns_of(gid));
+        unit_state(unit_text("at %u:", gid), "no locks",
+                   parts[0] != '\0' ? parts : "no locks");
+        free(parts);
+        unit_count(unit_text("ends at %u:", gid),
+                   txns_state(txns_of(gid))->n_ends);
+    }
+}
+
 // Stores an entry's immediate answer, unless its ticket already has a later
 // one. Takes ownership.
 static unsigned keep_first(unsigned entry, Txn__Answer *answer)
 {
     unit_result("%s",
                 answer != NULL ? shown_status((int)answer->status) : "NULL");
+    note_changes();
     if (answers[entry] == NULL)
         answers[entry] = answer;
     else
@@ -209,6 +222,7 @@ bool adopt(uint64_t gid, uint64_t number, const char *next)
     unit_call("moves_configure(group %d, configuration %d, owners %s)",
               (int)gid, (int)number, next);
     bool is_accepted = unit_truth(moves_configure(txns_of(gid), config));
+    note_changes();
     config_free(config);
     know(next);
     return is_accepted;
@@ -435,6 +449,7 @@ void unlock(unsigned begun)
     unit_call("txns_abort(#%u), then locks_wake", begun);
     txns_abort(coord, state->parts[i]);
     locks_wake(coord);
+    note_changes();
 }
 
 void finish(uint64_t gid, unsigned begun, bool commit)
@@ -452,6 +467,7 @@ void finish(uint64_t gid, unsigned begun, bool commit)
     unit_call("txns_finish(group %d, #%u, %s, low %d)", (int)gid, begun,
               commit ? "commit" : "abort", (int)request.low);
     txns_finish(txns_of(gid), &request);
+    note_changes();
 }
 
 void confirm(uint64_t gid, unsigned begun)
@@ -465,6 +481,7 @@ void confirm(uint64_t gid, unsigned begun)
     confirm.n_endings = 1;
     unit_call("txns_confirm(#%u, for group %d)", begun, (int)gid);
     txns_confirm(coordinator_at(begun), &confirm);
+    note_changes();
 }
 
 unsigned wound(unsigned begun)

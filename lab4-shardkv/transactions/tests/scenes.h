@@ -28,6 +28,9 @@ extern struct shards *groups[GROUPS + 1]; // by gid; group 3 has no shards
 void scenes_begin(void);
 void scenes_end(void);
 
+// For a test that calls the core itself: notes what that call has changed.
+void note_changes(void);
+
 // Offers one group configuration `number`; `owners` has a gid digit for each
 // shard. Shards move only when the test calls fetch.
 bool adopt(uint64_t gid, uint64_t number, const char *owners);

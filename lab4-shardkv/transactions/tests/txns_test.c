@@ -715,6 +715,7 @@ static Txn__Status prepare_late(unsigned begun, uint64_t low)
     late.low = low;
     unit_call("txns_prepare(group 2, #%u, late, with low %d)", begun, (int)low);
     Txn__Answer *vote = txns_prepare(shards_txns(groups[2]), &late);
+    note_changes();
     Txn__Status status = vote->status;
     unit_result("%s", shown_status((int)status));
     txn__answer__free_unpacked(vote, NULL);
@@ -876,6 +877,7 @@ static void a_part_below_the_mark_goes(void *arg)
     own.low = UINT64_MAX;
     unit_call("txns_finish(group 1, from itself, low UINT64_MAX)");
     txns_finish(shards_txns(groups[1]), &own);
+    note_changes();
     expect(commit(joe, voted), OK); // the mark is for participants
     scenes_end();
     a_late_part_that_waits_goes();

@@ -37,29 +37,30 @@ static void expect_command(const char *program, int faults, const char *command)
 
 START_TEST(a_rule_is_cited_only_for_its_own_checks)
 {
-    static const char rule[] = "no\n\n    must hold  X.\n";
-    static const char aim[] = "no\n\n    test's aim X.\n";
+    static const char rule[] = "no\n\n    must hold  Y.\n    section    2.2\n";
+    static const char aim[] = "no\n\n    test's aim X.\n    section    1.1\n";
     static const char none[] = "no\n\n    seed";
     static const struct {
-        enum graded_kind kind;
         enum cause cause;
-        bool wrong_answer;
+        bool declares;
         const char *text;
     } cases[] = {
-        {GRADED_SAFETY, CAUSE_CHECK, true, rule},
-        {GRADED_SAFETY, CAUSE_WAIT, false, aim},
-        {GRADED_SAFETY, CAUSE_CRASH, false, none},
-        {GRADED_PROGRESS, CAUSE_WAIT, false, rule},
-        {GRADED_PROGRESS, CAUSE_CHECK, true, aim},
-        {GRADED_LIMIT, CAUSE_CHECK, false, rule},
-        {GRADED_LIMIT, CAUSE_OTHER, false, none},
+        {CAUSE_CHECK, true, rule}, {CAUSE_CHECK, false, aim},
+        {CAUSE_WAIT, true, rule},  {CAUSE_WAIT, false, aim},
+        {CAUSE_CRASH, true, none}, {CAUSE_OTHER, false, none},
     };
+    const struct trial_rule declared = {"2.2", "Y."};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        expect_in_block(
-            "test", (struct graded_test){.kind = cases[i].kind, .claim = "X."},
-            (struct trial){.cause = cases[i].cause,
-                           .wrong_answer = cases[i].wrong_answer},
-            cases[i].text);
+        for (int kind = GRADED_SAFETY; kind <= GRADED_LIMIT; kind++) {
+            struct trial trial = {.cause = cases[i].cause};
+            if (cases[i].declares)
+                trial.rule = declared;
+            expect_in_block("test",
+                            (struct graded_test){.kind = (enum graded_kind)kind,
+                                                 .claim = "X.",
+                                                 .section = "1.1"},
+                            trial, cases[i].text);
+        }
 }
 END_TEST
 

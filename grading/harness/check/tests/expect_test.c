@@ -19,6 +19,7 @@ static void expect_message(void (*scenario)(void *), const char *message)
                                           .own_fds = {-1, -1}};
     struct trial trial;
     trial_run(&test, &options, &trial);
+    trial_add_changes(&test, &options, &trial);
     ck_assert_pstr_eq(trial.verdict == VERDICT_PASS ? NULL : trial.message,
                       message);
     trial_release(&trial);
@@ -203,6 +204,53 @@ START_TEST(a_helper_must_name_its_call)
 }
 END_TEST
 
+// --- Changes ---------------------------------------------------------------
+
+static void add_twice(void (*observe)(uint64_t sum))
+{
+    uint64_t sum = 0;
+    for (uint64_t step = 0; step < 2; step++) {
+        unit_call("add(%d)", (int)step);
+        sum += step;
+        if (unit_observes())
+            observe(sum);
+    }
+    expect_eq(sum, 2, "the sum");
+}
+
+static void note_sum(uint64_t sum)
+{
+    unit_count("sum", sum);
+}
+
+static void die(uint64_t sum)
+{
+    (void)sum;
+    raise(SIGKILL);
+}
+
+static void observed(void *arg)
+{
+    (void)arg;
+    add_twice(note_sum);
+}
+
+static void dies_if_observed(void *arg)
+{
+    (void)arg;
+    add_twice(die);
+}
+
+START_TEST(changes_are_added_and_decide_nothing)
+{
+    expect_message(
+        observed,
+        "the sum is 1; expected 2\nthe calls:\n  add(0)\n  add(1); now sum 1");
+    expect_message(dies_if_observed,
+                   "the sum is 1; expected 2\nthe calls:\n  add(0)\n  add(1)");
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -210,6 +258,8 @@ int main(int argc, char **argv)
         {"check", "a failure lists the last calls", calls_are_listed, 0},
         {"check", "a helper's truth value alone never passes",
          a_helper_must_name_its_call, 0},
+        {"check", "a failure shows changes, which decide nothing",
+         changes_are_added_and_decide_nothing, 0},
     };
     return unit_main(argc, argv, "expect", tests,
                      sizeof tests / sizeof tests[0]);

@@ -119,12 +119,45 @@ START_TEST(entries_stay_whole_and_gaps_are_marked)
 }
 END_TEST
 
+static void expect_ranked(int rows, const char *expected)
+{
+    static const int ranks[] = {0, 2, SCREEN_SPARE_RANK, 1};
+    const struct screen_section all[] = {
+        {.text = (char[]){"calls:\nsecond\nspare\nfirst\n"},
+         .ranks = ranks,
+         .weight = 9,
+         .has_heading = true,
+         .hides_gaps = true,
+         .is_attached = true},
+        {.text = (char[]){"a\nb\n"},
+         .weight = 1,
+         .hides_gaps = true,
+         .is_attached = true},
+    };
+    bool is_whole = false;
+    char *text = printed((struct screen){80, rows}, all, 2, &is_whole);
+    ck_assert_str_eq(text, expected);
+    free(text);
+}
+
+START_TEST(ranks_choose_the_lines)
+{
+    expect_ranked(1, "    a\n");
+    expect_ranked(2, "    calls:\n    first\n");
+    expect_ranked(5, "    calls:\n    second\n    first\n    a\n    b\n");
+    expect_ranked(
+        6, "    calls:\n    second\n    spare\n    first\n    a\n    b\n");
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
         {"check", "any sections fit their rows", any_sections_fit, 0},
         {"check", "entries stay whole, and gaps are marked",
          entries_stay_whole_and_gaps_are_marked, 0},
+        {"check", "ranks choose the lines, and keep their order",
+         ranks_choose_the_lines, 0},
     };
     return unit_main(argc, argv, "screen", tests, sizeof tests / sizeof *tests);
 }

@@ -627,9 +627,8 @@ START_TEST(block_tells_the_story)
                 "    the cluster is not as it should be: n1 has answered to "
                 "a client though it\n    was cut off from the others\n"
                 "    at grading/harness/check/tests/unit_test.c:");
-    assert_said(&o, "    must hold  No replica that is cut off from all others "
-                    "answers to a client.\n               (handout section "
-                    "3.2)\n");
+    assert_said(&o, "    test's aim No replica that is cut off from all others "
+                    "answers to a client.\n    section    3.2\n");
     assert_said(&o, "    locks      n1: mutex not acquired within 2 s\n"
                     "               n1: mutex locked by thread rpc worker\n"
                     "\n");

@@ -4,6 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/time.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
@@ -168,6 +171,38 @@ START_TEST(gdb_takes_a_whole_name)
 }
 END_TEST
 
+static void trace_in_own_tree(const char *const *env, char text[OUTPUT_MAX])
+{
+    const char *const words[] = {"--trace", "/bin/echo", NULL};
+    ck_assert_int_eq(finish_runner(start_runner(words, env), text), 0);
+}
+
+START_TEST(trace_says_how_old_it_is)
+{
+    char text[OUTPUT_MAX];
+    ck_assert_int_eq(chdir(getenv("TMPDIR")), 0);
+    ck_assert_int_eq(mkdir("lab9-x", 0755), 0);
+    write_program("lab9-x/old.c", "");
+    write_program("lab9-x/mended.c", "");
+    const char *const env[] = {"UNIT_FAILED=failed", "T=it fails", NULL};
+    ck_assert_int_eq(run_victims("mended", no_words, env, text), 1);
+    trace_in_own_tree(env, text);
+    assert_said(text, "the saved failure of 'mended: it fails', from 2");
+    assert_said(text, "no source file has changed since\n");
+    assert_not_said(text, "PASSED");
+
+    // Files get their times from a coarse clock.
+    const struct timeval later[2] = {{time(NULL) + 2, 0}, {time(NULL) + 2, 0}};
+    ck_assert_int_eq(utimes("lab9-x/mended.c", later), 0);
+    const char *const mended[] = {"UNIT_FAILED=failed", "MENDED=1", "SEED=5",
+                                  NULL};
+    ck_assert_int_eq(run_victims("mended", no_words, mended, text), 0);
+    trace_in_own_tree(env, text);
+    assert_said(text, "OLD CODE; changed since:\n    lab9-x/mended.c\n"
+                      "the test has PASSED since, with SEED=5");
+}
+END_TEST
+
 START_TEST(trace_finds_the_last_failure)
 {
     char text[OUTPUT_MAX];
@@ -239,6 +274,8 @@ int main(int argc, char **argv)
          gdb_takes_a_whole_name, 0},
         {"runner", "--trace finds the last failure",
          trace_finds_the_last_failure, 0},
+        {"runner", "trace says which run it shows, and what has changed since",
+         trace_says_how_old_it_is, 0},
         {"runner", "an unknown PART lists the parts",
          an_unknown_part_lists_the_parts, 0},
     };

@@ -34,7 +34,7 @@ START_TEST(lines_and_blocks_are_shown)
     assert_said(text, "plain  II   it fails ...........");
     assert_said(text, " FAILED ");
     assert_said(text, "what a test prints\n\n    two are not three\n");
-    assert_said(text, "must hold  Two are three. (handout section 1.2)");
+    assert_said(text, "test's aim Two are three.\n    section    1.2\n");
     assert_said(text, "plain  III  not written ........");
     assert_said(text, " to do  ");
     assert_not_said(text, "not implemented"); // that is all there is to say
@@ -74,9 +74,10 @@ START_TEST(sections_are_shared_and_wrong_answers_cap)
     assert_said(text, "points  I      18 of 20\n"
                       "points  II      6 of 8, capped at 75 %: a client got a "
                       "wrong answer\n"
+                      "             in 'weighted: g'\n"
                       "points  all    24 of 28\n"
                       "not checked: ");
-    assert_said(text, "in grading, this caps its part at 75 %: a client got");
+    assert_said(text, "caps its part at 75 %: a client got");
 
     // Shares are unknown unless all tests are there.
     const char *const none[] = {NULL};

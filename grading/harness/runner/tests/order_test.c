@@ -297,6 +297,28 @@ END_TEST
     "HANGS='nodes sim: script' FAILS='nodes sim: later' \"$RUN\" -a -o "       \
     "rows " PROGRAMS
 
+static void expect_passed_line(const char *words, bool is_said)
+{
+    struct terminal t;
+    start_on_terminal(&t, words);
+    ck_assert_int_eq(terminal_end(&t), 1);
+    if (is_said)
+        assert_said(t.said, "passed  all unit tests of part a in core\r\n");
+    else
+        assert_not_said(t.said, "all unit tests");
+    terminal_release(&t);
+}
+
+START_TEST(passed_unit_tests_are_named)
+{
+    expect_passed_line("FAILS='nodes: script,core: two' \"$RUN\" " PROGRAMS,
+                       true);
+    expect_passed_line(
+        "FAILS='nodes: script' TO_DO='core: one' \"$RUN\" " PROGRAMS, false);
+    expect_passed_line("FAILS='nodes: script' T=e \"$RUN\" " PROGRAMS, false);
+}
+END_TEST
+
 START_TEST(what_has_hung_is_not_run_on_a_terminal)
 {
     struct terminal t;
@@ -382,6 +404,8 @@ int main(int argc, char **argv)
          a_more_basic_test_is_awaited, 0},
         {"runner", "the last screen has the most basic failure",
          the_last_screen_has_the_most_basic_failure, 0},
+        {"runner", "a failure with nodes names the unit tests that pass",
+         passed_unit_tests_are_named, 0},
         {"runner", "what has hung is not run again, on a terminal only",
          what_has_hung_is_not_run_on_a_terminal, 0},
         {"runner", "a long command is folded between words",

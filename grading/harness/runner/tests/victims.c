@@ -181,6 +181,15 @@ static int plain_main(int argc, char **argv, const char *suite)
     return graded_main(argc, argv, suite, tests, 3);
 }
 
+static int mended_main(int argc, char **argv, const char *suite)
+{
+    const struct graded_test test = {.part = "I",
+                                     .name = "it fails",
+                                     .run = getenv("MENDED") != NULL ? passes
+                                                                     : fails};
+    return graded_main(argc, argv, suite, &test, 1);
+}
+
 static void talks_and_fails(void *arg)
 {
     for (int i = 1; i <= 100; i++)
@@ -371,11 +380,17 @@ bool victims_main(int argc, char **argv, int *status)
         const char *name;
         int (*main)(int argc, char **argv, const char *suite);
     } suites[] = {
-        {"plain", plain_main},         {"dying", dying_main},
-        {"weighted", weighted_main},   {"sectionless", sectionless_main},
-        {"repeated", repeated_main},   {"limits", limits_main},
-        {"nodes", nodes_main},         {"unwritten", unwritten_main},
-        {"ordered", ordered_main},     {"worsening", worsening_main},
+        {"plain", plain_main},
+        {"mended", mended_main},
+        {"dying", dying_main},
+        {"weighted", weighted_main},
+        {"sectionless", sectionless_main},
+        {"repeated", repeated_main},
+        {"limits", limits_main},
+        {"nodes", nodes_main},
+        {"unwritten", unwritten_main},
+        {"ordered", ordered_main},
+        {"worsening", worsening_main},
         {"overtaken", overtaken_main},
     };
     const char *wanted = getenv("VICTIMS");

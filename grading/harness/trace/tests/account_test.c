@@ -2,8 +2,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/runtime/alloc.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/trace/account.h"
+#include "grading/harness/trace/call_text.h"
+#include "grading/harness/trace/lead.h"
 #include "grading/harness/trace/page.h"
 #include "grading/harness/trace/tests/fiction.h"
 
@@ -47,17 +50,20 @@ START_TEST(attempts_show_what_changed)
 {
     struct fiction f;
     retry_with_another_number(&f);
-    expect_account(
-        &f, account_print_calls,
-        "c1's Append has 2 attempts:\n"
-        "  1 ms: c1 asks s1: Echo.Say {text: \"k\", number: 1} -> the reply "
-        "{executed: 1, total: 0} was lost\n"
-        "  5 ms: c1 asks s1: Echo.Say with the same request, except for "
-        "number: 2 -> {executed: 2, total: 0}\n"
-        "some calls, one for each method:\n"
-        "  7 ms: s1 asks s2: Strange.Ask {1: \"z\"} -> {2: \"ok\"}\n");
+    expect_account(&f, account_print_calls,
+                   "0 some calls, by time (clients: c1):\n"
+                   "2   1 ms: c1 asks s1: Say {text: \"k\", number: 1} -> the "
+                   "reply {executed: 1, total: 0} was lost\n"
+                   "1   5 ms: c1 asks s1 (last of 2 attempts): Say {text: "
+                   "\"k\", number: 2} -> {executed: 2, total: 0}\n"
+                   "3   7 ms: s1 asks s2: Ask {1: \"z\"} -> {2: \"ok\"}\n");
 }
 END_TEST
+
+static void expect_in(const char *text, const char *part)
+{
+    ck_assert_msg(strstr(text, part) != NULL, "no '%s' in:\n%s", part, text);
+}
 
 START_TEST(a_cut_request_is_not_called_the_same)
 {
@@ -68,10 +74,15 @@ START_TEST(a_cut_request_is_not_called_the_same)
         if (e->head.kind == TRACE_SEND)
             e->kept = 3; // the number is not recorded
     }
-    char *text = account_of(&f, account_print_calls);
-    ck_assert_msg(strstr(text, "with the same first 512 bytes") != NULL, "%s",
-                  text);
+    struct scene s;
+    struct printer p;
+    scene_init(&s, &f.story, f.folder);
+    printer_init(&p, NULL, &f.story, s.steps, s.step_count);
+    char *text = call_text_changes(&s, &p, s.calls[0].send, s.calls[1].send);
+    ck_assert_str_eq(text, "with the first 512 bytes as at 1 ms");
     free(text);
+    scene_release(&s);
+    story_release(&f.story);
 }
 END_TEST
 
@@ -83,9 +94,75 @@ START_TEST(changing_retries_are_shown_after_a_timeout)
     call_between(&f, CLIENT, SERVER, 1, first, "\x08\x01");
     call_between(&f, CLIENT, SERVER, 2, second, "\x08\x01");
     char *text = account_of(&f, account_print_calls);
-    ck_assert_msg(strstr(text, "c1's operation has 2 attempts") != NULL, "%s",
-                  text);
+    expect_in(text, "1 ms: c1 asks s1: Ask {1: \"k\", 3: 1} -> {1: 1}\n");
     free(text);
+}
+END_TEST
+
+// The verdict cites an early operation, whose reply was lost, and a late one.
+// In between, the servers talk once about its key, and much about others.
+START_TEST(cited_operations_and_their_key_rank_first)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_write("log/.focus", "operation 1100000000 9000000000 c1\n"
+                                "operation 0 1004000000 c1\nkey 0 0 k\n");
+    happens(&f, CLIENT, TRACE_SEND, 1, first);
+    happens(&f, SERVER, TRACE_RECEIVE, 1, first);
+    happens(&f, SERVER, TRACE_LOST_REPLY, 1, "\x10\x01");
+    happens(&f, CLIENT, TRACE_UNKNOWN, 1, "");
+    call_between(&f, SERVER, BACKUP, 2, "\x0a\x01k", fine);
+    for (uint64_t id = 3; id < 40; id++)
+        call_between(&f, SERVER, BACKUP, id, (char[]){'\x08', (char)id, 0},
+                     fine);
+    call(&f, 40, second, "\x10\x02");
+    char *text = account_of(&f, account_print_calls);
+    expect_in(text, "\n1   157 ms: c1 asks s1 (only attempt): Say");
+    expect_in(text, "\n2   1 ms: c1 asks s1 (only attempt): Say");
+    expect_in(text, "\n3   5 ms: s1 asks s2: Ask {1: \"k\"}");
+    ck_assert_ptr_null(strstr(text, "\n4 ")); // the others are spare
+    free(text);
+}
+END_TEST
+
+START_TEST(a_call_that_never_arrived_has_its_target)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_write("log/.focus", "method 0 0 Strange.Ask\n");
+    happens_between(&f, SERVER, TRACE_SEND, SERVER, BACKUP, 1, first);
+    happens_between(&f, SERVER, TRACE_LOST_REQUEST, SERVER, BACKUP, 1, "");
+    happens_between(&f, SERVER, TRACE_SEND, SERVER, -1, 2, second);
+    happens_between(&f, SERVER, TRACE_REFUSED, SERVER, -1, 2, "");
+    for (uint64_t id = 3; id < 9; id++)
+        call_between(&f, SERVER, BACKUP, id, (char[]){'\x08', (char)id, 0},
+                     fine);
+    char *text = account_of(&f, account_print_calls);
+    expect_in(text, "s1 asks s2: Ask {1: \"k\", 3: 1} -> the request was lost");
+    expect_in(text, "\n1   3 ms: s1 asks a name that no node has: Ask");
+    free(text);
+}
+END_TEST
+
+START_TEST(a_thread_that_waits_with_a_mutex_is_named)
+{
+    struct fiction f;
+    fiction_init(&f);
+    f.story.stacks = xcalloc(1, sizeof *f.story.stacks);
+    f.story.stack_count = 1;
+    f.story.stacks[0] = (struct story_stack){
+        .node = SERVER,
+        .note = {.locked_at = 1, .name = "poller", .waits_for = "time"}};
+    struct scene s;
+    struct printer p;
+    scene_init(&s, &f.story, f.folder);
+    printer_init(&p, NULL, &f.story, s.steps, s.step_count);
+    char *text = lead_text(&s, &p, false);
+    ck_assert_str_eq(
+        text, "s1: the thread poller holds a mutex while it waits for time\n");
+    free(text);
+    scene_release(&s);
+    story_release(&f.story);
 }
 END_TEST
 
@@ -135,16 +212,18 @@ START_TEST(the_story_begins_at_the_first_fault)
 {
     struct fiction f;
     fiction_init(&f);
+    fiction_fact(&f, "skew s1", FACT_SET_UP, 0, 0);
     fiction_fact(&f, "start s1", FACT_START, 0, 0);
     fiction_fact(&f, "drawn: keys: 3", FACT_DETAIL, 0, 0);
     fiction_fact(&f, "kill s1", FACT_DEAD, SERVER, 0);
     fiction_fact(&f, "start s2", FACT_START, 0, 0);
     fiction_fact(&f, "crash s2", FACT_PLAN, 0, 0);
     fiction_fact(&f, "FAILED: no", FACT_FAILED, 0, 0);
-    fiction_write("log/.chosen", "1003400000 - stall s2/pinger #1\n");
+    fiction_write("log/.chosen", "1004400000 - stall s2/pinger #1\n");
     expect_account(&f, account_print_story,
-                   "3 ms: kill s1\n3 ms: stall s2/pinger #1\n4 ms: start s2\n"
-                   "5 ms: plan to crash s2\n");
+                   "1004 1 ms: skew s1\n0 4 ms: kill s1; stall s2/pinger #1\n2 "
+                   "5 ms: start s2\n"
+                   "1 6 ms: plan to crash s2\n");
 }
 END_TEST
 
@@ -180,6 +259,12 @@ int main(int argc, char **argv)
          a_cut_request_is_not_called_the_same, 0},
         {"grading", "changing retries are shown after a timeout",
          changing_retries_are_shown_after_a_timeout, 0},
+        {"grading", "cited operations and their key rank first",
+         cited_operations_and_their_key_rank_first, 0},
+        {"grading", "a call that never arrived has its target",
+         a_call_that_never_arrived_has_its_target, 0},
+        {"grading", "a thread that waits with a mutex is named",
+         a_thread_that_waits_with_a_mutex_is_named, 0},
         {"grading", "the page marks what a retry changed",
          the_page_marks_what_a_retry_changed, 0},
         {"grading", "the page wraps a long message",

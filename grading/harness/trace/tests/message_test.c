@@ -313,6 +313,33 @@ START_TEST(nonsense_does_no_harm)
 }
 END_TEST
 
+START_TEST(short_lists_keep_what_is_wanted)
+{
+    Things__Pair pairs[3] = {THINGS__PAIR__INIT, THINGS__PAIR__INIT,
+                             THINGS__PAIR__INIT};
+    pairs[0].key = (char[]){"a"};
+    pairs[1].key = (char[]){"b"};
+    pairs[2].key = (char[]){"c"};
+    Things__Thing thing = THINGS__THING__INIT;
+    thing.pairs = (Things__Pair *[]){&pairs[0], &pairs[1], &pairs[2]};
+    thing.n_pairs = 3;
+    thing.f64 = UINT64_C(98765432101234567);
+    struct printing out;
+    printing_init(&out, 400);
+    out.is_terse = true;
+    out.items_max = 2;
+    out.wanted = (const char *const[]){"\"c\"", NULL};
+    out.hidden =
+        (const char *const[]){"things.Thing.u32", "things.Pair.s64", NULL};
+    print_message(&out, &thing.base);
+    const char *text = text_of(&out.text);
+    ck_assert_msg(
+        strstr(text, "s64: 0, f64: ..234567,") != NULL &&
+            strstr(text, "pairs: [{key: \"a\"}, {key: \"c\"}, 1 more]") != NULL,
+        "%s", text);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -340,6 +367,8 @@ int main(int argc, char **argv)
         {"grading", "a message cut off anywhere is read",
          a_message_cut_off_anywhere_is_read, 0},
         {"grading", "nonsense does no harm", nonsense_does_no_harm, 0},
+        {"grading", "a short list keeps the items that are wanted",
+         short_lists_keep_what_is_wanted, 0},
     };
     return unit_main(argc, argv, "messages as text", tests,
                      sizeof tests / sizeof tests[0]);
