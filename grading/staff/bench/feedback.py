@@ -124,7 +124,7 @@ def on_terminal(
     screen, terminal = pty.openpty()
     fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", 50, 80, 0, 0))
     with subprocess.Popen(
-        ["sh", "-c", f"exec {command}"],
+        ["sh", "-c", f"exec env --default-signal=INT {command}"],
         cwd=tree,
         stdin=subprocess.DEVNULL,
         stdout=terminal,
@@ -155,7 +155,7 @@ def output_of(screen: int) -> Iterator[bytes]:
 def watch(
     command: str, tree: str, colors: tuple[bytes, ...], stop: bool = False
 ) -> Timing:
-    """Runs a command on a terminal. With `stop`, only until it has explained."""
+    """Runs a command on a terminal. With `stop`, Ctrl-C follows its explanation."""
     begun, processor_before = time.monotonic(), processor_seconds()
     explained_s = None
     shown = b""
@@ -166,7 +166,7 @@ def watch(
             if explained_s is None and any(color in shown for color in colors):
                 explained_s = time.monotonic() - begun
                 if stop:
-                    os.killpg(process.pid, signal.SIGTERM)
+                    os.killpg(process.pid, signal.SIGINT)
         status = process.wait()
     whole_s = time.monotonic() - begun
     return Timing(

@@ -86,6 +86,13 @@ int main(int argc, char **argv)
     return unit_main(argc, argv, "early", &test, 1);
 }
 """
+LATE_SIMULATION = """
+include Makefile
+build/debug/sim/lab0.so: | late
+.PHONY: late
+late:
+\ttimeout 60 sh -c 'until [ -e ran ]; do sleep 0.05; done' && echo it ran >late; false
+"""
 
 
 @pytest.mark.slow
@@ -93,14 +100,9 @@ def test_a_unit_test_runs_before_the_simulation_is_built(tmp_path):
     """A prerequisite of the simulation waits for the test, and then fails."""
     copy_tree(tmp_path, "0")
     (tmp_path / "lab0-echo/tests/early_test.c").write_text(UNIT_TEST)
-    waits = "timeout 60 sh -c 'until [ -e ran ]; do sleep 0.05; done'"
-    done = run(
-        *("make", "test", "LAB=0", "--eval=build/debug/sim/lab0.so: | late"),
-        f"--eval=.PHONY: late\nlate:; @{waits} && echo it has run; false",
-        cwd=tmp_path,
-        LAB_NOTE=str(tmp_path / "ran"),
-    )
-    assert "it has run" in done.stdout and "passed" not in done.stdout, done
+    (tmp_path / "GNUmakefile").write_text(LATE_SIMULATION)
+    done = run("make", "test", "LAB=0", cwd=tmp_path, LAB_NOTE=str(tmp_path / "ran"))
+    assert (tmp_path / "late").exists() and "passed" not in done.stdout, done
     assert done.returncode == 2 and "the build has failed" in done.stderr
 
 
