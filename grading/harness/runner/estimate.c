@@ -125,7 +125,7 @@ static void print(size_t known, size_t all, double seconds)
     fflush(stdout);
 }
 
-void estimate_show(const struct run *run, const char *path)
+void estimate_make(struct run *run, const char *path)
 {
     struct past *past = read_past(path);
     double beside = 0; // seconds of the tests that run in parallel
@@ -139,6 +139,7 @@ void estimate_show(const struct run *run, const char *path)
         free(title);
         if (seconds < 0)
             continue;
+        run->tests[i]->expected_s = seconds;
         known++;
         longest = fmax(longest, seconds);
         *(about->alone ? &alone : &beside) += seconds * about->repetitions;

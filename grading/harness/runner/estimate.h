@@ -9,9 +9,10 @@
 
 #include "grading/harness/runner/run.h"
 
-// Prints the estimate if it is a minute or more. A duration that was measured
-// at another time scale is scaled accordingly.
-void estimate_show(const struct run *run, const char *path);
+// Sets each test's `expected_s`, and prints their estimate if it is a minute or
+// more. A duration that was measured at another time scale is scaled
+// accordingly.
+void estimate_make(struct run *run, const char *path);
 
 // Records the durations of the finished tests. Ignores write errors.
 void estimate_keep(const struct run *run, const char *path);

@@ -181,6 +181,25 @@ static bool goes_ahead(const struct run *run, const struct test *test)
            (test->world != TEST_REAL_TIME || !runs_in_real_time(run));
 }
 
+// O4. Returns NULL if the other tests outlast even the longest one.
+static struct test *find_straggler(const struct run *run)
+{
+    struct test *longest = NULL;
+    double left_s = 0;
+    for (size_t i = 0; i < run->test_count; i++) {
+        struct test *test = run->tests[i];
+        if (test->about.alone || !may_start(run, test))
+            continue;
+        left_s += test->expected_s * (test->about.repetitions - test->started);
+        if (longest == NULL || test->expected_s > longest->expected_s)
+            longest = test;
+    }
+    int at_a_time = run->parallel + run->extra;
+    if (longest == NULL || longest->expected_s * at_a_time <= left_s)
+        return NULL;
+    return longest;
+}
+
 struct test *order_next(const struct run *run, bool alone)
 {
     bool looks_back = !run->keep && !has_failure(run);
@@ -194,5 +213,8 @@ struct test *order_next(const struct run *run, bool alone)
         if (first == NULL)
             first = test;
     }
-    return first;
+    if (first == NULL || first->world != TEST_REAL_TIME || alone)
+        return first;
+    struct test *straggler = find_straggler(run);
+    return straggler != NULL ? straggler : first;
 }

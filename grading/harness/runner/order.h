@@ -13,6 +13,8 @@
 //       on they would only delay its explanation (early.h). Of those in real
 //       time, one at a time goes ahead.
 //   O3. With KEEP=1 simulated tests come last: they leave no nodes to look at.
+//   O4. Until a test fails, one in real time goes ahead of its kind if it would
+//       otherwise still run when all others have ended.
 #ifndef GRADING_RUNNER_ORDER_H
 #define GRADING_RUNNER_ORDER_H
 

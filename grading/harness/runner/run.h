@@ -40,9 +40,10 @@ struct test {
     enum test_world world;   // order_update sets these two
     const struct test *twin; // the same test in the simulation; or NULL
     bool failed_last_time;
-    bool is_not_run; // since the simulation has hung
-    int started;     // repetitions
-    int ended;       // the same, or seeds
+    double expected_s; // of a repetition, from earlier runs; 0: unknown
+    bool is_not_run;   // since the simulation has hung
+    int started;       // repetitions
+    int ended;         // the same, or seeds
     int failed;
     bool is_sanitized;   // built with AddressSanitizer, for `make points`
     bool is_left_out;    // `make points` has not needed this check

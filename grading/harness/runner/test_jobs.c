@@ -107,16 +107,20 @@ static void leave_out(struct run *run, struct test *test)
     free(row);
 }
 
-// A test without a twin goes by the simulated tests of its part, unless it has
-// points: such tests use the program as a person does, and wait for a minute.
+// Once a part's simulation has hung, two further kinds of its tests would wait:
+// those whose twin has lost a node, since nodes exit when they give up; and the
+// ungraded ones without a twin, which use the command line.
 static bool is_known_to_hang(const struct run *run, const struct test *test)
 {
     if (!show_chooses_failure(run) || test->world != TEST_REAL_TIME ||
         test->started > 0)
         return false;
-    if (test->twin != NULL)
-        return has_hung(test->twin);
-    return !test_is_graded(test) && has_hung_in_part(run, test->about.part);
+    const struct test *twin = test->twin;
+    if (twin != NULL && has_hung(twin))
+        return true;
+    bool would_wait =
+        twin != NULL ? twin->finding == FINDING_CRASHED : !test_is_graded(test);
+    return would_wait && has_hung_in_part(run, test->about.part);
 }
 
 // The next repetition of those tests that run alone, or of the others.
@@ -190,7 +194,7 @@ static void take_lists(struct run *run)
         return;
     run->is_listed = true;
     if (run->times != NULL)
-        estimate_show(run, run->times);
+        estimate_make(run, run->times);
     show_listed(run);
 }
 

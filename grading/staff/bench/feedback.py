@@ -204,10 +204,12 @@ def measure_once(tree: str, assignment: str, states: dict[str, Files]) -> list[f
         workbench.lay(files, handout)
         # No test is in that part, so this only builds, in every release.
         call(handout, f"! {command} PART=none")
+        if state == "passing":  # a run that knows the tests' times is faster
+            first = run_tests(handout, command, state)
         timings[state] = run_tests(handout, command, state)
     workbench.remove(handout)
     passing_s = timings.pop("passing").whole_s
-    figures = [cold.processor_s, passing_s]
+    figures = [cold.processor_s, first.whole_s, passing_s]
     for timing in timings.values():
         figures += [timing.explained_s, timing.whole_s / passing_s]
     return figures
@@ -222,7 +224,8 @@ class Line(NamedTuple):
 
 LINES = [
     Line("skeleton from cold", "processor s", COLD_RATIO, is_relative=True),
-    Line("passing, whole", "s", 1, is_relative=True),
+    Line("passing, first run", "s", 1, is_relative=True),
+    Line("passing, second run", "s", 1, is_relative=True),
     *(
         line
         for state in ("skeleton", "half done", "deadlock")

@@ -111,7 +111,7 @@ def test_a_run_has_explained_at_its_color(
     (
         (0, [6, 10], feedback.RELEASE, "goal 5.00 missed"),
         (0, [6, 10], "another", "processor s"),
-        (2, [9], "", "goal 10.00"),
+        (3, [9], "", "goal 10.00"),
     ),
 )
 def test_goals_of_feedback(line, figures, base, end):

@@ -1,8 +1,9 @@
 // order_test.c - which tests run first, and what a terminal learns when.
 //
 // Links to this program stand for a lab's test programs. Their tests note that
-// they have started, and do what the environment says: FAILS, HANGS, TO_DO and
-// HELD each have titles between commas. A held test waits for the file "go".
+// they have started, and do what the environment says: FAILS, HANGS, CRASHES,
+// TO_DO and HELD each have titles between commas. A held test waits for the
+// file "go".
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,6 +57,8 @@ static void act(void *name)
         unit_unsolved("a core_step");
     if (is_named("HANGS", title))
         trial_declare(FINDING_WAITED);
+    if (is_named("CRASHES", title))
+        abort();
     if (is_named("FAILS", title) || is_named("HANGS", title))
         ck_abort_msg("the mistake in %s", title);
 }
@@ -196,6 +199,23 @@ START_TEST(failures_go_first_until_one_fails)
 }
 END_TEST
 
+// In the usual order, the two held tests would take both places.
+START_TEST(a_long_test_does_not_start_last)
+{
+    char *times = in_tmp("times");
+    append(times, "1 1 nodes: script\n1 1 nodes: crowd\n1 9 nodes: later");
+    free(times);
+    struct terminal t;
+    start_on_terminal(&t, "LAB_TIME_SCALE=1 HELD='nodes: script,nodes: crowd' "
+                          "\"$RUN\" -j 2 -e times ./cluster_test");
+    char text[OUTPUT_MAX];
+    await_text("started", "nodes: later", text);
+    release_held();
+    ck_assert_int_eq(terminal_end(&t), 0);
+    terminal_release(&t);
+}
+END_TEST
+
 // --- While the programs are built --------------------------------------------
 
 // The build names core_test, and goes on when both its tests have started.
@@ -290,6 +310,18 @@ START_TEST(the_last_screen_has_the_most_basic_failure)
     terminal_await(&t, "the mistake in nodes: script");
     ck_assert_int_eq(terminal_end(&t), 1);
     terminal_release(&t);
+}
+END_TEST
+
+START_TEST(a_crash_counts_as_a_hang_beside_one)
+{
+    struct terminal t;
+    start_on_terminal(&t, "HANGS='nodes sim: script' "
+                          "CRASHES='nodes sim: crowd,nodes sim: later' "
+                          "\"$RUN\" " PROGRAMS);
+    ck_assert_int_eq(terminal_end(&t), 1);
+    terminal_release(&t);
+    expect_started(CHEAP_A CHEAP_B "nodes: later\n");
 }
 END_TEST
 
@@ -392,6 +424,8 @@ int main(int argc, char **argv)
          keep_needs_real_nodes, 0},
         {"runner", "what failed last time runs first, until a test fails",
          failures_go_first_until_one_fails, 0},
+        {"runner", "a long test does not start last",
+         a_long_test_does_not_start_last, 0},
         {"runner", "a test starts when its program is ready",
          a_test_starts_when_its_program_is_ready, 0},
         {"runner", "a failed build has no result", a_failed_build_has_no_result,
@@ -408,6 +442,8 @@ int main(int argc, char **argv)
          passed_unit_tests_are_named, 0},
         {"runner", "what has hung is not run again, on a terminal only",
          what_has_hung_is_not_run_on_a_terminal, 0},
+        {"runner", "a crash counts as a hang in a part that has hung",
+         a_crash_counts_as_a_hang_beside_one, 0},
         {"runner", "a long command is folded between words",
          a_long_command_is_folded_between_words, 0},
         {"runner", "a hunt names its seed before it shrinks the run",
