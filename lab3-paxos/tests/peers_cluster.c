@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/expect.h"
 
 enum {
     PEERS_MAX = 8,
@@ -224,6 +225,8 @@ bool peers_start_bytes(struct peers *p, const char *name, int64_t instance,
                        struct slice value)
 {
     allow(p, instance, value.data, value.size);
+    cluster_log_call(p->c, "%s: Start(%" PRId64 ", %s)", name, instance,
+                     unit_quoted(value));
     Px__StartRequest request = PX__START_REQUEST__INIT;
     request.instance = instance;
     request.value.data = (uint8_t *)value.data;
@@ -303,10 +306,13 @@ void peers_expect_fate(struct peers *p, const char *list, int64_t instance,
     }
 }
 
-static Px__ProposeRequest to_propose(struct peers *p, int64_t instance,
-                                     const char *value, int ticks)
+static Px__ProposeRequest to_propose(struct peers *p, const char *name,
+                                     int64_t instance, const char *value,
+                                     int ticks)
 {
     allow(p, instance, value, strlen(value));
+    cluster_log_call(p->c, "%s: Propose(%" PRId64 ", %s) for %d ticks", name,
+                     instance, unit_quoted(slice_text(value)), ticks);
     Px__ProposeRequest request = PX__PROPOSE_REQUEST__INIT;
     request.instance = instance;
     request.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
@@ -327,7 +333,7 @@ static void begin_call(struct peers *p, const char *name, const char *method,
 void peers_begin_propose(struct peers *p, const char *name, int64_t instance,
                          const char *value, int ticks)
 {
-    Px__ProposeRequest request = to_propose(p, instance, value, ticks);
+    Px__ProposeRequest request = to_propose(p, name, instance, value, ticks);
     begin_call(p, name, "Propose", &request.base);
 }
 
@@ -348,7 +354,7 @@ static enum fate ask_for_fate(struct peers *p, const char *name,
 enum fate peers_propose_fate(struct peers *p, const char *name,
                              int64_t instance, const char *value, int ticks)
 {
-    Px__ProposeRequest request = to_propose(p, instance, value, ticks);
+    Px__ProposeRequest request = to_propose(p, name, instance, value, ticks);
     return ask_for_fate(p, name, "Propose", &request.base, instance);
 }
 
@@ -482,6 +488,7 @@ void peers_done(struct peers *p, const char *list, int64_t instance)
 {
     char name[16];
     while (next_name(&list, name)) {
+        cluster_log_call(p->c, "%s: Done(%" PRId64 ")", name, instance);
         Px__DoneRequest request = PX__DONE_REQUEST__INIT;
         request.instance = instance;
         struct rpc_answer answer;

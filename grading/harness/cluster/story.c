@@ -92,6 +92,15 @@ void cluster_log_fault(struct cluster *c, const char *format, ...)
     cluster_fact(c, FACT_FAULT, 0, 0, "");
 }
 
+void cluster_log_call(struct cluster *c, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    tell(c, format, args);
+    va_end(args);
+    cluster_fact(c, FACT_CALL, 0, 0, "");
+}
+
 void cluster_log_as(struct cluster *c, enum fact_kind kind, const char *format,
                     ...)
 {

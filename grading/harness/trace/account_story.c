@@ -7,15 +7,23 @@
 #include "grading/harness/trace/call_text.h"
 
 enum {
-    LAST_LINES = 4,     // that rank with the first fault
+    LAST_LINES = 4,     // of each weight, that are not spare
     JOINED_BYTES = 110, // of steps that share a line: two rows of a screen
+};
+
+enum weight {
+    ACTS,    // any other step
+    CALLS,   // FACT_CALL
+    SETS_UP, // FACT_SET_UP
+    WEIGHTS,
 };
 
 // The steps of one millisecond.
 struct line {
     double ms;
-    char *text;     // owned
-    bool is_set_up; // FACT_SET_UP
+    char *text; // owned
+    enum weight weight;
+    size_t rank;
 };
 
 struct lines {
@@ -27,13 +35,12 @@ struct lines {
 
 // Takes ownership of `text`.
 static void add_step(struct lines *l, int64_t time_ns, char *text,
-                     bool is_set_up)
+                     enum weight weight)
 {
-    struct line line = {call_text_ms(l->p, time_ns), text, is_set_up};
-    l->has_begun = l->has_begun || !is_set_up;
+    struct line line = {call_text_ms(l->p, time_ns), text, weight, 0};
+    l->has_begun = l->has_begun || weight != SETS_UP;
     struct line *last = l->count > 0 ? &l->all[l->count - 1] : NULL;
-    if (last != NULL && last->ms == line.ms &&
-        last->is_set_up == line.is_set_up &&
+    if (last != NULL && last->ms == line.ms && last->weight == line.weight &&
         strlen(last->text) + strlen(text) <= JOINED_BYTES) {
         line.text = xasprintf("%s; %s", last->text, text);
         free(last->text);
@@ -73,6 +80,13 @@ static char *start_text(const struct lines *l, const struct facts *facts,
     return text != NULL ? text : xstrdup(facts->all[step].text);
 }
 
+static enum weight weight_of(const struct facts *facts, size_t step)
+{
+    if (find_fact(facts, step, FACT_SET_UP) != NULL)
+        return SETS_UP;
+    return find_fact(facts, step, FACT_CALL) != NULL ? CALLS : ACTS;
+}
+
 static void add_fact(struct lines *l, const struct facts *facts, size_t step)
 {
     const struct fact *f = &facts->all[step];
@@ -83,7 +97,7 @@ static void add_fact(struct lines *l, const struct facts *facts, size_t step)
     add_step(l, f->time_ns,
              is_start ? start_text(l, facts, step)
                       : xasprintf("%s%s", is_plan ? "plan to " : "", f->text),
-             find_fact(facts, step, FACT_SET_UP) != NULL);
+             weight_of(facts, step));
 }
 
 // Adds the chosen events from *next on, up to a time.
@@ -92,19 +106,28 @@ static void add_events(struct lines *l, const struct chosen *chosen,
 {
     const struct chosen_event *all = chosen->all;
     for (; *next < chosen->count && all[*next].time_ns < until_ns; ++*next)
-        add_step(l, all[*next].time_ns, xstrdup(all[*next].text), false);
+        add_step(l, all[*next].time_ns, xstrdup(all[*next].text), ACTS);
 }
 
-// The first fault ranks first, then the later lines from the end, and the
-// set-up last.
-static size_t rank_of(const struct lines *l, size_t i)
+// The first fault ranks first, then the last lines of each weight in turn, and
+// the set-up last.
+static void rank_lines(const struct lines *l)
 {
-    if (l->all[i].is_set_up)
-        return SCREEN_SPARE_RANK + l->count + i;
-    if (i == 0 || l->all[i - 1].is_set_up)
-        return 0;
-    size_t from_end = l->count - i;
-    return from_end <= LAST_LINES ? from_end : SCREEN_SPARE_RANK + from_end;
+    size_t later[WEIGHTS] = {0};
+    struct line *first_fault = NULL;
+    for (size_t i = l->count; i-- > 0;) {
+        struct line *line = &l->all[i];
+        size_t from_end = ++later[line->weight];
+        line->rank = line->weight == SETS_UP
+                         ? l->count * WEIGHTS
+                         : from_end * WEIGHTS + line->weight;
+        if (from_end > LAST_LINES || line->weight == SETS_UP)
+            line->rank += SCREEN_SPARE_RANK;
+        if (line->weight == ACTS)
+            first_fault = line;
+    }
+    if (first_fault != NULL)
+        first_fault->rank = 0;
 }
 
 void account_print_story(const struct scene *s, const struct printer *p)
@@ -124,8 +147,9 @@ void account_print_story(const struct scene *s, const struct printer *p)
         add_fact(&l, facts, i);
     }
     add_events(&l, &s->chosen, &next, end_ns);
+    rank_lines(&l);
     for (size_t i = 0; i < l.count; i++) {
-        fprintf(p->out, "%zu %.0f ms: %s\n", rank_of(&l, i), l.all[i].ms,
+        fprintf(p->out, "%zu %.0f ms: %s\n", l.all[i].rank, l.all[i].ms,
                 l.all[i].text);
         free(l.all[i].text);
     }

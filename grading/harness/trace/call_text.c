@@ -39,12 +39,20 @@ static const char *const fillers[] = {
     "causal.Reply.stamp_ms: 0",
     "causal.Reply.stamp_count: 0",
 };
-enum { FILLERS = sizeof fillers / sizeof *fillers };
+// These go first when a message is too long.
+static const char *const details[] = {
+    "kv.Batch.replica", "kv.Batch.number", "mr.RequestTaskReply.pieces",
+    "px.Request.done",  "px.Vote.done",    "raft.AppendRequest.leader_id",
+};
+enum {
+    FILLERS = sizeof fillers / sizeof *fillers,
+    DETAILS = sizeof details / sizeof *details,
+};
 
 // What the printing of a message borrows.
 struct style {
     char kind[WORD_BYTES]; // "kind: PUT", which the method Put says already
-    const char *hidden[FILLERS + 2];
+    const char *hidden[1 + FILLERS + DETAILS + 1];
     char words[FOCUS_MAX][WORD_BYTES];
     const char *wanted[FOCUS_MAX + 1];
 };
@@ -77,11 +85,14 @@ static void style_init(struct style *style, const struct scene *s, size_t item)
     }
 }
 
+// `items_max` is 0 for the whole message. The text is owned.
 static char *print_tersely(const struct scene *s, const struct printer *p,
                            size_t item, size_t max, size_t items_max)
 {
     struct style style;
     style_init(&style, s, item);
+    if (items_max > 0)
+        memcpy(style.hidden + 1 + FILLERS, details, sizeof details);
     struct printing contents;
     printing_init(&contents, max);
     contents.is_terse = true;

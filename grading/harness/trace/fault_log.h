@@ -28,6 +28,7 @@ enum fact_kind {
     FACT_PLAN = 12,   // the step happens only if a node reaches a point
     FACT_REPAIR = 13, // the step undoes a fault, and no other fact says so
     FACT_SET_UP = 14, // the step prepares a node that has not started
+    FACT_CALL = 15,   // the test calls the code under test
     FACT_KINDS,
 };
 

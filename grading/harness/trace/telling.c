@@ -22,6 +22,8 @@ enum bearing {
     NEAR_SUBJECT,    // other attempts, and what clients did with the subject
     TROUBLED,        // or a node's last call before it crashed
     EVENTFUL,
+    NOTABLE_ROUTINE =
+        EVENTFUL + 2,       // troubled, or of the failed attempt's server
     ROUTINE = EVENTFUL + 4, // polls, and servers' calls about other keys
     UNRELATED,              // never shown
 };
@@ -243,6 +245,12 @@ static bool is_poll(struct search *x, const struct scene_call *c)
            (x->is_repeated[c->first - x->s->calls] && !is_troubled(x, c));
 }
 
+static bool is_by_failed_server(const struct search *x,
+                                const struct scene_call *c)
+{
+    return x->cited_count > 0 && c->source == x->cited[0].last->target;
+}
+
 // A server's other threads go on polling meanwhile.
 static bool serves_failed_attempt(struct search *x, const struct scene_call *c)
 {
@@ -298,7 +306,9 @@ static enum bearing bearing_of(struct search *x, const struct scene_call *c)
     if (by_client && service_has_subject(x, method->name))
         return UNRELATED;
     if (is_poll(x, c) || has_subject)
-        return troubled ? EVENTFUL + REPEAT_COST : ROUTINE;
+        return troubled || (!has_subject && is_by_failed_server(x, c))
+                   ? NOTABLE_ROUTINE
+                   : ROUTINE;
     return troubled || is_last_before_crash(s, c) ? TROUBLED : EVENTFUL;
 }
 

@@ -218,12 +218,13 @@ START_TEST(the_story_begins_at_the_first_fault)
     fiction_fact(&f, "kill s1", FACT_DEAD, SERVER, 0);
     fiction_fact(&f, "start s2", FACT_START, 0, 0);
     fiction_fact(&f, "crash s2", FACT_PLAN, 0, 0);
+    fiction_fact(&f, "s1: Done(0)", FACT_CALL, 0, 0);
     fiction_fact(&f, "FAILED: no", FACT_FAILED, 0, 0);
     fiction_write("log/.chosen", "1004400000 - stall s2/pinger #1\n");
-    expect_account(&f, account_print_story,
-                   "1004 1 ms: skew s1\n0 4 ms: kill s1; stall s2/pinger #1\n2 "
-                   "5 ms: start s2\n"
-                   "1 6 ms: plan to crash s2\n");
+    expect_account(
+        &f, account_print_story,
+        "1015 1 ms: skew s1\n0 4 ms: kill s1; stall s2/pinger #1\n"
+        "6 5 ms: start s2\n3 6 ms: plan to crash s2\n4 7 ms: s1: Done(0)\n");
 }
 END_TEST
 
