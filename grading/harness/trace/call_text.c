@@ -10,6 +10,7 @@
 enum {
     TEXT_BYTES = 120,    // of a message that is shown
     CENTRAL_BYTES = 180, // of a central one
+    PAIR_BYTES = 250,    // of a central one, to keep two items of a list
     WHOLE_BYTES = 4000,  // of one that is compared
     WORD_BYTES = FOCUS_TEXT_BYTES + 16,
     CHANGES_MAX = 2, // fields in which a request differs from another
@@ -112,9 +113,13 @@ char *call_text_fitted(const struct scene *s, const struct printer *p,
 {
     static const size_t items_max[] = {0, 3, 2};
     size_t max = is_central ? CENTRAL_BYTES : TEXT_BYTES;
+    // A history's verdict cites several values, which may travel together.
+    bool has_values = focus_find(&s->focus, FOCUS_VALUE, NULL) != NULL;
     for (size_t i = 0; i < sizeof items_max / sizeof *items_max; i++) {
-        char *text = print_tersely(s, p, item, max, items_max[i]);
-        if (strlen(text) < max)
+        bool is_pair = is_central && has_values && items_max[i] == 2;
+        size_t room = is_pair ? PAIR_BYTES : max;
+        char *text = print_tersely(s, p, item, room, items_max[i]);
+        if (strlen(text) < room)
             return text;
         free(text);
     }
