@@ -281,7 +281,7 @@ START_TEST(a_circle_of_locks_is_shown)
 END_TEST
 
 // Each run of addr2line takes some milliseconds.
-START_TEST(a_queue_for_a_lock_is_looked_up_and_shown_once)
+START_TEST(a_queue_is_shown_once)
 {
     static char text[TEXT_MAX];
     ck_assert_int_eq(system("cd \"$TMPDIR\" && printf '#!/bin/sh\\n"
@@ -336,7 +336,7 @@ START_TEST(a_lock_that_a_handler_keeps_is_shown)
 }
 END_TEST
 
-START_TEST(a_node_that_spins_is_shown)
+START_TEST(a_spinner_is_shown)
 {
     static char text[TEXT_MAX];
     run_and_read(SPINS, text);
@@ -677,15 +677,13 @@ static int tests_main(int argc, char **argv)
         {"seeds", "a trace is read as it was written",
          a_trace_is_read_as_it_was_written, 0},
         {"seeds", "a circle of locks is shown", a_circle_of_locks_is_shown, 30},
-        {"seeds", "a queue for a lock is looked up and shown once",
-         a_queue_for_a_lock_is_looked_up_and_shown_once, 30},
+        {"seeds", "a queue is shown once", a_queue_is_shown_once, 30},
         {"seeds", "a lost wake-up is shown", a_lost_wakeup_is_shown, 30},
         {"seeds", "a circle through a call is shown",
          a_circle_through_a_call_is_shown, 30},
         {"seeds", "a lock that a handler keeps is shown",
          a_lock_that_a_handler_keeps_is_shown, 30},
-        {"seeds", "a node that spins is shown", a_node_that_spins_is_shown,
-         100},
+        {"seeds", "a node that spins is shown", a_spinner_is_shown, 100},
         {"seeds", "a node that crashes is shown", a_node_that_crashes_is_shown,
          30},
         {"seeds", "a power failure leaves what was synced",
