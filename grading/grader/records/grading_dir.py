@@ -22,7 +22,7 @@ from grading.grader.formats import term_settings
 from grading.grader.intake.lab_releases import TOP
 from grading.grader.judging.runs import Test, read_json
 from grading.grader.judging.trees import Course, write_whole
-from grading.support import record, suites, workbench
+from grading.support import findings, record, suites, workbench
 
 DEFAULT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
 # The files that the first release wrote directly into DEFAULT.
@@ -192,7 +192,7 @@ def slowness(course: Course, test: Test) -> float:
     """Returns the machine factor that run-tests measures."""
     with tempfile.TemporaryDirectory() as scratch:
         rows = os.path.join(scratch, "rows")
-        subprocess.run(
+        run = subprocess.run(
             suites.dying_with_us([suites.RUN_TESTS, "-o", rows, test.program]),
             cwd=course.reference,
             env=suites.environment(T=test.title),
@@ -200,5 +200,7 @@ def slowness(course: Course, test: Test) -> float:
             stdout=subprocess.DEVNULL,
             check=False,
         )
-        row = read_json(rows) if test.repetitions == 1 else None
+        if findings.was_killed(run.returncode):
+            raise findings.Killed(suites.RUN_TESTS)
+        row = next(record.rows(rows), None)
     return float(row["machine_factor"]) if row else 1.0

@@ -16,7 +16,7 @@ from grading.grader.records import grading_dir
 from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.tests import archive_builders
 from grading.grader.tests.builders import ONE, error_of
-from grading.support import findings, record
+from grading.support import findings, record, suites
 
 
 def failing(number: int):
@@ -119,3 +119,13 @@ def test_an_older_zone_name_needs_its_package(monkeypatch, has_legacy):
     monkeypatch.setattr(datetimes, "zones", datetimes.zones.__wrapped__)
     why = error_of(datetimes.zone_of, "US/Pacific")
     assert "unknown time zone" in why and ("tzdata-legacy" in why) != has_legacy
+
+
+def test_an_interrupted_measurement_of_the_machine_is_not_stored(out, monkeypatch):
+    dies = ["sh", "-c", ': >"$2"; kill -KILL $$']
+    monkeypatch.setattr(suites, "dying_with_us", lambda words: dies + words)
+    os.makedirs(out, exist_ok=True)
+    test = mock.Mock(program="a_test", title="a test", repetitions=1)
+    with pytest.raises(findings.Killed):
+        grading_dir.time_factor(out, mock.Mock(reference=out), test)
+    assert not os.path.exists(f"{out}/machine")
