@@ -381,12 +381,13 @@ static void put_debugger(FILE *out, const struct block *b, bool is_saved,
 {
     if (is_saved) {
         char *replay = again_replay(b);
-        put_labeled(out, "in gdb", xasprintf("%s GDB=1", replay));
+        put_command(out, b, SCREEN_INDENT, "in gdb",
+                    xasprintf("%s GDB=1", replay));
         free(replay);
     } else if (is_search) {
-        put_labeled(out, "to replay", again_search(b));
+        put_command(out, b, SCREEN_INDENT, "to replay", again_search(b));
     } else {
-        put_labeled(out, "in gdb", again_gdb(b));
+        put_command(out, b, SCREEN_INDENT, "in gdb", again_gdb(b));
     }
 }
 
@@ -406,14 +407,14 @@ static char *commands_of(const struct block *b)
     put_command(out, b, SCREEN_INDENT, "again",
                 is_saved ? again_replay(b) : again_test(b));
     if (is_saved && !is_search)
-        put_labeled(out, "whole run", again_test(b));
+        put_command(out, b, SCREEN_INDENT, "whole run", again_test(b));
     if (b->kept && block_has_file(b, ".", "page.html"))
         put_labeled(out, "page", xasprintf("%s/page.html", b->folder));
     // A terminal has room for one tool: gdb for a crash, else the trace.
     bool has_trace = b->kept && block_has_file(b, "cnt", "") &&
                      (b->rows == 0 || b->trial->cause != CAUSE_CRASH);
     if (has_trace)
-        put_labeled(out, "trace", again_trace(b));
+        put_command(out, b, SCREEN_INDENT, "trace", again_trace(b));
     if (!has_trace || b->rows == 0)
         put_debugger(out, b, is_saved, is_search);
     fclose(out);

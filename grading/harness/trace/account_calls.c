@@ -59,8 +59,8 @@ static bool has_own_time(const struct scene *s, const struct printer *p,
     return true;
 }
 
-// The shortest way to put the request; owned. It may refer to a line that ranks
-// higher, since a screen that has this line also has that one.
+// The shortest way to put the request; owned. It may refer to an earlier line
+// that ranks higher, since a screen that has this line also has that one.
 static char *request_text(const struct scene *s, const struct printer *p,
                           const struct telling *t,
                           const struct telling_series *series)
@@ -68,8 +68,8 @@ static char *request_text(const struct scene *s, const struct printer *p,
     size_t send = series->first->send;
     char *text = call_text_fitted(s, p, send, series->is_central);
     bool is_long = strlen(text) > SHORT_BYTES;
-    for (const struct telling_series *o = t->all; o < t->all + t->count; o++) {
-        bool is_retry = o < series && o->op != NULL && o->op == series->op;
+    for (const struct telling_series *o = t->all; o < series; o++) {
+        bool is_retry = o->op != NULL && o->op == series->op;
         if (o->rank >= series->rank || !is_like(o, series) ||
             !(is_long || is_retry) || !has_own_time(s, p, t, o))
             continue;

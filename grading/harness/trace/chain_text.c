@@ -96,9 +96,8 @@ const char *chain_title(const struct scene *s)
     if (s->link_count > 0)
         return "calls that are outstanding or keep failing:";
     return s->has_stuck_minority
-               ? "the only calls that are outstanding or keep failing have "
-                 "been "
-                 "accepted by a quorum"
+               ? "only calls to a minority of the servers keep failing or "
+                 "are outstanding"
                : "no call keeps failing or has been outstanding for 100 ms";
 }
 
