@@ -106,6 +106,20 @@ def test_a_unit_test_runs_before_the_simulation_is_built(tmp_path):
     assert done.returncode == 2 and "the build has failed" in done.stderr
 
 
+@pytest.mark.slow
+def test_nodes_that_an_interrupted_build_deleted_are_built_again(tmp_path):
+    """The test programs are up to date, since they do not link the nodes."""
+    copy_tree(tmp_path, "0")
+    out = tmp_path / "build/debug"
+    tests = {"bin/lab0": "cluster_test", "sim/lab0.so": "cluster_test-sim"}
+    for node, test in tests.items():
+        command = ["make", f"build/debug/tests/lab0-echo/{test}"]
+        assert run(*command, cwd=tmp_path).returncode == 0
+        (out / node).unlink()
+        assert run(*command, cwd=tmp_path).returncode == 0
+        assert (out / node).exists()
+
+
 def test_grading_one_assignment_rejects_the_other(place):
     releases = Releases("3", place, "checkout", form="raft")
     assert releases.choose("lab 3\nlog raft\n", {})[0].name == "3-raft"
