@@ -135,6 +135,8 @@ bool sum_parts(FILE *out, const struct run *run, bool brief)
         print_points(out, part, p);
         all.got += p.got;
         all.of += p.of;
+        if (all.withheld_by == NULL)
+            all.withheld_by = p.withheld_by;
         parts++;
     }
     if (parts > 1)

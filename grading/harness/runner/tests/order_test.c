@@ -356,6 +356,7 @@ START_TEST(what_has_hung_is_not_run_on_a_terminal)
     struct terminal t;
     start_on_terminal(&t, HUNG);
     terminal_await(&t, "points  a       6 of 11, not final");
+    terminal_await(&t, "points  all    12 of 17, not final");
     terminal_await(&t, "\n5 passed, 2 failed, 2 not run\r\n");
     ck_assert_int_eq(terminal_end(&t), 1);
     terminal_release(&t);
