@@ -200,8 +200,12 @@ static void release(struct run *run)
     free(run->built);
     free(run->tally.first_row);
     build_release(&run->build);
-    if (run->rows != NULL)
-        fclose(run->rows);
+    if (run->rows == NULL)
+        return;
+    if (ferror(run->rows))
+        fputs("run-tests: -o: not all results were saved (is the disk full?)\n",
+              stderr);
+    fclose(run->rows);
 }
 
 // --- the call ---

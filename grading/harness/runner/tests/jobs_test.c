@@ -301,6 +301,16 @@ START_TEST(senseless_calls_are_refused)
 }
 END_TEST
 
+START_TEST(results_that_are_lost_are_reported)
+{
+    char text[OUTPUT_MAX];
+    const char *const words[] = {"-o", "/dev/full", NULL};
+    const char *const env[] = {"T=scale", NULL};
+    ck_assert_int_eq(run_victims("nodes", words, env, text), 0);
+    assert_said(text, "not all results were saved");
+}
+END_TEST
+
 // --- time ---
 
 START_TEST(scale_is_a_product)
@@ -446,6 +456,8 @@ int main(int argc, char **argv)
          scale_is_a_product, 0},
         {"runner", "a slow machine has a larger factor",
          slow_machines_have_a_factor, 0},
+        {"runner", "results that are lost are reported",
+         results_that_are_lost_are_reported, 0},
         {"runner", "a terminal shows what runs", terminal_shows_what_runs, 0},
     };
     return unit_main(argc, argv, "test jobs", tests,
