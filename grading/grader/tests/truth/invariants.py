@@ -114,7 +114,8 @@ class Check:
             raise Failure(f"I4: {where}: a row for an overridden grade")
         if not export.has_fresh_list:
             return
-        if not self.system.would_change(column, person, row):
+        is_hidden = cell.is_typed and person in export.deducted  # see looks_deducted
+        if not is_hidden and not self.system.would_change(column, person, row):
             raise Failure(f"I6: {where}: the row changes nothing")
         if person in export.zeros and self.system.shown(column, person) == "0.00":
             return  # Canvas may have deducted all of a typed grade
