@@ -43,7 +43,7 @@ static const char *const fillers[] = {
 // These go first when a message is too long.
 static const char *const details[] = {
     "kv.Batch.replica", "kv.Batch.number", "mr.RequestTaskReply.pieces",
-    "px.Request.done",  "px.Vote.done",    "raft.AppendRequest.leader_id",
+    "px.Request.done",  "px.Vote.done",
 };
 enum {
     FILLERS = sizeof fillers / sizeof *fillers,
