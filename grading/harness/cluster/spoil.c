@@ -250,7 +250,8 @@ bool cluster_is_held(struct cluster *c, const char *name)
 {
     struct member *m = cluster_member(c, name);
     c->awaited = m;
-    return member_life(c, m).held > 0;
+    struct count_life life = member_life(c, m);
+    return life.held > 0;
 }
 
 void cluster_release(struct cluster *c, const char *name)
