@@ -134,7 +134,7 @@ def test_the_first_view_shows_a_lost_put(broken):
     assert re.search(r'class="r fail".*NO_KEY', first)
     time = re.search(r"(\d+) ms: kill s1", said)[1]
     assert abs(float(re.search(r">([\d.]+)</text>.*kill s1", first)[1]) - int(time)) < 1
-    path, line = re.search(r"rule +(\S+):(\d+)", said).groups()
+    path, line = re.search(r"section .*, at (\S+):(\d+)", said).groups()
     heading = Path(path).read_text().splitlines()[int(line) - 1]
     assert f"section {heading.lstrip('# ')}</summary>" in first
     assert ["s2", "ServerInspect", "state", "PRIMARY"] in [
