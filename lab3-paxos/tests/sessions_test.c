@@ -15,6 +15,7 @@
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/check/trial.h"
 #include "lab3-paxos/clerk.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/kvd.h"
@@ -217,8 +218,18 @@ static const char *call(const char *to, Kv__Kind kind, uint64_t client,
     return found;
 }
 
+static const char *answered(const char *found)
+{
+    if (found == NULL) {
+        trial_cause(CAUSE_WAIT);
+        ck_abort_msg("%s has got no answer", unit_last_call());
+    }
+    return found;
+}
+
 #define expect_found(call, value)                                              \
-    expect_text(call, value, "the value in the answer to %s", unit_last_call())
+    expect_text(answered(call), value, "the value in the answer to %s",        \
+                unit_last_call())
 #define APPEND KV__KIND__APPEND
 #define CLOSE KV__KIND__CLOSE
 
