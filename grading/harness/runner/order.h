@@ -3,18 +3,18 @@
 // The more basic of two tests is in the earlier part. Within a part, unit tests
 // come first, then simulated ones, then those in real time. Among these,
 // scripted tests come before tests under load, and then searches and generated
-// faults. What remains goes by section for unit tests, and otherwise by the
-// place in the program.
+// faults. To break a tie, unit tests are sorted by the assignment's section,
+// and other tests by their position in their program.
 //
 // Tests start in that order, with these exceptions:
 //   O1. Tests in real time wait for their timeouts, so they start after the
 //       unit and simulated tests of all parts, and after the build.
 //   O2. Tests that failed last time start first, until a test fails. From then
-//       on they would only delay its explanation (early.h). Of those in real
-//       time, one at a time goes ahead.
+//       on they would only delay its explanation (early.h). Only one real-time
+//       test at a time starts early for this reason.
 //   O3. With KEEP=1 simulated tests come last: they leave no nodes to look at.
-//   O4. Until a test fails, one in real time goes ahead of its kind if it would
-//       otherwise still run when all others have ended.
+//   O4. Until a test fails, a long real-time test starts before the other
+//       real-time tests if it would otherwise end last.
 #ifndef GRADING_RUNNER_ORDER_H
 #define GRADING_RUNNER_ORDER_H
 
