@@ -51,9 +51,9 @@ def main() -> None:
     tree.choose(number, log)
     path = tree.text_path(number)
     if tree.parts(number) and os.path.exists(path):
-        table = texts.points(rows(number, sources(number)), tree.parts(number))
-        for why in texts.stale(tree.text_of(path), {"points": table}):
-            print(f"warning: {path}: {why}", file=sys.stderr)
+        tests = rows(number, sources(number))
+        for why in texts.stale_points(path, tests, tree.parts(number)):
+            print(f"warning: {why}", file=sys.stderr)
 
 
 if __name__ == "__main__":

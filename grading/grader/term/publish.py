@@ -75,7 +75,8 @@ def announcement(term: Term, edition: Edition) -> str:
 
 
 def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
-    """Returns {path: text} for the assignment, with the term's rules."""
+    """Returns {path: text} for the assignment and its page of tests, with the
+    term's rules and points."""
     lab = editions.unchanged(term, edition)
     path = os.path.normpath(f"{lab.folder}/{lab.form}/{tree.ASSIGNMENT}")
     rows = [
@@ -89,10 +90,14 @@ def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
         if edition.points[test["title"]] != scheme.DROPPED
     ]
     graded = {test["part"] for test in edition.graded}
-    table = texts.points(rows, [part for part in edition.parts if part in graded])
-    text = texts.replace(lab.read(path).decode(), {"points": table})
+    parts = [part for part in edition.parts if part in graded]
+    text = tree.whole_text(path, lab.read)
+    text = texts.replace(text, {"points": texts.points(rows, parts, text)})
     title, _, rest = text.partition("\n")
-    return {path: f"{title}\n\n{edition.told}\n{rest}".encode()}
+    return {
+        path: f"{title}\n\n{edition.told}\n{rest}".encode(),
+        tree.tests_path(path): texts.tests_page(rows, parts, text).encode(),
+    }
 
 
 def c_string(text: str) -> str:

@@ -67,7 +67,9 @@ def hand_out():
     assert "Late work loses 10 %" in grade("term", "check")
     shutil.unpack_archive("handouts/lab1.tar.gz", "..")
     text = Path("../lab1/lab1-mapreduce/assignment.md").read_text()
-    assert "| each word is counted | safety | 18 |" in text
+    tests = Path("../lab1/lab1-mapreduce/graded-tests.md").read_text()
+    assert "| each word is counted | safety | 18 |" in tests
+    assert "Part III" not in tests and "| hidden tests | 3 |" in text
     assert "40 (tests 30, hidden tests 3, style 7)" in text
     assert "All parts: 73 points, 3 of them for hidden" in text
     assert subprocess.run(["grep", "-rq", "a tilde", "../lab1"]).returncode

@@ -27,10 +27,10 @@ def term_of(directory, settings):
 
 
 def graded_tests_of_lab5():
-    """Reads the assignment's tables, which `make texts` has generated."""
-    text = Path(TOP, "lab5-causal/assignment.md").read_text("utf-8")
+    """Reads the page of graded tests, which `make texts` has generated."""
+    text = Path(TOP, "lab5-causal/graded-tests.md").read_text("utf-8")
     tests = []
-    for part, table in re.findall(r"\*\*Part (\w+):.*\n\n((?:\|.*\n)+)", text):
+    for part, table in re.findall(r"## Part (\w+)\n\n.*\n\n((?:\|.*\n)+)", text):
         for name, points in re.findall(r"\| ([^|]+) \| \w+ \| ([\d.]+) \|", table):
             tests.append(
                 {"name": name, "title": name, "part": part, "points": float(points)}
