@@ -205,7 +205,7 @@ def design_of(absent: dict[str, str], shipped: list[str]) -> set[str]:
 
 
 def design_in(path: str, text: str, words: set[str]) -> list[str]:
-    return [f"{path}:{line_of(text, word)}: names the other form's {word}"
+    return [f"{path}:{line_of(text, word)}: names the other variant's {word}"
             for word in sorted(words) if word in text and
             re.search(rf"(?<![\w/]){re.escape(word)}\b", text)]
 

@@ -9,10 +9,10 @@ def table(title: str, entries: Mapping[str, Use | Word | str]) -> str:
     """Entries with the same meaning share a row."""
     rows = collections.defaultdict(list)
     for text, meaning in entries.items():
-        said = f"nothing: {meaning}" if isinstance(meaning, str) else meaning.value
+        said = f"ignored: {meaning}" if isinstance(meaning, str) else meaning.value
         rows[said].append("`" + text.replace("|", "\\|") + "`")
     body = [f"| {', '.join(texts)} | {said} |\n" for said, texts in rows.items()]
-    return f"\n| {title} | is evidence of |\n|---|---|\n" + "".join(body)
+    return f"\n| {title} | meaning for the grader |\n|---|---|\n" + "".join(body)
 
 
 def main() -> None:

@@ -42,16 +42,17 @@ def price_table(rules: list[Rule]) -> str:
 def repeats(table: Table) -> str:
     by_twin = [r.text for r in table.rules.values() if r.prices[Step.TWIN]]
     return (
-        f"It counts if {table.numbers['REPEATS_FAILING']} of "
+        f"The failure costs points if {table.numbers['REPEATS_FAILING']} of "
         f"{table.numbers['REPEATS']} further runs with the same seed fail too.\n"
-        "It counts at once if the test and its simulation each end in one of these "
-        f"ways: {', or '.join(by_twin)}.\n"
+        "The grader skips these repeats if the test fails both with real processes "
+        "and in the simulation, each time for one of these "
+        f"reasons: {', or '.join(by_twin)}.\n"
     )
 
 
 def limits(table: Table) -> str:
     return """\
-| limit | |
+| limit | value |
 |---|---|
 | memory | {MEMORY_MIB} MiB for a node or a unit test; {SIMULATION_MIB} MiB for a \
 simulation with all its nodes |
@@ -59,11 +60,11 @@ simulation with all its nodes |
 | processor time of a node | {NODE_S} s, while no client gets an answer and the test \
 takes no step |
 | processor time of a unit test | {UNIT_TEST_PERCENT} % of the test's time limit |
-| the same, after {LOOPS_KNOWN} tests of the part have found an endless loop | \
-{LOOPS_KNOWN_PERCENT} % of these, in grading |
+| processor time, after {LOOPS_KNOWN} tests of the part have found an endless loop | \
+{LOOPS_KNOWN_PERCENT} % of the two limits above, in grading |
 | time limits of searches, published seeds and the memory check | {SLOWER} times \
 those of `make test` |
-| runs that the machine has spoiled | are made up to {TRIES} times |
+| tries of a run that a problem of the machine has interrupted | {TRIES} |
 """.format_map(
         table.numbers
     )

@@ -70,7 +70,7 @@ int command_shardkvd(const struct arguments *arguments)
     struct engine_spec log = {0};
     char *wrong = raft_engine_options(o->log, o->disk, o->start, &log);
     if (wrong == NULL && log.disk != NULL && form_is_open())
-        wrong = xstrdup("--log raft: the open form runs on paxos only");
+        wrong = xstrdup("--log raft: the open variant runs on paxos only");
     if (wrong != NULL)
         return program_complain(&lab4_program, EXIT_USAGE, wrong);
     // STAFF END

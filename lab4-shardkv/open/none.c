@@ -8,12 +8,12 @@
 
 int command_txn(const struct arguments *arguments)
 {
-    not_implemented("4b transactions in the open form");
+    not_implemented("4b transactions in the open variant");
 }
 
 ProtobufCService *txn_clerk_start(struct node *n, const void *arg)
 {
-    not_implemented("4b transactions in the open form");
+    not_implemented("4b transactions in the open variant");
 }
 
 void txn_clerk_stop(ProtobufCService *clerk)

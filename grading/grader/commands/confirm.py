@@ -45,7 +45,7 @@ def confirmable(book: Book, student: str) -> dict[str, list[Doubt]]:
             for uid, grade in book.grades.items()
         }
         if not any(doubts.values()):
-            raise Fatal(f"confirm: no line of lab {book.name} is in doubt")
+            raise Fatal(f"confirm: no entry of lab {book.name} is in doubt")
         return {uid: some for uid, some in doubts.items() if some}
     named = decisions.grades_of([book], "confirm", student)
     if any(grade.confirmable for grade in named):

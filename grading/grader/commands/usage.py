@@ -47,8 +47,8 @@ class Command(NamedTuple):
 OUT = Argument(
     "--out",
     metavar="DIR",
-    help="the grading directory (default: build/grade/labN of this checkout, or "
-    "labN below $GRADE_OUT)",
+    help="the grading directory (default: build/grade/labN in this checkout, or "
+    "$GRADE_OUT/labN)",
 )
 TERM = Argument(
     "--term", metavar="DIR", help="the term's directory, if you are not in it"
@@ -56,41 +56,44 @@ TERM = Argument(
 RELEASE = Argument(
     "--release",
     metavar="NAME",
-    help='use the tests of this version or commit, or of "checkout", for everyone, as '
-    'after correcting a test; kept in DIR. With "manifest", the default, each '
-    "submission's MANIFEST or files decide",
+    help='grade everyone with the tests of this version or commit. "checkout" uses '
+    "the tests in this checkout, for example after you have corrected one. The "
+    'default, "manifest", uses the version of each student\'s handout. Later '
+    "commands reuse this setting",
 )
 PARTS = Argument(
     "--parts",
     metavar="I,II",
-    help='grade only these parts, out of their own maximum, or "all"; kept in DIR. '
-    "Use one DIR for each due date",
+    help='grade only these parts of the lab, or "all". The maximum is the sum of '
+    "these parts. Later commands reuse this setting, so use a separate --out for "
+    "each due date",
 )
 REVEAL = Argument(
     "--reveal",
     metavar="WHAT",
     choices=term_settings.REVEAL,
-    help="what reports show of hidden tests: points, names (the default) or all; "
-    "kept in DIR",
+    help="what students' reports show of hidden tests: points, names (the default) or "
+    "all. Later commands reuse this setting",
 )
 KEY = Argument(
     "--key",
     metavar="FILE",
-    help="the secret for seeds, kept in DIR (default: a random key)",
+    help="the secret key from which the tests' random seeds are derived (default: a "
+    "random key). Later commands reuse the key",
 )
 NAMES = Argument(
     "--names",
     metavar="PATTERN",
     default="",
     help="filename pattern for submissions, such as '{last}_{first}_{login}/' "
-    "(docs/teach/course-systems.md)",
+    "(docs/reference/lms.md)",
 )
 ROSTER = Argument(
     "--roster",
     metavar="FILE",
-    help="the class list, as the course system exports it: reports list missing "
-    "submissions; kept for later commands. Its teams are adopted when you grade or "
-    "`report` with it",
+    help="the class roster, as your LMS exports it. With a roster, the grader lists "
+    "students who handed in nothing. Later commands reuse the roster. Grading "
+    "and `report` also read the teams from it",
 )
 BATCH = Argument(
     "--batch",
@@ -104,8 +107,8 @@ REQUIRE = Argument(
     metavar="LEVEL",
     choices=list(LEVELS),
     default="none",
-    help="grade only in sandboxes of this level: run, node or user (`doctor` says "
-    "which this machine has)",
+    help="refuse to grade unless the sandbox has at least this isolation level: run, "
+    "node or user. `doctor` shows the level of this machine",
 )
 SKIP = Argument(
     "--skip",
@@ -116,16 +119,17 @@ SKIP = Argument(
 MEMORY = Argument(
     "--memory",
     metavar="WHOM",
-    help="run the simulated tests of these submissions once with AddressSanitizer, "
-    "too: NAME,..., all or none. A memory error costs one test in each part",
+    help="whose code to check for memory errors: NAME,..., all or none. The check "
+    "runs the simulated tests once with AddressSanitizer. A memory error costs "
+    "the points of one test in each affected part",
 )
 SEARCH = Argument(
     "--search",
     metavar="WHOM",
-    help="search the lab's small worlds and run its published seeds with these "
-    "submissions, too: NAME,..., all or none. A violation in a search fails one "
-    "safety test, unless one in that part has failed already. A wrong answer caps "
-    "its part",
+    help="whose code to check with the fault searches and the published seeds: "
+    "NAME,..., all or none. A failed search costs the points of one safety test, "
+    "unless a safety test of that part has failed already. If a client gets a "
+    "wrong answer, the part's points are capped",
 )
 NO_SANDBOX = Argument(
     "--no-sandbox",
@@ -145,7 +149,7 @@ COLUMN = Argument(
     "--column",
     metavar="NAME",
     default="",
-    help="the column for the points, if several fit",
+    help="the gradebook column that gets the points, if several columns match the lab",
 )
 UPGRADE = Argument(
     "--upgrade",
@@ -161,23 +165,23 @@ FROM = Argument(
 LAB = Argument(
     "lab",
     metavar="LAB",
-    help="a lab's number, for all of its assignments, or one of them: 3-raft. In a "
-    "term, a deadline of course.toml, such as 2 or 1-a",
+    help="in a term, a deadline from course.toml, such as 2 or 1-a. Without a term, "
+    "an assignment such as 3-raft, or a number for all assignments of that lab",
 )
 STUDENT = Argument("student", metavar="STUDENT", help="a student's name or id")
 GRADED = (LAB, OUT, TERM)  # names a grading directory
 
 GRADE = Command(
-    "Grades submissions of a lab, with the harness that students have.",
+    "Grades submissions of a lab, with the same test harness that students use.",
     (
         LAB,
         Argument(
             "submissions",
             metavar="SUBMISSION",
             nargs="+",
-            help="a course system's export (Canvas, Moodle, Gradescope, Blackboard, "
-            "Brightspace, Classroom 50), packed or not; a directory of submissions; "
-            "or one student's directory, zip or tar (any compression)",
+            help="a download from an LMS (Canvas, Moodle, Gradescope, Blackboard, "
+            "Brightspace, Classroom 50), packed or unpacked; a directory of "
+            "submissions; or one student's directory, zip or tar file",
         ),
         DRY_RUN.but(help="list what would be graded, and write nothing"),
         *(OUT, TERM, RELEASE, PARTS, REVEAL, KEY, NAMES, ROSTER, BATCH, REQUIRE, SKIP),
@@ -187,46 +191,48 @@ GRADE = Command(
         JOBS,
     ),
     """
-    The grader uses the files that students must write and added files that
-    `make test` builds, and lists the rest. It writes into DIR:
+    From each submission, the grader takes the files that students must write, and
+    added files that `make test` builds. The report lists all other files as
+    ignored. The grader writes these files into the grading directory, DIR:
 
       index.html, gradebook.csv  the class overview
       pages/NAME.html            a report for each student
       changes.log                each change of a grade, with its cause
       results.json               all results, for programs
 
-    It applies these files of yours in DIR, and never writes them:
+    You enter your decisions in four files in DIR. The grader may add entries for
+    you to fill in, but it never overwrites yours:
 
       overrides.csv              student,test,points,reason,by,date
-      late.csv                   extensions, and days late
+      late.csv                   extensions, and upload times
       manual.csv                 student,style (10),comment
+      who.csv                    the authors of unmatched submissions
 
-    A safety failure counts at once. After a timeout or another failure, the test
-    is repeated while the machine is idle. The failure counts if two of three
-    repetitions fail and the reference passes with the same seed. If the reference
-    fails too, the test is not judged, and its cell stays blank.
+    A safety violation costs points the first time that it occurs. If a busy
+    machine may have caused a failure, such as a timeout, the grader repeats the
+    test. docs/learn/points.md has the exact rules.
 
     The defaults of --memory and --search are $GRADE_MEMORY and $GRADE_SEARCH, or
-    all. Identical submissions share both checks. When a submission fails one, its
-    release's reference runs that check too. A check that the reference fails on
-    this machine costs no points, and the index says so.
+    all. Identical submissions are checked only once. When a submission fails the
+    memory check or a search, the grader runs the same check on the reference
+    solution. If the reference solution fails too, the grade is withheld.
 
-    Finished runs are kept in DIR/runs. After Ctrl-C or a crash, the same command
-    resumes the work. Every attempt is kept, and the latest that can earn points
-    counts.
+    Finished test runs are kept in DIR/runs. After Ctrl-C or a crash, run the same
+    command again to resume. The grader keeps all of a student's uploads, and counts
+    the latest one that can earn points.
 
-    Exit status: 0, all graded; 1, a submission could not be read, or a cell is
-    blank; 2, invalid arguments, or another grader is using DIR.
+    Exit status: 0, all graded; 1, a submission could not be read, or some points
+    are unknown; 2, invalid arguments, or another grader is using DIR.
     """,
 )
 
 COMMANDS = {
     "report": Command(
-        "Writes all pages again, after you edit a CSV file.",
+        "Regenerates the reports, after you edit a CSV file.",
         (*GRADED, REVEAL, ROSTER),
     ),
     "explain": Command(
-        "Shows a student's attempts, your decisions and the arithmetic.",
+        "Shows how a student's grade was computed.",
         (STUDENT, OUT, TERM),
     ),
     "replay": Command(
@@ -244,27 +250,30 @@ COMMANDS = {
             Argument(
                 "what",
                 metavar="WHAT",
-                help="canvas, moodle, brightspace, blackboard or ilias (points in "
-                "the class list that --roster gives, and all reports, to be imported "
-                "there); gradescope, junit, github; or similar (for JPlag and Dolos)",
+                help="the format. canvas, moodle, brightspace, blackboard and ilias "
+                "write points and reports to import into that LMS, and need its "
+                "roster. gradescope, junit and github write test results. "
+                "similar writes the code for the similarity checkers JPlag and "
+                "Dolos",
             ),
             *(COLUMN, ROSTER, REVEAL),
         ),
     ),
     "confirm": Command(
-        "Confirms your decisions that may be outdated.",
+        "Confirms that your decisions about a student still apply.",
         (
             *GRADED,
             Argument(
                 "students",
                 metavar="STUDENT",
                 nargs="+",
-                help="a student's name or id; '*' confirms all students' lines",
+                help="a student's name or id, or '*' for all students",
             ),
         ),
         """
-        Declares that a student's lines that may be outdated still hold, or that an
-        ungraded upload is gone.
+        A new upload or due date can make your entries in the CSV files outdated, so the
+        grader withholds the grade until you confirm them. docs/reference/doubts.md
+        lists the other cases in which the grader asks for `confirm`.
         """,
     ),
     "withdraw": Command(
@@ -275,12 +284,12 @@ COMMANDS = {
                 "download",
                 metavar="DOWNLOAD",
                 nargs="?",
-                help="its number, or a path or file name that only one download had; "
-                "without it, the downloads are listed with numbers",
+                help="the download's number, path or file name. Omit DOWNLOAD to list "
+                "the downloads with their numbers",
             ),
             DRY_RUN.but(help="show what would change, and change nothing"),
         ),
-        "The attempts that came with no other download move to DIR/withdrawn.",
+        "Submissions that were only in this download are moved to DIR/withdrawn.",
     ),
     "merge": Command(
         "Joins the batches that were graded with --batch.",
@@ -304,16 +313,18 @@ COMMANDS = {
                 metavar="N",
                 type=int,
                 default=1,
-                help="draw other questions, into DIR/questions-N",
+                help="choose different questions for round N, and write them to "
+                "DIR/questions-N",
             ),
             COLUMN.but(
-                help="the item of manual.csv that gets the points, unless one item "
-                'has "oral" in its name'
+                help="the column of manual.csv that gets the points (default: the "
+                'column with "oral" in its name)'
             ),
         ),
         """
-        Each student gets a sheet with three questions on their own code, and the
-        assistant a copy with the answers. The same command gives the same sheets.
+        Each student gets a sheet with three questions on their own code. The teaching
+        assistant gets a copy with the answers. Repeating the command gives the same
+        sheets.
         """,
     ),
     "doctor": Command(
@@ -324,12 +335,15 @@ COMMANDS = {
                 default="",
                 help="the lab to try (default: 2; in a term, the first deadline)",
             ),
-            RELEASE.but(help="try the reference of this version or commit"),
+            RELEASE.but(
+                help="check with the reference solution of this version or " "commit"
+            ),
             TERM,
         ),
         """
-        Tries the sandbox, and then the memory check and the searches with the lab's
-        reference, which takes minutes. The exit status is 1 if it finds a fault.
+        Tests the sandbox. Then runs the memory check and the fault searches on the
+        lab's reference solution, which takes minutes. The exit status is 1 if there is
+        a problem.
         """,
     ),
 }
@@ -337,7 +351,7 @@ COMMANDS = {
 ASSIGNMENT = Argument(
     "assignment", metavar="LAB", help="a lab of course.toml, such as 1 or 3-raft"
 )
-TERM_SUMMARY = "Runs a term: a directory with your dates, tests and grades."
+TERM_SUMMARY = "Manages a term: a directory with your dates, tests and grades."
 TERM_COMMANDS = {
     "new": Command(
         "Creates a term, with a course.toml to edit.",
@@ -363,12 +377,13 @@ TERM_COMMANDS = {
         (ASSIGNMENT, UPGRADE, TERM),
     ),
     "correct": Command(
-        "Applies changed tests or points: hands out again, and regrades.",
+        "Updates the handout and grades after you change tests or points.",
         (
             ASSIGNMENT,
             DRY_RUN.but(
-                help="show whose points would change, and with --upgrade which tests, "
-                "points and texts; no grade and no handout changes"
+                help="show whose points would change, without changing any grade or "
+                "handout. With --upgrade, also show which tests and texts would "
+                "change"
             ),
             *(UPGRADE, MEMORY, SEARCH, REQUIRE, NO_SANDBOX, JOBS, TERM),
         ),
@@ -379,7 +394,7 @@ TERM_COMMANDS = {
         (ROSTER, TERM),
     ),
     "export": Command(
-        "Writes an import file for each deadline, and one for the total.",
+        "Writes an LMS import file for each deadline and for the total.",
         (
             Argument(
                 "system",
@@ -394,7 +409,9 @@ TERM_COMMANDS = {
         "Writes a deadline's autograder for Gradescope.",
         (ASSIGNMENT.but(help="a deadline of course.toml, such as 2 or 1-a"), TERM),
     ),
-    "site": Command("Writes the site of the labs handed out so far.", (TERM,)),
+    "site": Command(
+        "Writes the course's web site, with the schedule and handouts.", (TERM,)
+    ),
 }
 # Each command of a term accepts these, so that a script may always pass them.
 FOR_ANY_TERM = (TERM, REQUIRE, NO_SANDBOX, JOBS)
@@ -455,7 +472,7 @@ def parser_of(prog: str, command: Command, *hidden: Argument) -> Parser:
 
 def listing(prog: str, summaries: dict[str, str]) -> str:
     rows = "".join(f"  {name:<11} {text}\n" for name, text in summaries.items())
-    return f"commands:\n{rows}\n`{prog} COMMAND --help` explains each."
+    return f"commands:\n{rows}\n`{prog} COMMAND --help` explains each command."
 
 
 def summaries_of(commands: dict[str, Command]) -> dict[str, str]:
@@ -482,7 +499,7 @@ def term_help() -> str:
     prog = f"{COMMAND} term"
     return (
         f"usage: {prog} COMMAND ...\n\n{TERM_SUMMARY}\n"
-        "docs/teach/term.md describes it.\n\n"
+        "docs/teach/term.md describes terms.\n\n"
         f"{listing(prog, summaries_of(TERM_COMMANDS))}\n"
     )
 

@@ -59,8 +59,7 @@ def show_list(out: str, lab: str) -> None:
     recorded = downloads.of_lab(out, lab)
     terminal.say(*(describe(out, download) for download in recorded))
     if not recorded:
-        terminal.say(f"no download of lab {lab} is recorded in {out}")
-    terminal.say(UNRECORDED)
+        terminal.say(f"no download of lab {lab} is recorded in {out}", UNRECORDED)
 
 
 def is_called(download: Download, name: str) -> bool:

@@ -115,7 +115,7 @@ def class_list_table(book: Book, system: System) -> Table:
     remedy = f"{system.source}, and pass it with --roster"
     class_list = book.people.sheet
     if class_list is None:
-        raise Fatal(f"there is no class list: {remedy}")
+        raise Fatal(f"there is no roster: {remedy}")
     table = class_list.table
     if table.column(*system.keys) < 0:
         raise Fatal(f'{class_list.path} has no column "{system.keys[0]}": {remedy}')
@@ -124,7 +124,7 @@ def class_list_table(book: Book, system: System) -> Table:
             raise Fatal(f'{class_list.path} has no column "{title}": {remedy}')
     if system.is_worksheet and not book.people.own_list:
         raise Fatal(
-            f"lab {book.name} needs its own class list: {remedy} "
+            f"lab {book.name} needs its own roster: {remedy} "
             f"to grading/grade report {book.name}"
         )
     return table
@@ -177,7 +177,7 @@ def find_column(
     if wanted:
         choices = '", "'.join(assignment_titles(table, system))
         raise Fatal(
-            f"{option} {wanted}: the class list has no such column; "
+            f"{option} {wanted}: the roster has no such column; "
             f'its columns are "{choices}"'
         )
     return None
@@ -192,7 +192,7 @@ def with_new_column(table: Table, book: Book, option: str) -> Sheet:
         rows=[(line, [*row, ""]) for line, row in table.rows],
     )
     remark = (
-        f"the class list has no column for lab {book.name}: importing the file "
+        f"the roster has no column for lab {book.name}: importing the file "
         f'creates the assignment "{title}"; {option} names an existing one'
     )
     return Sheet(wider, len(table.header), remark)

@@ -241,8 +241,8 @@ class Book:
             times=True,
         )
         unmarked = Remark(
-            "no upload time, so no late penalty: pass --roster a list with times, "
-            "such as Moodle's grading worksheet, or add late.csv lines such as "
+            "no upload time, so no late penalty: pass --roster a file with times, "
+            "such as Moodle's grading worksheet, or add late.csv entries such as "
             "uploaded,2026-10-14 09:05,NAME",
             [],
         )

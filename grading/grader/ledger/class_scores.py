@@ -143,7 +143,7 @@ class Ledger:
         if Ledger(self.home).fits():
             raise Fatal(
                 f"{new.path} has no students in common with {old.path}: if the "
-                "new class list is right, delete the old one"
+                "new roster is right, delete the old one"
             )
 
     def fits(self) -> bool:

@@ -25,7 +25,7 @@ from grading.grader.scoring.overrides import close, plain
 
 ONLY = re.compile(r"only\s+(.+)", re.IGNORECASE | re.DOTALL)
 LABEL = re.compile(r".+@[0-9a-f]{6}")
-PASS_A_LIST = "; pass a class list that has this student with --roster"
+PASS_A_LIST = "; pass a roster that has this student with --roster"
 
 
 class Reader:
@@ -104,7 +104,7 @@ class Reader:
         self, text: str, matches: list[Attempt], what: str, remedy: str
     ) -> str:
         if LABEL.fullmatch(text):
-            return f'there is no attempt "{text}", or it is withdrawn: remove the line'
+            return f'there is no attempt "{text}", or it is withdrawn: remove the entry'
         namesakes = self.people.index.find(text, [text])
         if len(matches) > 1 and len(matches) >= len(namesakes):
             pages = sorted(f"{attempt.result.name}.html" for attempt in matches)
@@ -267,7 +267,7 @@ class Reader:
         if decision.kind == "override":
             self.book.remarks.append(
                 f"{decision.where}: {person.name} has handed in nothing, so "
-                "this line has no effect yet"
+                "this entry has no effect yet"
             )
         return None
 

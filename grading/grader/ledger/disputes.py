@@ -19,11 +19,11 @@ CLOCK = (
     "dates differ on purpose: `confirm` one student"
 )
 STATUS = (
-    'the status "{text}" is not understood: download the list in English, or '
+    'the status "{text}" is not understood: download the roster in English, or '
     "`confirm` one student if it changes nothing"
 )
 REMOVED = (
-    "the list shows no submission, but one was graded: pass a newer list. If it was "
+    "the roster shows no submission, but one was graded: pass a newer roster. If it was "
     "removed: set the total to 0 or leave it, and `confirm`"
 )
 REOPENED = (
@@ -31,11 +31,11 @@ REOPENED = (
     "hand, or `confirm`"
 )
 TEAMS = (
-    "the teams are those of the term's list, but {fact}: pass `report` this "
-    "deadline's teams, or a list without teams; or `confirm` one student"
+    "the teams are those of the term's roster, but {fact}: pass `report` this "
+    "deadline's teams, or a roster without teams; or `confirm` one student"
 )
 PERSONAL = "their members have handed in under their own names"
-UNCONFIRMED = "a line gives points to one, and none has handed in work"
+UNCONFIRMED = "an entry gives points to one, and none has handed in work"
 TEAMS_ID = "the term's teams"
 REVEAL = "reveal the identities in Moodle, and pass a new worksheet to `report`"
 HIDDEN = f"the work is anonymous: {REVEAL}"

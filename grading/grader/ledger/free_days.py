@@ -57,7 +57,7 @@ def graded_in(place: str) -> Stored:
         return summary(place)
     except ValueError:
         raise Fatal(
-            f"{place}/results.json is damaged, so free days cannot "
+            f"{place}/results.json is damaged, so late days cannot "
             'be counted: "grade report LAB" rewrites it'
         ) from None
 

@@ -102,7 +102,7 @@ class LateFile:
             else:
                 self.set_for_all(number, rule, value, cells)
         if self.rules.due is None and self.needs_due_date():
-            raise Fatal(f'{self.path}: add a class-wide line with "due"')
+            raise Fatal(f'{self.path}: add a class-wide entry with "due"')
 
     def needs_due_date(self) -> bool:
         if self.rules != Rules(attempt=self.rules.attempt):

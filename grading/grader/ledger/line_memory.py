@@ -49,7 +49,7 @@ def load(out: str) -> Memory:
     except (ValueError, TypeError, KeyError, AttributeError):
         raise Fatal(
             f"{path} is damaged: restore it from a backup, or delete it and confirm "
-            "the lines that are then in doubt"
+            "the entries that are then in doubt"
         ) from None
 
 

@@ -206,7 +206,7 @@ class Roster:
             elif not is_header:
                 raise Fatal(
                     f'{self._who}:{line}: "{student}" is not the '
-                    "name, id or address of one person in the class list"
+                    "name, id or address of one person in the roster"
                 )
 
     def _remark(self, remark: str) -> None:
@@ -317,7 +317,7 @@ class Roster:
         for person in match.ruled_out:
             self._remark(
                 f"{submission} does not count for {person.name}, who has another "
-                "id: pass a current class list with --roster, or, if they are the "
+                "id: pass a current roster with --roster, or, if they are the "
                 f"same person, add {submission},{self._unique_key(person)} to "
                 f"{self._who}"
             )
@@ -350,8 +350,8 @@ class Roster:
         self.unclear.add(submission)
         lines = [f"{submission},{self._unique_key(person)}" for person in possible]
         self._remark(
-            f"{author.name} may be {' or '.join(choices)} of the class list: the "
-            f"submission does not count until a line in {self._who} names its "
+            f"{author.name} may be {' or '.join(choices)} of the roster: the "
+            f"submission does not count until an entry in {self._who} names its "
             f"author: {' or '.join(lines)}"
         )
 

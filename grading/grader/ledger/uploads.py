@@ -102,7 +102,7 @@ def load(out: str) -> Uploads:
     except (ValueError, TypeError, AttributeError):
         raise Fatal(
             f"{path} is damaged: restore it from a backup, or delete it and grade "
-            "each download again with its list"
+            "each download again with its roster"
         ) from None
 
 

@@ -72,7 +72,7 @@ def refuse_other_tables(path: str, table: spreadsheet.Table) -> None:
     for name, fixed_titles in NOT_LISTS.items():
         if os.path.basename(path) == name or titles == fixed_titles:
             raise Fatal(
-                f"--roster {path} is not a class list: {name} is "
+                f"--roster {path} is not a roster: {name} is "
                 "read from the grading directory, without an option"
             )
 
@@ -185,7 +185,7 @@ class Register:
             if row.row not in matched and not row.keys and len(self._by_name(row)) > 1:
                 listed.remarks.append(
                     f"{listed.path}: {row.name} counts as a new student, since "
-                    "earlier lists have several students of that name: add ids"
+                    "earlier rosters have several students of that name: add ids"
                 )
         learned = [(self._learn(row, matched.get(row.row)), row) for row in rows]
         listed.rows = {person.uid: row for person, row in learned}

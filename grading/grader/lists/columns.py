@@ -22,14 +22,14 @@ class Use(enum.Enum):
     TEAM = "the team"
     STATUS = "the state of the work: see below"
     TIME = "the time of the current upload"
-    LATENESS = "how late that is, with any extension"
-    LATE = "whether that is late: see below"
+    LATENESS = "how late the upload is, after any extension"
+    LATE = "whether the upload is late: see below"
     DUE = "the student's own due date"
-    GRADE = "the grade in the course system, which may have been typed there"
+    GRADE = "the grade in the LMS, possibly entered by hand"
     MAXIMUM = "the maximum that points are scaled to"
-    SCALE = "that the assignment takes no points; the export is refused"
+    SCALE = "the assignment uses a scale instead of points, so the export is refused"
     LOCK = "whether the gradebook locks or overrides the grade: see below"
-    COMMENT = "a comment, which may have been typed there"
+    COMMENT = "a comment, possibly entered by hand"
 
 
 class Word(enum.Enum):
@@ -56,8 +56,8 @@ class Format(NamedTuple):
 PROFILE = "it describes the student, but identifies no one"
 SECTION = "sections and tutorials are not teams"
 OWN_SCORE = "the grader computes its own points"
-DERIVED = "the course system computes it from the grades"
-WORKFLOW = "it says how far the staff are, not what was handed in"
+DERIVED = "the LMS computes it from the grades"
+WORKFLOW = "it shows the staff's progress in grading"
 SAME_UPLOAD = "the time identifies the upload"
 
 MOODLE = Format(
@@ -92,7 +92,7 @@ MOODLE = Format(
         "reopened": Word.REOPENED,
         "{} late": Word.LATE_BY,
         "extension granted until: {}": Word.EXTENSION,
-        "assignment is overdue by: {}": "it counts to the moment of the download",
+        "assignment is overdue by: {}": "it is measured up to the download, not an upload",
         "submission changes not allowed": "it changes nothing that was handed in",
         "graded": "the grade's column has the grade",
         "graded - resubmitted": SAME_UPLOAD,
@@ -135,7 +135,9 @@ CANVAS_GROUPS = Format(
         "login id": Use.LOGIN,
         "sections": SECTION,
         "group name": Use.TEAM,
-        **dict.fromkeys(["canvas group id", "group id"], "no download has it"),
+        **dict.fromkeys(
+            ["canvas group id", "group id"], "submissions are not labeled with it"
+        ),
     }
 )
 GRADESCOPE = Format(
@@ -176,7 +178,7 @@ BRIGHTSPACE = Format(
         "first name": Use.FIRST,
         "email": Use.KEY,
         "... points grade <...>": Use.GRADE,
-        "... grade symbol...": "it takes no points",
+        "... grade symbol...": "the column cannot hold points",
         **dict.fromkeys(["... numerator", "... denominator"], DERIVED),
         "end-of-line indicator": "it is always #; the import needs it",
     }

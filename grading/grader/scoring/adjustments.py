@@ -95,6 +95,6 @@ class Collector:
         self.applied.manual_differs = True
         if is_about_same_people:
             self.errors.append(
-                f"{decision.where}: an earlier line gives "
+                f"{decision.where}: an earlier entry gives "
                 f"{self.attempt.result.student} a different score for {item}"
             )

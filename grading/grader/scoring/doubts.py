@@ -23,7 +23,7 @@ from grading.grader.scoring.grades import (
 WITHDRAWING = "`withdraw` was interrupted: run it again for download {number}"
 WAITING = "not graded yet"
 LISTED = (
-    "a list shows an upload that is not graded: grade a new download, or use "
+    "a roster shows an upload that is not graded: grade a new download, or use "
     "`confirm` if the upload is gone"
 )
 HISTORY = (
@@ -45,14 +45,14 @@ EXTENDED = "the extension has not ended"
 
 # Lateness.
 EXTENSION_SHORTENED = (
-    "an earlier list showed a longer extension: add it to late.csv, or use "
+    "an earlier roster showed a longer extension: add it to late.csv, or use "
     "`confirm` if it was revoked"
 )
 EXTENSION_IMPLIED = (
-    "the list shows less lateness than the due date gives: add the extension to "
+    "the roster shows less lateness than the due date gives: add the extension to "
     "late.csv, or use `confirm` if there is none"
 )
-EXTENSION_UNKNOWN = "the list's extension is not understood: add it to late.csv"
+EXTENSION_UNKNOWN = "the roster's extension is not understood: add it to late.csv"
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
 DAYS_UNKNOWN = "days late are unknown: enter the upload's time in late.csv"
 WHICH_UPLOAD = ", for {attempt}, whose files were uploaded before {limit:%F %R}"
@@ -61,7 +61,7 @@ TIME_IS_EARLY = (
     "{line} has a time before the due date, but the upload is marked late: correct "
     "it, or use `confirm`"
 )
-FREE_UNKNOWN = "its free days depend on {earlier}"
+FREE_UNKNOWN = "its late days depend on {earlier}"
 
 # Decisions.
 OUTDATED = "{lines} may be outdated, since {changes}: correct it, or use `confirm`"

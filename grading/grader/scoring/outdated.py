@@ -200,7 +200,7 @@ class Checker:
         if basis.due != today.due:
             return self._moved_due_date(basis) if basis.attempts else ""
         if basis.marked_late != today.marked_late:
-            return "the course system marks other uploads as late"
+            return "the LMS marks other uploads as late"
         return ""
 
     def point_lines(self) -> Lines:

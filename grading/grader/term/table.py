@@ -287,7 +287,7 @@ class Table:
                 return f"lab {name}: {NOT_CHARGED}"
             if cell:
                 return (
-                    f'lab {name}: the class list has "{cell}": enter '
+                    f'lab {name}: the roster has "{cell}": enter '
                     'that total or "excused" in overrides.csv, or empty '
                     "the cell"
                 )

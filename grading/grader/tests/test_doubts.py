@@ -288,7 +288,7 @@ def test_an_earlier_release_did_not_record_what_a_line_was_for(course):
 def test_confirm_resolves_no_other_doubt(course):
     course.canvas(50, "one", "_LATE")
     assert "days late are unknown" in course.run("confirm", "1-a", "901", refused=True)
-    assert "no line" in course.run("confirm", "1-a", "*", refused=True)
+    assert "no entry" in course.run("confirm", "1-a", "*", refused=True)
 
 
 def test_one_member_of_a_team_is_penalized_alone(course):
@@ -521,7 +521,7 @@ def test_a_listed_upload_that_is_gone_can_be_dismissed(course):
     too_late = sheet("2020-11-20 12:00")
     course.moodle("two", too_late)
     assert course.exported(too_late) == {}
-    assert "no line" in course.run("confirm", "1-a", "*", refused=True)
+    assert "no entry" in course.run("confirm", "1-a", "*", refused=True)
     course.run("confirm", "1-a", "Ann Ames")
     assert course.exported(too_late) == {"Ann": "10"}
 
@@ -789,7 +789,7 @@ def test_a_graded_upload_that_was_removed_is_in_doubt(course):
     course.moodle("one", sheet("2020-10-20 12:00"))
     removed = sheet("-", "No submission")
     assert course.exported(removed) == {}
-    assert "the list shows no submission" in course.output
+    assert "the roster shows no submission" in course.output
     course.run("confirm", "1-a", "Ann Ames")
     assert course.exported(removed) == {"Ann": "10"}
 

@@ -14,7 +14,7 @@ from grading.grader.records import results
 from grading.grader.tests.builders import a_result, error_of, override, read, write
 
 STUDENTS = {"ann": "1", "bob": "2"}  # with their Canvas ids
-KEPT = "keep the different points shown in the class list"
+KEPT = "keep the different points shown in the roster"
 UNDECIDED = "in case they were typed back by hand"
 
 

@@ -95,7 +95,7 @@ def test_unknown_days_withhold_what_depends_on_them(term):
     term.run("1-b", term.download([(*ANN, "2020-11-01 12:00:00 Z", "two")]))
     said = export(term)
     assert "(days late are unknown: enter the upload's time in late.csv): Ann" in said
-    assert "free days depend on lab 1-a of Ann Ames" in said
+    assert "late days depend on lab 1-a of Ann Ames" in said
     assert exported(term, "grades/lab1-a") == {"Bob Birch": "10"}
     assert exported(term, "grades/lab1-b") == {}
     term.write("grades/lab1-a/late.csv", LATE + "days,1,901\n")
@@ -106,7 +106,7 @@ def test_unknown_days_withhold_what_depends_on_them(term):
 def test_the_total_waits_for_what_the_course_system_knows(term):
     grade_all(term)
     listed = CLASS.replace("902,s,,", "902,s,EX,")
-    assert 'lab 1-a: the class list has "EX"' in export(term, listed)
+    assert 'lab 1-a: the roster has "EX"' in export(term, listed)
     assert exported(term) == {"Ann Ames": "100"}
     term.write("grades/lab1-a/overrides.csv", OVERRIDES + "902,,EX,ill,,\n")
     term.write("grades/lab1-b/late.csv", LATE + "due,2999-01-01,902\n")

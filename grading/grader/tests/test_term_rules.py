@@ -422,8 +422,8 @@ def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):
 @pytest.mark.parametrize(
     "name, text, said",
     [
-        ("days.csv", LATE + "days,1,jdoe\n", "not a class list"),
-        ("manual.csv", "student,style\njdoe,1\n", "not a class list"),
+        ("days.csv", LATE + "days,1,jdoe\n", "not a roster"),
+        ("manual.csv", "student,style\njdoe,1\n", "not a roster"),
         ("other.csv", "name\nAnn Lee\n", "has no students in common"),
     ],
 )

@@ -462,7 +462,7 @@ void block_print(FILE *out, const struct block *b)
         {.label = "test's aim", .text = copy_of(aim_of(b)), .is_prose = true},
         {.label = "section", .text = section_of(b), .is_attached = true},
         {.label = "cost", .text = cost_of(b), .is_attached = true},
-        {.label = "story",
+        {.label = "test steps",
          .text = story.text,
          .ranks = story.ranks,
          .entries_max = story.ranks != NULL ? STORY_LINES : 0,

@@ -392,9 +392,9 @@ int debug_search(struct run *run, const char *faults, const char *rows)
             status = ended;
     }
     if (status == 2) {
-        printf("there is no world");
+        printf("there is no scenario");
         show_selection();
-        printf(": worlds are in lab*/tests/*search_cluster_test.c\n");
+        printf(": scenarios are in lab*/tests/*search_cluster_test.c\n");
     }
     return status;
 }

@@ -288,7 +288,10 @@ static void tell_missing(const struct sim_record *r, const struct run_trace *t)
         if (seeds_find_event(r, &t->events[i]) != NULL)
             continue;
         plan_event_print(line, sizeof line, &t->events[i]);
-        printf("does not occur any more: %s\n", line);
+        if (t->events[i].kind == PLAN_DEED) // "deed" is only the stored word
+            printf("does not occur any more: fault%s\n", strchr(line, ' '));
+        else
+            printf("does not occur any more: %s\n", line);
     }
 }
 

@@ -130,8 +130,8 @@ int seeds_show(struct seeds *s, const char *base)
     s->events = s->searched ? faults : NULL;
     if (text != NULL && !s->searched) {
         fprintf(stderr,
-                "'%s' takes no FAULTS and cannot be steered: choose a small "
-                "world (T=search lists them)\n",
+                "'%s' takes no FAULTS and cannot be steered: choose a search "
+                "scenario (T=search lists them)\n",
                 s->test->name);
         return 2;
     }

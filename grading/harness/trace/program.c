@@ -26,7 +26,7 @@ static const char usage[] =
 static const char help[] =
     "\n"
     "Prints what the nodes of the cluster in FOLDER did, merged into one\n"
-    "story in which nothing comes before its cause. Each node keeps its\n"
+    "list in which nothing comes before its cause. Each node keeps its\n"
     "last 4,096 events, also after it was killed; a cluster that runs can\n"
     "be looked at as well. Messages of services that are not the course's\n"
     "own are shown as bytes.\n"

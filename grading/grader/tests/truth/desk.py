@@ -17,7 +17,7 @@ from grading.grader.tests.truth.traces import Document, Traces
 from grading.grader.tests.truth.world import STYLE_MAX, Deadline, Person, Upload, World
 
 KEPT = "until you empty their cells"
-NO_ROW = "the class list has no row"
+NO_ROW = "the roster has no row"
 LOCKED = "the gradebook locks or overrides"
 IGNORED = "Canvas ignores an import"
 DEDUCTED = "taken for Canvas's deduction"

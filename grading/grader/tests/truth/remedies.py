@@ -25,16 +25,16 @@ from grading.grader.tests.truth.world import (
 # How each doubt's text starts, and the method of Round that deals with it.
 REMEDIES = {
     "not graded yet": "finish_grading",
-    "a list shows an upload that is not graded": "fetch_upload",
+    "a roster shows an upload that is not graded": "fetch_upload",
     "Gradescope's history shows an upload": "fetch_from_history",
-    "the list shows less lateness": "copy_extensions",
+    "the roster shows less lateness": "copy_extensions",
     "the files of an earlier attempt came again": "download_again",
     "days late are unknown": "look_up_time",
     "has a time before the due date": "vouch_for_time",
     "may be outdated": "review_lines",
-    "an earlier list showed a longer extension": "review_extension",
-    "the list's extension is not understood": "copy_extensions",
-    "its free days depend on": "grade_earlier_deadlines",
+    "an earlier roster showed a longer extension": "review_extension",
+    "the roster's extension is not understood": "copy_extensions",
+    "its late days depend on": "grade_earlier_deadlines",
     "it is unknown which attempt came last": "download_again",
     "the extension has not ended": "wait",
     "the submission could not be read": "salvage",
@@ -44,12 +44,12 @@ REMEDIES = {
     "may be in a group": "give_list",
     NO_ROW: "give_list",
     KEPT: "settle_cell",
-    "the class list has": "settle_cell",
+    "the roster has": "settle_cell",
     "the worksheet does not fit the due date": "set_clocks",
-    "the teams are those of the term's list": "settle_teams",
+    "the teams are those of the term's roster": "settle_teams",
     "the work is anonymous": "reveal",
     "the work is a draft": "judge_draft",
-    "the list shows no submission": "look_for_upload",
+    "the roster shows no submission": "look_for_upload",
     "the attempt was reopened": "give_up_attempt",
     "Moodle's gradebook locks": "adopt_override",
     "Canvas may deduct": "import_first",
@@ -514,7 +514,7 @@ def add_causes(instructor: Instructor, exports: list[Export], doubts: Doubts) ->
     exported = {name_of(export.column): export.column for export in exports}
     lists = [texts for some in doubts.values() for texts in some.values()]
     for doubt in itertools.chain(*lists):
-        cause = re.search(r"free days depend on lab (1-\w) of (.*?): (.*)", doubt)
+        cause = re.search(r"late days depend on lab (1-\w) of (.*?): (.*)", doubt)
         if cause is None or cause[1] not in exported:
             continue
         earlier = doubts.setdefault(exported[cause[1]], {})

@@ -632,7 +632,7 @@ START_TEST(block_tells_the_story)
     assert_said(&o, "    locks      n1: mutex not acquired within 2 s\n"
                     "               n1: mutex locked by thread rpc worker\n"
                     "\n");
-    assert_said(&o, "    story      line 1\n               line 2\n");
+    assert_said(&o, "    test steps line 1\n               line 2\n");
     assert_said(&o, "line 14\n\n");
     assert_said(&o, "failed/graded/cluster/log/\n               harness n1 "
                     "views\n");

@@ -100,7 +100,7 @@ START_TEST(sim_searches_worlds)
     assert_said(text, "a request was applied twice");
     free(replay);
     ck_assert_int_eq(sim(text, "T=right", options), 2);
-    assert_said(text, "there is no world with T='right'");
+    assert_said(text, "there is no scenario with T='right'");
     ck_assert_int_eq(sim(text, "T=world", "--search many"), 2);
     assert_said(text, "K (--search) is \"many\": it must be 0 to");
     free(options);
