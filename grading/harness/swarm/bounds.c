@@ -16,26 +16,11 @@ enum {
 
 // --- Traffic ---------------------------------------------------------------
 
-struct traffic bounds_traffic_of(struct swarm *s, int from, uint64_t to)
-{
-    struct traffic sum = {0};
-    struct count_page *page =
-        member_counts(s->c, &s->c->members[from], s->c->count);
-    for (int m = 0; m < COUNT_METHODS_MAX; m++)
-        for (EACH_NODE(i, to)) {
-            const struct count *cell = count_at(page, i, m);
-            sum.calls += cell->requests_sent + cell->refused;
-            sum.bytes += cell->request_bytes + cell->reply_bytes;
-        }
-    member_counts_close(page);
-    return sum;
-}
-
 static uint64_t bytes_of_clients(struct swarm *s)
 {
     uint64_t bytes = 0;
     for (EACH_NODE(i, s->clients))
-        bytes += bounds_traffic_of(s, i, s->servers).bytes;
+        bytes += nodes_traffic(s, i, s->servers).bytes;
     return bytes;
 }
 
@@ -49,7 +34,7 @@ struct window {
 static void expect_link(struct swarm *s, const struct window *w, int from,
                         int to)
 {
-    struct traffic now = bounds_traffic_of(s, from, set_of(to));
+    struct traffic now = nodes_traffic(s, from, set_of(to));
     uint64_t calls = now.calls - w->before[from][to].calls;
     uint64_t bytes = now.bytes - w->before[from][to].bytes;
     uint64_t factor = (uint64_t)s->promise->bounds.calls;
@@ -82,7 +67,7 @@ void bounds_expect_traffic(struct swarm *s, int ticks)
     struct window *w = xcalloc(1, sizeof *w);
     for (EACH_NODE(from, s->healthy))
         for (EACH_NODE(to, s->servers))
-            w->before[from][to] = bounds_traffic_of(s, from, set_of(to));
+            w->before[from][to] = nodes_traffic(s, from, set_of(to));
     uint64_t answered = swarm_answered(s);
     swarm_pass(s, ticks);
     w->ticks = ticks;

@@ -27,7 +27,7 @@ static uint64_t doomed_by(const struct swarm *s, const struct fault *f)
 
 static uint64_t wiped_by(const struct fault *f)
 {
-    return f->kind == KIND_WIPE ? f->victims : 0;
+    return kind_table[f->kind].wipes ? f->victims : 0;
 }
 
 static unsigned count_starts(const struct swarm *s)
@@ -69,8 +69,8 @@ bool faults_allow(struct swarm *s, const struct fault *f)
     if (kind->stops && count_starts(s) >= STARTS_MAX)
         return false;
     uint64_t lost = s->gone | s->wiped | doomed_by(s, f) | wiped_by(f);
-    return nodes_are_enough(s, s->servers & ~lost) && fault_fits(s, f) &&
-           !is_reckless(s, f);
+    return nodes_are_enough(s, s->servers & ~lost) &&
+           kind->target->fits(s, f) && !is_reckless(s, f);
 }
 
 bool faults_begin(struct swarm *s, struct fault f, const char *who, uint64_t k)
@@ -96,10 +96,7 @@ static void end_fault(struct swarm *s, size_t index)
     s->fault_count--;
     for (size_t i = index; i < s->fault_count; i++)
         s->faults[i] = s->faults[i + 1];
-    for (unsigned number = f.first_number; number <= f.last_number; number++)
-        cluster_undo(s->c, number);
-    if (kind_table[f.kind].end != NULL)
-        kind_table[f.kind].end(s, &f);
+    kind_table[f.kind].end(s, &f);
 }
 
 void faults_end_due(struct swarm *s)

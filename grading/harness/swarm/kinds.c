@@ -1,4 +1,4 @@
-// kinds.c - the kinds of generated faults: how each begins and ends.
+// kinds.c - the kinds of generated faults: a row for each, with its functions.
 //
 // Faults overlap, so an end assumes nothing: another fault may have restarted
 // the victim meanwhile.
@@ -22,9 +22,11 @@ static struct random details_of(const struct fault *f)
     return dice;
 }
 
-static const char *method_of(const struct fault *f)
+// Ends the partitions, rules and points that the fault has set.
+static void undo(struct swarm *s, const struct fault *f)
 {
-    return f->method[0] != '\0' ? f->method : NULL;
+    for (unsigned number = f->first_number; number <= f->last_number; number++)
+        cluster_undo(s->c, number);
 }
 
 // --- Processes -------------------------------------------------------------
@@ -41,12 +43,10 @@ static void fail_power(struct swarm *s, const struct fault *f)
     cluster_fail_power(s->c, nodes_names(s, f->victims).text);
 }
 
-static void restart_victims(struct swarm *s, const struct fault *f)
+// Those of `keeping` keep their disks.
+static void restart(struct swarm *s, const struct fault *f, uint64_t keeping)
 {
     uint64_t returning = nodes_restartable(s, f->victims);
-    uint64_t keeping = nodes_allowing(s, f->victims, ALLOW_RESTART);
-    if (f->kind == KIND_WIPE)
-        keeping = 0;
     for (EACH_NODE(i, returning)) {
         if (!cluster_has_ended(s->c, name_of(s, i)))
             cluster_kill(s->c, name_of(s, i));
@@ -56,24 +56,42 @@ static void restart_victims(struct swarm *s, const struct fault *f)
     }
 }
 
+static void restart_victims(struct swarm *s, const struct fault *f)
+{
+    restart(s, f, nodes_allowing(s, f->victims, ALLOW_RESTART));
+}
+
+static void replace_disks(struct swarm *s, const struct fault *f)
+{
+    restart(s, f, 0);
+}
+
 // A victim that has not reached its crash point is killed now.
 static void end_crash(struct swarm *s, const struct fault *f)
 {
+    undo(s, f);
     kill_victims(s, f);
     restart_victims(s, f);
 }
 
-static void arm_point(struct swarm *s, const struct fault *f)
+static uint64_t passes_of(const struct fault *f)
 {
     struct random dice = details_of(f);
-    uint64_t count = (uint64_t)dice_scaled(&dice, 1, PASSES_MAX);
-    for (EACH_NODE(i, f->victims)) {
-        if (f->kind == KIND_HOLD)
-            cluster_hold_at(s->c, name_of(s, i), f->point, method_of(f), count);
-        else
-            cluster_crash_at(s->c, name_of(s, i), f->point, method_of(f),
-                             count);
-    }
+    return (uint64_t)dice_scaled(&dice, 1, PASSES_MAX);
+}
+
+static void arm_crash(struct swarm *s, const struct fault *f)
+{
+    for (EACH_NODE(i, f->victims))
+        cluster_crash_at(s->c, name_of(s, i), f->point, method_of(f),
+                         passes_of(f));
+}
+
+static void arm_hold(struct swarm *s, const struct fault *f)
+{
+    for (EACH_NODE(i, f->victims))
+        cluster_hold_at(s->c, name_of(s, i), f->point, method_of(f),
+                        passes_of(f));
 }
 
 static void break_disk(struct swarm *s, const struct fault *f)
@@ -119,6 +137,12 @@ static void set_clock(struct swarm *s, const struct fault *f)
     }
 }
 
+static void leave_clock(struct swarm *s, const struct fault *f)
+{
+    (void)s;
+    (void)f;
+}
+
 // --- Sockets ---------------------------------------------------------------
 
 static void hide_sockets(struct swarm *s, const struct fault *f)
@@ -148,15 +172,10 @@ static enum cluster_cut cut_of(const struct fault *f)
     return f->refuses ? CUT_REFUSE : CUT_SILENT;
 }
 
-static uint64_t far_side(const struct swarm *s, const struct fault *f)
-{
-    return nodes_allowing(s, f->partners & ~f->victims, ALLOW_CUT);
-}
-
 static void cut_off(struct swarm *s, const struct fault *f)
 {
     struct names victims = nodes_names(s, f->victims);
-    struct names others = nodes_names(s, far_side(s, f));
+    struct names others = nodes_names(s, links_far_side(s, f));
     switch (f->direction) {
     case CALLS_IN:
         cluster_cut(s->c, others.text, victims.text, cut_of(f));
@@ -187,147 +206,40 @@ static void split(struct swarm *s, const struct fault *f)
 
 // --- Messages --------------------------------------------------------------
 
-static uint64_t senders_of(const struct fault *f)
+static void lose_requests(struct swarm *s, const struct fault *f)
 {
-    return f->direction == CALLS_OUT ? f->victims : f->partners;
+    messages_inject(s, f,
+                    (struct cluster_rule){.lose_request_percent = f->percent});
 }
 
-uint64_t fault_receivers(const struct swarm *s, const struct fault *f)
+static void lose_replies(struct swarm *s, const struct fault *f)
 {
-    if (!kind_table[f->kind].has_messages)
-        return nodes_serving(s, f->victims);
-    uint64_t at = f->direction == CALLS_OUT ? f->partners : f->victims;
-    return nodes_serving(s, nodes_allowing(s, at & s->servers, ALLOW_LOSS));
+    messages_inject(s, f,
+                    (struct cluster_rule){.lose_reply_percent = f->percent});
 }
 
-// Such a fault takes one rule in a page, not one for each sender. Clients do
-// not call the methods that servers call.
-static bool is_from_all(const struct swarm *s, const struct fault *f)
+static void make_late(struct swarm *s, const struct fault *f)
 {
-    return senders_of(f) == (s->servers | s->clients) ||
-           (senders_of(f) == s->servers && method_of(f) != NULL);
+    messages_inject(s, f,
+                    (struct cluster_rule){.late_percent = f->percent,
+                                          .late_ticks = f->message_ticks});
 }
 
-static uint64_t nodes_with_method(struct swarm *s, uint64_t set,
-                                  const char *method)
+static void delay(struct swarm *s, const struct fault *f)
 {
-    uint64_t having = 0;
-    for (EACH_NODE(i, set))
-        if (method == NULL ||
-            member_has_method(s->c, &s->c->members[i], method))
-            having |= set_of(i);
-    return having;
+    messages_inject(s, f,
+                    (struct cluster_rule){.delay_percent = f->percent,
+                                          .delay_max_ticks = f->message_ticks});
 }
 
-static void inject(struct swarm *s, const struct fault *f)
+static bool loses_some(const struct fault *f)
 {
-    struct names at = nodes_names(
-        s, nodes_with_method(s, fault_receivers(s, f), method_of(f)));
-    struct names from = nodes_names(s, senders_of(f));
-    struct cluster_rule rule = {
-        .at = at.text,
-        .from = is_from_all(s, f) ? NULL : from.text,
-        .method = method_of(f),
-        // Only one rule applies to a call, so this one repeats its usual delay.
-        .delay_percent = s->call_ticks > 0 ? 100 : 0,
-        .delay_min_ticks = s->call_ticks,
-        .delay_max_ticks = s->call_ticks,
-    };
-    if (f->kind == KIND_LOSE_REQUESTS) {
-        rule.lose_request_percent = f->percent;
-    } else if (f->kind == KIND_LOSE_REPLIES) {
-        rule.lose_reply_percent = f->percent;
-    } else if (f->kind == KIND_LATE) {
-        rule.late_percent = f->percent;
-        rule.late_ticks = f->message_ticks;
-    } else {
-        rule.delay_percent = f->percent;
-        rule.delay_max_ticks += f->message_ticks;
-    }
-    cluster_inject(s->c, &rule);
+    return f->percent > MILD_PERCENT && f->percent < 100;
 }
 
-// --- The table -------------------------------------------------------------
-
-#define MESSAGES(name_, weight_)                                               \
-    {                                                                          \
-        .name = (name_), .weight = (weight_), .has_partners = true,            \
-        .has_messages = true, .begin = inject,                                 \
-    }
-
-const struct kind kind_table[KINDS] = {
-    [KIND_KILL] = {"kill", ALLOW_KILL, USES_PROCESS, 8, .stops = true,
-                   .begin = kill_victims, .end = restart_victims},
-    [KIND_POWER] = {"power", ALLOW_KILL | ALLOW_RESTART, USES_PROCESS, 5,
-                    .stops = true, .begin = fail_power, .end = restart_victims},
-    [KIND_WIPE] = {"wipe", ALLOW_KILL | ALLOW_RESTART | ALLOW_RESTART_EMPTY,
-                   USES_PROCESS, 2, .stops = true, .begin = kill_victims,
-                   .end = restart_victims},
-    [KIND_CRASH] = {"crash", ALLOW_KILL, USES_PROCESS, 6, .stops = true,
-                    .begin = arm_point, .end = end_crash},
-    [KIND_DISK] = {"disk", ALLOW_KILL | ALLOW_RESTART | ALLOW_DISK,
-                   USES_PROCESS | USES_SOCKET, 2, .stops = true,
-                   .begin = break_disk, .end = repair_disk},
-    [KIND_PAUSE] = {"pause", ALLOW_PAUSE, USES_PROCESS, 6,
-                    .begin = pause_victims, .end = resume_victims},
-    [KIND_HOLD] = {"hold", ALLOW_PAUSE, USES_PROCESS, 4, .begin = arm_point},
-    [KIND_HIDE] = {"hide", ALLOW_SOCKET, USES_SOCKET, 5, .begin = hide_sockets,
-                   .end = show_sockets},
-    [KIND_DELETE] = {"delete", ALLOW_KILL | ALLOW_SOCKET,
-                     USES_PROCESS | USES_SOCKET, 2, .stops = true,
-                     .begin = delete_sockets, .end = restart_victims},
-    [KIND_CUT] = {"cut", ALLOW_CUT, 0, 14, .has_partners = true,
-                  .begin = cut_off},
-    [KIND_SPLIT] = {"split", ALLOW_CUT, 0, 4, .begin = split},
-    [KIND_LOSE_REQUESTS] = MESSAGES("lose", 5),
-    [KIND_LOSE_REPLIES] = MESSAGES("lose-replies", 6),
-    [KIND_LATE] = MESSAGES("late", 7),
-    [KIND_DELAY] = MESSAGES("delay", 5),
-    [KIND_CLOCK] = {"clock", ALLOW_CLOCK, 0, 4, .begin = set_clock},
-};
-
-uint64_t kind_victims(const struct swarm *s, enum fault_kind kind, uint64_t set)
+static bool delays_much(const struct fault *f)
 {
-    if (kind_table[kind].has_messages) // a caller need not allow anything
-        return nodes_allowing(s, s->servers, ALLOW_LOSS) != 0 ? set : 0;
-    if ((kind_table[kind].needs & ALLOW_SOCKET) != 0)
-        set = nodes_serving(s, set);
-    return nodes_allowing(s, set, kind_table[kind].needs);
-}
-
-static bool has_room(const struct swarm *s, uint64_t set, int rules, int points)
-{
-    for (EACH_NODE(i, set)) {
-        const struct member *m = &s->c->members[i];
-        if (m->rule_count + rules > FAULT_RULES_MAX ||
-            m->point_count + points > FAULT_CRASHES_MAX)
-            return false;
-    }
-    return true;
-}
-
-bool fault_fits(struct swarm *s, const struct fault *f)
-{
-    const struct kind *kind = &kind_table[f->kind];
-    if (kind->has_messages) {
-        uint64_t at = nodes_with_method(s, fault_receivers(s, f), method_of(f));
-        int rules = is_from_all(s, f) ? 1 : set_size(senders_of(f));
-        return at != 0 && rules > 0 && has_room(s, at, rules, 0);
-    }
-    if (kind->begin == arm_point)
-        return has_room(s, f->victims, 0, 1) &&
-               nodes_with_method(s, f->victims, method_of(f)) == f->victims;
-    return !kind->has_partners || far_side(s, f) != 0;
-}
-
-bool fault_may_last(const struct fault *f)
-{
-    if (method_of(f) != NULL)
-        return false;
-    if (f->kind == KIND_DELAY)
-        return f->message_ticks <= MILD_TICKS;
-    return !kind_table[f->kind].has_messages || f->percent == 100 ||
-           f->percent <= MILD_PERCENT;
+    return f->message_ticks > MILD_TICKS;
 }
 
 // --- In words --------------------------------------------------------------
@@ -344,27 +256,108 @@ static struct names short_names_of(const struct swarm *s, uint64_t set)
     return names;
 }
 
-static void print_calls(const struct swarm *s, const struct fault *f, FILE *out)
+static void describe_victims(const struct swarm *s, const struct fault *f,
+                             FILE *out)
+{
+    fputs(short_names_of(s, f->victims).text, out);
+}
+
+static void describe_point(const struct swarm *s, const struct fault *f,
+                           FILE *out)
+{
+    describe_victims(s, f, out);
+    fprintf(out, " %s %s", crash_kind_text(f->point),
+            method_of(f) != NULL ? f->method : "anything");
+}
+
+static void describe_links(const struct swarm *s, const struct fault *f,
+                           FILE *out)
 {
     static const char *const arrows[] = {
         [CALLS_IN] = "<-", [CALLS_OUT] = "->", [CALLS_BOTH] = "<->"};
+    describe_victims(s, f, out);
     fprintf(out, " %s %s", arrows[f->direction],
             short_names_of(s, f->partners).text);
-    if (kind_table[f->kind].has_messages)
-        fprintf(out, ", %d %% of %s", f->percent,
-                method_of(f) != NULL ? f->method : "all calls");
+}
+
+static void describe_messages(const struct swarm *s, const struct fault *f,
+                              FILE *out)
+{
+    describe_links(s, f, out);
+    fprintf(out, ", %d %% of %s", f->percent,
+            method_of(f) != NULL ? f->method : "all calls");
+}
+
+// --- The table -------------------------------------------------------------
+
+static const struct kind table[] = {
+    [KIND_KILL] = {"kill", &on_nodes, kill_victims, restart_victims,
+                   describe_victims, .needs = ALLOW_KILL, .uses = USES_PROCESS,
+                   .weight = 8, .stops = true, .silences = true},
+    [KIND_POWER] = {"power", &on_nodes, fail_power, restart_victims,
+                    describe_victims, .needs = ALLOW_KILL | ALLOW_RESTART,
+                    .uses = USES_PROCESS, .weight = 5, .at_all_percent = 40,
+                    .stops = true},
+    [KIND_WIPE] = {"wipe", &on_nodes, kill_victims, replace_disks,
+                   describe_victims,
+                   .needs = ALLOW_KILL | ALLOW_RESTART | ALLOW_RESTART_EMPTY,
+                   .uses = USES_PROCESS, .weight = 2, .stops = true,
+                   .wipes = true},
+    [KIND_CRASH] = {"crash", &on_points, arm_crash, end_crash, describe_point,
+                    .needs = ALLOW_KILL, .uses = USES_PROCESS, .weight = 6,
+                    .stops = true},
+    [KIND_DISK] = {"disk", &on_nodes, break_disk, repair_disk, describe_victims,
+                   .needs = ALLOW_KILL | ALLOW_RESTART | ALLOW_DISK,
+                   .uses = USES_PROCESS | USES_SOCKET, .weight = 2,
+                   .stops = true},
+    [KIND_PAUSE] = {"pause", &on_nodes, pause_victims, resume_victims,
+                    describe_victims, .needs = ALLOW_PAUSE,
+                    .uses = USES_PROCESS, .weight = 6, .silences = true},
+    [KIND_HOLD] = {"hold", &on_points, arm_hold, undo, describe_point,
+                   .needs = ALLOW_PAUSE, .uses = USES_PROCESS, .weight = 4},
+    [KIND_HIDE] = {"hide", &on_nodes, hide_sockets, show_sockets,
+                   describe_victims, .needs = ALLOW_SOCKET, .uses = USES_SOCKET,
+                   .weight = 5},
+    [KIND_DELETE] = {"delete", &on_nodes, delete_sockets, restart_victims,
+                     describe_victims, .needs = ALLOW_KILL | ALLOW_SOCKET,
+                     .uses = USES_PROCESS | USES_SOCKET, .weight = 2,
+                     .stops = true, .silences = true},
+    [KIND_CUT] = {"cut", &on_links, cut_off, undo, describe_links,
+                  .needs = ALLOW_CUT, .weight = 14, .silences = true},
+    [KIND_SPLIT] = {"split", &on_nodes, split, undo, describe_victims,
+                    .needs = ALLOW_CUT, .weight = 4, .at_all_percent = 100},
+    [KIND_LOSE_REQUESTS] = {"lose", &on_messages, lose_requests, undo,
+                            describe_messages, .needs = ALLOW_LOSS, .weight = 5,
+                            .limps = loses_some},
+    [KIND_LOSE_REPLIES] = {"lose-replies", &on_messages, lose_replies, undo,
+                           describe_messages, .needs = ALLOW_LOSS, .weight = 6,
+                           .limps = loses_some},
+    [KIND_LATE] = {"late", &on_messages, make_late, undo, describe_messages,
+                   .needs = ALLOW_LOSS, .weight = 7, .limps = loses_some},
+    [KIND_DELAY] = {"delay", &on_messages, delay, undo, describe_messages,
+                    .needs = ALLOW_LOSS, .weight = 5, .limps = delays_much},
+    [KIND_CLOCK] = {"clock", &on_nodes, set_clock, leave_clock,
+                    describe_victims, .needs = ALLOW_CLOCK, .weight = 4},
+};
+_Static_assert(sizeof table / sizeof *table == KINDS, "each kind needs a row");
+const struct kind *const kind_table = table;
+
+uint64_t kind_victims(const struct swarm *s, enum fault_kind kind, uint64_t set)
+{
+    return table[kind].target->victims(s, table[kind].needs, set);
+}
+
+bool fault_may_last(const struct fault *f)
+{
+    const struct kind *kind = &table[f->kind];
+    return method_of(f) == NULL && (kind->limps == NULL || !kind->limps(f));
 }
 
 void fault_describe(const struct swarm *s, struct fault *f)
 {
-    const struct kind *kind = &kind_table[f->kind];
     memset(f->words, 0, sizeof f->words);
     FILE *out = fmemopen(f->words, sizeof f->words - 1, "w");
-    fprintf(out, "%s %s", kind->name, short_names_of(s, f->victims).text);
-    if (kind->has_partners)
-        print_calls(s, f, out);
-    if (kind->begin == arm_point)
-        fprintf(out, " %s %s", crash_kind_text(f->point),
-                method_of(f) != NULL ? f->method : "anything");
+    fprintf(out, "%s ", table[f->kind].name);
+    table[f->kind].describe(s, f, out);
     fclose(out);
 }

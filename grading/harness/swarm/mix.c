@@ -23,6 +23,11 @@ enum {
 
 // --- Parts of a fault ------------------------------------------------------
 
+static bool has_messages(enum fault_kind kind)
+{
+    return kind_table[kind].target == &on_messages;
+}
+
 static enum fault_kind draw_kind(const struct swarm *s, struct random *dice)
 {
     enum fault_kind drawn = KIND_KILL;
@@ -71,7 +76,7 @@ static struct fault draw_pattern(const struct swarm *s, enum fault_kind kind,
                                  struct random *dice)
 {
     struct fault f = {.kind = kind};
-    int directions = kind_table[kind].has_messages ? CALLS_OUT : CALLS_BOTH;
+    int directions = has_messages(kind) ? CALLS_OUT : CALLS_BOTH;
     f.direction = (enum direction)dice_between(dice, CALLS_IN, directions);
     f.percent = dice_percent(dice, 50) ? dice_between(dice, 1, 100)
                                        : dice_scaled(dice, 2, 100);
@@ -119,12 +124,10 @@ static bool was_called(struct count_page *page, int method, uint64_t callers)
 static void draw_method(struct swarm *s, const struct source *from,
                         struct fault *f)
 {
-    uint64_t receivers = fault_receivers(s, f);
+    uint64_t receivers = kind_table[f->kind].target->receivers(s, f);
     uint64_t callers = s->servers | s->clients;
-    if (kind_table[f->kind].has_messages && f->direction == CALLS_IN)
-        callers = f->partners;
-    else if (kind_table[f->kind].has_messages)
-        callers = f->victims;
+    if (has_messages(f->kind))
+        callers = messages_senders(f);
     uint64_t highest = 0;
     for (EACH_NODE(i, receivers)) {
         struct count_page *page =
@@ -147,7 +150,7 @@ static void draw_method(struct swarm *s, const struct source *from,
 void mix_note_activity(struct swarm *s, uint64_t nodes)
 {
     for (EACH_NODE(i, nodes))
-        s->activity[i] = bounds_traffic_of(s, i, s->servers).calls;
+        s->activity[i] = nodes_traffic(s, i, s->servers).calls;
 }
 
 uint64_t mix_busiest(struct swarm *s, uint64_t nodes)
@@ -155,8 +158,7 @@ uint64_t mix_busiest(struct swarm *s, uint64_t nodes)
     uint64_t busiest = 0;
     uint64_t most = 0;
     for (EACH_NODE(i, nodes)) {
-        uint64_t calls =
-            bounds_traffic_of(s, i, s->servers).calls - s->activity[i];
+        uint64_t calls = nodes_traffic(s, i, s->servers).calls - s->activity[i];
         if (busiest == 0 || calls > most) {
             busiest = set_of(i);
             most = calls;
@@ -174,16 +176,17 @@ static enum aim draw_aim(enum fault_kind kind, struct random *dice)
     static const enum aim of_nodes[] = {AIM_SAME, AIM_BUSIEST, AIM_ANY,
                                         AIM_ANY,  AIM_BUSIEST, AIM_SOME};
     int drawn = dice_between(dice, 0, 5);
-    if (kind == KIND_SPLIT || (kind == KIND_POWER && dice_percent(dice, 40)))
+    int at_all = kind_table[kind].at_all_percent;
+    if (at_all == 100 || (at_all > 0 && dice_percent(dice, at_all)))
         return AIM_ALL;
-    return kind_table[kind].has_messages ? of_messages[drawn] : of_nodes[drawn];
+    return has_messages(kind) ? of_messages[drawn] : of_nodes[drawn];
 }
 
 static enum focus_on draw_focus(const struct fault *f, struct random *dice)
 {
-    bool has_method = kind_table[f->kind].has_messages ||
-                      ((f->kind == KIND_CRASH || f->kind == KIND_HOLD) &&
-                       crash_is_in_call(f->point));
+    bool has_method =
+        has_messages(f->kind) || (kind_table[f->kind].target == &on_points &&
+                                  crash_is_in_call(f->point));
     if (!has_method || dice_percent(dice, 25))
         return ON_ALL_METHODS;
     return dice_percent(dice, 85) ? ON_CALLED_METHOD : ON_ANY_METHOD;
@@ -212,7 +215,7 @@ static struct source draw_source(struct swarm *s, int storm_ticks,
                           : dice_scaled(dice, 0, DURATION_MAX);
     from.mean_gap = dice_scaled(dice, 1, GAP_MAX);
     from.next_tick = s->tick + dice_scaled(dice, 0, from.mean_gap);
-    if (kind_table[kind].has_messages && dice_percent(dice, 30)) {
+    if (has_messages(kind) && dice_percent(dice, 30)) {
         from.mean_ticks = FOREVER;
         from.next_tick = s->tick;
     }
@@ -340,12 +343,6 @@ struct fault mix_next(struct swarm *s, struct source *from)
 
 // --- Faults that last ------------------------------------------------------
 
-static bool is_silencing(enum fault_kind kind)
-{
-    return kind == KIND_KILL || kind == KIND_PAUSE || kind == KIND_DELETE ||
-           kind == KIND_CUT;
-}
-
 struct fault mix_lasting(struct swarm *s, uint64_t victims, bool silent,
                          struct random *dice)
 {
@@ -362,9 +359,9 @@ struct fault mix_lasting(struct swarm *s, uint64_t victims, bool silent,
         f.victims = victims;
         f.partners = partners_of(s, partners, victims, dice);
         f.ticks = FOREVER;
-        if (f.kind != KIND_DELAY && !fault_may_last(&f))
+        if (!fault_may_last(&f))
             f.percent = 100;
-        if ((!silent || is_silencing(f.kind)) && fault_may_last(&f) &&
+        if ((!silent || kind_table[f.kind].silences) && fault_may_last(&f) &&
             faults_allow(s, &f))
             return f;
     } while (++draws < LASTING_DRAWS);

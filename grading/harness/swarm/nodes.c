@@ -90,3 +90,28 @@ bool nodes_are_enough(const struct swarm *s, uint64_t set)
             return false;
     return true;
 }
+
+uint64_t nodes_with_method(struct swarm *s, uint64_t set, const char *method)
+{
+    uint64_t having = 0;
+    for (EACH_NODE(i, set))
+        if (method == NULL ||
+            member_has_method(s->c, &s->c->members[i], method))
+            having |= set_of(i);
+    return having;
+}
+
+struct traffic nodes_traffic(struct swarm *s, int from, uint64_t to)
+{
+    struct traffic sum = {0};
+    struct count_page *page =
+        member_counts(s->c, &s->c->members[from], s->c->count);
+    for (int m = 0; m < COUNT_METHODS_MAX; m++)
+        for (EACH_NODE(i, to)) {
+            const struct count *cell = count_at(page, i, m);
+            sum.calls += cell->requests_sent + cell->refused;
+            sum.bytes += cell->request_bytes + cell->reply_bytes;
+        }
+    member_counts_close(page);
+    return sum;
+}

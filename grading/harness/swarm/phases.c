@@ -1,210 +1,20 @@
 // phases.c - the phases of a round, and what each demands: see swarm.h.
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/runtime/alloc.h"
-#include "common/runtime/clock.h"
 #include "common/runtime/world.h"
-#include "grading/harness/check/focus.h"
 #include "grading/harness/swarm/swarm_private.h"
 
 enum {
     ROUNDS_MAX = 2,
-    ANSWERS = 4,         // that each client must get in a phase
-    MUCH_DATA = 1 << 20, // bytes
     // In ticks:
     WARM_UP_MAX = 32,
     STORM_MIN = 16,
     STORM_MAX = 1000,
     STEADY_MIN = 8, // after the first answers, while faults last
     STEADY_MAX = 127,
-    PROCESS_TICKS = 40, // the longest phase with real processes
 };
-
-// --- Time ------------------------------------------------------------------
-
-bool swarm_is_done(const struct swarm *s)
-{
-    return s->work.is_done != NULL && s->work.is_done(s->work.arg);
-}
-
-static void begin_due_faults(struct swarm *s)
-{
-    for (size_t i = 0; i < s->source_count; i++) {
-        struct source *from = &s->sources[i];
-        if (from->next_tick > s->tick)
-            continue;
-        struct fault f = mix_next(s, from);
-        faults_begin(s, f, from->name, from->count);
-    }
-}
-
-static void sleep_ms(struct swarm *s, int64_t ms)
-{
-    if (world_is_simulated()) { // looks between two steps would only cost
-        clock_sleep_ms(ms);
-        cluster_watch(s->c);
-        return;
-    }
-    int64_t until_ms = cluster_clock_ms(s->c) + ms;
-    while (cluster_clock_ms(s->c) < until_ms)
-        cluster_step(s->c);
-}
-
-// Faults often come soon after the clients' step, while operations are running.
-static void pass_tick(struct swarm *s)
-{
-    struct random dice = dice_for(s->c, "tick", (uint64_t)s->tick);
-    int tick_ms = (int)cluster_tick_ms();
-    int first_ms = dice_scaled(&dice, 0, tick_ms);
-    if (s->work.on_tick != NULL)
-        s->work.on_tick(s->work.test);
-    s->work.step(s->work.arg);
-    sleep_ms(s, first_ms);
-    faults_end_due(s);
-    if (!swarm_is_done(s))
-        begin_due_faults(s);
-    faults_end_due(s);
-    sleep_ms(s, tick_ms - first_ms);
-    s->tick++;
-}
-
-void swarm_pass(struct swarm *s, int ticks)
-{
-    for (int i = 0; i < ticks && !swarm_is_done(s); i++)
-        pass_tick(s);
-}
-
-// False if a simulation that shrinks a failure leaves it out.
-static bool takes_place(const struct swarm *s, const char *phase)
-{
-    return world_grants(PLAN_PHASE, phase, (uint64_t)s->round + (s->round == 0),
-                        NULL);
-}
-
-// The length of a phase, within what the work and the world can afford.
-static int draw_ticks(const struct swarm *s, const char *phase, int least,
-                      int most)
-{
-    if (!takes_place(s, phase))
-        return 0;
-    if (s->work.ticks > 0 && most > s->work.ticks)
-        most = s->work.ticks;
-    if (!world_is_simulated() && most > PROCESS_TICKS)
-        most = PROCESS_TICKS;
-    struct random dice = dice_for(s->c, phase, (uint64_t)s->round);
-    if (most <= least)
-        return most;
-    return dice_percent(&dice, 50) ? dice_between(&dice, least, most)
-                                   : dice_scaled(&dice, least, most);
-}
-
-// --- Answers ---------------------------------------------------------------
-
-// What one client, or all work without clients, has been answered.
-struct waiter {
-    const char *client;
-    uint64_t answered;
-    int64_t since_ms; // of its last answer
-    int missing;      // answers
-};
-
-static size_t list_waiters(const struct swarm *s, struct waiter *waiters)
-{
-    size_t count = 0;
-    for (EACH_NODE(i, s->clients))
-        waiters[count++].client = name_of(s, i);
-    if (count == 0)
-        waiters[count++].client = NULL;
-    for (struct waiter *w = waiters; w < waiters + count; w++) {
-        w->answered = s->work.answered(s->work.arg, w->client);
-        w->since_ms = cluster_clock_ms(s->c);
-        w->missing = ANSWERS;
-    }
-    return count;
-}
-
-uint64_t swarm_answered(const struct swarm *s)
-{
-    struct waiter waiters[NAMES_MAX];
-    size_t count = list_waiters(s, waiters);
-    uint64_t all = 0;
-    for (size_t i = 0; i < count; i++)
-        all += waiters[i].answered;
-    return all;
-}
-
-static void print_lasting(const struct swarm *s, FILE *out)
-{
-    for (size_t i = 0; i < s->fault_count; i++)
-        fprintf(out, "\nthis fault lasts: %s", s->faults[i].words);
-    if (s->gone != 0)
-        fprintf(out, "\nfailed permanently: %s", nodes_names(s, s->gone).text);
-}
-
-_Noreturn static void fail_unanswered(struct swarm *s, const char *client)
-{
-    if (s->work.judge != NULL)
-        s->work.judge(s->work.arg);
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    uint64_t pins =
-        client != NULL ? s->pins[cluster_member(s->c, client)->number] : 0;
-    int ticks = s->promise->answer_ticks;
-    if (pins != 0)
-        fprintf(
-            out,
-            "%s got no answer for %d ticks through %s, after all faults had "
-            "ended\nit could call no other server of that group",
-            client, ticks, nodes_names(s, pins).text);
-    else if (client != NULL)
-        fprintf(out,
-                "%s got no answer for %d ticks, although enough servers are "
-                "healthy: %s",
-                client, ticks, s->healthy_names.text);
-    else
-        fprintf(out,
-                "no work was finished for %d ticks, although enough nodes are "
-                "healthy: %s",
-                ticks, s->healthy_names.text);
-    print_lasting(s, out);
-    fclose(out);
-    focus_reset();
-    if (client != NULL)
-        focus_add_span(focus_now(), FOCUS_NODE, slice_text(client),
-                       clock_now_ns() - ticks * cluster_tick_ms() * 1000000, 0);
-    cluster_fail_waiting(s->c, "%s", text);
-}
-
-// Returns whether the client still misses answers.
-static bool look_at(struct swarm *s, struct waiter *w)
-{
-    uint64_t answered = s->work.answered(s->work.arg, w->client);
-    if (answered > w->answered) {
-        w->missing--;
-        w->answered = answered;
-        w->since_ms = cluster_clock_ms(s->c);
-    } else if (cluster_wait_is_over(s->c, w->since_ms,
-                                    s->promise->answer_ticks)) {
-        fail_unanswered(s, w->client);
-    }
-    return w->missing > 0;
-}
-
-void swarm_expect_answers(struct swarm *s)
-{
-    struct waiter waiters[NAMES_MAX];
-    size_t count = list_waiters(s, waiters);
-    bool waits = true;
-    while (waits && !swarm_is_done(s)) { // ends: in time, or the test fails
-        pass_tick(s);
-        waits = false;
-        for (size_t i = 0; i < count; i++)
-            waits = look_at(s, &waiters[i]) || waits;
-    }
-}
 
 // --- The storm -------------------------------------------------------------
 
@@ -226,7 +36,7 @@ void swarm_storm(struct swarm *s)
 {
     int most =
         s->promise->storm_ticks > 0 ? s->promise->storm_ticks : STORM_MAX;
-    int ticks = draw_ticks(s, "storm", STORM_MIN, most);
+    int ticks = phase_ticks(s, "storm", STORM_MIN, most);
     cluster_log(s->c, "a storm of %d ticks begins", ticks);
     rely_on(s, 0);
     mix_draw(s, ticks);
@@ -295,7 +105,7 @@ void swarm_outlast(struct swarm *s)
     struct random dice = dice_for(s->c, "healthy", (uint64_t)s->round);
     // In a simulation, more storms are a better use of some of the time.
     bool is_skipped = dice_percent(&dice, 35) && world_is_simulated();
-    if (is_skipped || swarm_is_done(s) || !takes_place(s, "outlast")) {
+    if (is_skipped || swarm_is_done(s) || !phase_takes_place(s, "outlast")) {
         swarm_heal(s);
         return;
     }
@@ -315,7 +125,7 @@ void swarm_outlast(struct swarm *s)
     for (EACH_NODE(i, others))
         fail_lastingly(s, set_of(i), silent);
     swarm_expect_answers(s);
-    bounds_expect_traffic(s, draw_ticks(s, "steady", STEADY_MIN, STEADY_MAX));
+    bounds_expect_traffic(s, phase_ticks(s, "steady", STEADY_MIN, STEADY_MAX));
     swarm_expect_answers(s);
     if (!s->promise->bounds.needs_all)
         bounds_expect_space(s);
@@ -425,34 +235,6 @@ void swarm_recover(struct swarm *s)
 
 // --- A whole run -----------------------------------------------------------
 
-static void draw_network(struct swarm *s)
-{
-    struct cluster *c = s->c;
-    uint32_t flags = cluster_last_flags(c);
-    if (swarm_draws(c, "callers notice a loss at once", 40))
-        flags |= FAULT_FAST_LOSS;
-    if (swarm_draws(c, "no call is refused", 10))
-        flags |= FAULT_NO_REFUSED;
-    cluster_flags(c, flags);
-    int most = s->promise->slow_ticks;
-    s->call_ticks = s->work.call_ticks;
-    // Copying much data takes time only on a slow network.
-    int percent = s->work.data_bytes > MUCH_DATA ? 80 : 25;
-    if (most > s->call_ticks && swarm_draws(c, "a slow network", percent))
-        s->call_ticks = swarm_draw(c, "ticks of a call", 1, most);
-    if (s->call_ticks == 0)
-        return;
-    uint64_t at = nodes_serving(s, nodes_allowing(s, s->servers, ALLOW_LOSS));
-    cluster_inject(
-        c, &(struct cluster_rule){.at = nodes_names(s, at).text,
-                                  .from = nodes_names(s, s->servers).text,
-                                  .delay_percent = 100,
-                                  .delay_min_ticks = s->call_ticks,
-                                  .delay_max_ticks = s->call_ticks,
-                                  .fallback = true});
-    s->slow_rule = cluster_last_fault(c);
-}
-
 struct swarm *swarm_begin(struct cluster *c,
                           const struct swarm_promise *promise,
                           struct swarm_work work)
@@ -475,16 +257,16 @@ struct swarm *swarm_begin(struct cluster *c,
     s->is_careful = promise->can_crash != NULL &&
                     !swarm_draws(c, "servers crash at any time", 20);
     world_may_stall();
-    draw_network(s);
+    network_draw(s);
     if (!swarm_draws(c, "faults from the start", 25))
-        swarm_pass(s, draw_ticks(s, "warm-up", 1, WARM_UP_MAX));
+        swarm_pass(s, phase_ticks(s, "warm-up", 1, WARM_UP_MAX));
     return s;
 }
 
 bool swarm_next_round(struct swarm *s)
 {
     while (s->round++ < s->rounds && !swarm_is_done(s))
-        if (takes_place(s, "round"))
+        if (phase_takes_place(s, "round"))
             return true;
     return false;
 }
@@ -492,8 +274,7 @@ bool swarm_next_round(struct swarm *s)
 void swarm_end(struct swarm *s)
 {
     swarm_heal(s);
-    cluster_undo(s->c, s->slow_rule);
-    cluster_flags(s->c, s->flags);
+    network_restore(s);
     free(s);
 }
 

@@ -1,12 +1,18 @@
 // swarm_private.h - what the files of the fault generator share (swarm.h).
 //
-//     dice.c     keyed random numbers
-//     nodes.c    sets of nodes, and what the promise says about them
-//     kinds.c    the kinds of faults: how each begins and ends
-//     mix.c      draws the sources of faults, and the faults of a source
-//     faults.c   the faults that last now
-//     phases.c   a round, and what it demands
-//     bounds.c   memory, disks and traffic
+// Each file calls only those above it:
+//
+//     dice.c      keyed random numbers
+//     nodes.c     sets of nodes, and what the promise says about them
+//     network.c   the conditions of the network that last for a whole run
+//     targets.c   what faults can hit: nodes, points, links, messages
+//     kinds.c     the kinds of faults: how each begins, ends and is described
+//     faults.c    the faults that last now
+//     mix.c       draws the sources of faults, and the faults of a source
+//     ticks.c     lets time pass
+//     answers.c   demands answers
+//     bounds.c    demands bounded memory, disks and traffic
+//     phases.c    a round
 //
 // A set of nodes has a bit for each member's number (cluster_set_of).
 #ifndef GRADING_SWARM_PRIVATE_H
@@ -22,6 +28,7 @@ enum {
     FAULTS_MAX = 32, // that last at the same time
     FOREVER = INT_MAX / 2,
     WORDS_BYTES = 80,
+    MUCH_DATA = 1 << 20, // bytes
 };
 
 // --- dice.c ---
@@ -77,21 +84,43 @@ struct fault {
     char words[WORDS_BYTES];
 };
 
+static inline const char *method_of(const struct fault *f)
+{
+    return f->method[0] != '\0' ? f->method : NULL;
+}
+
 // What a fault occupies at its victims: no two faults have the same at once.
 enum { USES_PROCESS = 1, USES_SOCKET = 2 };
 
-struct kind {
-    const char *name; // one word, in traces and marks
-    unsigned needs;   // ALLOW_...: all of these, at the victims
-    unsigned uses;    // USES_...
-    int weight;       // how many seeds have it, relative to the other kinds
-    bool stops;       // it ends the victim's incarnation, sooner or later
-    bool has_partners;
-    bool has_messages; // it affects single messages, perhaps of one method
-    void (*begin)(struct swarm *s, const struct fault *f);
-    void (*end)(struct swarm *s, const struct fault *f); // NULL: cluster_undo
+struct target {
+    // The nodes of `set` that can be victims of a kind with these needs.
+    uint64_t (*victims)(const struct swarm *s, unsigned needs, uint64_t set);
+    // The nodes whose served methods the fault may name.
+    uint64_t (*receivers)(const struct swarm *s, const struct fault *f);
+    // Whether the fault would affect anything, and the fault pages have room.
+    bool (*fits)(struct swarm *s, const struct fault *f);
 };
-extern const struct kind kind_table[KINDS];
+
+struct kind {
+    // Each row has these.
+    const char *name; // one word, in traces and marks
+    const struct target *target;
+    void (*begin)(struct swarm *s, const struct fault *f);
+    void (*end)(struct swarm *s, const struct fault *f);
+    void (*describe)(const struct swarm *s, const struct fault *f, FILE *out);
+
+    unsigned needs;     // ALLOW_...: all of these
+    unsigned uses;      // USES_...
+    int weight;         // how many seeds have it, relative to the other kinds
+    int at_all_percent; // of its sources hit all nodes at once
+    bool stops;         // it ends the victim's incarnation, sooner or later
+    bool wipes;         // and the victim's disk is lost
+    bool silences;      // it can make a node fail completely
+    // Whether the fault leaves a link neither dead nor nearly well. NULL:
+    // never.
+    bool (*limps)(const struct fault *f);
+};
+extern const struct kind *const kind_table; // by enum fault_kind
 
 // How a source finds the victim of each of its faults.
 enum aim {
@@ -162,6 +191,11 @@ struct swarm {
     uint64_t pins[NAMES_MAX];
 };
 
+static inline bool swarm_is_done(const struct swarm *s)
+{
+    return s->work.is_done != NULL && s->work.is_done(s->work.arg);
+}
+
 // --- nodes.c ---
 
 // for (EACH_NODE(i, set)) ...: `i` is the number of each member of the set.
@@ -199,24 +233,54 @@ uint64_t nodes_running(struct swarm *s, uint64_t set);
 uint64_t nodes_allowing(const struct swarm *s, uint64_t set, unsigned allows);
 uint64_t nodes_serving(const struct swarm *s, uint64_t set);
 uint64_t nodes_restartable(const struct swarm *s, uint64_t set);
+uint64_t nodes_with_method(struct swarm *s, uint64_t set, const char *method);
 // These nodes and the other nodes of their groups.
 uint64_t nodes_of_groups(const struct swarm *s, uint64_t set);
 // Whether each group has as many of these nodes as it needs.
 bool nodes_are_enough(const struct swarm *s, uint64_t set);
+
+// What a node has sent to the nodes `to`, and what they have replied.
+struct traffic {
+    uint64_t calls; // the refused ones too
+    uint64_t bytes;
+};
+struct traffic nodes_traffic(struct swarm *s, int from, uint64_t to);
+
+// --- network.c ---
+
+void network_draw(struct swarm *s);
+void network_restore(struct swarm *s);
+
+// --- targets.c ---
+
+extern const struct target on_nodes, on_points, on_links, on_messages;
+
+// The partners that the victims can be cut off from.
+uint64_t links_far_side(const struct swarm *s, const struct fault *f);
+uint64_t messages_senders(const struct fault *f);
+// Applies the effects of `rule` to the messages that `f` selects.
+void messages_inject(struct swarm *s, const struct fault *f,
+                     struct cluster_rule rule);
 
 // --- kinds.c ---
 
 // The nodes of `set` at which the fault model allows this kind.
 uint64_t kind_victims(const struct swarm *s, enum fault_kind kind,
                       uint64_t set);
-// Whether the fault would affect anything, and the fault pages have room.
-bool fault_fits(struct swarm *s, const struct fault *f);
-// The nodes whose served methods the fault may name.
-uint64_t fault_receivers(const struct swarm *s, const struct fault *f);
 // Whether it leaves a link dead, or nearly well. No assignment promises to
 // notice a node that limps: one that loses half of its calls, or one method.
 bool fault_may_last(const struct fault *f);
 void fault_describe(const struct swarm *s, struct fault *f);
+
+// --- faults.c ---
+
+// Begins the k-th fault of `who`. False: the fault model or another fault
+// prevents it now, or a replay leaves it out.
+bool faults_begin(struct swarm *s, struct fault f, const char *who, uint64_t k);
+bool faults_allow(struct swarm *s, const struct fault *f);
+void faults_end_due(struct swarm *s);
+// Ends all faults that harm one of these nodes.
+void faults_end_at(struct swarm *s, uint64_t nodes);
 
 // --- mix.c ---
 
@@ -232,33 +296,23 @@ void mix_note_activity(struct swarm *s, uint64_t nodes);
 struct fault mix_lasting(struct swarm *s, uint64_t victims, bool silent,
                          struct random *dice);
 
-// --- faults.c ---
+// --- ticks.c ---
 
-// Begins the k-th fault of `who`. False: the fault model or another fault
-// prevents it now, or a replay leaves it out.
-bool faults_begin(struct swarm *s, struct fault f, const char *who, uint64_t k);
-bool faults_allow(struct swarm *s, const struct fault *f);
-void faults_end_due(struct swarm *s);
-// Ends all faults that harm one of these nodes.
-void faults_end_at(struct swarm *s, uint64_t nodes);
+void ticks_pass_one(struct swarm *s);
+// False if a simulation that shrinks a failure leaves the phase out.
+bool phase_takes_place(const struct swarm *s, const char *phase);
+// The length of a phase, within what the work and the world can afford.
+int phase_ticks(const struct swarm *s, const char *phase, int least, int most);
+
+// --- answers.c ---
+
+uint64_t swarm_answered(const struct swarm *s); // of all clients
 
 // --- bounds.c ---
-
-// What a node has sent to the nodes `to`, and what they have replied.
-struct traffic {
-    uint64_t calls; // the refused ones too
-    uint64_t bytes;
-};
-struct traffic bounds_traffic_of(struct swarm *s, int from, uint64_t to);
 
 // Passes so many ticks, in which healthy servers must not send too much.
 void bounds_expect_traffic(struct swarm *s, int ticks);
 // Passes ticks until no healthy server has too much in memory or on its disk.
 void bounds_expect_space(struct swarm *s);
-
-// --- phases.c ---
-
-uint64_t swarm_answered(const struct swarm *s); // of all clients
-bool swarm_is_done(const struct swarm *s);
 
 #endif
