@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "grading/harness/workload/store_audit.h"
+
 // --- Node states for failure messages --------------------------------------
 
 static void describe_view(struct cluster *c, FILE *out)
@@ -62,6 +64,7 @@ static void describe(struct cluster *c, FILE *out)
 void start_slow_views(struct cluster *c, int ticks)
 {
     cluster_describe(c, describe);
+    store_audit_begin(c);
     cluster_start(c, "views", "viewd --tick %d", cluster_long_tick_ms(ticks));
 }
 

@@ -10,6 +10,7 @@
 
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/expect.h"
+#include "grading/harness/cluster/audit.h"
 
 enum {
     PEERS_MAX = 8,
@@ -63,6 +64,16 @@ void peers_start_later(struct peers *p, const char *name)
                   cluster_long_tick_ms(p->ticks));
 }
 
+// Each answer is compared with the earlier ones.
+static void read_back(void *peers)
+{
+    struct peers *p = peers;
+    for (int64_t instance = 0; instance < INSTANCES_MAX; instance++)
+        for (unsigned i = 0; i < p->count && p->known[instance].count > 0; i++)
+            if (cluster_starts(p->c, names[i]) > 0 && peers_awake(p, names[i]))
+                peers_fate(p, names[i], instance);
+}
+
 static struct peers *begin(struct cluster *c, unsigned count, const char *later,
                            int ticks)
 {
@@ -79,6 +90,7 @@ static struct peers *begin(struct cluster *c, unsigned count, const char *later,
     for (unsigned i = 0; i < count; i++)
         if (strstr(later, names[i]) == NULL)
             peers_start_later(p, names[i]);
+    audit_with(c, &(struct auditor){.read_back = read_back, .arg = p});
     return p;
 }
 
@@ -100,6 +112,7 @@ struct peers *peers_begin_patient(struct cluster *c, unsigned count, int ticks)
 
 void peers_end(struct peers *p)
 {
+    audit_with(p->c, NULL);
     for (size_t i = 0; i < INSTANCES_MAX; i++)
         for (unsigned k = 0; k < p->known[i].count; k++)
             free(p->known[i].values[k].data);

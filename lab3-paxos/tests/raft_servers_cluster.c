@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "grading/harness/workload/store_audit.h"
 #include "lab3-paxos/raft/api.pb-c.h"
 
 static const struct cluster_role roles[] = {
@@ -174,6 +175,7 @@ void start_on_raft(struct cluster *c, int count)
 void start_on_raft_with(struct cluster *c, int count, const char *options)
 {
     cluster_describe(c, describe);
+    store_audit_begin(c);
     for (int i = 0; i < count; i++)
         cluster_launch(
             c, names[i], "kvd --log raft --disk disk/%s --peers %s --tick %d%s",

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/cluster/audit.h"
 
 const char *const admin_names[CLIENTS] = {"n1", "n2", "n3", "n4", "n5", "n6"};
 
@@ -258,13 +259,15 @@ static void judge_changes(struct admins *l)
 
 // An operation that began when another one had been answered gets at least its
 // configuration, and a newer one if it is a Join or a Leave.
-static void judge_times(struct admins *l)
+static void judge_times(void *admins)
 {
+    struct admins *l = admins;
     for (size_t i = 0; i < l->count; i++)
         for (size_t k = 0; k < l->count; k++) {
             const struct operation *a = &l->operations[i];
             const struct operation *b = &l->operations[k];
-            if (a->ended >= b->begun || b->kind == OLD_QUERY)
+            if (a->config == NULL || b->config == NULL ||
+                a->ended >= b->begun || b->kind == OLD_QUERY)
                 continue;
             uint64_t least = a->config->number + is_new(b);
             if (b->config->number < least)
@@ -278,6 +281,15 @@ static void judge_times(struct admins *l)
 }
 
 // --- Begin and end ---------------------------------------------------------
+
+static void read_back(void *admins)
+{
+    struct admins *l = admins;
+    eventually(l->c, rests(l), SOON,
+               "all operations that have begun are answered");
+    read_all(l);
+    judge_changes(l);
+}
 
 struct admins *admins_begin(struct cluster *c, int count)
 {
@@ -293,16 +305,15 @@ struct admins *admins_begin(struct cluster *c, int count)
     }
     struct admins *l = xcalloc(1, sizeof *l);
     l->c = c;
+    audit_with(c, &(struct auditor){read_back, judge_times, l});
     return l;
 }
 
 void admins_end(struct admins *l)
 {
-    eventually(l->c, rests(l), SOON,
-               "all operations that have begun are answered");
-    read_all(l);
-    judge_changes(l);
+    read_back(l);
     judge_times(l);
+    audit_with(l->c, NULL);
     for (size_t i = 0; i < l->count; i++)
         config_free(l->operations[i].config);
     for (size_t n = 0; n < CONFIGS; n++)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "grading/harness/workload/store_audit.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/tests/names.h"
@@ -78,6 +79,7 @@ static void await_group(struct cluster *c, char group)
 void start_groups(struct cluster *c, const char *groups)
 {
     cluster_describe(c, describe_groups);
+    store_audit_begin(c);
     for (int i = 1; i <= REPLICAS; i++) {
         char name[8];
         server_name('m', i, name, sizeof name);

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "grading/harness/workload/store_audit.h"
+
 enum {
     REPLICA = ALLOW_KILL | ALLOW_PAUSE | ALLOW_LOSS | ALLOW_CUT | ALLOW_SOCKET |
               ALLOW_RESTART | ALLOW_RESTART_EMPTY | ALLOW_DISK,
@@ -38,6 +40,7 @@ void start_raft_groups(struct cluster *c, const char *groups,
     int count = REPLICAS * (1 + (int)strlen(groups));
     int tick = (int)cluster_tick_ms();
     cluster_describe(c, describe_groups);
+    store_audit_begin(c);
     for (int i = 0; i < REPLICAS; i++)
         cluster_launch(c, servers[i],
                        "masterd --log raft --disk disk/%s --tick %d%s",

@@ -7,8 +7,10 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/rule.h"
+#include "grading/harness/workload/store_audit.h"
 #include "grading/recorder.h"
 #include "grading/workload.h"
+#include "lab4-shardkv/tests/txn_audit.h"
 
 enum {
     OPS = 16,
@@ -88,6 +90,7 @@ void txn_begin_for(struct cluster *c, const char *client,
     request.n_acts = count;
     request.timeout_ms = (uint32_t)(ticks * cluster_tick_ms());
     request.report_not_run = true;
+    store_audit_add(&txn_audit_client);
     client_begin(c, client, &method, &request.base);
     client_describe(c, client, "the transaction");
 }
@@ -490,6 +493,7 @@ struct bank *bank_open(struct cluster *c, const char *clients,
     b->cluster = c;
     b->recorder =
         recorder_begin(c, "the transactions are not strictly serializable");
+    cluster_judge_first(c, recorder_judge_so_far, b->recorder);
     b->accounts = accounts;
     b->names = xstrdup(clients);
     char *rest = b->names;
@@ -549,6 +553,7 @@ void bank_close(struct bank *b)
         cluster_fail_waiting(b->cluster, "%s's last audit has no answer",
                              auditor->name);
     check_audit(b, answer);
+    cluster_judge_first(b->cluster, NULL, NULL);
     recorder_end(b->recorder);
     free(b->names);
     free(b);
@@ -571,7 +576,7 @@ static void rely_on(void *bank, const char *healthy)
 
 static void judge(void *bank)
 {
-    recorder_end(((struct bank *)bank)->recorder);
+    recorder_judge_so_far(((struct bank *)bank)->recorder);
 }
 
 // A transaction has locks until all of its groups know that it has ended.

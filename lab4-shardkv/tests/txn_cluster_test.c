@@ -529,7 +529,8 @@ static void a_shard_with_a_locked_key_does_not_move(struct cluster *c)
           "b1 adopts a configuration that takes a locked shard away");
     cluster_clear(c);
     await_settled(c, "ab");
-    ck_assert_msg(serves(c, "a1", shard), "a1 does not serve shard %u", shard);
+    if (!serves(c, "a1", shard))
+        cluster_fail(c, "a1 does not serve shard %u", shard);
     RUN(c, "k1", OK, {key.a, "1", "2"}, {key.b, "1", "2"});
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/cluster/audit.h"
 #include "lab5-causal/api.pb-c.h"
 
 enum {
@@ -30,6 +31,18 @@ const struct cluster_lab lab5 = {
     "servers crash, pause, are cut off and lose their sockets, but keep their "
     "disks"};
 
+// An audit ends before servers have to converge, so it never demands that.
+static void read_back(void *run)
+{
+    _Static_assert((int)AUDIT_SIMULATED_TICKS < (int)SOON, "see above");
+    run_settle(run);
+}
+
+static void judge(void *run)
+{
+    recording_judge(((struct run *)run)->recording);
+}
+
 struct run *run_begin(struct cluster *c, int servers, enum sessions sessions)
 {
     struct run *r = xcalloc(1, sizeof *r);
@@ -52,6 +65,7 @@ struct run *run_begin(struct cluster *c, int servers, enum sessions sessions)
             3 * servers - 1, "s1,s2,s3,s4,s5", s, (int)cluster_tick_ms());
     }
     cluster_start_clerks(c, "c0 c1 c2 c3 c4 c5 c6", " ");
+    audit_with(c, &(struct auditor){read_back, judge, r});
     return r;
 }
 
@@ -137,11 +151,15 @@ void run_start(struct run *r, bool put, int client, int server, int key)
     free(request.value);
 }
 
-static void keep_token(struct run *r, struct token *t, ProtobufCBinaryData from)
+static void check_token(struct run *r, ProtobufCBinaryData from)
 {
     if (from.len > TOKEN_BYTES_MAX)
         cluster_fail(r->c, "a token has %zu bytes; the limit is %d", from.len,
                      TOKEN_BYTES_MAX);
+}
+
+static void keep_token(struct token *t, ProtobufCBinaryData from)
+{
     t->size = from.len;
     if (from.len > 0)
         memcpy(t->bytes, from.data, from.len);
@@ -154,6 +172,11 @@ static void note_reply(struct run *r, struct user *u,
     if (reply->refusal[0] != '\0')
         cluster_fail(r->c, "s%d refuses a request within the limits: %.200s",
                      o->server, reply->refusal);
+    // First, since an audit must not judge a Get whose values are not noted.
+    if (!reply->behind && r->sessions && o->client != 0)
+        check_token(r, reply->session);
+    if (!reply->behind && !o->put)
+        check_token(r, reply->context);
     o->outcome = reply->behind ? BEHIND : DONE;
     if (reply->behind && (u->servers & ~(1u << o->server)) == 0)
         cluster_fail(r->c,
@@ -163,7 +186,7 @@ static void note_reply(struct run *r, struct user *u,
     if (reply->behind)
         return;
     if (r->sessions && o->client != 0) {
-        keep_token(r, &u->session, reply->session);
+        keep_token(&u->session, reply->session);
         u->previous = u->running;
         u->servers |= 1u << o->server;
     }
@@ -171,7 +194,7 @@ static void note_reply(struct run *r, struct user *u,
     o->stamp_count = reply->stamp_count;
     if (o->put)
         return;
-    keep_token(r, &u->contexts[o->key], reply->context);
+    keep_token(&u->contexts[o->key], reply->context);
     u->read[o->key] = u->running;
     o->values = xcalloc(reply->n_values + 1, sizeof *o->values);
     for (size_t i = 0; i < reply->n_values; i++)
@@ -284,6 +307,7 @@ void run_end(struct run *r)
 {
     run_settle(r);
     recording_judge(r->recording);
+    audit_with(r->c, NULL);
     for (int i = 0; i < r->count; i++)
         free(r->ops[i].values);
     recording_free(r->recording);

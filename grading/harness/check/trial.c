@@ -74,6 +74,19 @@ void trial_unsolved(const char *what)
         unsolved_record(page->unsolved, sizeof page->unsolved, what);
 }
 
+// What the test needs that is not implemented; "": nothing. A function that did
+// nothing yet matters if the test failed, and is of its part or an earlier one.
+static const char *find_to_do(bool has_failed)
+{
+    const char *what = page->unsolved;
+    if (what[0] != UNSOLVED_YET)
+        return what;
+    what++;
+    bool is_needed =
+        has_failed && strncmp(what, current->part, strcspn(what, " ")) <= 0;
+    return is_needed ? what : "";
+}
+
 // --- in the test's process ---
 
 void unit_rule(const char *section, const char *sentence)
@@ -121,6 +134,41 @@ void trial_declare(enum finding finding)
     if (page->declared == FINDING_PASSED ||
         finding_whose(finding) == WHOSE_MACHINE)
         page->declared = finding;
+}
+
+bool trial_has_wrong_answer(void)
+{
+    return page != NULL && page->checks_answers;
+}
+
+bool trial_has_finding(void)
+{
+    return page == NULL || page->checks_answers ||
+           page->declared != FINDING_PASSED || find_to_do(true)[0] != '\0';
+}
+
+struct trial_notes {
+    struct page page;
+};
+
+struct trial_notes *trial_take_notes(void)
+{
+    struct trial_notes *notes = xmalloc(sizeof *notes);
+    notes->page = *page;
+    unit_rule_end();
+    focus_reset();
+    return notes;
+}
+
+void trial_restore_notes(struct trial_notes *notes)
+{
+    page->cause = notes->page.cause;
+    page->waited = notes->page.waited;
+    page->declared = notes->page.declared;
+    page->focus = notes->page.focus;
+    page->rule = notes->page.rule;
+    memcpy(page->unsolved, notes->page.unsolved, sizeof page->unsolved);
+    free(notes);
 }
 
 void trial_fail_as(const struct trial *t, const char *message)
@@ -387,23 +435,10 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
     t->behind = tr_rtype(result) == CK_ERROR;
 }
 
-// What the test needs that is not implemented; "": nothing. A function that did
-// nothing yet matters if the test failed, and is of its part or an earlier one.
-static const char *find_to_do(SRunner *runner)
-{
-    const char *what = page->unsolved;
-    if (what[0] != UNSOLVED_YET)
-        return what;
-    what++;
-    bool is_needed = srunner_ntests_failed(runner) != 0 &&
-                     strncmp(what, current->part, strcspn(what, " ")) <= 0;
-    return is_needed ? what : "";
-}
-
 static void judge(struct trial *t, SRunner *runner, double limit_s)
 {
     TestResult **results = srunner_results(runner);
-    const char *to_do = find_to_do(runner);
+    const char *to_do = find_to_do(srunner_ntests_failed(runner) != 0);
     if (srunner_ntests_run(runner) != 1)
         failed(t, FINDING_NO_RESULT, VERDICT_ERROR,
                xstrdup("Check has not run it"));

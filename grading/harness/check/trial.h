@@ -70,6 +70,17 @@ void trial_waited_outside(void);
 // the finding follows from the cause.
 void trial_declare(enum finding finding);
 
+// In the test's process: whether a failure would now be a wrong answer; and
+// whether it would be that, a declared finding, or code that is not written.
+bool trial_has_wrong_answer(void);
+bool trial_has_finding(void);
+
+// In the test's process: sets aside what has been noted for the next failure
+// (its cause, rule and focus), so that other checks can run first. Restoring
+// frees the notes, and discards all that these checks have noted.
+struct trial_notes *trial_take_notes(void);
+void trial_restore_notes(struct trial_notes *notes);
+
 // In the test's process: fails with the place, cause and rule of `t`, a run
 // that the test has made itself, and with this message.
 _Noreturn void trial_fail_as(const struct trial *t, const char *message);

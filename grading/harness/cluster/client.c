@@ -48,6 +48,7 @@ struct client {
     int64_t ended_ns; // INT64_MAX: it runs
     struct cluster *cluster;
     uint64_t history;  // a hash of its answers
+    bool is_observed;  // its last operation: audit_observe
     bool has_given_up; // for client_expect_retries
 };
 
@@ -175,6 +176,48 @@ static ProtobufCMessage *copy_of(const ProtobufCMessage *message)
     return copy;
 }
 
+// The caller holds cl->lock.
+static void observe(struct cluster *c, struct client *cl, const char *name)
+{
+    if (c->observe == NULL || cl->request == NULL || cl->is_observed)
+        return;
+    cl->is_observed = true;
+    cluster_stamp_keep(c, cl->begun, cl->begun_ns);
+    cluster_stamp_keep(c, cl->ended, cl->ended_ns);
+    c->observe(&(struct observed){
+        .client = name,
+        .request = cl->request,
+        .reply = cl->state == CLIENT_OK ? cl->answer.reply : NULL,
+        .begun = cl->begun,
+        .ended = cl->ended,
+    });
+}
+
+void clients_observe(struct cluster *c, bool also_running)
+{
+    for (struct member *m = c->members; m < c->members + c->count; m++) {
+        if (m->client == NULL)
+            continue;
+        mutex_lock(&m->client->lock);
+        if (also_running || m->client->state != CLIENT_RUNNING)
+            observe(c, m->client, m->name);
+        mutex_unlock(&m->client->lock);
+    }
+}
+
+const ProtobufCMessageDescriptor *
+audit_idle_client(struct cluster *c, int number, const char **name)
+{
+    if (number >= c->count)
+        return NULL;
+    const struct member *m = &c->members[number];
+    if (m->client == NULL || m->client->request == NULL || !member_runs(c, m) ||
+        client_result(c, m->name, NULL) == CLIENT_RUNNING)
+        return NULL;
+    *name = m->name;
+    return m->client->request->descriptor; // only this thread writes it
+}
+
 void client_begin(struct cluster *c, const char *client,
                   const struct rpc_method *method,
                   const ProtobufCMessage *request)
@@ -183,7 +226,9 @@ void client_begin(struct cluster *c, const char *client,
     mutex_lock(&cl->lock);
     bool busy = cl->state == CLIENT_RUNNING;
     if (!busy) {
+        observe(c, cl, client);
         forget_operation(cl);
+        cl->is_observed = false;
         cl->method = *method;
         cl->request = copy_of(request);
         snprintf(cl->what, sizeof cl->what, "%s by %s", method->name, client);
@@ -377,6 +422,8 @@ enum rpc_outcome cluster_ask(struct cluster *c, const char *name,
     subjects_add(focus_now(), request);
     note_poll(c, m, method);
     int64_t deadline_ms = clock_now_ms() + ASK_TICKS * cluster_tick_ms();
+    if (deadline_ms > audit_deadline_ms(c))
+        deadline_ms = audit_deadline_ms(c);
     rpc_call(c->asking, path, method, request, deadline_ms, answer);
     // A node may be ready before its control server is.
     while (answer->outcome == RPC_REFUSED && member_runs(c, m) &&

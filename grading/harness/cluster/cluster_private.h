@@ -17,6 +17,7 @@
 #include "common/runtime/process.h"
 #include "common/runtime/random.h"
 #include "grading/cluster.h"
+#include "grading/harness/cluster/audit.h"
 #include "grading/harness/trace/fault_log.h"
 
 enum {
@@ -98,6 +99,9 @@ struct cluster {
     void (*describe)(struct cluster *c, FILE *out); // NULL: there is none
     void (*judge)(void *arg); // cluster_judge_first; NULL: none
     void *judge_arg;
+    struct auditor auditor;
+    void (*observe)(const struct observed *operation); // NULL: none
+    struct audit *audit;                               // NULL: none has begun
     // The nodes that the current wait has asked, and its last method.
     uint64_t polled;
     const char *polled_method;
@@ -143,6 +147,23 @@ void cluster_fact(struct cluster *c, enum fact_kind kind, int node,
 // The same for each node that is in the process of `home`.
 void cluster_fact_at(struct cluster *c, enum fact_kind kind,
                      const struct member *home);
+
+struct failure {
+    const char *file;
+    int line;
+    const char *text;
+};
+_Noreturn void failure_report(struct failure f); // to Check
+
+// --- audit.c: what follows a failure ---
+
+// Audits the test, and ends it. Returns only if no audit is due.
+void audit_failure(struct cluster *c, struct failure first);
+// During an audit: its current stage has ended without a wrong answer.
+_Noreturn void audit_go_on(struct cluster *c);
+int64_t audit_deadline_ms(const struct cluster *c); // CLOCK_NEVER: no audit
+// Adds the first failure to the message of a wrong answer. Owned.
+char *audit_explain(const struct cluster *c, const char *wrong);
 
 // --- stacks.c: what a node hangs at ---
 
@@ -261,6 +282,8 @@ void sandbox_close(struct cluster *c, struct member *home, bool in_order);
 
 // Restarts nodes that are to return. Call often.
 void search_look(struct cluster *c);
+// The search chooses no more faults, and ends none.
+void search_stop(struct cluster *c);
 
 // --- in_gdb.c: the node that UNIT_GDB names ---
 
@@ -294,6 +317,8 @@ void client_attach(struct cluster *c, struct member *m);
 // A line, behind a newline, for each operation that has not ended; these
 // operations join the focus.
 void clients_print_running(struct cluster *c, FILE *out);
+// Passes each client's last operation to c->observe, unless it has it already.
+void clients_observe(struct cluster *c, bool also_running);
 void clients_stop(struct cluster *c);
 
 // --- grading/harness/seeds, in test programs that are linked with the

@@ -124,12 +124,17 @@ void cluster_search_begin(struct cluster *c, const struct cluster_search *s)
         c->story = NULL; // a repeated run's log is never shown
 }
 
-void cluster_search_end(struct cluster *c)
+void search_stop(struct cluster *c)
 {
     world_offer(NULL);
     cluster_log_as(c, FACT_DETAIL, "no more faults");
     free(c->searched);
     c->searched = NULL;
+}
+
+void cluster_search_end(struct cluster *c)
+{
+    search_stop(c);
     thread_join(c->resumer);
     for (int i = 0; i < c->count; i++) {
         struct member *m = &c->members[i];

@@ -270,6 +270,7 @@ static void audit(struct cluster *c)
 void cluster_tear_down(struct cluster *c)
 {
     cluster_here("the end of the test", 0);
+    audit_with(c, NULL);
     cluster_log(c, "end");
     for (int i = 0; i < c->count; i++)
         fault_clear_rules(c->members[i].faults);

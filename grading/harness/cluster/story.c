@@ -197,9 +197,19 @@ static const char *blame_limit(struct cluster *c, const char *message)
     return xasprintf("%s%s", why, cluster_log_tail(c, culprit->name));
 }
 
+void failure_report(struct failure f)
+{
+    _ck_assert_failed(f.file, f.line, f.text, NULL);
+    abort(); // not reached: the line above ends the test
+}
+
 // Ends the test. Behind the message come the nodes' states.
 static _Noreturn void end_test(struct cluster *c, const char *message)
 {
+    if (c->audit != NULL && !trial_has_wrong_answer())
+        audit_go_on(c);
+    if (c->audit != NULL)
+        message = audit_explain(c, message);
     void (*judge)(void *arg) = c->judge;
     c->judge = NULL;
     blame_outside(c);
@@ -222,8 +232,9 @@ static _Noreturn void end_test(struct cluster *c, const char *message)
                  "processor most of the time (try J=1)");
     describe_nodes(c, text, sizeof text);
     cluster_note_unsolved(c);
-    _ck_assert_failed(here_file, here_line, text, NULL);
-    abort(); // not reached: the line above ends the test
+    const struct failure failure = {here_file, here_line, text};
+    audit_failure(c, failure);
+    failure_report(failure);
 }
 
 void cluster_fail(struct cluster *c, const char *format, ...)
@@ -300,7 +311,8 @@ void cluster_fail_waiting(struct cluster *c, const char *format, ...)
     focus_add(focus_now(), FOCUS_WAITED, slice_text(""));
     clients_print_running(c, out);
     fclose(out);
-    note_waits();
+    if (c->audit == NULL)
+        note_waits();
     trial_cause(CAUSE_WAIT);
     end_test(c, message);
 }

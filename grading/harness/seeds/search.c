@@ -28,6 +28,7 @@ enum {
     // Runs per process. Each run may leak the mapping of a restarted node.
     REPEATED_MAX = 5000,
     MANY_RUNS = 100000, // multiplies the time limit of a single run
+    SYMPTOMS_MAX = 4,   // see look_past_symptom
 };
 
 // A worker's results.
@@ -303,6 +304,33 @@ static void explain(struct seeds *s, struct search_result *result)
     trial_release(&t);
 }
 
+static bool is_symptom(const struct search_result *r)
+{
+    return r->fault_count == 1 && !r->interrupted &&
+           (r->finding == FINDING_WAITED || r->finding == FINDING_FAILED_CHECK);
+}
+
+// A wait or a failed check with one fault must not hide a wrong answer with
+// another. Failing runs are long, so only a few more are tried.
+static void look_past_symptom(struct seeds *s, struct search *x,
+                              struct search_result *result)
+{
+    struct search_result later = *result;
+    x->seeds = *s;
+    x->workers = 1;
+    for (int i = 0; i < SYMPTOMS_MAX && is_symptom(&later); i++) {
+        x->number = (unsigned)later.place + 1; // the place at which it begins
+        work(x, 1);
+        if (!x->report.violated)
+            return;
+        later.place = x->report.order;
+        later.faults[0] = x->report.faults[0];
+        explain(s, &later);
+    }
+    if (later.finding == FINDING_WRONG_ANSWER)
+        *result = later;
+}
+
 // Adds the workers' reports to the result.
 static void sum_up(struct search *const *all, unsigned workers,
                    struct search_result *result)
@@ -327,6 +355,7 @@ static void sum_up(struct search *const *all, unsigned workers,
     if (first == NULL)
         return;
     result->violated = true;
+    result->place = first->order;
     result->fault_count = first->count;
     memcpy(result->faults, first->faults, sizeof first->faults);
 }
@@ -392,8 +421,10 @@ void search_world(struct seeds *s, size_t most, unsigned workers,
     }
     result->finished = ended && !result->cut;
     result->cpu_s = cpu_s() - began_s;
-    if (result->violated)
+    if (result->violated) {
         explain(s, result);
+        look_past_symptom(s, all[0], result);
+    }
     for (unsigned i = 0; i < workers; i++)
         munmap(all[i], sizeof *all[i]);
 }

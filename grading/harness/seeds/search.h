@@ -34,6 +34,7 @@ struct search_result {
     bool violated; // if so, `faults` is a smallest set that fails
     struct plan_event faults[SEARCH_FAULTS_MAX];
     size_t fault_count;
+    uint64_t place; // of the first fault, among those of the run without any
     char message[1024];
     enum finding finding; // of the violation
     char to_do[256];      // the stub that ended the search, or ""
@@ -47,8 +48,9 @@ struct search_result {
 };
 
 // Tries all runs of s->test with at most `most` faults, and stops at the first
-// violation. Uses `workers` processes (1: only the calling one); the result
-// does not depend on their number.
+// violation; with one fault, a wrong answer soon after it is preferred. Uses
+// `workers` processes (1: only the calling one); the result does not depend on
+// their number.
 void search_world(struct seeds *s, size_t most, unsigned workers,
                   struct search_result *result);
 

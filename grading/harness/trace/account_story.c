@@ -141,8 +141,10 @@ void account_print_story(const struct scene *s, const struct printer *p)
         const struct fact *f = &facts->all[i];
         if (f->kind != FACT_STEP || find_fact(facts, i, FACT_DETAIL) != NULL)
             continue;
-        if (f->time_ns > end_ns || find_fact(facts, i, FACT_FAILED) != NULL)
+        if (f->time_ns > end_ns)
             break;
+        if (find_fact(facts, i, FACT_FAILED) != NULL)
+            continue; // an audit may follow
         add_events(&l, &s->chosen, &next, f->time_ns);
         add_fact(&l, facts, i);
     }

@@ -112,17 +112,29 @@ static bool load_node(struct story *s, const char *folder, const char *name,
     return err == ERR_OK;
 }
 
-static int64_t read_beginning(const char *folder)
+// The number in FOLDER/ctl/NAME, or 0 if there is none up to `most`.
+static int64_t read_time(const char *folder, const char *name, int64_t most)
 {
-    char *path = xasprintf("%s/ctl/.begun", folder);
+    char *path = xasprintf("%s/ctl/%s", folder, name);
     FILE *file = fopen(path, "re");
     free(path);
     if (file == NULL)
         return 0;
-    long long ms = 0;
-    bool there = fscanf(file, "%12lld", &ms) == 1;
+    long long time = 0;
+    bool there = fscanf(file, "%18lld", &time) == 1;
     fclose(file);
-    return there ? ms * 1000000 : 0;
+    return there && time >= 0 && time <= most ? time : 0;
+}
+
+// Drops the events of an audit that has found nothing (cluster/audit.h).
+static void drop_audit(struct story *s, const char *folder)
+{
+    int64_t end_ns = read_time(folder, ".ended", INT64_MAX);
+    for (size_t i = 0; i < s->node_count && end_ns > 0; i++) {
+        struct story_node *n = &s->nodes[i];
+        while (n->count > 0 && n->events[n->count - 1].time_ns > end_ns)
+            n->count--;
+    }
 }
 
 void story_load_facts(struct story *s, const char *folder)
@@ -151,7 +163,8 @@ bool story_load(struct story *s, const char *folder, FILE *complaints)
         if (e->d_name[0] != '.')
             fine = load_node(s, folder, e->d_name, complaints);
     closedir(ctl);
-    s->begun_ns = read_beginning(folder);
+    s->begun_ns = read_time(folder, ".begun", INT64_MAX / 1000000) * 1000000;
+    drop_audit(s, folder);
     story_load_facts(s, folder);
     if (fine && s->node_count == 0) {
         fprintf(complaints, "trace: %s: there is no node\n", path);

@@ -204,7 +204,7 @@ static void add_call(const struct streams *x, struct stream *t,
 static int64_t time_of_failure(const struct scene *s)
 {
     const struct facts *facts = &s->story->facts;
-    for (size_t i = 0; i < facts->count; i++)
+    for (size_t i = facts->count; i-- > 0;) // an audit may add a second one
         if (facts->all[i].kind == FACT_FAILED)
             return facts->all[i].time_ns;
     return s->count > 0 ? s->items[s->count - 1].time_ns : 0;

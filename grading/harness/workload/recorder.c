@@ -13,6 +13,7 @@
 #include "common/runtime/world.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/cluster/subjects.h"
+#include "grading/harness/workload/recorder_private.h"
 #include "grading/harness/workload/reruns.h"
 #include "grading/linear/explain.h"
 #include "grading/linear/picture.h"
@@ -21,7 +22,10 @@
 enum {
     PICTURE_COLUMNS = 76,
     IDLE = -1, // in `running`
+    BRIEF_MS = 500,
 };
+
+static const char not_linearizable[] = "what clients saw is not linearizable";
 
 struct recorder {
     struct cluster *c;
@@ -36,7 +40,7 @@ struct recorder *recorder_begin(struct cluster *c, const char *wrong)
 {
     struct recorder *r = xcalloc(1, sizeof *r);
     r->c = c;
-    r->wrong = wrong != NULL ? wrong : "what clients saw is not linearizable";
+    r->wrong = wrong != NULL ? wrong : not_linearizable;
     linear_history_init(&r->h);
     if (!world_repeats())                     // a repeated run is not saved
         r->file = fopen("log/history", "we"); // in the test's directory
@@ -227,7 +231,8 @@ static void tell_rerun(const struct recorder *r, const struct rerun *rerun,
 }
 
 // Fails the test with an explanation of the violation, and draws a picture.
-static void fail_with(struct recorder *r, const struct linear_report *report)
+_Noreturn static void fail_with(struct recorder *r,
+                                const struct linear_report *report)
 {
     struct linear_explanation e;
     convert_stamps(r);
@@ -269,6 +274,21 @@ void recorder_judge_so_far(void *recorder)
     struct linear_report report;
     if (linear_check(&r->h, NULL, &report) == LINEAR_NO_ORDER)
         fail_with(r, &report);
+}
+
+bool recorder_judge_briefly(struct cluster *c, const struct linear_history *h)
+{
+    const struct linear_options brief = {.threads = 1, .max_ms = BRIEF_MS};
+    struct linear_report report;
+    if (linear_check(h, &brief, &report) != LINEAR_NO_ORDER)
+        return report.verdict == LINEAR_YES;
+    FILE *file = world_repeats() ? NULL : fopen("log/history", "we");
+    for (size_t i = 0; file != NULL && i < h->count; i++)
+        linear_write_op(file, h, i);
+    if (file != NULL)
+        fclose(file);
+    fail_with(&(struct recorder){.c = c, .wrong = not_linearizable, .h = *h},
+              &report);
 }
 
 void recorder_end(struct recorder *r)

@@ -24,9 +24,11 @@
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
+#include "grading/harness/cluster/audit.h"
 #include "grading/harness/cluster/sandbox_entry.h"
 #include "grading/harness/cluster/tests/victim.h"
 #include "grading/harness/cluster/tests/victim.pb-c.h"
+#include "grading/harness/workload/store_audit.h"
 #include "grading/linear/txns.h"
 #include "grading/recorder.h"
 
@@ -510,6 +512,93 @@ static void return_without_a_call(struct cluster *c)
     recorder_return(r, "c1", &(struct linear_op){.outcome = LINEAR_OK});
 }
 
+static void read_for_ever(void *cluster)
+{
+    eventually(cluster, false, 1000000);
+}
+
+static void read_and_fail(void *cluster)
+{
+    cluster_fail(cluster, "a second symptom");
+}
+
+static void find_lost_write(void *cluster)
+{
+    if (!cluster_is_paused(cluster, "s1"))
+        cluster_fail_answer(cluster, "a write is lost");
+}
+
+static void time_out_with(struct cluster *c, void (*read_back)(void *cluster),
+                          void (*judge)(void *cluster))
+{
+    cluster_start(c, "s1", "server");
+    cluster_pause(c, "s1");
+    audit_with(c, &(struct auditor){read_back, judge, c});
+    eventually(c, false, 1, "the first symptom");
+}
+
+static void audit_finds_a_lost_write(struct cluster *c)
+{
+    time_out_with(c, find_lost_write, NULL);
+}
+
+static void audit_runs_out_of_time(struct cluster *c)
+{
+    time_out_with(c, read_for_ever, find_lost_write);
+}
+
+static void audit_fails(struct cluster *c)
+{
+    time_out_with(c, read_and_fail, read_and_fail);
+}
+
+static const char *stored; // what a read of the made-up store finds
+
+// The first Ping stands for a Put of "new", and later ones for Gets.
+static void note_ping(const struct observed *operation)
+{
+    struct linear_op access = {.kind = LINEAR_PUT,
+                               .argument = slice_text("new")};
+    if (operation->begun > 1)
+        access = (struct linear_op){.kind = LINEAR_GET,
+                                    .seen = LINEAR_SAW_VALUE,
+                                    .result = slice_text(stored)};
+    struct observed answered = *operation; // however busy the machine is
+    answered.ended = answered.begun + 1;
+    store_audit_note(&answered, slice_text("k"), access);
+}
+
+static void begin_ping(struct cluster *c, const char *client, const char *key,
+                       int ticks)
+{
+    (void)key;
+    (void)ticks;
+    client_begin(c, client, &ping, &nothing.base);
+}
+
+static void time_out_after_a_put(struct cluster *c, const char *value)
+{
+    static const struct store_client pinger = {&victim__nothing__descriptor,
+                                               note_ping, begin_ping};
+    stored = value;
+    cluster_start_clerks(c, "c1", "--quiet");
+    store_audit_begin(c);
+    store_audit_add(&pinger);
+    begin_ping(c, "c1", "k", SOON_TICKS);
+    client_wait(c, "c1", SOON_TICKS);
+    eventually(c, false, 1);
+}
+
+static void store_keeps_a_put(struct cluster *c)
+{
+    time_out_after_a_put(c, "new");
+}
+
+static void store_loses_a_put(struct cluster *c)
+{
+    time_out_after_a_put(c, "old");
+}
+
 // It takes longer than this, but nearly all of that time nobody had.
 static void node_is_late(struct cluster *c)
 {
@@ -662,6 +751,17 @@ static const struct a_case cases[] = {
      "stale read: A (c1) had returned before B (c1) was called"},
     {"a return has no call", return_without_a_call,
      "recorder_return: no operation of c1 is recorded"},
+    {"audit: a lost write replaces a timeout", audit_finds_a_lost_write,
+     FOUND("wrong_answer")},
+    {"audit: the first symptom is named", audit_finds_a_lost_write,
+     "had stopped at: not within 1 ticks: the first symptom"},
+    {"audit: endless reading is cut short", audit_runs_out_of_time,
+     FOUND("wrong_answer")},
+    {"audit: its own failure is dropped", audit_fails,
+     "\"not within 1 ticks: the first symptom"},
+    {"audit: the first finding stays", audit_fails, FOUND("waited")},
+    {"audit: a store keeps a Put", store_keeps_a_put, FOUND("waited")},
+    {"audit: a store loses a Put", store_loses_a_put, FOUND("wrong_answer")},
     {"names of earlier releases work", names_of_earlier_releases, NULL},
     {"sandbox: all is well", all_is_well, NULL},
     {"sandbox: a node is paused as soon as it runs", pause_at_once, NULL},

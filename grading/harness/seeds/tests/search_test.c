@@ -80,6 +80,21 @@ START_TEST(a_search_finds_the_fewest_faults)
 }
 END_TEST
 
+START_TEST(a_symptom_hides_no_wrong_answer)
+{
+    static struct search_result result;
+    struct seeds s;
+    victim_begin(&s, SYMPTOMS);
+    for (unsigned workers = 1; workers <= 3; workers++) {
+        s.apart = workers == 1;
+        search_world(&s, 1, workers, &result);
+        ck_assert_str_eq(result.message, "a lost write");
+        ck_assert_int_eq(result.finding, FINDING_WRONG_ANSWER);
+    }
+    victim_end(&s);
+}
+END_TEST
+
 START_TEST(sim_searches_worlds)
 {
     static char text[TEXT_MAX];
@@ -137,6 +152,8 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"seeds", "a stalled thread exposes a briefly released lock",
          a_stalled_thread_shows_a_lock_that_was_free, 60},
+        {"search", "a symptom hides no wrong answer",
+         a_symptom_hides_no_wrong_answer, 0},
         {"search", "each place for a fault is tried once",
          a_search_tries_each_place_once, 60},
         {"search", "a violation has the fewest possible faults",

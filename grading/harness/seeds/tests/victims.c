@@ -27,6 +27,7 @@
 #include "common/runtime/sim/files.h"
 #include "common/runtime/thread.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/rule.h"
 #include "lab0-echo/api.pb-c.h"
 
 enum {
@@ -518,6 +519,20 @@ static void run_careful_world(void *arg)
     world_mark("the end");
 }
 
+static void run_symptoms(void *arg)
+{
+    (void)arg;
+    world_offer(&(struct world_offers){.nodes = ""});
+    for (uint64_t k = 1; k <= 2; k++)
+        ck_assert_msg(world_choose(PLAN_LOSE_REPLY, "a>b:S.M", k) == 0,
+                      "a symptom");
+    if (world_choose(PLAN_LOSE_REPLY, "a>b:S.M", 3) != 0) {
+        unit_answers_begin();
+        ck_abort_msg("a lost write");
+    }
+    world_offer(NULL);
+}
+
 static void kill_and_look(const char *works, const char *looks)
 {
     ck_assert_int_eq(chdir(getenv("TMPDIR")), 0);
@@ -647,6 +662,7 @@ const struct graded_test victims[VICTIMS] = {
     [TWICE] = VICTIM("twice", run_twice, NULL),
     [WORLD] = SMALL_WORLD("careless world", run_world),
     [CAREFUL_WORLD] = SMALL_WORLD("careful world", run_careful_world),
+    [SYMPTOMS] = SMALL_WORLD("symptoms", run_symptoms),
     [UNSTEADY] = VICTIM("unsteady", run_unsteady, NULL),
     [MOODY] = VICTIM("moody", run_moody, NULL),
     [ONCE] = VICTIM("once", run_once, NULL),

@@ -28,6 +28,7 @@ enum victim {
     JOURNAL,       // the same with nodes that add to a journal
     SPOILED,       // puts a value on its disk, and fails
     FORGETFUL,     // kills many nodes that had much memory
+    SYMPTOMS,      // a world whose third failing run has a wrong answer
     VICTIMS,
 };
 
