@@ -14,6 +14,7 @@ STEPS = re.compile(r"(?ms)^## Steps$.*?(?=^## |\Z)")
 NAMED = re.compile(r"`([\w./-]+\.(?:h|proto))`")
 # A header's guard and its includes.
 BOILERPLATE = re.compile(r"(?m)^#ifndef (\w+_H)\n#define \1$|^#include .*|^#endif\s*\Z")
+WORD = re.compile(r"\w+")
 LIBRARIES = ("common/kv/", "common/clerks/", "common/rpc/")  # the highest layer first
 
 
@@ -130,12 +131,41 @@ def about_imports(headers: Headers, written: Collection[str]) -> list[str]:
     ]
 
 
-def section(path: str, header: str, source: bytes) -> list[str]:
+def abridged(text: str, used: Collection[str]) -> tuple[str, list[str]]:
+    """A header without the paragraphs that only declare functions that are not
+    `used`, and the names of those functions."""
+    kept, omitted = [], []
+    for paragraph in text.split("\n\n"):
+        names = list(functions(paragraph.encode()))
+        has_definitions = re.search(r"[{}#]", NOT_CODE.sub("", paragraph))
+        if has_definitions or not names or any(name in used for name in names):
+            kept.append(paragraph)
+        else:
+            omitted.extend(names)
+    return "\n\n".join(kept), omitted
+
+
+def is_shown_whole(header: str, lab: str, assignment: str) -> bool:
+    """Students read their lab's headers and those that the assignment names, and
+    a design of their own may need any of the runtime."""
+    if header.startswith((f"{lab}/", "common/runtime/")) or header.endswith(".proto"):
+        return True
+    return any(f"/{header}".endswith(f"/{name}") for name in NAMED.findall(assignment))
+
+
+def section(
+    path: str, header: str, source: bytes, assignment: str, used: Collection[str]
+) -> list[str]:
     link = os.path.relpath(header, os.path.dirname(path))
     language = "c" if header.endswith(".h") else "proto"
     text = BOILERPLATE.sub("", source.decode())
     text = re.sub(r"\n{3,}", "\n\n", text).strip()
-    return [f"## {header}", f"[Open the file]({link}).", f"```{language}\n{text}\n```"]
+    opening = f"[Open the file]({link})."
+    if not is_shown_whole(header, path.partition("/")[0], assignment):
+        text, omitted = abridged(text, used)
+        if omitted:
+            opening += f" It also declares `{'`, `'.join(omitted)}`."
+    return [f"## {header}", opening, f"```{language}\n{text}\n```"]
 
 
 def page(
@@ -143,20 +173,22 @@ def page(
     name: str,
     headers: Headers,
     files: Mapping[str, bytes],
-    written: Collection[str],
+    solution: Mapping[str, bytes],
 ) -> bytes:
-    """written: the files that students write."""
+    """solution: the files that students write, solved."""
+    assignment = files.get(f"{os.path.dirname(path)}/assignment.md", b"")
+    used = set(WORD.findall(b" ".join([assignment, *solution.values()]).decode()))
     lines = [
         f"# Lab {name}: the headers that you need",
         "These are the headers and messages that the assignment's steps name, and "
         "those that our solution includes or calls; yours may need fewer. Look each "
-        "up when you need it. This page shows them as they were handed out: edit "
-        "the files themselves.",
+        "up when you need it. Some library functions that you can do without are "
+        "only named. This page is a copy: edit the files themselves.",
         contents(headers),
-        *about_imports(headers, written),
+        *about_imports(headers, solution),
     ]
     for header in headers.paths():
-        lines += section(path, header, files[header])
+        lines += section(path, header, files[header], assignment.decode(), used)
     return "\n\n".join(lines).encode() + b"\n"
 
 

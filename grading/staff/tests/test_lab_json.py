@@ -115,3 +115,21 @@ def test_functions_are_told_from_other_declarations():
             b"#define f(...) g(1)\n#define H (1)\n"
         )
     ) == ["d", "f"]
+
+
+def test_the_page_only_names_unused_library_functions():
+    header = (
+        b"// Calls b_idle().\n\nint b_called(void);\nint b_beside(void);\n\n"
+        b"// Why.\nint b_idle(void);\n\nint b_hinted(void);\n\n"
+        b"enum { B_MAX };\nint b_limited(void);\n"
+    )
+    files = {"common/b.h": header, "lab1-a/a.h": b"int a_idle(void);\n"}
+    headers = api.Headers([], ["lab1-a/a.h"], ["common/b.h"])
+    files["lab1-a/assignment.md"] = b"Try `b_hinted`."
+    page = api.page("lab1-a/api.md", "1", headers, files, {"a.c": b"b_called();"})
+    assert b"It also declares `b_idle`." in page
+    assert header.replace(b"// Why.\nint b_idle(void);\n\n", b"") in page
+    assert files["lab1-a/a.h"] in page
+
+    files["lab1-a/assignment.md"] = b"Read `b.h`."
+    assert header in api.page("lab1-a/api.md", "1", headers, files, {})
