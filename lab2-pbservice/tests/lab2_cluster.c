@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "grading/harness/workload/store_audit.h"
+#include "grading/store_audit.h"
 
 // --- Node states for failure messages --------------------------------------
 

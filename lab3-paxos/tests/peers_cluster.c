@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/audit.h"
 #include "grading/harness/check/expect.h"
-#include "grading/harness/cluster/audit.h"
 
 enum {
     PEERS_MAX = 8,

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
-#include "grading/harness/cluster/audit.h"
+#include "grading/audit.h"
 
 const char *const admin_names[CLIENTS] = {"n1", "n2", "n3", "n4", "n5", "n6"};
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "grading/harness/workload/store_audit.h"
+#include "grading/store_audit.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/tests/names.h"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "grading/harness/workload/store_audit.h"
+#include "grading/store_audit.h"
 
 enum {
     REPLICA = ALLOW_KILL | ALLOW_PAUSE | ALLOW_LOSS | ALLOW_CUT | ALLOW_SOCKET |

@@ -5,7 +5,7 @@
 #ifndef LAB4_TESTS_TXN_AUDIT_H
 #define LAB4_TESTS_TXN_AUDIT_H
 
-#include "grading/harness/workload/store_audit.h"
+#include "grading/store_audit.h"
 
 extern const struct store_client txn_audit_client;
 

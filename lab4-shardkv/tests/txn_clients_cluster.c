@@ -7,8 +7,8 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/rule.h"
-#include "grading/harness/workload/store_audit.h"
 #include "grading/recorder.h"
+#include "grading/store_audit.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/tests/txn_audit.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
-#include "grading/harness/cluster/audit.h"
+#include "grading/audit.h"
 #include "lab5-causal/api.pb-c.h"
 
 enum {

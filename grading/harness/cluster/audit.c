@@ -2,7 +2,7 @@
 //
 // A failure never returns, so an audit does not either: each way out of an
 // auditor's function leads to audit_go_on, which begins the next stage.
-#include "grading/harness/cluster/audit.h"
+#include "grading/audit.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -16,8 +16,8 @@
 #include "common/runtime/mutex.h"
 #include "common/runtime/process.h"
 #include "common/runtime/random.h"
+#include "grading/audit.h"
 #include "grading/cluster.h"
-#include "grading/harness/cluster/audit.h"
 #include "grading/harness/trace/fault_log.h"
 
 enum {

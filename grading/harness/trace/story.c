@@ -126,7 +126,7 @@ static int64_t read_time(const char *folder, const char *name, int64_t most)
     return there && time >= 0 && time <= most ? time : 0;
 }
 
-// Drops the events of an audit that has found nothing (cluster/audit.h).
+// Drops the events of an audit that has found nothing (grading/audit.h).
 static void drop_audit(struct story *s, const char *folder)
 {
     int64_t end_ns = read_time(folder, ".ended", INT64_MAX);

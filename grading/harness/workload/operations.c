@@ -145,7 +145,7 @@ _Noreturn static void fail_ended(struct cluster *c, const char *client)
     if (answer == NULL)
         cluster_fail(c, "%s must wait, but its clerk gave up",
                      client_operation(c, client));
-    cluster_fail(c, "%s must wait, and has ended: %s",
+    cluster_fail(c, "%s should still be waiting, but returned %s",
                  client_operation(c, client), status_name(answer));
 }
 

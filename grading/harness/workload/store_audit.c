@@ -1,5 +1,6 @@
+// store_audit.c - see store_audit.h.
 #define CLUSTER_NO_PLACES
-#include "grading/harness/workload/store_audit.h"
+#include "grading/store_audit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -24,13 +24,12 @@
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
-#include "grading/harness/cluster/audit.h"
 #include "grading/harness/cluster/sandbox_entry.h"
 #include "grading/harness/cluster/tests/victim.h"
 #include "grading/harness/cluster/tests/victim.pb-c.h"
-#include "grading/harness/workload/store_audit.h"
 #include "grading/linear/txns.h"
 #include "grading/recorder.h"
+#include "grading/store_audit.h"
 
 enum {
     SOON_TICKS = 200,

@@ -9,8 +9,8 @@
 //
 // An audit only ends faults. It restarts no node, since the test's part may not
 // ask for recovery yet. Check's own assertions end a test without an audit.
-#ifndef GRADING_CLUSTER_AUDIT_H
-#define GRADING_CLUSTER_AUDIT_H
+#ifndef GRADING_AUDIT_H
+#define GRADING_AUDIT_H
 
 #include <protobuf-c/protobuf-c.h>
 #include <stdint.h>

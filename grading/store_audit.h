@@ -1,13 +1,13 @@
-// store_audit.h - the auditor (cluster/audit.h) of a linearizable store.
+// store_audit.h - the auditor (audit.h) of a linearizable store.
 //
 // It keeps what all clients of a test have read and written, whichever helper
 // began their operations. After a failure, idle clients read the keys that were
 // written last, and the history of each key must be linearizable. Keys whose
 // history is too large to keep are left out.
-#ifndef GRADING_WORKLOAD_STORE_AUDIT_H
-#define GRADING_WORKLOAD_STORE_AUDIT_H
+#ifndef GRADING_STORE_AUDIT_H
+#define GRADING_STORE_AUDIT_H
 
-#include "grading/harness/cluster/audit.h"
+#include "grading/audit.h"
 #include "grading/linear/history.h"
 
 // Call it when a test starts its store, which must be empty. A test that
