@@ -43,7 +43,7 @@ def test_each_assignment_has_eight_questions(assignment):
         if parts[part]
     )
     row = f"| {assignment} | {parts.total()} | {counts} |"
-    assert row in Path("docs/teach/oral-check.md").read_text("utf-8")
+    assert row in Path("docs/reference/oral-sheets.md").read_text("utf-8")
 
 
 def test_each_stored_run_is_of_todays_bug():

@@ -2,7 +2,7 @@
 
     world.py          people, teams, uploads, extensions and decisions
     traces.py         which of them the grader can know about
-    true_grade.py     the numbered rules of docs/teach/grading.md
+    true_grade.py     the numbered rules of docs/reference/grading-rules.md
     systems.py        what a course system shows, hides and imports
     lms/              Canvas, Gradescope and Moodle
     desk.py           commands and files, the only contact with the grader

@@ -1,4 +1,4 @@
-"""Computes true grades by the numbered rules of docs/teach/grading.md."""
+"""Computes true grades by the numbered rules of docs/reference/grading-rules.md."""
 
 import dataclasses
 import datetime
