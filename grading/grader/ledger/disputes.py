@@ -23,8 +23,8 @@ STATUS = (
     "`confirm` one student if it changes nothing"
 )
 REMOVED = (
-    "the roster shows no submission, but one was graded: pass a newer roster. If it was "
-    "removed: set the total to 0 or leave it, and `confirm`"
+    "the roster shows no submission, but one was graded: pass a newer roster. If it "
+    "was removed: set the total to 0 or leave it, and `confirm`"
 )
 REOPENED = (
     "the attempt was reopened, and no download had the earlier one: grade that by "

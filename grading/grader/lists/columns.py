@@ -92,7 +92,7 @@ MOODLE = Format(
         "reopened": Word.REOPENED,
         "{} late": Word.LATE_BY,
         "extension granted until: {}": Word.EXTENSION,
-        "assignment is overdue by: {}": "it is measured up to the download, not an upload",
+        "assignment is overdue by: {}": "it is measured at the time of the download",
         "submission changes not allowed": "it changes nothing that was handed in",
         "graded": "the grade's column has the grade",
         "graded - resubmitted": SAME_UPLOAD,
