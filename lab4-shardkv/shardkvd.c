@@ -114,6 +114,11 @@ static void peer_delete(Shard__Shards_Service *service,
                         const Shard__DeleteRequest *request,
                         Shard__DeleteReply_Closure reply, void *call)
 {
+    // STAFF BEGIN transactions
+    const struct txnd *txnd = ((struct peer *)service)->kvd->txnd;
+    if (!txnd_may_delete(txnd, group_log_id(request->id)))
+        return; // the receiver requests it again
+    // STAFF END
     // SOLUTION BEGIN 4b; stub: not_implemented("4b peer_delete");
     struct shardkvd *k = ((struct peer *)service)->kvd;
     Shard__GroupOperation op = SHARD__GROUP_OPERATION__INIT;

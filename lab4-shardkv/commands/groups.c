@@ -196,7 +196,8 @@ static void print_server(const char *name, const Shard__ShardsStatusReply *r)
     putchar('\n');
 }
 
-static void tell_of(struct node *node, const char *name, int64_t timeout_ms)
+Shard__ShardsStatusReply *
+groups_print_server(struct node *node, const char *name, int64_t timeout_ms)
 {
     struct rpc_method method = {&shard__shards_inspect__descriptor, "Status"};
     Shard__ShardsStatusRequest request = SHARD__SHARDS_STATUS_REQUEST__INIT;
@@ -207,13 +208,5 @@ static void tell_of(struct node *node, const char *name, int64_t timeout_ms)
         print_server(name, (const Shard__ShardsStatusReply *)answer.reply);
     else
         printf("%-12s  %s\n", name, rpc_reason_text(answer.reason));
-    rpc_answer_release(&answer);
-}
-
-void groups_tell(struct node *node, const Shard__Config *config,
-                 int64_t timeout_ms)
-{
-    for (size_t i = 0; i < config->n_groups; i++)
-        for (size_t j = 0; j < config->groups[i]->n_servers; j++)
-            tell_of(node, config->groups[i]->servers[j], timeout_ms);
+    return (Shard__ShardsStatusReply *)answer.reply;
 }

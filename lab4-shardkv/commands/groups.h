@@ -13,9 +13,10 @@ struct node;
 int command_shardkvd(const struct arguments *arguments);
 int command_kv(const struct arguments *arguments);
 
-// Prints the state of each server in a configuration.
-void groups_tell(struct node *node, const Shard__Config *config,
-                 int64_t timeout_ms);
+// Asks a server for its state, and prints it. Returns the reply, owned; NULL:
+// the server has not answered.
+Shard__ShardsStatusReply *
+groups_print_server(struct node *node, const char *name, int64_t timeout_ms);
 
 // The shards that a server serves, as a text, " 0-2 5", owned.
 char *groups_serving(const Shard__ShardsStatusReply *status);

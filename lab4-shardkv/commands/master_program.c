@@ -15,8 +15,8 @@
 #include "lab3-paxos/raft/raft_engine.h"
 // STAFF END
 #include "lab4-shardkv/commands/admin.h"
-#include "lab4-shardkv/commands/groups.h"
 #include "lab4-shardkv/commands/options.h"
+#include "lab4-shardkv/commands/status.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/masterd.h"
 
@@ -104,7 +104,9 @@ int command_status(const struct arguments *arguments)
         char *text = config_text(newest);
         fputs(text, stdout);
         free(text);
-        groups_tell(node, newest, STATUS_TICKS * (int64_t)o->tick_ms);
+        const struct master_clerk_spec masters = masters_of(o);
+        status_print_groups(node, &masters, newest,
+                            STATUS_TICKS * (int64_t)o->tick_ms);
         status = 0;
     }
     config_free(newest);

@@ -67,6 +67,28 @@ START_TEST(keys_are_put_and_got)
 }
 END_TEST
 
+// The first time, no group is left to take the shards.
+START_TEST(status_says_when_a_group_is_safe_to_stop)
+{
+    shell_begin("lab4");
+    expect(
+        playground,
+        "says() { n=0; until lab4 status $o >status; grep \"$1\" status; do\n"
+        "  n=$((n + 1))\n"
+        "  [ $n -lt $((6 * PERCENT)) ] || { cat status; exit 1; }\n"
+        "  sleep 0.05; done; }\n"
+        "lab4 admin $o leave 1 2 >/dev/null\n"
+        "says '1 has left: keep' >/dev/null; grep -c 'safe to' status\n"
+        "lab4 admin $o join 2=b1,b2,b3 >/dev/null\n"
+        "says 'safe to'; grep -c 'has left' status\n"
+        "pkill -KILL -P $p -f 'name a[123] '\n"
+        "says 'has left: no'\n",
+        0,
+        "0\ngroup 1 has left: safe to stop\n1\n"
+        "group 1 has left: no server answers\n");
+}
+END_TEST
+
 // STAFF BEGIN transactions
 START_TEST(a_transaction_does_all_or_nothing)
 {
@@ -383,6 +405,8 @@ int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
         {"4b", "keys are put and got", keys_are_put_and_got, LIMIT_S},
+        {"4b", "status says when a group is safe to stop",
+         status_says_when_a_group_is_safe_to_stop, LIMIT_S},
         {"4b", "a killed server is shown as dead",
          a_killed_server_is_shown_as_dead, LIMIT_S},
         {"4b", "the playground leaves nothing", the_playground_leaves_nothing,

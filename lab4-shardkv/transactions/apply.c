@@ -17,11 +17,17 @@
 #include "lab4-shardkv/transactions/ops.h"
 #include "lab4-shardkv/transactions/txns.h"
 #include "lab4-shardkv/transactions/txns_private.h"
+#include "lab4-shardkv/transactions/withdrawal.h"
 
 // --- Applying --------------------------------------------------------------
 
+// The group's clock is a hybrid logical clock. If it only counted transactions,
+// those of a quiet group would be older than those of a busy group for a long
+// time, and starve them. Safety does not depend on the wall clock.
 static Txn__Answer *begin(struct txns *t, const Txn__Begin *begin)
 {
+    if (begin->wall_us > t->state->clock)
+        t->state->clock = begin->wall_us;
     Txn__Status status =
         begin->txn == NULL ? TXN__STATUS__BAD_TXN : ops_check(begin->txn);
     return status == TXN__STATUS__OK ? txns_begin(t, begin)
@@ -72,6 +78,9 @@ static Txn__Answer *run(struct txns *t, const Txn__Entry *entry)
         return ops_answer(TXN__STATUS__OK);
     case TXN__ENTRY__WHAT_WOUND:
         return txns_wound(t, entry->wound);
+    case TXN__ENTRY__WHAT_WITHDRAW:
+        withdrawal_apply(t, entry->withdraw);
+        return ops_answer(TXN__STATUS__OK);
     case TXN__ENTRY__WHAT_CLIENT:
     case TXN__ENTRY__WHAT_CONFIG:
     case TXN__ENTRY__WHAT__NOT_SET:
@@ -159,9 +168,21 @@ Txn__Answer *txn_log_submit(struct replica *r, const Txn__Entry *entry,
                                          &txn__answer__descriptor, deadline_ms);
 }
 
-Txn__Answer *txn_log_lock(struct replica *r, const Txn__Entry *entry,
-                          uint64_t *ticket, int64_t deadline_ms,
-                          int64_t locks_ms)
+void txn_log_withdraw(struct replica *r, const uint64_t *ticket,
+                      int64_t deadline_ms)
+{
+    Txn__Withdraw withdraw = TXN__WITHDRAW__INIT;
+    withdraw.all = ticket == NULL;
+    withdraw.ticket = ticket == NULL ? 0 : *ticket;
+    Txn__Entry entry = TXN__ENTRY__INIT;
+    entry.what_case = TXN__ENTRY__WHAT_WITHDRAW;
+    entry.withdraw = &withdraw;
+    txn__answer__free_unpacked(txn_log_submit(r, &entry, deadline_ms), NULL);
+}
+
+static Txn__Answer *request_locks(struct replica *r, const Txn__Entry *entry,
+                                  uint64_t *ticket, int64_t deadline_ms,
+                                  int64_t locks_ms, bool withdraws)
 {
     struct tickets *tickets;
     rsm_read_local(replica_rsm(r), find_tickets, &tickets);
@@ -172,11 +193,30 @@ Txn__Answer *txn_log_lock(struct replica *r, const Txn__Entry *entry,
     if (answer != NULL && answer->status == TXN__STATUS__WAIT) {
         txn__answer__free_unpacked(answer, NULL);
         answer = tickets_wait(tickets, &mine, locks_ms);
+        if (answer == NULL && withdraws) {
+            // The ticket stays open, since the locks may still come first.
+            txn_log_withdraw(r, ticket, deadline_ms);
+            answer = tickets_wait(tickets, &mine, locks_ms);
+        }
         if (answer == NULL)
             answer = ops_answer(TXN__STATUS__WAIT);
     }
     tickets_close(tickets, &mine);
     return answer;
+}
+
+Txn__Answer *txn_log_lock(struct replica *r, const Txn__Entry *entry,
+                          uint64_t *ticket, int64_t deadline_ms,
+                          int64_t locks_ms)
+{
+    return request_locks(r, entry, ticket, deadline_ms, locks_ms, false);
+}
+
+Txn__Answer *txn_log_lock_or_withdraw(struct replica *r,
+                                      const Txn__Entry *entry, uint64_t *ticket,
+                                      int64_t deadline_ms, int64_t locks_ms)
+{
+    return request_locks(r, entry, ticket, deadline_ms, locks_ms, true);
 }
 
 int64_t txn_log_reply_ms(int64_t deadline_ms)

@@ -33,6 +33,16 @@ Txn__Answer *txn_log_lock(struct replica *r, const Txn__Entry *entry,
                           uint64_t *ticket, int64_t deadline_ms,
                           int64_t locks_ms);
 
+// The same, but at `locks_ms` the request is withdrawn (withdrawal.h).
+Txn__Answer *txn_log_lock_or_withdraw(struct replica *r,
+                                      const Txn__Entry *entry, uint64_t *ticket,
+                                      int64_t deadline_ms, int64_t locks_ms);
+
+// Withdraws the waiting subtransaction that has this ticket. If `ticket` is
+// NULL, withdraws all that this group coordinates.
+void txn_log_withdraw(struct replica *r, const uint64_t *ticket,
+                      int64_t deadline_ms);
+
 // Returns when to stop waiting for locks, so that a caller with this deadline
 // gets the reply in time and does not consider this server dead.
 int64_t txn_log_reply_ms(int64_t deadline_ms);

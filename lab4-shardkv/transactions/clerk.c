@@ -29,6 +29,7 @@ struct attempt {
     bool may_have_run; // an attempt got no answer, or WAIT
     size_t failures;   // calls that got no answer
     bool waits;        // the last answer was WAIT
+    bool has_replied;  // the last call got an answer
 };
 
 static size_t shard_of(const Txn__Operation *op, const Shard__Config *config)
@@ -91,12 +92,16 @@ static Txn__Answer *call(struct attempt *a, int64_t deadline_ms)
     // Each call is an entry of the log, so a long queue is polled less often.
     caller.try_ticks = a->waits ? 2 * TRY_TICKS : TRY_TICKS;
     int64_t tick_ms = caller_tick_ms(&caller);
-    int64_t timeout_at_ms = clock_now_ms() + caller.try_ticks * tick_ms;
     a->txn.wait_ms = (uint32_t)((caller.try_ticks - COMMIT_TICKS) * tick_ms);
+    caller.try_ticks += (int)coordinator_extra_ticks(&a->txn);
+    int64_t timeout_at_ms = clock_now_ms() + caller.try_ticks * tick_ms;
     Txn__Answer *answer =
         (Txn__Answer *)caller_call(&caller, coord->servers[*server], &method,
                                    &a->txn.base, deadline_ms, &a->may_have_run);
     a->waits = answer != NULL && answer->status == TXN__STATUS__WAIT;
+    if (answer == NULL && a->has_replied && clock_now_ms() >= deadline_ms)
+        return NULL; // our time has run out, which is not the server's fault
+    a->has_replied = answer != NULL;
     if (answer == NULL) {
         if (clock_now_ms() >= timeout_at_ms - tick_ms)
             choice_after_miss(a->clerk, coord, tick_ms, deadline_ms);

@@ -4,6 +4,7 @@
 
 #include "common/clerks/calls.h"
 #include "common/rpc/node.h"
+#include "common/rpc/rpc.h"
 #include "common/runtime/clock.h"
 #include "lab3-paxos/replica.h"
 #include "lab3-paxos/rsm.h"
@@ -17,9 +18,25 @@
 
 enum {
     // In ticks.
-    LOG_TICKS = 100, // for our own log
-    REPLY_TICKS = 5, // for an abort and the reply, before the client gives up
+    LOG_TICKS = 100,   // for our own log
+    REPLY_TICKS = 5,   // for an abort and the reply, before the client gives up
+    COMMIT_TICKS = 20, // from the locks to the reply
+
+    // The bytes of a Prepare travel this often, at most: to the participant,
+    // twice within that group for its log, and back as the values of a vote.
+    PREPARE_TRIPS = 4,
+    PREPARE_TRIES = 2, // that a large transaction has time for in an attempt
 };
+
+static int64_t earlier(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static int64_t later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
 
 static void read_low(void *shards, void *low)
 {
@@ -61,6 +78,51 @@ void coordinator_pause(const struct coordinator *c, int64_t deadline_ms)
     caller_pause(&caller, deadline_ms);
 }
 
+// --- Time for phase one ----------------------------------------------------
+
+static int64_t travel_ticks(const Txn__Transaction *txn)
+{
+    size_t bytes = txn__transaction__get_packed_size(txn);
+    return PREPARE_TRIPS * (int64_t)(bytes / RPC_TICK_BYTES);
+}
+
+int64_t coordinator_extra_ticks(const Txn__Transaction *txn)
+{
+    return PREPARE_TRIES * travel_ticks(txn);
+}
+
+// The size of a vote is not known in advance. If a transaction has been trying
+// for as long as an attempt may take, its votes may be too large for a timeout.
+static int64_t vote_ticks(const struct coordinator *c,
+                          const Txn__Transaction *txn)
+{
+    int64_t began_ms = (int64_t)(txn->age->clock / 1000);
+    if (node_wall_ms(c->node) < began_ms + VOTE_TICKS * coordinator_tick_ms(c))
+        return 0;
+    return OPS_FOUND_MAX / RPC_TICK_BYTES;
+}
+
+Txn__Answer *coordinator_decide(const struct coordinator *c,
+                                const Txn__Answer *begun, int64_t votes_ms)
+{
+    Txn__Transaction txn = *begun->txn;
+    votes_ms += coordinator_extra_ticks(&txn) * c->tick_ms;
+    int64_t left_ms = votes_ms - clock_now_ms();
+    int64_t ask_ms = COMMIT_ASK_TICKS * coordinator_tick_ms(c);
+    txn.wait_until_ms =
+        node_wall_ms(c->node) + left_ms - earlier(ask_ms, left_ms / 2);
+    Txn__Answer timed = *begun;
+    timed.txn = &txn;
+
+    int64_t extra_ms = (travel_ticks(&txn) + vote_ticks(c, &txn)) * c->tick_ms;
+    struct coordinator sized = *c;
+    sized.neighbors =
+        neighbors_slower(c->neighbors, extra_ms / COMMIT_ASK_TICKS);
+    Txn__Answer *outcome = commit_decide(&sized, &timed, votes_ms);
+    neighbors_free(sized.neighbors);
+    return outcome;
+}
+
 // --- From a client ---------------------------------------------------------
 
 // The state of one client request.
@@ -73,9 +135,24 @@ struct run {
     bool may_have_run;   // another coordinator has decided the last attempt
 };
 
-static int64_t earlier(int64_t a, int64_t b)
+// Divides the client's time. In a long queue, the oldest transaction is the one
+// whose client gives up next. If it could get its locks too late to commit, so
+// could each one after it, and none would commit.
+static void plan_time(const struct coordinator *c, struct run *r)
 {
-    return a < b ? a : b;
+    int64_t tick_ms = coordinator_tick_ms(c);
+    int64_t now_ms = clock_now_ms();
+    int64_t left_ms = r->deadline_ms - now_ms;
+    int64_t commit_ms = COMMIT_TICKS * tick_ms;
+    int64_t wait_ms = left_ms - earlier(commit_ms, left_ms / 2);
+    wait_ms = later(wait_ms, c->tick_ms); // at most one retry in a tick
+    if (r->txn.wait_ms > 0)
+        wait_ms = earlier(wait_ms, r->txn.wait_ms);
+    r->locks_ms = now_ms + wait_ms;
+    r->votes_ms = r->deadline_ms - earlier(REPLY_TICKS * tick_ms, left_ms / 4);
+    bool is_last_call = left_ms < r->txn.wait_ms;
+    if (is_last_call && left_ms <= commit_ms)
+        r->txn.age = NULL; // as the youngest, it wounds and overtakes no other
 }
 
 // The gid of a participant that does not answer, or 0.
@@ -92,11 +169,15 @@ static Txn__Answer *begin(const struct coordinator *c, struct run *r)
 {
     Txn__Begin begin = TXN__BEGIN__INIT;
     begin.txn = &r->txn;
+    begin.wall_us = (uint64_t)node_wall_ms(c->node) * 1000;
     Txn__Entry entry = TXN__ENTRY__INIT;
     entry.what_case = TXN__ENTRY__WHAT_BEGIN;
     entry.begin = &begin;
-    return txn_log_lock(c->replica, &entry, &begin.ticket, r->deadline_ms,
-                        r->locks_ms);
+    // This thread outlasts an impatient client. Otherwise its Begin could lock
+    // keys for an attempt that has no coordinator.
+    int64_t log_ms = later(r->deadline_ms, coordinator_log_ms(c));
+    return txn_log_lock_or_withdraw(c->replica, &entry, &begin.ticket, log_ms,
+                                    r->locks_ms);
 }
 
 static Txn__Answer *run_attempts(const struct coordinator *c, struct run *r)
@@ -107,7 +188,7 @@ static Txn__Answer *run_attempts(const struct coordinator *c, struct run *r)
             return begun;
         int64_t votes_ms = earlier(
             r->votes_ms, clock_now_ms() + VOTE_TICKS * coordinator_tick_ms(c));
-        Txn__Answer *answer = commit_decide(c, begun, votes_ms);
+        Txn__Answer *answer = coordinator_decide(c, begun, votes_ms);
         if (answer != NULL && answer->status == TXN__STATUS__AGAIN &&
             clock_now_ms() >= votes_ms)
             answer->silent = silent_group(c, begun->txn);
@@ -134,12 +215,7 @@ Txn__Answer *coordinator_run(const struct coordinator *c,
     struct run r = {.txn = *request,
                     .age = TXN__TIMESTAMP__INIT,
                     .deadline_ms = deadline_ms};
-    int64_t now_ms = clock_now_ms();
-    r.votes_ms = deadline_ms - earlier(REPLY_TICKS * coordinator_tick_ms(c),
-                                       (deadline_ms - now_ms) / 4);
-    r.locks_ms = request->wait_ms == 0
-                     ? r.votes_ms
-                     : earlier(r.votes_ms, now_ms + request->wait_ms);
+    plan_time(c, &r);
     Txn__Answer *answer = run_attempts(c, &r);
     if (answer == NULL || ops_is_final(answer))
         return answer;

@@ -39,6 +39,11 @@ struct coordinator {
 Txn__Answer *coordinator_run(const struct coordinator *c,
                              const Txn__Transaction *txn, int64_t deadline_ms);
 
+// Calls commit_decide, with the transaction's `wait_until_ms` set. For large
+// messages it extends `votes_ms`, and the ticks of each `struct neighbor`.
+Txn__Answer *coordinator_decide(const struct coordinator *c,
+                                const Txn__Answer *begun, int64_t votes_ms);
+
 // --- The group's log -------------------------------------------------------
 
 // Puts an entry (borrowed) into the log, and waits until this server has
@@ -61,6 +66,10 @@ uint64_t coordinator_low(const struct coordinator *c);
 
 // Returns the current unit of this server's timeouts: see node_tick_ms.
 int64_t coordinator_tick_ms(const struct coordinator *c);
+
+// Returns how much longer phase one may take because of the transaction's size.
+// That is 0 below RPC_TICK_BYTES.
+int64_t coordinator_extra_ticks(const Txn__Transaction *txn);
 
 // For a loop that retries: false after the deadline, or if the server stops.
 bool coordinator_has_time(const struct coordinator *c, int64_t deadline_ms);

@@ -1,24 +1,29 @@
-// departed_groups.h - finds out whether a silent group has left: X17.
+// departed_groups.h - lets a group that has left be shut down, whether it was a
+// participant or a coordinator group.
+//
+// Any thread. Both functions may block.
 #ifndef LAB4_TXN_DEPARTED_GROUPS_H
 #define LAB4_TXN_DEPARTED_GROUPS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
+#include "lab4-shardkv/frozen.h"
 #include "lab4-shardkv/transactions/log.pb-c.h"
 
-struct master_clerk;
-struct node;
+struct coordinator;
 
-struct departed {
-    struct node *node;
-    int64_t tick_ms;
-    struct master_clerk *masters; // used by one thread
-};
+// X17: confirms each of these decisions on behalf of the silent participant
+// `gid`, if other groups now serve all shards that its transaction used there.
+// Asks the masters (comma-separated names) for the owners of these shards, and
+// then the owners, whose answers go through their logs and so are not stale.
+void departed_confirm(const struct coordinator *c, const char *masters,
+                      uint64_t gid, Txn__End *const *ends, size_t n_ends);
 
-// Whether other groups now serve all shards that the transaction used in group
-// `gid`. Asks the masters for the owners of these shards, and then asks the
-// owners, whose answers go through their logs and so are not stale.
-bool departed_from(const struct departed *d, const Txn__End *end, uint64_t gid);
+// Whether this group may delete a frozen shard now. It keeps the shard while a
+// stored decision has a key in it. So a group without shards, served or frozen,
+// has no stored decision either, and no participant needs it.
+bool departed_may_delete(const struct coordinator *c, struct frozen_id id);
 
 #endif

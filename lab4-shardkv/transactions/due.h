@@ -19,7 +19,7 @@ enum {
 };
 
 // The state in which a scan (due_look) found a transaction.
-enum due_kind { DUE_ENDED, DUE_HELD, DUE_WOUNDED };
+enum due_kind { DUE_ENDED, DUE_HELD, DUE_WOUNDED, DUE_OVERDUE };
 
 struct due {
     // Set by the caller.

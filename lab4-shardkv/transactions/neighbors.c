@@ -9,21 +9,36 @@
 #include "common/runtime/mutex.h"
 #include "lab4-shardkv/config.h"
 
+enum {
+    // A group that was silent has a backlog at each of its servers, and their
+    // proposals compete. Its timeouts stay doubled until no call has failed for
+    // this many ticks.
+    CALM_TICKS = 40,
+};
+
 struct record {
     uint64_t gid;
     size_t turn;
     size_t failures;
     size_t misses[CONFIG_SERVERS_MAX]; // consecutive failures of each server
-    int64_t avoid_ms;                  // when to return to the first server
-    int64_t rest_ms;                   // when `rests` ends
+    uint64_t replies[CONFIG_SERVERS_MAX];
+    int64_t avoid_ms; // when to return to the first server
+    int64_t rest_ms;  // when `rests` ends
+    int64_t slow_ms;  // until then, timeouts are doubled
     struct record *next;
 };
 
-struct neighbors {
-    struct node *node; // constant
-    int64_t tick_ms;   // constant
+struct table {
     struct mutex lock; // guards the records
     struct record *records;
+};
+
+struct neighbors { // constant
+    struct node *node;
+    int64_t tick_ms;
+    int64_t extra_ms; // neighbors_slower
+    struct table *table;
+    bool owns_table;
 };
 
 struct neighbors *neighbors_new(struct node *n, int64_t tick_ms)
@@ -31,34 +46,49 @@ struct neighbors *neighbors_new(struct node *n, int64_t tick_ms)
     struct neighbors *all = xcalloc(1, sizeof *all);
     all->node = n;
     all->tick_ms = tick_ms;
-    mutex_init(&all->lock);
+    all->table = xcalloc(1, sizeof *all->table);
+    all->owns_table = true;
+    mutex_init(&all->table->lock);
     return all;
+}
+
+struct neighbors *neighbors_slower(struct neighbors *n, int64_t extra_ms)
+{
+    struct neighbors *slower = xmemdup(n, sizeof *n);
+    slower->extra_ms = extra_ms;
+    slower->owns_table = false;
+    return slower;
+}
+
+static void table_free(struct table *table)
+{
+    while (table->records != NULL) {
+        struct record *next = table->records->next;
+        free(table->records);
+        table->records = next;
+    }
+    mutex_destroy(&table->lock);
+    free(table);
 }
 
 void neighbors_free(struct neighbors *n)
 {
-    if (n == NULL)
-        return;
-    while (n->records != NULL) {
-        struct record *next = n->records->next;
-        free(n->records);
-        n->records = next;
-    }
-    mutex_destroy(&n->lock);
+    if (n != NULL && n->owns_table)
+        table_free(n->table);
     free(n);
 }
 
 static struct record *record_of_locked(struct neighbors *n, uint64_t gid)
 {
-    mutex_assert_held(&n->lock);
-    struct record *r = n->records;
+    mutex_assert_held(&n->table->lock);
+    struct record *r = n->table->records;
     while (r != NULL && r->gid != gid)
         r = r->next;
     if (r == NULL) {
         r = xcalloc(1, sizeof *r);
         r->gid = gid;
-        r->next = n->records;
-        n->records = r;
+        r->next = n->table->records;
+        n->table->records = r;
     }
     return r;
 }
@@ -66,13 +96,15 @@ static struct record *record_of_locked(struct neighbors *n, uint64_t gid)
 struct neighbor neighbors_find(struct neighbors *n, const Shard__Group *group)
 {
     int64_t now_ms = clock_now_ms();
-    mutex_lock(&n->lock);
+    int64_t tick_ms = node_tick_ms(n->node, n->tick_ms);
+    mutex_lock(&n->table->lock);
     struct record *r = record_of_locked(n, group->gid);
     if (now_ms >= r->avoid_ms) {
         r->turn = 0;
         memset(r->misses, 0, sizeof r->misses);
     }
     bool is_silent = r->failures >= group->n_servers;
+    bool is_slow = is_silent || now_ms < r->slow_ms;
     struct neighbor found = {
         .group = group,
         .server = group->servers[r->turn % group->n_servers],
@@ -80,9 +112,10 @@ struct neighbor neighbors_find(struct neighbors *n, const Shard__Group *group)
         .failures = r->failures,
         .is_silent = is_silent,
         .rests = is_silent && now_ms < r->rest_ms,
-        .tick_ms = (is_silent ? 2 : 1) * node_tick_ms(n->node, n->tick_ms),
+        .tick_ms = (is_slow ? 2 : 1) * tick_ms + n->extra_ms,
+        .replies = r->replies[r->turn % group->n_servers],
     };
-    mutex_unlock(&n->lock);
+    mutex_unlock(&n->table->lock);
     return found;
 }
 
@@ -92,25 +125,34 @@ void neighbors_note(struct neighbors *n, const struct neighbor *called,
     int64_t tick_ms = node_tick_ms(n->node, n->tick_ms);
     if (!answered && tick_ms >= 2 * called->tick_ms)
         return; // the network has become slower: the timeout was too short
-    mutex_lock(&n->lock);
+    mutex_lock(&n->table->lock);
     struct record *r = record_of_locked(n, called->group->gid);
-    size_t *misses = &r->misses[called->turn % called->group->n_servers];
+    size_t server = called->turn % called->group->n_servers;
+    size_t *misses = &r->misses[server];
+    // Leaving a server that is merely busy would add a competing proposer, and
+    // slow the group down further.
+    bool is_busy = r->replies[server] != called->replies;
+    bool is_counted = r->turn != called->turn; // by another thread
+    bool was_silent = r->failures >= called->group->n_servers;
+    if (was_silent || (!answered && clock_now_ms() < r->slow_ms))
+        r->slow_ms = clock_now_ms() + CALM_TICKS * tick_ms;
     if (answered) {
+        r->replies[server]++;
         *misses = 0;
         r->failures = 0;
-    } else if (r->turn == called->turn) { // else another thread has counted it
+    } else if (!is_busy && !is_counted) {
         ++*misses;
         r->turn++;
         r->failures++;
         r->avoid_ms = clock_now_ms() + NEIGHBORS_AVOID_TICKS * tick_ms;
     }
-    mutex_unlock(&n->lock);
+    mutex_unlock(&n->table->lock);
 }
 
 void neighbors_follow(struct neighbors *n, const Shard__Group *group,
                       const char *leader)
 {
-    mutex_lock(&n->lock);
+    mutex_lock(&n->table->lock);
     struct record *r = record_of_locked(n, group->gid);
     for (size_t i = 0; i < group->n_servers; i++)
         if (strcmp(group->servers[i], leader) == 0 && r->misses[i] < 2) {
@@ -119,13 +161,13 @@ void neighbors_follow(struct neighbors *n, const Shard__Group *group,
                 clock_now_ms() +
                 NEIGHBORS_AVOID_TICKS * node_tick_ms(n->node, n->tick_ms);
         }
-    mutex_unlock(&n->lock);
+    mutex_unlock(&n->table->lock);
 }
 
 void neighbors_rest(struct neighbors *n, const Shard__Group *group)
 {
-    mutex_lock(&n->lock);
+    mutex_lock(&n->table->lock);
     record_of_locked(n, group->gid)->rest_ms =
         clock_now_ms() + NEIGHBORS_REST_TICKS * n->tick_ms;
-    mutex_unlock(&n->lock);
+    mutex_unlock(&n->table->lock);
 }

@@ -31,17 +31,23 @@ struct neighbor {
     size_t failures;           // consecutive failed calls to the group
     bool is_silent;            // all of its servers have failed
     bool rests;                // see neighbors_rest
-    int64_t tick_ms; // for the timeout: node_tick_ms, doubled if it is silent
+    int64_t tick_ms;           // for the timeout: node_tick_ms, or more
+    uint64_t replies;          // of that server, so far
 };
 
 struct neighbors *neighbors_new(struct node *n, int64_t tick_ms); // borrows n
 void neighbors_free(struct neighbors *n); // NULL is fine
 
+// For large messages: returns neighbors (owned) that borrow the records of `n`,
+// and whose ticks are longer by `extra_ms`.
+struct neighbors *neighbors_slower(struct neighbors *n, int64_t extra_ms);
+
 // Chooses the server of `group` for the next call.
 struct neighbor neighbors_find(struct neighbors *n, const Shard__Group *group);
 
-// Records whether the server that was called has answered. If not,
-// neighbors_find chooses the group's next server from now on.
+// Records whether the server that was called has answered. If not, and it has
+// answered no other call meanwhile, neighbors_find chooses the group's next
+// server from now on.
 void neighbors_note(struct neighbors *n, const struct neighbor *called,
                     bool answered);
 

@@ -14,22 +14,24 @@
 #include "common/runtime/thread.h"
 #include "lab3-paxos/replica.h"
 #include "lab3-paxos/rsm.h"
-#include "lab4-shardkv/master_clerk.h"
 #include "lab4-shardkv/shards.h"
+#include "lab4-shardkv/transactions/apply.h"
 #include "lab4-shardkv/transactions/commit.h"
 #include "lab4-shardkv/transactions/coordinator.h"
-#include "lab4-shardkv/transactions/departed_groups.h"
+#include "lab4-shardkv/transactions/deliveries.h"
 #include "lab4-shardkv/transactions/due.h"
 #include "lab4-shardkv/transactions/neighbors.h"
 #include "lab4-shardkv/transactions/ops.h"
 #include "lab4-shardkv/transactions/peer.pb-c.h"
+#include "lab4-shardkv/transactions/tasks.h"
+#include "lab4-shardkv/transactions/txns.h"
 
 enum {
     // In ticks.
-    ANSWER_TICKS = 10, // for a server of another group
-    // For a server of a group that did not answer last time. A repeated Finish
-    // is answered without an agreement (duplicates.h).
-    DOUBT_TICKS = 5,
+    // Before another server than the first sends decisions, in a group that
+    // goes on beginning attempts. Their coordinator is alive and sends them
+    // too, and a second proposer would only slow it down.
+    BUSY_TICKS = 40,
 };
 
 struct recovery {
@@ -43,24 +45,16 @@ struct recovery {
     // Used by the thread alone.
     struct thread *thread;
     struct due due;
-    struct departed departed;
+    uint64_t attempts;      // begun in this group, as of the last scan
+    int64_t busy_ms;        // until then, the group counts as busy
+    struct tasks retries;   // by the participant's gid
+    struct tasks wounds;    // by the coordinator group's gid
+    struct tasks takeovers; // by the attempt's count
 };
 
 static int64_t after(const struct recovery *e, int64_t ticks)
 {
     return clock_now_ms() + ticks * coordinator_tick_ms(e->spec.coordinator);
-}
-
-static struct neighbor neighbor_of(const struct recovery *e,
-                                   const Shard__Group *group)
-{
-    return neighbors_find(e->spec.coordinator->neighbors, group);
-}
-
-static int64_t deadline_for(const struct neighbor *n)
-{
-    return clock_now_ms() +
-           (n->failures > 0 ? DOUBT_TICKS : ANSWER_TICKS) * n->tick_ms;
 }
 
 static void submit(const struct recovery *e, const Txn__Entry *entry)
@@ -69,103 +63,31 @@ static void submit(const struct recovery *e, const Txn__Entry *entry)
                                NULL);
 }
 
-// --- Finish: X10 -----------------------------------------------------------
-
-static bool is_listed(const struct neighbor *list, size_t count, uint64_t gid)
+// For an orphan or a stray: whether the time for its size has passed as well.
+static bool is_overdue(struct recovery *e, const Txn__Number *number,
+                       const Txn__Transaction *txn)
 {
-    for (size_t i = 0; i < count; i++)
-        if (list[i].group->gid == gid)
-            return true;
-    return false;
-}
-
-// Lists the participants that this round calls, and returns their count. A
-// `doubtful` round calls the groups whose last call failed, and a normal round
-// calls the others. The list borrows from e->due.
-static size_t choose_receivers(const struct recovery *e, bool doubtful,
-                               struct neighbor to[RPC_GATHER_MAX])
-{
-    size_t count = 0;
-    for (size_t i = 0; i < e->due.n_ends; i++) {
-        const Txn__Transaction *txn = e->due.ends[i]->txn;
-        for (size_t g = 0; g < txn->n_groups && count < RPC_GATHER_MAX; g++) {
-            if (is_listed(to, count, txn->groups[g]->gid))
-                continue;
-            struct neighbor n = neighbor_of(e, txn->groups[g]);
-            if ((n.failures > 0) == doubtful && !n.rests)
-                to[count++] = n;
-        }
-    }
-    return count;
-}
-
-// X17: confirms decisions on behalf of a silent group, if it has left.
-static void confirm_for_departed(struct recovery *e, uint64_t gid)
-{
-    Txn__Ending *endings = xcalloc(e->due.n_ends, sizeof *endings);
-    Txn__Confirm confirm = TXN__CONFIRM__INIT;
-    confirm.endings = xcalloc(e->due.n_ends, sizeof(Txn__Ending *));
-    for (size_t i = 0; i < e->due.n_ends; i++) {
-        const Txn__End *end = e->due.ends[i];
-        if (ops_group(end->txn, gid) == NULL ||
-            !departed_from(&e->departed, end, gid))
-            continue;
-        txn__ending__init(&endings[i]);
-        endings[i].count = end->number->count;
-        endings[i].gid = gid;
-        confirm.endings[confirm.n_endings++] = &endings[i];
-    }
-    if (confirm.n_endings > 0) {
-        log_info("txn", "group %" PRIu64 " has left; confirming on its behalf",
-                 gid);
-        Txn__Entry entry = TXN__ENTRY__INIT;
-        entry.what_case = TXN__ENTRY__WHAT_CONFIRM;
-        entry.confirm = &confirm;
-        submit(e, &entry);
-    }
-    free(confirm.endings);
-    free(endings);
-}
-
-static void finish(struct recovery *e, bool doubtful)
-{
-    struct neighbor to[RPC_GATHER_MAX];
-    struct delivery d = {.ends = e->due.ends,
-                         .n_ends = e->due.n_ends,
-                         .to = to,
-                         .n_to = choose_receivers(e, doubtful, to)};
-    if (d.n_to == 0)
-        return;
-    for (size_t i = 0; i < d.n_to; i++)
-        if (deadline_for(&to[i]) > d.deadline_ms)
-            d.deadline_ms = deadline_for(&to[i]);
-    commit_finish(e->spec.coordinator, &d);
-    for (size_t i = 0; i < d.n_to; i++) {
-        struct neighbor now = neighbor_of(e, to[i].group);
-        if (now.failures > 0)
-            neighbors_rest(e->spec.coordinator->neighbors, now.group);
-        if (now.is_silent)
-            confirm_for_departed(e, now.group->gid);
-    }
+    int64_t ticks = coordinator_extra_ticks(txn);
+    return ticks == 0 || due_since(&e->due, number, DUE_OVERDUE, ticks);
 }
 
 // --- Wounded and stale subtransactions -------------------------------------
 
 // X5: asks the coordinator group to abort a subtransaction. If that group has
 // already forgotten it, its Prepare was late, and this group removes it.
-static void wound(struct recovery *e, const Txn__Part *part)
+static void wound(const struct recovery *e, const Txn__Part *part)
 {
     static const struct rpc_method method = {&txn__groups__descriptor, "Wound"};
     const Shard__Group *coord = ops_group(part->txn, part->number->gid);
     if (coord == NULL)
         return;
-    struct neighbor n = neighbor_of(e, coord);
+    struct neighbors *neighbors = e->spec.coordinator->neighbors;
+    struct neighbor n = neighbors_find(neighbors, coord);
     if (n.rests)
         return;
     struct rpc_answer answer;
     rpc_call(e->spec.coordinator->node, n.server, &method, &part->number->base,
-             deadline_for(&n), &answer);
-    struct neighbors *neighbors = e->spec.coordinator->neighbors;
+             clock_now_ms() + COMMIT_ASK_TICKS * n.tick_ms, &answer);
     neighbors_note(neighbors, &n, answer.outcome == RPC_OK);
     if (answer.outcome != RPC_OK)
         neighbors_rest(neighbors, coord);
@@ -187,42 +109,124 @@ static void wound(struct recovery *e, const Txn__Part *part)
     rpc_answer_release(&answer);
 }
 
+// A task: the subtransactions (owned) of one coordinator group.
+struct wounds {
+    const struct recovery *recovery;
+    size_t count;
+    Txn__Part *parts[];
+};
+
+static void run_wounds(void *wounds)
+{
+    struct wounds *w = wounds;
+    for (size_t i = 0; i < w->count; i++) {
+        wound(w->recovery, w->parts[i]);
+        txn__part__free_unpacked(w->parts[i], NULL);
+    }
+    free(w);
+}
+
+static bool needs_wound(struct recovery *e, const Txn__Part *part)
+{
+    return part->wounded || is_overdue(e, part->number, part->txn);
+}
+
+static void start_wounds(struct recovery *e)
+{
+    Txn__Part *const *strays = e->due.strays;
+    size_t count = e->due.n_strays;
+    for (size_t first = 0; first < count; first++) {
+        uint64_t gid = strays[first]->number->gid;
+        if (!needs_wound(e, strays[first]) || !tasks_can_start(&e->wounds, gid))
+            continue;
+        struct wounds *w = xcalloc(1, sizeof *w + count * sizeof(Txn__Part *));
+        w->recovery = e;
+        for (size_t i = first; i < count; i++)
+            if (strays[i]->number->gid == gid && needs_wound(e, strays[i]))
+                w->parts[w->count++] = ops_copy(&strays[i]->base);
+        tasks_start(&e->wounds, gid, run_wounds, w);
+    }
+}
+
+// --- Orphans: X13 ----------------------------------------------------------
+
+// A task: decides a transaction whose coordinator seems to be gone.
+struct takeover {
+    const struct recovery *recovery;
+    Txn__Answer *begun; // owned
+};
+
+static void run_takeover(void *takeover)
+{
+    struct takeover *t = takeover;
+    const struct coordinator *c = t->recovery->spec.coordinator;
+    log_info("txn", "transaction %" PRIu64 " has no coordinator; taking over",
+             t->begun->number->count);
+    // The same coordinator may have left many more in the queue.
+    txn_log_withdraw(c->replica, NULL, coordinator_log_ms(c));
+    txn__answer__free_unpacked(
+        coordinator_decide(c, t->begun, after(t->recovery, COMMIT_ASK_TICKS)),
+        NULL);
+    txn__answer__free_unpacked(t->begun, NULL);
+    free(t);
+}
+
+static void start_takeovers(struct recovery *e)
+{
+    for (size_t i = 0; i < e->due.n_orphans; i++) {
+        const Txn__Answer *begun = e->due.orphans[i];
+        if (!is_overdue(e, begun->number, begun->txn) ||
+            !tasks_can_start(&e->takeovers, begun->number->count))
+            continue;
+        struct takeover *t = xmalloc(sizeof *t);
+        *t = (struct takeover){e, ops_copy(&begun->base)};
+        tasks_start(&e->takeovers, begun->number->count, run_takeover, t);
+    }
+}
+
 // --- The thread ------------------------------------------------------------
 
 struct look {
     struct due *due;
     bool hurry;
+    uint64_t attempts; // set by look
 };
 
 static void look(void *shards, void *arg)
 {
-    const struct look *l = arg;
+    struct look *l = arg;
     due_look(l->due, shards_txns(shards), l->hurry);
+    l->attempts = txns_state(shards_txns(shards))->count;
 }
 
-// X13: decides a transaction whose coordinator seems to be gone.
-static void adopt_orphan(struct recovery *e, const Txn__Answer *begun)
+// Whether this server leaves the due decisions to a busy coordinator.
+static bool defers_finish(struct recovery *e, const struct look *l)
 {
-    log_info("txn", "transaction %" PRIu64 " has no coordinator; taking over",
-             begun->number->count);
-    txn__answer__free_unpacked(
-        commit_decide(e->spec.coordinator, begun, after(e, ANSWER_TICKS)),
-        NULL);
+    if (l->attempts != e->attempts)
+        e->busy_ms = after(e, BUSY_TICKS);
+    e->attempts = l->attempts;
+    if (e->spec.rank == 0 || e->due.n_ends == 0)
+        return false;
+    const Txn__Number *oldest = e->due.ends[0]->number;
+    bool is_late = due_since(&e->due, oldest, DUE_OVERDUE, BUSY_TICKS);
+    return !l->hurry && !is_late && clock_now_ms() < e->busy_ms;
 }
 
 static void do_what_is_due(struct recovery *e, bool hurry)
 {
+    // First, so that the scan includes what these tasks have done.
+    tasks_reap(&e->retries);
+    tasks_reap(&e->wounds);
+    tasks_reap(&e->takeovers);
     e->due.tick_ms = coordinator_tick_ms(e->spec.coordinator);
     e->due.delay_ms =
         RECOVERY_TAKEOVER_TICKS * (int64_t)e->spec.rank * e->due.tick_ms;
-    struct look l = {&e->due, hurry};
+    struct look l = {.due = &e->due, .hurry = hurry};
     rsm_read_local(replica_rsm(e->spec.coordinator->replica), look, &l);
-    finish(e, false);
-    for (size_t i = 0; i < e->due.n_strays; i++)
-        wound(e, e->due.strays[i]);
-    finish(e, true);
-    for (size_t i = 0; i < e->due.n_orphans; i++)
-        adopt_orphan(e, e->due.orphans[i]);
+    start_wounds(e);
+    start_takeovers(e);
+    if (!defers_finish(e, &l))
+        deliveries_send(&e->spec, &e->due, &e->retries);
 }
 
 static void run(void *recovery)
@@ -255,12 +259,9 @@ void recovery_hurry(struct recovery *e)
 
 int recovery_start(const struct recovery_spec *spec, struct recovery **out)
 {
-    const struct coordinator *c = spec->coordinator;
-    const struct master_clerk_spec masters = {spec->masters, c->tick_ms};
     struct recovery *e = xcalloc(1, sizeof *e);
     e->spec = *spec;
-    e->departed = (struct departed){c->node, c->tick_ms,
-                                    master_clerk_start(c->node, &masters)};
+    e->spec.masters = xstrdup(spec->masters);
     mutex_init(&e->lock);
     cond_init(&e->changed);
     int err = thread_start("recovery", run, e, &e->thread);
@@ -281,7 +282,10 @@ void recovery_stop(struct recovery *e)
     mutex_unlock(&e->lock);
     thread_join(e->thread);
     due_release(&e->due);
-    master_clerk_stop(e->departed.masters);
+    tasks_join(&e->retries);
+    tasks_join(&e->wounds);
+    tasks_join(&e->takeovers);
+    free((char *)e->spec.masters);
     cond_destroy(&e->changed);
     mutex_destroy(&e->lock);
     free(e);

@@ -8,6 +8,9 @@
 //   - It decides this group's transactions whose coordinator seems gone
 //     (commit_decide).
 //
+// The thread itself sends only Finish, to participants that have been replying.
+// All else runs in the background, so that a hung group does not delay others.
+//
 //  X13  Any server of the group may do this, and two may at once. To save
 //      messages, the group's first server acts in the next tick, and each other
 //      one RECOVERY_TAKEOVER_TICKS later than the one before it.

@@ -2,12 +2,15 @@
 
 #include <stdlib.h>
 
+#include "common/rpc/node.h"
 #include "common/rpc/server.h"
 #include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
 #include "lab3-paxos/replica.h"
 #include "lab4-shardkv/shards.h"
 #include "lab4-shardkv/transactions/apply.h"
 #include "lab4-shardkv/transactions/coordinator.h"
+#include "lab4-shardkv/transactions/departed_groups.h"
 #include "lab4-shardkv/transactions/duplicates.h"
 #include "lab4-shardkv/transactions/lock_waiters.h"
 #include "lab4-shardkv/transactions/neighbors.h"
@@ -74,20 +77,34 @@ static const struct coordinator *coordinator_of(Txn__Groups_Service *service)
     return &((struct groups *)service)->txnd->coordinator;
 }
 
-static void groups_prepare(Txn__Groups_Service *service,
-                           const Txn__PrepareRequest *request,
-                           Txn__Answer_Closure reply, void *call)
+static Txn__Answer *log_prepare(const struct coordinator *c,
+                                const Txn__PrepareRequest *request,
+                                int64_t reply_ms)
 {
     Txn__PrepareRequest prepare = *request;
     Txn__Entry entry = TXN__ENTRY__INIT;
     entry.what_case = TXN__ENTRY__WHAT_PREPARE;
     entry.prepare = &prepare;
+    int64_t log_ms = coordinator_log_ms(c) +
+                     coordinator_extra_ticks(request->txn) * c->tick_ms;
+    int64_t until_ms = request->txn->wait_until_ms;
+    int64_t wall_offset_ms = node_wall_ms(c->node) - clock_now_ms();
+    if (until_ms <= 0 || until_ms > reply_ms + wall_offset_ms)
+        return txn_log_lock(c->replica, &entry, &prepare.ticket, log_ms,
+                            reply_ms);
+    return txn_log_lock_or_withdraw(c->replica, &entry, &prepare.ticket, log_ms,
+                                    until_ms - wall_offset_ms);
+}
+
+static void groups_prepare(Txn__Groups_Service *service,
+                           const Txn__PrepareRequest *request,
+                           Txn__Answer_Closure reply, void *call)
+{
     const struct coordinator *c = coordinator_of(service);
+    int64_t reply_ms = txn_log_reply_ms(rpc_call_deadline_ms(call));
     Txn__Answer *vote = repeats_prepare(c->replica, request);
-    if (vote == NULL)
-        vote = txn_log_lock(c->replica, &entry, &prepare.ticket,
-                            coordinator_log_ms(c),
-                            txn_log_reply_ms(rpc_call_deadline_ms(call)));
+    if (vote == NULL && request->txn != NULL) // without it, it is malformed
+        vote = log_prepare(c, request, reply_ms);
     reply_with(c, vote, reply, call);
 }
 
@@ -117,6 +134,11 @@ static void groups_finish(Txn__Groups_Service *service,
     if (answer != NULL) // else the coordinator group sends it again
         reply(&finished, call);
     txn__answer__free_unpacked(answer, NULL);
+}
+
+bool txnd_may_delete(const struct txnd *t, struct frozen_id id)
+{
+    return departed_may_delete(&t->coordinator, id);
 }
 
 // --- Start and stop --------------------------------------------------------

@@ -5,8 +5,11 @@
 #define LAB4_TXN_TXND_H
 
 #include <protobuf-c/protobuf-c.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "lab4-shardkv/frozen.h"
 
 struct node;
 struct replica;
@@ -29,6 +32,9 @@ int txnd_start(struct txnd *t, struct node *n, struct replica *r,
 
 ProtobufCService *txnd_for_clients(struct txnd *t);
 ProtobufCService *txnd_for_groups(struct txnd *t);
+
+// Whether the group may delete this frozen shard now: see departed_groups.h.
+bool txnd_may_delete(const struct txnd *t, struct frozen_id id);
 
 // To shut down, call in this order: node_cancel; txnd_stop, which ends all
 // waits for locks; replica_stop; txnd_free. NULL is fine for both.

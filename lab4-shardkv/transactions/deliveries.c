@@ -1,0 +1,118 @@
+#include "lab4-shardkv/transactions/deliveries.h"
+
+#include <stdbool.h>
+#include <stdlib.h>
+
+#include "common/rpc/rpc.h"
+#include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
+#include "lab4-shardkv/transactions/commit.h"
+#include "lab4-shardkv/transactions/coordinator.h"
+#include "lab4-shardkv/transactions/departed_groups.h"
+#include "lab4-shardkv/transactions/due.h"
+#include "lab4-shardkv/transactions/neighbors.h"
+#include "lab4-shardkv/transactions/ops.h"
+#include "lab4-shardkv/transactions/recovery.h"
+#include "lab4-shardkv/transactions/tasks.h"
+
+static int64_t deadline_for(const struct neighbor *n)
+{
+    return clock_now_ms() + COMMIT_ASK_TICKS * n->tick_ms;
+}
+
+static bool is_listed(const struct neighbor *list, size_t count, uint64_t gid)
+{
+    for (size_t i = 0; i < count; i++)
+        if (list[i].group->gid == gid)
+            return true;
+    return false;
+}
+
+// Lists the participants that this round calls, and returns their count. A
+// `doubtful` round calls the groups whose last call failed, and a normal round
+// calls the others. The list borrows from `due`.
+static size_t choose_receivers(const struct recovery_spec *spec,
+                               const struct due *due, bool doubtful,
+                               struct neighbor to[RPC_GATHER_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; i < due->n_ends; i++) {
+        const Txn__Transaction *txn = due->ends[i]->txn;
+        for (size_t g = 0; g < txn->n_groups && count < RPC_GATHER_MAX; g++) {
+            if (is_listed(to, count, txn->groups[g]->gid))
+                continue;
+            struct neighbor n =
+                neighbors_find(spec->coordinator->neighbors, txn->groups[g]);
+            if ((n.failures > 0) == doubtful && !n.rests)
+                to[count++] = n;
+        }
+    }
+    return count;
+}
+
+// Sends the decisions to all participants whose last call has succeeded.
+static void finish(const struct recovery_spec *spec, const struct due *due)
+{
+    struct neighbor to[RPC_GATHER_MAX];
+    struct delivery d = {.ends = due->ends,
+                         .n_ends = due->n_ends,
+                         .to = to,
+                         .n_to = choose_receivers(spec, due, false, to)};
+    for (size_t i = 0; i < d.n_to; i++)
+        if (deadline_for(&to[i]) > d.deadline_ms)
+            d.deadline_ms = deadline_for(&to[i]);
+    if (d.n_to > 0)
+        commit_finish(spec->coordinator, &d);
+}
+
+// A task: the decisions (owned) for one participant whose last call has failed.
+struct retry {
+    const struct recovery_spec *spec;
+    uint64_t gid;
+    size_t count;
+    Txn__End *ends[];
+};
+
+static void run_retry(void *retry)
+{
+    struct retry *r = retry;
+    const struct recovery_spec *spec = r->spec;
+    const Shard__Group *group = ops_group(r->ends[0]->txn, r->gid);
+    struct neighbor to = neighbors_find(spec->coordinator->neighbors, group);
+    const struct delivery d = {r->ends, r->count, &to, 1, deadline_for(&to)};
+    commit_finish(spec->coordinator, &d);
+    if (neighbors_find(spec->coordinator->neighbors, group).is_silent) {
+        neighbors_rest(spec->coordinator->neighbors, group);
+        departed_confirm(spec->coordinator, spec->masters, r->gid, r->ends,
+                         r->count); // X17
+    }
+    for (size_t i = 0; i < r->count; i++)
+        txn__end__free_unpacked(r->ends[i], NULL);
+    free(r);
+}
+
+static void start_retries(const struct recovery_spec *spec,
+                          const struct due *due, struct tasks *retries)
+{
+    struct neighbor to[RPC_GATHER_MAX];
+    size_t count = choose_receivers(spec, due, true, to);
+    for (size_t g = 0; g < count; g++) {
+        if (!tasks_can_start(retries, to[g].group->gid))
+            continue;
+        struct retry *r =
+            xcalloc(1, sizeof *r + due->n_ends * sizeof(Txn__End *));
+        r->spec = spec;
+        r->gid = to[g].group->gid;
+        for (size_t i = 0; i < due->n_ends; i++)
+            if (ops_group(due->ends[i]->txn, r->gid) != NULL)
+                r->ends[r->count++] = ops_copy(&due->ends[i]->base);
+        tasks_start(retries, r->gid, run_retry, r);
+    }
+}
+
+void deliveries_send(const struct recovery_spec *spec, const struct due *due,
+                     struct tasks *retries)
+{
+    finish(spec, due);
+    start_retries(spec, due, retries);
+}

@@ -1,0 +1,15 @@
+// deliveries.h - chooses the participants for each call of commit_finish: X10.
+#ifndef LAB4_TXN_DELIVERIES_H
+#define LAB4_TXN_DELIVERIES_H
+
+struct due;
+struct recovery_spec;
+struct tasks;
+
+// Sends the decisions that are due, and waits for the participants that have
+// been replying. Each other participant gets a task in `retries`, under its
+// gid. The tasks borrow `spec`.
+void deliveries_send(const struct recovery_spec *spec, const struct due *due,
+                     struct tasks *retries);
+
+#endif
