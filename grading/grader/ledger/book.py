@@ -186,6 +186,11 @@ class Book:
         return self.deadline.name if self.deadline else self.lab
 
     @property
+    def course(self) -> str:
+        """The term's name; "" outside of a term."""
+        return self.deadline.term.name if self.deadline else ""
+
+    @property
     def due(self) -> str:
         return f"due {datetimes.said(self.rules.due)}" if self.rules.due else ""
 

@@ -118,7 +118,7 @@ def sheets_of(book: Book, team: list[Grade], key: bytes, number: int) -> list[Sh
             Sheet(
                 file=result.name if len(team) == 1 else f"{result.name}@{at}",
                 student=f"{person.name} ({person.id})" if person.id else person.name,
-                team=", ".join(sorted(names)) if len(team) > 1 else "",
+                team="; ".join(sorted(names)) if len(team) > 1 else "",
                 title=result.title,
                 stamp=stamp[:4],
                 items=list(map(work.item, questions)),
@@ -191,7 +191,7 @@ def remarks_on(book: Book, made: list[Sheet]) -> list[str]:
 
 def index(title: str, made: list[Sheet], remarks: list[str]) -> bytes:
     body = [
-        f"<h1>{markup.escaped(title)}</h1>",
+        markup.header(["Oral check"], title),
         '<p>To print: <a href="students.html">all students\' copies</a>, and '
         '<a href="staff.html">all copies with the answers</a>.</p>',
         *(f"<p>{markup.escaped(remark)}</p>" for remark in remarks),

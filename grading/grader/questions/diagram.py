@@ -86,7 +86,7 @@ def table(rows: list[Row]) -> str:
     lines = "".join(f'<span style="left:{x}px"></span>' for x in lanes.values())
     size = f'width="{WIDTH}" height="{HEIGHT}"'
     parts = [
-        '<table class="run"><thead><tr><th class="n">ms</th>'
+        '<div class="diagram"><table class="run"><thead><tr><th class="n">ms</th>'
         f'<th class="lanes"><svg {size}>{names}</svg></th><th></th></tr></thead>'
     ]
     for row in rows:
@@ -96,4 +96,4 @@ def table(rows: list[Row]) -> str:
             f'<td class="lanes">{lines}<svg {size}>{marks(row, lanes)}</svg></td>'
             f"<td>{sentence(row)}</td></tr>"
         )
-    return "\n".join([*parts, "</table>"])
+    return "\n".join([*parts, "</table></div>"])

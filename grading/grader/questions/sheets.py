@@ -58,12 +58,9 @@ def document(title: str, body: list[str]) -> bytes:
 
 
 def heading(sheet: Sheet, copy: str) -> str:
-    team = f" · team: {markup.name(sheet.team)}" if sheet.team else ""
-    return (
-        f"<h1>{markup.name(sheet.student)}</h1>"
-        f'<p class="dim">{escaped(sheet.title)}{team}<br>'
-        f"Sheet {sheet.stamp}, {copy} ({leaks.SHEET_MARK})</p>"
-    )
+    team = f"team: {sheet.team}" if sheet.team else ""
+    stamp = f"Sheet {sheet.stamp}, {copy} ({leaks.SHEET_MARK})"
+    return markup.header([sheet.title], sheet.student, [stamp, team])
 
 
 # --- The student's copy ------------------------------------------------------
@@ -131,7 +128,8 @@ def subject(item: Item) -> str:
 
 
 def supposition(item: Item) -> str:
-    return f"<p><b>Suppose that</b> {prose(item.asked.question.suppose)}.</p>"
+    text = prose(item.asked.question.suppose)
+    return f'<p class="suppose"><b>Suppose that</b> {text}.</p>'
 
 
 def prompts(item: Item) -> list[str]:
@@ -199,10 +197,12 @@ def origin(asked: Asked) -> str:
 
 
 def answer(number: int, item: Item) -> str:
+    code = f"<h3>The student's code</h3>{listings(item.code)}" if item.code else ""
     return (
         f'<section class="question answer"><h2>Question {number}</h2>'
         f"{subject(item)}{supposition(item)}"
         f"<p><b>Answer.</b> {prose(item.asked.question.why)}</p>{rubric(item)}"
+        f"{code}<h3>A run that goes wrong</h3>"
         f"{diagram.table(item.asked.run.rows)}{origin(item.asked)}</section>"
     )
 

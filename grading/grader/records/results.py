@@ -15,6 +15,7 @@ import json
 import os
 import sys
 import typing
+from pathlib import Path
 
 from grading.grader.base.errors import Fatal
 from grading.grader.findings import released
@@ -27,6 +28,8 @@ from grading.grader.records import results_v1
 from grading.grader.sandbox.bubblewrap import LEVELS
 from grading.support import findings, record
 from grading.support.findings import Step
+from handout.labs import OPEN
+from handout.texts import HEADING
 
 Run = dict[str, typing.Any]  # as judge.py records it
 
@@ -154,6 +157,8 @@ class Result:
     skipped: list[str] = dataclasses.field(default_factory=list)
     substitute: str = ""  # see lab_releases.Choice
     has_obstacle: bool = False  # `rejected` is not the student's doing
+    # The titles of the assignment's sections, by number; stored since version 7.0.
+    sections: dict[str, str] = dataclasses.field(default_factory=dict)
 
     @property
     def upload(self) -> int:
@@ -272,6 +277,19 @@ def lab_title(number: str, root: str = TOP) -> str:
     return heading[1:].strip() if heading.startswith("# ") else f"Lab {number}"
 
 
+@functools.cache
+def section_titles(name: str, root: str) -> dict[str, str]:
+    """Reads an assignment's numbered headings. An open form shares some chapters
+    with the guided one."""
+    number, _, form = name.partition("-")
+    titles: dict[str, str] = {}
+    for directory in ("", form) if form == OPEN else (form,):
+        for path in Path(root).glob(f"lab{number}-*/{directory}/assignment.md"):
+            text = path.read_text("utf-8").replace("`", "")
+            titles.update(HEADING.findall(text))
+    return titles
+
+
 def is_given(path: str, given: set[str]) -> bool:
     """Whether a submitted file comes with the handout. Its path may have extra
     leading directories."""
@@ -335,6 +353,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         release_why=handed_in.release_why,
         lab=lab.number,
         title=lab_title(lab.name, lab.root),
+        sections=section_titles(lab.name, lab.root),
         release=lab.release,
         version=lab.course_version,
         safety_cap=lab.safety_cap,

@@ -236,7 +236,7 @@ def cause(fact: str, old: str, new: str) -> str:
 
 def causes(old: Shown, new: Shown) -> list[str]:
     if not new.facts:
-        return ["not in the class list, and no work counts"]
+        return ["not on the roster, and no work counts"]
     if not old.facts:
         facts = [f"{fact}: {value}" for fact, value in new.facts.items() if value]
         return [UPGRADED, *facts]

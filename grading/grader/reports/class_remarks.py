@@ -119,7 +119,7 @@ def about_class_list(book: Book, with_attempt: Container[str] = ()) -> list[str]
     lines = [clean(remark) for remark in people.remarks]
     if not book.fits:
         lines.append(
-            "no submission matches the class list: the list may be "
+            "no submission matches the roster: the roster may be "
             "for another class, or names may be hidden; for other "
             "file names, use a --names pattern"
         )
@@ -144,6 +144,6 @@ def about_class_list(book: Book, with_attempt: Container[str] = ()) -> list[str]
         (EXTENDED, students_with_doubt(book, EXTENDED)),
         ("excused", [people.shown(person) for person in excused]),
         ("handed in nothing", [people.shown(person) for person in missing]),
-        ("not in the class list", [result.shown for result in book.strangers]),
-        ("no longer in the class list", [people.shown(person) for person in dropped]),
+        ("not on the roster", [result.shown for result in book.strangers]),
+        ("no longer on the roster", [people.shown(person) for person in dropped]),
     )

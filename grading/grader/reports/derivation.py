@@ -53,10 +53,10 @@ def arithmetic(book: Book, grade: Grade) -> list[str]:
         if line.amount or not line.sign:
             steps.append(points.sentence(line, total))
     if not book.rules.charge and grade.counted and grade.counted.is_late:
-        steps.append("any penalty for late work is left to the course system")
+        steps.append("any penalty for late work is left to the LMS")
     if book.rules.free_days and grade.counted:
         counted = grade.counted
-        steps.append(f"free days: {counted.left} before, {counted.free} spent")
+        steps.append(f"late days: {counted.left} before, {counted.free} spent")
     steps.append(f"grade: {number(score.total, '?')} of {number(score.most)}")
     return steps
 

@@ -154,7 +154,7 @@ def explain_all(term: Term, student: str) -> int:
             terminal.say(term_table.arithmetic(term_table.rows[uid]))
         else:
             name = ledger.register.people[uid].name
-            terminal.say(f"{name} is no longer in the class list, and has no work")
+            terminal.say(f"{name} is no longer on the roster, and has no work")
     return 0
 
 

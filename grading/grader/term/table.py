@@ -135,9 +135,9 @@ class Table:
         notes = []
         if self.roster.sheet and person.uid not in self.ledger.listed:
             if person.uid in self.roster.people:
-                notes.append("no longer in the class list")
+                notes.append("no longer on the roster")
             else:
-                notes.append("not in the class list")
+                notes.append("not on the roster")
         for name, grade in grades.items():
             note = note_on(grade)
             if note:
@@ -231,7 +231,8 @@ class Table:
         return markup.page(
             self.term.name,
             [
-                f"<h1>{markup.name(self.term.name)}</h1><h2>Deadlines</h2>",
+                markup.header(["All grades"], self.term.name),
+                "<h2>Deadlines</h2>",
                 '<table><tr><th>assignment</th><th>due</th><th class="n">weight'
                 f"</th></tr>{deadlines}</table><h2>Students</h2>",
                 '<div style="overflow-x:auto"><table class="sortable"><thead><tr>'

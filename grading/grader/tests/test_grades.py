@@ -277,7 +277,7 @@ def test_an_id_corrects_a_match_by_name(term):
         "--roster",
         term.write("../l.csv", CANVAS + "Ann Ames,1,901,s,,,,\nAnn Ames,3,903,s,,,,\n"),
     )
-    assert "no longer in the class list" in term.run("explain", "902")
+    assert "no longer on the roster" in term.run("explain", "902")
     assert 'no student "xyz"' in term.run("explain", "xyz", refused=True)
 
 

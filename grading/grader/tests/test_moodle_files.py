@@ -206,7 +206,7 @@ def test_anonymous_work_before_and_after_the_names_are_revealed(term):
     moodle.grade()
     assert moodle.exported() == {"43": 20, "45": 16, "52": 20, "54": 18, "51": 5}
     moodle.run("report", "1-a", *moodle.roster("worksheet-2"))
-    assert not re.search("points changed|not in the class|group", moodle.output)
+    assert not re.search("points changed|not on the roster|group", moodle.output)
     moodle.grade("submissions-2", "worksheet-2")
     assert moodle.exported("worksheet-2") == {"maria2": 12}
     assert "left out" not in moodle.output

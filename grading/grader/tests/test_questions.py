@@ -100,6 +100,13 @@ def has_answer(text):
 # --- Sheets ------------------------------------------------------------------
 
 
+def test_the_assistant_sees_the_students_code(out):
+    hand_in(out, "ann")
+    ask(out)
+    listings = re.findall("(?s)<pre>.*?</pre>", page(out, "students/ann"))
+    assert listings and all(code in page(out, "staff/ann") for code in listings)
+
+
 @pytest.mark.parametrize("assignment", ASKED)
 def test_each_assignment_gets_both_copies(out, assignment):
     hand_in(out, "ann", assignment)
@@ -320,7 +327,7 @@ def test_teammates_and_rounds_get_other_questions(out):
     ask(out, "--round", "2")
     ann, bob = bugs_on(out, "pair@1"), bugs_on(out, "pair@2")
     assert len({*ann, *bob, *bugs_on(out, "pair@1", "questions-2")}) == 9
-    assert "team: Ann, Bob" in text_of(page(out, "students/pair@2"))
+    assert "team: Ann; Bob" in text_of(page(out, "students/pair@2"))
 
 
 # --- Points ------------------------------------------------------------------

@@ -261,12 +261,12 @@ def test_page(scratch):
     for text in (
         "1  #include &lt;x.h&gt;",
         "due Monday, 12 October",
-        "free days left: 1",
-        "all its tests",
+        "late days left: 1",
+        "1 test reached code that is not written yet, in part 2a",
         "&lt;i&gt;Syst",
     ):
         assert text in page
-    assert "Put" not in page
+    assert "What went wrong" not in page
 
 
 def test_manual_items_and_overrides_for_all(place):

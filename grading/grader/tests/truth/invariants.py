@@ -19,7 +19,7 @@ from grading.grader.tests.truth.true_grade import Grade, Truth, term_total
 from grading.grader.tests.truth.world import Deadline, Person
 
 NOTHING = "handed in nothing"
-STRANGER = "not in the class list"  # the author of an unmatched submission
+STRANGER = "not on the roster"  # the author of an unmatched submission
 ROUNDING = 0.006  # exports have two decimals
 
 
