@@ -5,5 +5,7 @@
     pages       `make pages-check`
     reference   generates the reference of commands
     headers     turns a C header into a page
+    home        writes the site's front page
+    content     collects a term's pages, in the release that it handed out
     website     `make site`, with mkdocs.yml, hooks.py and theme/
 """

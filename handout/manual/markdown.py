@@ -19,6 +19,10 @@ def pages_of(files: Files) -> dict[str, str]:
     }
 
 
+def title(text: str) -> str:
+    return text.partition("\n")[0].lstrip("# ")
+
+
 def slug(heading: str, separator: str = "-") -> str:
     """The anchor that GitHub gives to a heading."""
     return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", separator)

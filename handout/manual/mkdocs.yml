@@ -9,14 +9,14 @@ theme:
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
-      primary: teal
+      primary: custom
       toggle: {icon: material/weather-night, name: Dark}
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
-      primary: teal
+      primary: custom
       toggle: {icon: material/weather-sunny, name: Light}
 extra: {generator: false}
-extra_css: [course.css]
+extra_css: [look.css, course.css, home.css]
 plugins:
   - search: {separator: '[\s\-,:;()*/]+'}  # rpc_gather is one word
 markdown_extensions:

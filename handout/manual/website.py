@@ -19,18 +19,19 @@ from pathlib import Path
 
 from grading.support import suites, workbench
 from handout import assignments, labs, leaks, owned, tree
-from handout.manual import gallery, headers, markdown, pages
+from handout.manual import gallery, headers, home, markdown, pages
 from handout.manual.markdown import Files
 
 PLACE = Path("build/site")
 HERE = Path(__file__).resolve().parent
+LOOK = Path(labs.TOP, "grading/support/look.css")
 HEADER = re.compile(
     r"(?!.*/tests/)(common/(runtime|rpc|kv|clerks)|grading" r"|lab\d.*)/\w+\.(h|proto)"
 )
 # A page is in the first tab whose pattern it matches.
 TABS = {
     "Course": r"README\.md",
-    "Assignments": r".*/(assignment|api|design-questions)\.md",
+    "Assignments": r"lab\d.*/(?!README)[^/]*\.md",
     "Learn": "docs/learn/.*",
     "Background": tree.BACKGROUND + ".*",
     "Gallery": gallery.PLACE + ".*",
@@ -47,27 +48,13 @@ LINKABLE = re.compile(
 
 
 def students_files(whole: tree.Reference, names: list[str]) -> Files:
-    """The files of these handouts, and a front page. Handouts omit different
-    paragraphs of a shared file: the longest version stays."""
+    """The files of these handouts. Handouts omit different paragraphs of a
+    shared file: the longest version stays."""
     files: Files = {}
     for _, handout in pages.handouts(whole, names):
         for path, content in handout.files.items():
             files[path] = max(files.get(path, b""), content, key=len)
-    front = [
-        "# Distributed systems, in C\n\n[Set up your machine]"
-        "(docs/learn/setup.md), take the tour in lab 0, and then open "
-        "your assignment."
-    ]
-    for tab in "Assignments", "Learn":
-        front += [
-            f"\n## {tab}\n",
-            *(
-                f"- [{text.splitlines()[0].lstrip('# ')}]({path})"
-                for path, text in markdown.pages_of(files).items()
-                if re.fullmatch(TABS[tab], path)
-            ),
-        ]
-    return {**files, "README.md": "\n".join(front).encode() + b"\n"}
+    return files
 
 
 def with_links(page: str, shown: dict[str, str]) -> str:
@@ -108,6 +95,20 @@ def with_links(page: str, shown: dict[str, str]) -> str:
     return LINKABLE.sub(added, markdown.LINK.sub(existing, shown[page]))
 
 
+def by_assignment(paths: list[str], shown: dict[str, str]) -> list[object]:
+    """Groups the labs' pages by directory, each with its assignment first."""
+    groups: dict[str, list[str]] = {}
+    for path in sorted(paths, key=lambda p: (not p.endswith(tree.ASSIGNMENT), p)):
+        groups.setdefault(os.path.dirname(path), []).append(path)
+    entries: list[object] = []
+    for directory, (first, *others) in sorted(groups.items()):
+        title = markdown.title(shown[first]).partition(":")[0]
+        if form := directory.partition("/")[2]:
+            title += f" ({form})"
+        entries.append({title: [first, *others]} if others else first)
+    return entries
+
+
 def navigation(shown: dict[str, str]) -> list[dict[str, object]]:
     """Tabs, with their pages in the order in which a reader meets them."""
     tabs: dict[str, list[object]] = {name: [] for name in TABS}
@@ -124,6 +125,7 @@ def navigation(shown: dict[str, str]) -> list[dict[str, object]]:
         elif HEADER.fullmatch(path):
             directory, name = os.path.split(path)
             directories.setdefault(directory, []).append({name: path + ".md"})
+    tabs["Assignments"] = by_assignment(list(map(str, tabs["Assignments"])), shown)
     tabs["Code"].sort(key=str)
     tabs["Headers"] = [dict([entry]) for entry in sorted(directories.items())]
     return [{name: entries} for name, entries in tabs.items() if entries]
@@ -148,14 +150,17 @@ def render(files: Files, title: str, work: Path) -> Path:
             text = with_links(path, shown)
         workbench.lay({path: text.encode()}, str(work / "docs"))
     shutil.copytree(HERE / "theme", work / "theme")
+    downloads = {p: data for p, data in files.items() if p.startswith(home.DOWNLOADS)}
+    workbench.lay({LOOK.name: LOOK.read_bytes(), **downloads}, str(work / "docs"))
     (work / "mkdocs.yml").write_text(
         json.dumps(
             {
                 "INHERIT": str(HERE / "mkdocs.yml"),
                 "hooks": [str(HERE / "hooks.py")],
-                "site_name": title,
+                "site_name": html.escape(title),  # the theme does not escape it
                 "nav": navigation(shown),
-            }
+            },
+            ensure_ascii=False,  # YAML has no surrogate pairs
         ),
         "utf-8",
     )
@@ -217,8 +222,9 @@ def faults(site: Path, secrets: leaks.Secrets) -> Iterator[str]:
             page, html.unescape(re.sub(r"<[^>]+>", "", body)), secrets
         )
         for link, anchor in re.findall(r'(?:href|src)="([^"#:]*)#?([^":]*)"', body):
-            there = texts.get(markdown.target(page, link))
-            if there is None or anchor and f'id="{anchor}"' not in there:
+            target = markdown.target(page, link)
+            has_anchor = not anchor or f'id="{anchor}"' in texts.get(target, "")
+            if not (has_anchor and (site / target).is_file()):
                 yield f"{page}: dead link to {link}#{anchor}"
 
 
@@ -231,7 +237,6 @@ def publish(files: Files, title: str, secrets: leaks.Secrets, out: Path) -> bool
             return False
         workbench.remove(str(out))
         shutil.copytree(site, out)
-    print(f"{out}/index.html: {title}")
     return True
 
 
@@ -242,19 +247,17 @@ def main() -> int:
     names = names or [n for n in assignments.NAMES if n not in assignments.OPEN]
     for name, why in assignments.given_away(names).items():
         raise tree.Unusable(f"LAB includes {name}, but {why}")
-    students = students_files(whole, names)
+    students = home.with_page(home.Course(title), students_files(whole, names))
+    staff = {path: tree.page_or_file(path) for path in whole.files}
     scenes = gallery.files(names)
-    return (
-        0
-        if publish(students | scenes, title, secrets_of(whole), PLACE / "students")
-        and publish(
-            {path: tree.page_or_file(path) for path in whole.files} | scenes,
-            f"{title} (private: has solutions)",
-            leaks.Secrets([], []),
-            PLACE / "staff",
-        )
-        else 1
-    )
+    for directory, files, name, secrets in (
+        ("students", students, title, secrets_of(whole)),
+        ("staff", staff, f"{title} (private: has solutions)", leaks.Secrets([], [])),
+    ):
+        if not publish(files | scenes, name, secrets, PLACE / directory):
+            return 1
+        print(f"{PLACE / directory}/index.html: {name}")
+    return 0
 
 
 if __name__ == "__main__":

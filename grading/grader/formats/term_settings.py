@@ -9,7 +9,7 @@ import re
 import sys
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from grading.grader.base import libraries
 from grading.grader.base.errors import Fatal
@@ -22,6 +22,7 @@ FILE = "course.toml"
 FORMAT = 1  # the format version of the term's directory
 REVEAL = ("names", "points", "all")  # of hidden tests; the default first
 NUMBER_MAX = 10_000
+WEEKS_MAX = 53
 DEADLINE_KEYS = ("due", "weight", "column", "manual")
 LAB_KEYS = (
     "points",
@@ -69,6 +70,13 @@ class Deadline:
         return str(self.term.top / "grades" / f"lab{self.name}")
 
 
+class OwnWeek(NamedTuple):
+    """A week of the site's schedule that the instructor has filled."""
+
+    topic: str
+    reading: str
+
+
 @dataclasses.dataclass
 class Term:
     top: Path
@@ -78,6 +86,8 @@ class Term:
     labs: dict[str, Assignment] = dataclasses.field(default_factory=dict)
     # The earliest first.
     deadlines: list[Deadline] = dataclasses.field(default_factory=list)
+    start: datetime.date | None = None  # a day in week 1
+    weeks: dict[int, OwnWeek] = dataclasses.field(default_factory=dict)
 
     @property
     def path(self) -> Path:
@@ -266,6 +276,22 @@ def add_lab(term: Term, name: str, table: Section) -> None:
         term.deadlines.append(deadline_of(term, lab, f"{name}-{label}", one))
 
 
+def add_schedule(term: Term, table: Section) -> None:
+    weeks = table.table("week")
+    if "start" in table.values:
+        term.start = table.moment("start", term.zone).date()
+        if term.deadlines and term.deadlines[0].due.date() < term.start:
+            table.refuse("start", f"is after lab {term.deadlines[0].name} is due")
+    elif weeks.values:
+        table.refuse("start", "is missing; the numbers of weeks count from this date")
+    for number in weeks.values:
+        if number not in map(str, range(1, WEEKS_MAX + 1)):
+            weeks.refuse(number, f"expected a week's number, from 1 to {WEEKS_MAX}")
+        week = weeks.table(number).allow("topic", "reading")
+        topic, reading = week.text("topic"), week.text("reading", "")
+        term.weeks[int(number)] = OwnWeek(clean(topic), clean(reading))
+
+
 def read(top: Path) -> Term:
     table = parse(top / FILE)
     if table.number("format", FORMAT) != FORMAT:
@@ -274,7 +300,7 @@ def read(top: Path) -> Term:
             f"this release reads format = {FORMAT}; a "
             "higher format needs a newer release of the course",
         )
-    table.allow("format", "name", "zone", "late", "lab")
+    table.allow("format", "name", "zone", "start", "late", "lab", "week")
     for key in sorted({"format", "name", "zone"} - table.values.keys()):
         table.refuse(key, "is missing")
     zone_name = table.text("zone")
@@ -304,6 +330,7 @@ def read(top: Path) -> Term:
     for name in labs.values:
         add_lab(term, name, labs.table(name))
     term.deadlines.sort(key=lambda each: each.due)
+    add_schedule(term, table)
     return term
 
 

@@ -18,6 +18,7 @@ from grading.grader.records import grading_dir, results
 from grading.grader.sandbox import solutions
 from grading.grader.term import correction, editions, grades, publish, scheme
 from grading.grader.term import upgrade as upgrades
+from grading.grader.term import website
 from grading.grader.term.editions import Edition
 from grading.support import record
 from handout import assignments
@@ -130,6 +131,7 @@ def new(directory: str, old: str | None) -> int:
     placeholders = {
         "COMMAND": COMMAND,
         "ASSIGNMENTS": ", ".join(name for name in assignments.NAMES if name != "0"),
+        "TODAY": str(datetime.date.today()),
         "DUE": str(datetime.date.today() + datetime.timedelta(weeks=4)),
     }
     for name, value in placeholders.items():
@@ -303,17 +305,21 @@ def gradescope(term: Term, args: Namespace, name: str) -> int:
 
 
 def site(term: Term, args: Namespace) -> int:
-    handed_out = [
-        editions.current(term, lab)
-        for lab in term.labs.values()
-        if editions.history(term, lab.name)
-    ]
-    if not handed_out:
-        raise Fatal("the site would be empty: no lab has been handed out yet")
-    for edition in handed_out:
-        edition.told = publish.announcement(term, edition)
+    published = []
+    for lab in term.labs.values():
+        last = editions.latest(term, lab.name)
+        if last is None:
+            continue
+        archive = publish.handout_path(term, last)
+        if archive.exists():
+            published.append(editions.current(term, lab))
+        else:
+            terminal.say(
+                f"lab {lab.name} is left out, since {archive} is missing; to publish "
+                f"it again, run {COMMAND} term handout {lab.name}"
+            )
     with record.waiting_lock(f"{term.top}/record/site.lock"):
-        print(publish.site(term, handed_out))
+        print(website.build(term, published))
         publish.note(term, "site")
     conclude(term)
     return 0

@@ -1,11 +1,10 @@
-"""Builds a term's files for students: handouts, autograders and the site.
+"""Builds a term's files for students: handouts and autograders.
 
 Each is made by the course's usual tool, in a copy of the course with the
 term's visible tests, points and dates. Hidden tests are never in that copy.
 """
 import contextlib
 import os
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -21,7 +20,7 @@ from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
 from grading.grader.term import editions, scheme
 from grading.grader.term.editions import Edition
-from grading.support import shares, suites, workbench
+from grading.support import record, shares, suites, workbench
 from handout import texts, tree
 
 CHANGES = "grading/harness/check/term.def"
@@ -241,35 +240,26 @@ def autograder(deadline: Deadline, edition: Edition) -> bytes:
     )
 
 
-def site(term: Term, handed_out: list[Edition]) -> Path:
-    if not shutil.which("mkdocs", path=suites.environment()["PATH"]):
-        raise Fatal(
-            "the site needs the packages mkdocs, mkdocs-material, "
-            "python3-markdown-it and python3-pygments"
-        )
-    files = {
-        path: text
-        for edition in handed_out
-        for path, text in assignment(term, edition).items()
-    }
-    newest = max(handed_out, key=lambda edition: edition.date)
-    with made(
-        editions.sources(term, newest.course),
-        files,
-        ["-m", "handout.manual.website"],
-        LAB=",".join(edition.name for edition in handed_out),
-    ) as build:
-        workbench.remove(f"{term.top}/site")
-        workbench.copy(f"{build}/site/students", f"{term.top}/site")
-    return term.top / "site/index.html"
-
-
 # --- what is out of date -----------------------------------------------------
 
 
 class Product(NamedTuple):
     path: Path
     checksum: str  # of its current inputs
+
+
+def home_page_inputs(term: Term) -> list[object]:
+    dates = [(d.name, str(d.due), d.parts, d.lab.drop) for d in term.deadlines]
+    archives = sorted(path.name for path in term.top.glob("handouts/lab*.tar.gz"))
+    handouts = record.checksum(archives, f"{term.top}/handouts")
+    return [
+        term.name,
+        str(term.start),
+        term.weeks,
+        term.late.sentences(),
+        dates,
+        handouts,
+    ]
 
 
 def products(term: Term) -> dict[str, Product]:
@@ -279,7 +269,8 @@ def products(term: Term) -> dict[str, Product]:
         edition = editions.latest(term, name)
         if edition is not None:
             inputs[name] = [edition.release, announcement(term, edition)]
-    by_command = {"site": Product(term.top / "site", editions.digest(inputs))}
+    of_site = editions.digest(inputs, home_page_inputs(term))
+    by_command = {"site": Product(term.top / "site", of_site)}
     for deadline in term.deadlines:
         by_command[f"gradescope {deadline.name}"] = Product(
             term.top / f"handouts/gradescope-lab{deadline.name}.zip",

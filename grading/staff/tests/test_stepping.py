@@ -338,29 +338,6 @@ def test_loopback_unless_a_port_is_published(marker, published, listens, monkeyp
         assert steer["address"]()[0] == listens
 
 
-@pytest.fixture(scope="module")
-def browser():
-    from selenium import webdriver
-    from selenium.webdriver.chrome.service import Service
-
-    options = webdriver.ChromeOptions()
-    for word in (
-        "headless disable-gpu disable-quic no-first-run disable-sync "
-        "disable-background-networking disable-component-update "
-        "window-size=1500,1000"
-    ).split():
-        options.add_argument(f"--{word}")
-    if os.geteuid() == 0:
-        options.add_argument("--no-sandbox")
-    with webdriver.Chrome(
-        service=Service(shutil.which("chromedriver")), options=options
-    ) as driver:
-        yield driver
-        assert not [
-            line for line in driver.get_log("browser") if line["source"] == "javascript"
-        ]
-
-
 def text_of(browser, selector):
     return browser.find_element("css selector", selector).get_property("innerText")
 
