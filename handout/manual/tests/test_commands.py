@@ -15,9 +15,9 @@ import pytest
 from grading.support import record, suites, workbench
 from handout.labs import TOP
 from handout.manual import markdown
+from handout.manual.tests import FULL
 
 HERE = Path(__file__).parent
-FULL = os.environ.get("FULL", "0") not in ("", "0")
 LIMIT_S = 3600  # for a page
 IN_BLOCK = re.compile(r"[a-z.][\w./-]*( .*[^,])?")  # not a row of a CSV file
 # `make TARGET` alone only mentions a target. The pages of `make help` run it.

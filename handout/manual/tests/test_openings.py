@@ -10,7 +10,7 @@ import pytest
 
 from grading.support import suites, workbench
 from handout import assignments, labs, tree
-from handout.manual.tests.test_commands import FULL
+from handout.manual.tests import FULL
 
 LIMIT_S = 900  # includes a build
 QUICK = ["1", "2"]
