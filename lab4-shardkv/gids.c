@@ -41,22 +41,28 @@ static const Shard__Group *find_replaced(const struct master *m,
 }
 
 // A Join of no group is refused as well, so master_apply records the refusal in
-// the session, or finds there that the Join is a retry.
-static Shard__MasterAnswer *refuse(struct master *m,
-                                   const Shard__MasterOperation *join,
-                                   const Shard__Group *replaced)
+// the session, or finds there that the Join is a retry. Takes `reason`.
+static Shard__MasterAnswer *
+refuse(struct master *m, const Shard__MasterOperation *join, char *reason)
 {
     Shard__MasterOperation empty = *join;
     empty.n_groups = 0;
     Shard__MasterAnswer *answer = master_apply(m, &empty);
-    if (answer == NULL || answer->status != SHARD__MASTER_STATUS__BAD_GROUP)
-        return answer;
-    char *servers = config_servers(replaced);
-    answer->reason = xasprintf("gid %" PRIu64 " belongs to the servers %s, "
-                               "which have left; new servers need a new gid",
-                               replaced->gid, servers);
-    free(servers);
+    if (answer != NULL && answer->status == SHARD__MASTER_STATUS__BAD_GROUP)
+        answer->reason = reason;
+    else
+        free(reason);
     return answer;
+}
+
+static char *explain_replaced(const Shard__Group *replaced)
+{
+    char *servers = config_servers(replaced);
+    char *reason = xasprintf("gid %" PRIu64 " belongs to the servers %s, "
+                             "which have left; new servers need a new gid",
+                             replaced->gid, servers);
+    free(servers);
+    return reason;
 }
 
 Shard__MasterAnswer *gids_apply(struct master *m,
@@ -67,7 +73,13 @@ Shard__MasterAnswer *gids_apply(struct master *m,
     for (size_t i = 0; i < op->n_groups; i++) {
         const Shard__Group *replaced = find_replaced(m, op->groups[i]);
         if (replaced != NULL)
-            return refuse(m, op, replaced);
+            return refuse(m, op, explain_replaced(replaced));
     }
+    if (op->restarted_gid != 0)
+        return refuse(
+            m, op,
+            xasprintf("the servers of gid %" PRIu64
+                      " have restarted without their log; they need a new gid",
+                      op->restarted_gid));
     return master_apply(m, op);
 }

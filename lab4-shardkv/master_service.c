@@ -10,6 +10,10 @@ static void serve(Shard__Master_Service *service,
     Shard__MasterOperation op = *request;
     op.kind = kind;
     op.checks_gids = kind == SHARD__MASTER_KIND__JOIN;
+    op.restarted_gid = 0;
+    for (size_t i = 0; i < op.n_groups; i++)
+        if (incarnations_lack_quorum(&s->incarnations, op.groups[i]))
+            op.restarted_gid = op.groups[i]->gid;
     op.base.n_unknown_fields = 0;
     Shard__MasterAnswer *answer =
         s->serve(s->owner, &op, rpc_call_deadline_ms(call));
@@ -54,6 +58,17 @@ static void master_close(Shard__Master_Service *service,
     serve(service, request, SHARD__MASTER_KIND__CLOSE, reply, call);
 }
 
+static void master_announce(Shard__Master_Service *service,
+                            const Shard__Announcement *request,
+                            Shard__AnnounceReply_Closure reply, void *call)
+{
+    struct master_service *s = (struct master_service *)service;
+    Shard__AnnounceReply answer = SHARD__ANNOUNCE_REPLY__INIT;
+    answer.restarted =
+        incarnations_record(&s->incarnations, rpc_call_source(call), request);
+    reply(&answer, call);
+}
+
 void master_service_init(
     struct master_service *s,
     Shard__MasterAnswer *(*serve_one)(void *owner,
@@ -62,5 +77,6 @@ void master_service_init(
     void *owner)
 {
     static const Shard__Master_Service init = SHARD__MASTER__INIT(master_);
-    *s = (struct master_service){init, serve_one, owner};
+    *s = (struct master_service){
+        .service = init, .serve = serve_one, .owner = owner};
 }

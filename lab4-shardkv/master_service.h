@@ -1,4 +1,4 @@
-// master_service.h - shard.Master at a server: five methods, one function.
+// master_service.h - shard.Master at a server: five operations, one function.
 //
 // Read next: master_clerk.h.
 #ifndef LAB4_MASTER_SERVICE_H
@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "lab4-shardkv/api.pb-c.h"
+#include "lab4-shardkv/incarnations.h"
 
 struct master_service {
     Shard__Master_Service service; // first: serve this one
@@ -17,6 +18,7 @@ struct master_service {
                                   const Shard__MasterOperation *operation,
                                   int64_t deadline_ms);
     void *owner;
+    struct incarnations incarnations;
 };
 
 void master_service_init(

@@ -11,6 +11,7 @@
 #include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
+#include "common/runtime/err.h"
 #include "common/runtime/process.h"
 #include "lab3-paxos/paxos.h"
 // STAFF BEGIN
@@ -21,6 +22,7 @@
 #include "lab4-shardkv/commands/admin.h"
 #include "lab4-shardkv/commands/options.h"
 #include "lab4-shardkv/config.h"
+#include "lab4-shardkv/incarnations.h"
 #include "lab4-shardkv/shardkvd.h"
 
 // --- lab4 shardkvd, lab4 kv ------------------------------------------------
@@ -57,6 +59,28 @@ static int read_group(const struct options *o, uint64_t *gid)
                          : program_complain(&lab4_program, EXIT_USAGE, wrong);
 }
 
+static bool has_lost_its_log(struct node *node,
+                             const struct shardkvd_spec *spec)
+{
+    // STAFF BEGIN
+    if (spec->disk != NULL)
+        return false;
+    // STAFF END
+    // The harness enforces the fault model itself.
+    return !node_is_tested(node) && incarnations_announce(node, spec);
+}
+
+static int refuse_restart(struct node *node, uint64_t gid)
+{
+    node_cancel(node);
+    return program_complain(
+        &lab4_program, EXIT_FAILED,
+        xasprintf(
+            "%s has run with --gid %" PRIu64
+            " before, and has lost its log; restarted servers need a new gid",
+            node_name(node), gid));
+}
+
 int command_shardkvd(const struct arguments *arguments)
 {
     const struct options *o = options_of(arguments);
@@ -91,7 +115,10 @@ int command_shardkvd(const struct arguments *arguments)
                                        .batch = (size_t)o->batch};
     struct shardkvd *kvd = NULL;
     int err = shardkvd_start(node, &spec, &kvd);
-    status = program_serve(&lab4_program, node, err);
+    if (err == ERR_OK && has_lost_its_log(node, &spec))
+        status = refuse_restart(node, gid);
+    else
+        status = program_serve(&lab4_program, node, err);
     shardkvd_stop(kvd);
     node_close(node);
     return status;

@@ -1,0 +1,101 @@
+#include "lab4-shardkv/incarnations.h"
+
+#include <string.h>
+
+#include "common/clerks/servers.h"
+#include "common/rpc/node.h"
+#include "common/rpc/rpc.h"
+#include "common/runtime/clock.h"
+#include "common/runtime/process.h"
+#include "common/runtime/random.h"
+#include "lab4-shardkv/shardkvd.h"
+
+enum {
+    // Not in ticks: these also bound the time to notice a signal.
+    CALL_MS = 1000,
+    PAUSE_MS = 50,
+};
+
+// --- A master --------------------------------------------------------------
+
+static uint64_t hash_of(uint64_t gid, const char *name)
+{
+    return random_mix(gid, random_hash(name, strlen(name))) | 1; // not 0
+}
+
+// Sets a field that is still 0. True: it has this value now.
+static bool set_once(_Atomic uint64_t *field, uint64_t value)
+{
+    uint64_t old = 0;
+    return atomic_compare_exchange_strong(field, &old, value) || old == value;
+}
+
+bool incarnations_record(struct incarnations *t, const char *server,
+                         const Shard__Announcement *a)
+{
+    uint64_t hash = hash_of(a->gid, server);
+    for (size_t i = 0; i < INCARNATIONS_MAX; i++) {
+        if (!set_once(&t->all[i].server, hash))
+            continue;
+        if (!set_once(&t->all[i].first, a->incarnation))
+            t->all[i].restarted = true;
+        return t->all[i].restarted;
+    }
+    return false;
+}
+
+static bool has_restarted(const struct incarnations *t, uint64_t hash)
+{
+    for (size_t i = 0; i < INCARNATIONS_MAX && t->all[i].server != 0; i++)
+        if (t->all[i].server == hash)
+            return t->all[i].restarted;
+    return false;
+}
+
+bool incarnations_lack_quorum(const struct incarnations *t,
+                              const Shard__Group *group)
+{
+    size_t restarted = 0;
+    for (size_t i = 0; i < group->n_servers; i++)
+        restarted += has_restarted(t, hash_of(group->gid, group->servers[i]));
+    return restarted > 0 && 2 * restarted >= group->n_servers;
+}
+
+// --- A server --------------------------------------------------------------
+
+struct tally {
+    size_t missing; // answers, for a majority
+    bool restarted;
+};
+
+static bool count_answer(void *tally, size_t i, struct rpc_answer *answer)
+{
+    struct tally *t = tally;
+    if (answer->outcome != RPC_OK)
+        return true;
+    t->restarted = ((const Shard__AnnounceReply *)answer->reply)->restarted;
+    t->missing--;
+    return !t->restarted && t->missing > 0;
+}
+
+bool incarnations_announce(struct node *n, const struct shardkvd_spec *spec)
+{
+    const struct rpc_method method = {&shard__master__descriptor, "Announce"};
+    Shard__Announcement a = SHARD__ANNOUNCEMENT__INIT;
+    a.gid = spec->gid;
+    // With LAB_SEED, each start draws the same seed.
+    a.incarnation = random_mix(random_seed(), (uint64_t)clock_now_ms()) | 1;
+    struct servers masters;
+    servers_init(&masters, spec->masters);
+    struct tally t = {0};
+    while (process_interrupted() == 0 && !node_is_cancelled(n)) {
+        t.missing = masters.count / 2 + 1;
+        rpc_gather(n, masters.names, masters.count, &method, &a.base,
+                   clock_now_ms() + CALL_MS, count_answer, &t);
+        if (t.restarted || t.missing == 0)
+            break;
+        clock_sleep_ms(PAUSE_MS);
+    }
+    servers_release(&masters);
+    return t.restarted;
+}
