@@ -6,7 +6,8 @@
 //
 // Time counts from the first event of the story. The fields of the second
 // line stand in events of calls alone; `length` is that of the whole message,
-// `text` what people are shown of it.
+// `text` what people are shown of it. An event of a fault also has `hits`
+// ("request" or "reply") and the `word` of its kind, such as "LOST".
 //
 // With --why, the test's steps are there too, with the kind "test", and each
 // line has four more fields. `matters`: it seems relevant to the failure.
@@ -59,6 +60,13 @@ static void put_event(const struct printer *p, const struct story_step *step)
         put_field(p->out, "method", print_method(p, step));
         fprintf(p->out, ", \"call\": %" PRIu64 ", \"length\": %" PRIu32,
                 e->head.id, e->head.length);
+    }
+    const struct trace_row *row = trace_row(e->head.kind);
+    if (row->is_fault) {
+        bool is_reply = row->phase == TRACE_PHASE_REPLY_OUT ||
+                        row->phase == TRACE_PHASE_REPLY_IN;
+        put_field(p->out, "hits", is_reply ? "reply" : "request");
+        put_field(p->out, "word", row->word);
     }
     struct printing contents;
     printing_init(&contents, TEXT_MAX);

@@ -6,8 +6,6 @@ broken node would explain. Restarts, repairs and slow messages do not count.
 """
 from grading.staff.questions.bench import Event
 
-HAPPENS = {"lost_request": "lost", "lost_reply": "lost", "late": "late"}
-
 
 def joins(event: Event, first: Event) -> bool:
     """Whether the event is part of the fault that began with `first`."""
@@ -38,21 +36,21 @@ def method_of(event: Event) -> str:
 
 
 def described(group: list[Event]) -> str:
-    kind = group[0]["kind"]
-    if kind == "test":
+    if group[0]["kind"] == "test":
         return "; ".join(event["text"] for event in group)
     methods = ", ".join(dict.fromkeys(map(method_of, group)))
     callers, servers = (
         ", ".join(dict.fromkeys(event[end] for event in group))
         for end in ("source", "target")
     )
-    if kind == "lost_reply":
+    if group[0]["hits"] == "reply":
         one, many, way = "reply", "replies", f"from {servers} to {callers}"
     else:
         one, many, way = "request", "requests", f"from {callers} to {servers}"
+    happens = group[0]["word"].lower()
     if len(group) == 1:
-        return f"one {methods} {one} {way} is {HAPPENS[kind]}"
-    return f"{len(group)} {methods} {many} {way} are {HAPPENS[kind]}"
+        return f"one {methods} {one} {way} is {happens}"
+    return f"{len(group)} {methods} {many} {way} are {happens}"
 
 
 def of_run(events: list[Event]) -> list[str]:

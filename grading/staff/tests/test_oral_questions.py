@@ -88,7 +88,14 @@ def event(ms, kind, text="", fault=False, **more):
 
 
 def message(ms, kind, target="s1", fault=False):
-    return event(ms, kind, "", fault, method="Kv.Put", source="c1", target=target)
+    word, hits = kind.split("_")
+    call = {"method": "Kv.Put", "source": "c1", "target": target}
+    return event(ms, kind, "", fault, word=word.upper(), hits=hits, **call)
+
+
+def test_a_new_kind_of_fault_is_described_by_its_own_word():
+    events = [message(1, "doubled_reply", fault=True)]
+    assert faults.of_run(events) == ["one Put reply from s1 to c1 is doubled"]
 
 
 def test_faults_are_counted_by_their_causes():
