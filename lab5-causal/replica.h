@@ -21,7 +21,9 @@
 // replaced by an older copy. So each incarnation that writes begins a *run*
 // with a random ID. A dot's *lineage* is a hash of its origin's runs up to that
 // dot: two writes with the same dot have different lineages. An origin's
-// *birth* is the lineage of its first write, and identifies the store.
+// *birth* is the lineage of its first write, and identifies the store. A token
+// also has the lineages of its newest dots, so that a context with a lost write
+// does not replace a later write with the same dot.
 //
 // The limits count a server's own writes, since it cannot refuse its peers'.
 enum {
@@ -101,7 +103,8 @@ ProtobufCBinaryData seal_token(const struct replica *r, struct vector vector,
                                const char *key,
                                uint8_t bytes[SEALED_BYTES_MAX]);
 // False: the token is damaged, or has writes that server `me` of this store has
-// never made. An empty token stands for the zero vector.
+// never made, or whose dots now name other writes. An empty token stands for
+// the zero vector.
 bool unseal_token(const struct replica *r, unsigned me,
                   ProtobufCBinaryData token, const char *key,
                   struct vector *out);

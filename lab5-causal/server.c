@@ -215,7 +215,8 @@ static bool originate_locked(struct server *s, const Causal__Request *request,
     struct vector context;
     Gossip__Write w = GOSSIP__WRITE__INIT;
     w.origin = s->spec->me;
-    w.number = r->have.at[w.origin] + 1;
+    // After a lost disk, a sibling may already cover the next numbers.
+    w.number = replica_context(r, request->key).at[w.origin] + 1;
     w.key = request->key;
     w.value = request->value;
     w.context = context.at;
@@ -232,7 +233,7 @@ static bool originate_locked(struct server *s, const Causal__Request *request,
     d.n_writes = 1;
     Gossip__Run run = GOSSIP__RUN__INIT;
     run.origin = w.origin;
-    run.first = w.number;
+    run.first = r->have.at[w.origin] + 1;
     run.id = s->has_run ? 0 : random_seed();
     d.runs = (Gossip__Run *[]){&run};
     d.n_runs = !s->has_run;

@@ -159,6 +159,46 @@ def test_tokens_of_another_store_are_refused(kv, kvd, scratch, server):
         assert "key and store" in kv("--server", server, "put", "cart", "jam", status=1)
 
 
+def await_value(kv, server, key, value):
+    reader = f"--name=at-{server}", f"--server={server}"
+    until(lambda: value in kv(*reader, "get", key, status=None).splitlines())
+
+
+@pytest.fixture
+def lost_write(kv, kvd, scratch):
+    """The default client has read a value that was only on the lost disk of s1."""
+    with kvd("s1"):
+        kv("put", "first", "1")
+        with kvd("s2"):
+            await_value(kv, "s2", "first", "1")
+        kv("put", "cart", "milk")
+        kv("get", "cart")
+    for name in "s1.disk", "s1.tokens":
+        shutil.rmtree(f"{scratch}/{name}")
+
+
+@pytest.mark.parametrize("server", ("s1", "s2"))
+def test_tokens_with_a_lost_write_are_refused(kv, kvd, scratch, lost_write, server):
+    with kvd("s1"), kvd("s2"):
+        await_value(kv, "s1", "first", "1")
+        kv("--name=bob", "put", "cart", "eggs")
+        await_value(kv, "s2", "cart", "eggs")
+        put = "--server", server, "put", "cart", "tea"
+        assert "session token" in kv(*put, status=1)
+        Path(scratch, "kv.tokens/session").unlink()
+        assert "the context" in kv(*put, status=1)
+
+
+def test_a_stored_context_with_a_lost_write_erases_no_put(kv, kvd, scratch, lost_write):
+    Path(scratch, "kv.tokens/session").unlink()
+    with kvd("s1"), kvd("s2"):
+        kv("--server=s2", "put", "cart", "tea")
+        await_value(kv, "s1", "cart", "tea")
+        kv("--name=bob", "put", "cart", "eggs")
+        assert sorted(kv("--name=bob", "get", "cart").split()) == ["eggs", "tea"]
+        await_value(kv, "s2", "cart", "eggs")
+
+
 def test_disks_and_tokens_of_the_fourth_release_open(kv, kvd, scratch):
     shutil.copytree(
         "grading/staff/tests/data/lab5-442a6d0c", scratch, dirs_exist_ok=True
