@@ -75,11 +75,11 @@ Shard__MasterAnswer *gids_apply(struct master *m,
         if (replaced != NULL)
             return refuse(m, op, explain_replaced(replaced));
     }
-    if (op->restarted_gid != 0)
+    if (op->stopped_gid != 0)
         return refuse(
             m, op,
             xasprintf("the servers of gid %" PRIu64
-                      " have restarted without their log; they need a new gid",
-                      op->restarted_gid));
+                      " have stopped, and lost their log; they need a new gid",
+                      op->stopped_gid));
     return master_apply(m, op);
 }

@@ -37,28 +37,29 @@ bool incarnations_record(struct incarnations *t, const char *server,
     for (size_t i = 0; i < INCARNATIONS_MAX; i++) {
         if (!set_once(&t->all[i].server, hash))
             continue;
-        if (!set_once(&t->all[i].first, a->incarnation))
-            t->all[i].restarted = true;
-        return t->all[i].restarted;
+        bool restarted = !set_once(&t->all[i].first, a->incarnation);
+        if (restarted || a->stops)
+            t->all[i].is_gone = true;
+        return restarted;
     }
     return false;
 }
 
-static bool has_restarted(const struct incarnations *t, uint64_t hash)
+static bool is_gone(const struct incarnations *t, uint64_t hash)
 {
     for (size_t i = 0; i < INCARNATIONS_MAX && t->all[i].server != 0; i++)
         if (t->all[i].server == hash)
-            return t->all[i].restarted;
+            return t->all[i].is_gone;
     return false;
 }
 
 bool incarnations_lack_quorum(const struct incarnations *t,
                               const Shard__Group *group)
 {
-    size_t restarted = 0;
+    size_t gone = 0;
     for (size_t i = 0; i < group->n_servers; i++)
-        restarted += has_restarted(t, hash_of(group->gid, group->servers[i]));
-    return restarted > 0 && 2 * restarted >= group->n_servers;
+        gone += is_gone(t, hash_of(group->gid, group->servers[i]));
+    return gone > 0 && 2 * gone >= group->n_servers;
 }
 
 // --- A server --------------------------------------------------------------
@@ -78,24 +79,37 @@ static bool count_answer(void *tally, size_t i, struct rpc_answer *answer)
     return !t->restarted && t->missing > 0;
 }
 
-bool incarnations_announce(struct node *n, const struct shardkvd_spec *spec)
+static struct tally announce(struct node *n, const struct shardkvd_spec *spec,
+                             const Shard__Announcement *a)
 {
     const struct rpc_method method = {&shard__master__descriptor, "Announce"};
+    struct servers masters;
+    servers_init(&masters, spec->masters);
+    struct tally t = {.missing = masters.count / 2 + 1};
+    rpc_gather(n, masters.names, masters.count, &method, &a->base,
+               clock_now_ms() + CALL_MS, count_answer, &t);
+    servers_release(&masters);
+    return t;
+}
+
+bool incarnations_watch(struct node *n, const struct shardkvd_spec *spec)
+{
     Shard__Announcement a = SHARD__ANNOUNCEMENT__INIT;
     a.gid = spec->gid;
     // With LAB_SEED, each start draws the same seed.
     a.incarnation = random_mix(random_seed(), (uint64_t)clock_now_ms()) | 1;
-    struct servers masters;
-    servers_init(&masters, spec->masters);
-    struct tally t = {0};
+    bool is_known = false;
     while (process_interrupted() == 0 && !node_is_cancelled(n)) {
-        t.missing = masters.count / 2 + 1;
-        rpc_gather(n, masters.names, masters.count, &method, &a.base,
-                   clock_now_ms() + CALL_MS, count_answer, &t);
-        if (t.restarted || t.missing == 0)
-            break;
+        if (!is_known) {
+            struct tally t = announce(n, spec, &a);
+            if (t.restarted)
+                return true;
+            is_known = t.missing == 0;
+        }
         clock_sleep_ms(PAUSE_MS);
     }
-    servers_release(&masters);
-    return t.restarted;
+    a.stops = true;
+    if (is_known)
+        announce(n, spec, &a);
+    return false;
 }

@@ -30,7 +30,7 @@ struct incarnations {
     struct incarnation {
         _Atomic uint64_t server; // a hash of its gid and name
         _Atomic uint64_t first;
-        atomic_bool restarted;
+        atomic_bool is_gone; // that incarnation has ended
     } all[INCARNATIONS_MAX];
 };
 
@@ -38,12 +38,12 @@ struct incarnations {
 bool incarnations_record(struct incarnations *t, const char *server,
                          const Shard__Announcement *a);
 
-// Have so many of the group's servers restarted that the rest is no quorum?
+// Are so many of the group's servers gone that the rest is no quorum?
 bool incarnations_lack_quorum(const struct incarnations *t,
                               const Shard__Group *group);
 
-// At a server: calls the masters until a majority has answered, or the process
-// is interrupted. True: this server has restarted, and has to stop.
-bool incarnations_announce(struct node *n, const struct shardkvd_spec *spec);
+// At a server: announces it, waits until the process is interrupted, and
+// announces that too. Returns true early if this server has restarted.
+bool incarnations_watch(struct node *n, const struct shardkvd_spec *spec);
 
 #endif

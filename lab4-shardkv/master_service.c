@@ -10,10 +10,10 @@ static void serve(Shard__Master_Service *service,
     Shard__MasterOperation op = *request;
     op.kind = kind;
     op.checks_gids = kind == SHARD__MASTER_KIND__JOIN;
-    op.restarted_gid = 0;
+    op.stopped_gid = 0;
     for (size_t i = 0; i < op.n_groups; i++)
         if (incarnations_lack_quorum(&s->incarnations, op.groups[i]))
-            op.restarted_gid = op.groups[i]->gid;
+            op.stopped_gid = op.groups[i]->gid;
     op.base.n_unknown_fields = 0;
     Shard__MasterAnswer *answer =
         s->serve(s->owner, &op, rpc_call_deadline_ms(call));

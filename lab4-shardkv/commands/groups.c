@@ -12,6 +12,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "common/runtime/postmortem.h"
 #include "common/runtime/process.h"
 #include "lab3-paxos/paxos.h"
 // STAFF BEGIN
@@ -59,15 +60,14 @@ static int read_group(const struct options *o, uint64_t *gid)
                          : program_complain(&lab4_program, EXIT_USAGE, wrong);
 }
 
-static bool has_lost_its_log(struct node *node,
-                             const struct shardkvd_spec *spec)
+static bool needs_watch(struct node *node, const struct shardkvd_spec *spec)
 {
     // STAFF BEGIN
     if (spec->disk != NULL)
         return false;
     // STAFF END
     // The harness enforces the fault model itself.
-    return !node_is_tested(node) && incarnations_announce(node, spec);
+    return !node_is_tested(node);
 }
 
 static int refuse_restart(struct node *node, uint64_t gid)
@@ -115,7 +115,9 @@ int command_shardkvd(const struct arguments *arguments)
                                        .batch = (size_t)o->batch};
     struct shardkvd *kvd = NULL;
     int err = shardkvd_start(node, &spec, &kvd);
-    if (err == ERR_OK && has_lost_its_log(node, &spec))
+    postmortem_write_lines();
+    if (err == ERR_OK && needs_watch(node, &spec) &&
+        incarnations_watch(node, &spec))
         status = refuse_restart(node, gid);
     else
         status = program_serve(&lab4_program, node, err);

@@ -21,16 +21,16 @@ START_TEST(a_restarted_group_is_refused)
         "admin join 2=b1; admin leave 1\n"
         "for k in $(seq 40); do lab4 kv $o put $k v || exit 1; done\n"
         "kill $a; wait $a\n"
-        "$a1 1 2>said; echo $?; grep lab4: said\n"
         "admin join 1=a1 2>&1\n"
+        "$a1 1 2>said; echo $?; grep lab4: said\n"
         "$a1 3 & a=$!\n"
         "admin join 3=a1; admin leave 2; lab4 kv $o get king\n",
         0,
+        "lab4: refused: the servers of gid 1 have stopped, and lost their "
+        "log; they need a new gid\n"
         "1\n"
         "lab4: a1 has run with --gid 1 before, and has lost its log; "
         "restarted servers need a new gid\n"
-        "lab4: refused: the servers of gid 1 have restarted without their "
-        "log; they need a new gid\n"
         "lear\n");
 }
 END_TEST
