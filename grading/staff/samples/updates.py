@@ -37,6 +37,7 @@ BRIEF_RELEASE, BRIEF_ASSIGNMENT = "4", "1"
 
 class Kind(enum.Enum):
     NEW = "new"
+    OPTIONAL = "optional"
     FAILS = "fails"
     CHANGED = "changed"
 
@@ -116,6 +117,11 @@ def disagreements(
     ]
 
 
+def required(table: list[Difference], case: Case, paths: set[str]) -> set[str]:
+    """Leaves out the files that a solution need not fill."""
+    return paths - subjects(table, case, Kind.OPTIONAL)
+
+
 # --- the given code in students' files ---------------------------------------
 
 
@@ -136,9 +142,10 @@ def compare_given_code(table: list[Difference], case: Case, root: str) -> list[s
     old = given_code(case.sources, case.assignment)
     now = given_code(root, case.assignment)
     changed = {path for path in old if old[path] != now.get(path)}
+    new = required(table, case, now.keys() - old.keys())
     return [
         *disagreements(table, case, Kind.CHANGED, changed),
-        *disagreements(table, case, Kind.NEW, now.keys() - old.keys()),
+        *disagreements(table, case, Kind.NEW, new),
     ]
 
 
@@ -193,7 +200,7 @@ def try_update(
 ) -> list[str]:
     """Returns the problems."""
     student = Student(case)
-    new = update.solution.keys() - set(student.written)
+    new = required(table, case, update.solution.keys() - set(student.written))
     problems = disagreements(table, case, Kind.NEW, new)
     tests = [f"LAB={case.assignment}", "WITHOUT=%cluster_test"]
     if brief:
