@@ -310,7 +310,7 @@ void shards_count(const struct shards *s, Shard__ShardsStatusReply *out)
         out->pending_deletes++;
     // STAFF BEGIN transactions
     const Txn__State *txns = txns_state(s->txns);
-    out->transactions = (uint32_t)(txns->n_parts + txns->n_ends);
+    out->transactions = (uint32_t)(txns->n_subtxns + txns->n_decisions);
     // STAFF END
 }
 

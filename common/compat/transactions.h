@@ -1,4 +1,5 @@
-// transactions.h - old names of lab 4's transactions.
+// transactions.h - old names of lab 4's transactions. Those of messages' fields
+// are in `fields`.
 #ifndef COMMON_COMPAT_TRANSACTIONS_H
 #define COMMON_COMPAT_TRANSACTIONS_H
 
@@ -33,6 +34,39 @@
 #define txn__home__pack_to_buffer txn__coordinator__pack_to_buffer
 #define txn__home__unpack txn__coordinator__unpack
 #define txn__home__descriptor txn__coordinator__descriptor
+#define Txn__Part Txn__Subtransaction
+#define TXN__PART__INIT TXN__SUBTRANSACTION__INIT
+#define txn__part__init txn__subtransaction__init
+#define txn__part__free_unpacked txn__subtransaction__free_unpacked
+#define txn__part__get_packed_size txn__subtransaction__get_packed_size
+#define txn__part__pack txn__subtransaction__pack
+#define txn__part__pack_to_buffer txn__subtransaction__pack_to_buffer
+#define txn__part__unpack txn__subtransaction__unpack
+#define txn__part__descriptor txn__subtransaction__descriptor
+#define Txn__End Txn__Decision
+#define TXN__END__INIT TXN__DECISION__INIT
+#define txn__end__init txn__decision__init
+#define txn__end__free_unpacked txn__decision__free_unpacked
+#define txn__end__get_packed_size txn__decision__get_packed_size
+#define txn__end__pack txn__decision__pack
+#define txn__end__pack_to_buffer txn__decision__pack_to_buffer
+#define txn__end__unpack txn__decision__unpack
+#define txn__end__descriptor txn__decision__descriptor
+#define TXNS_ENDS_MAX TXNS_DECISIONS_MAX
+#define TXNS_PARTS_MAX TXNS_SUBTXNS_MAX
+#define coordinator_low coordinator_low_water_mark
+#define txns_low txns_low_water_mark
+#define part_add subtxn_add
+#define part_answer subtxn_answer
+#define part_find subtxn_find
+#define part_free subtxn_free
+#define part_join subtxn_join
+#define part_new subtxn_new
+#define part_of_session subtxn_of_session
+#define part_remove subtxn_remove
+#define ends_add decisions_add
+#define ends_allow decisions_allow
+#define ends_has decisions_has
 #define ACTS_MAX OPS_MAX
 #define ACTS_BYTES_MAX OPS_BYTES_MAX
 #define ACTS_FOUND_MAX OPS_FOUND_MAX
@@ -53,5 +87,14 @@
 #define ender_start recovery_start
 #define ender_stop recovery_stop
 #define ender_hurry recovery_hurry
+
+// Declares the member `decisions` or `n_decisions`, under its old name too.
+#define WITH_OLD_NAME(type, name)                                              \
+    union {                                                                    \
+        type name;                                                             \
+        type OLD_NAME_##name;                                                  \
+    }
+#define OLD_NAME_decisions ends
+#define OLD_NAME_n_decisions n_ends
 
 #endif

@@ -39,8 +39,8 @@ static Txn__Answer *begin(struct txns *t, const Txn__Begin *begin)
 // becomes AGAIN here.
 static Txn__Answer *apply_decide(struct txns *t, const Txn__Decide *decide)
 {
-    const Txn__Part *part = part_find(t, decide->number);
-    bool aborts = decide->answer == NULL && part != NULL && part->held;
+    const Txn__Subtransaction *subtxn = subtxn_find(t, decide->number);
+    bool aborts = decide->answer == NULL && subtxn != NULL && subtxn->held;
     Txn__Answer *answer = txns_decide(t, decide);
     if (aborts && answer != NULL)
         answer->status = TXN__STATUS__AGAIN; // X9
@@ -50,7 +50,7 @@ static Txn__Answer *apply_decide(struct txns *t, const Txn__Decide *decide)
 static bool is_sound(const Txn__PrepareRequest *prepare)
 {
     return prepare->number != NULL && prepare->txn != NULL &&
-           prepare->txn->age != NULL &&
+           prepare->txn->timestamp != NULL &&
            ops_check(prepare->txn) == TXN__STATUS__OK;
 }
 

@@ -24,7 +24,7 @@ enum {
 struct attempt {
     void *clerk;
     Txn__Transaction txn;
-    Txn__Timestamp age;
+    Txn__Timestamp timestamp;
     size_t shard;      // the lowest one: its session numbers the transaction
     bool may_have_run; // an attempt got no answer, or WAIT
     size_t failures;   // calls that got no answer
@@ -44,20 +44,20 @@ static size_t shard_of(const Txn__Operation *op, const Shard__Config *config)
 static bool find_groups(struct attempt *a, const Shard__Config *config)
 {
     Txn__Transaction *txn = &a->txn;
-    for (size_t i = 0; i < txn->n_acts; i++)
-        txn->acts[i]->gid = config->owners[shard_of(txn->acts[i], config)];
+    for (size_t i = 0; i < txn->n_ops; i++)
+        txn->ops[i]->gid = config->owners[shard_of(txn->ops[i], config)];
     txn->groups =
         xrealloc(txn->groups, (config->n_groups + 1) * sizeof(Shard__Group *));
     txn->n_groups = 0;
     for (size_t g = 0; g < config->n_groups; g++) {
         size_t i = 0;
-        while (i < txn->n_acts && txn->acts[i]->gid != config->groups[g]->gid)
+        while (i < txn->n_ops && txn->ops[i]->gid != config->groups[g]->gid)
             i++;
-        if (i < txn->n_acts)
+        if (i < txn->n_ops)
             txn->groups[txn->n_groups++] = config->groups[g];
     }
-    for (size_t i = 0; i < txn->n_acts; i++)
-        if (txn->acts[i]->gid == 0)
+    for (size_t i = 0; i < txn->n_ops; i++)
+        if (txn->ops[i]->gid == 0)
             return false;
     return true;
 }
@@ -73,10 +73,10 @@ static void keep_timestamp(struct attempt *a, const Txn__Timestamp *timestamp)
 {
     if (timestamp == NULL)
         return;
-    a->age.clock = timestamp->clock;
-    a->age.gid = timestamp->gid;
-    a->age.count = timestamp->count;
-    a->txn.age = &a->age;
+    a->timestamp.clock = timestamp->clock;
+    a->timestamp.gid = timestamp->gid;
+    a->timestamp.count = timestamp->count;
+    a->txn.timestamp = &a->timestamp;
 }
 
 // Calls one server of the coordinator group.
@@ -152,7 +152,7 @@ static Txn__Answer *try(struct attempt *a, int64_t deadline_ms, bool *is_lost)
     Txn__Answer *answer = call(a, deadline_ms);
     if (answer == NULL)
         return NULL;
-    keep_timestamp(a, answer->age);
+    keep_timestamp(a, answer->timestamp);
     if (!a->waits)
         return judge(a, answer, deadline_ms, is_lost);
     a->may_have_run = true;
@@ -165,7 +165,7 @@ Txn__Answer *txn_clerk_run(void *clerk, Txn__Operation **ops, size_t count,
 {
     struct attempt a = {.clerk = clerk,
                         .txn = TXN__TRANSACTION__INIT,
-                        .age = TXN__TIMESTAMP__INIT};
+                        .timestamp = TXN__TIMESTAMP__INIT};
     *may_have_run = false;
     const struct caller *caller = clerk_parts(clerk).caller;
     while (clerk_parts(clerk).config == NULL &&
@@ -174,8 +174,8 @@ Txn__Answer *txn_clerk_run(void *clerk, Txn__Operation **ops, size_t count,
     const Shard__Config *config = clerk_parts(clerk).config;
     if (config == NULL)
         return NULL;
-    a.txn.acts = ops;
-    a.txn.n_acts = count;
+    a.txn.ops = ops;
+    a.txn.n_ops = count;
     a.shard = choice_shard(config, ops, count);
     Txn__Answer *answer = NULL;
     bool is_lost = false;
@@ -200,7 +200,7 @@ static void driven_run(Txn__Clerk_Service *service,
     struct driven *d = (struct driven *)service;
     bool may_have_run;
     Txn__Answer *answer =
-        txn_clerk_run(d->clerk, request->acts, request->n_acts,
+        txn_clerk_run(d->clerk, request->ops, request->n_ops,
                       clock_now_ms() + request->timeout_ms, &may_have_run);
     if (answer == NULL && !may_have_run && request->report_not_run)
         answer = ops_answer(TXN__STATUS__AGAIN);

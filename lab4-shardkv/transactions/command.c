@@ -30,7 +30,7 @@ enum {
 
 // The operations of a command line, one for each key.
 struct ops {
-    Txn__Operation acts[OPS_MAX];
+    Txn__Operation ops[OPS_MAX];
     Txn__Operation *list[OPS_MAX]; // sorted by key after parsing
     const char **gets;             // the keys to print, in command-line order
     size_t count;
@@ -54,11 +54,11 @@ static bool has_key(const Txn__Operation *op, const char *key)
 static Txn__Operation *op_of(struct ops *a, const char *key)
 {
     for (size_t i = 0; i < a->count; i++)
-        if (has_key(&a->acts[i], key))
-            return &a->acts[i];
+        if (has_key(&a->ops[i], key))
+            return &a->ops[i];
     if (a->count == OPS_MAX)
         return NULL;
-    Txn__Operation *op = &a->acts[a->count];
+    Txn__Operation *op = &a->ops[a->count];
     txn__operation__init(op);
     op->key = bytes_of(key);
     a->list[a->count++] = op;

@@ -83,7 +83,7 @@ static void collect_votes(const struct coordinator *c, struct collecting *v,
     Txn__PrepareRequest request = TXN__PREPARE_REQUEST__INIT;
     request.number = (Txn__Number *)number;
     request.txn = (Txn__Transaction *)v->txn;
-    request.low = coordinator_low(c); // X11
+    request.low_water_mark = coordinator_low_water_mark(c); // X11
     while (v->decision == NULL && coordinator_has_time(c, votes_ms)) {
         v->must_pause = false;
         ask_for_votes(c, v, &request, votes_ms);
@@ -151,13 +151,14 @@ static size_t find_receiver(const struct delivery *d, uint64_t gid)
     return at;
 }
 
-static void add_ending(struct finishing *f, const Txn__End *end, uint64_t gid)
+static void add_ending(struct finishing *f, const Txn__Decision *decision,
+                       uint64_t gid)
 {
     Txn__Ending *ending = xmalloc(sizeof *ending);
     txn__ending__init(ending);
-    ending->count = end->number->count;
+    ending->count = decision->number->count;
     ending->gid = gid;
-    ending->commit = end->commit;
+    ending->commit = decision->commit;
     f->endings =
         xrealloc(f->endings, (f->n_endings + 1) * sizeof(Txn__Ending *));
     f->endings[f->n_endings++] = ending;
@@ -166,11 +167,11 @@ static void add_ending(struct finishing *f, const Txn__End *end, uint64_t gid)
 static void list_endings(struct finishing *f)
 {
     const struct delivery *d = f->delivery;
-    for (size_t i = 0; i < d->n_ends; i++) {
-        const Txn__Transaction *txn = d->ends[i]->txn;
+    for (size_t i = 0; i < d->n_decisions; i++) {
+        const Txn__Transaction *txn = d->decisions[i]->txn;
         for (size_t g = 0; g < txn->n_groups; g++)
             if (find_receiver(d, txn->groups[g]->gid) < d->n_to)
-                add_ending(f, d->ends[i], txn->groups[g]->gid);
+                add_ending(f, d->decisions[i], txn->groups[g]->gid);
     }
 }
 
@@ -187,8 +188,8 @@ static void send_endings(const struct coordinator *c, struct finishing *f)
                                              "Finish"};
     const struct delivery *d = f->delivery;
     Txn__FinishRequest request = TXN__FINISH_REQUEST__INIT;
-    request.home = c->gid;
-    request.low = coordinator_low(c); // X11
+    request.coordinator_gid = c->gid;
+    request.low_water_mark = coordinator_low_water_mark(c); // X11
     request.endings = f->endings;
     request.n_endings = f->n_endings;
     const char *servers[RPC_GATHER_MAX];

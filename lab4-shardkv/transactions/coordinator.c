@@ -38,9 +38,9 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-static void read_low(void *shards, void *low)
+static void read_mark(void *shards, void *low_water_mark)
 {
-    *(uint64_t *)low = txns_low(shards_txns(shards));
+    *(uint64_t *)low_water_mark = txns_low_water_mark(shards_txns(shards));
 }
 
 int64_t coordinator_tick_ms(const struct coordinator *c)
@@ -53,11 +53,11 @@ int64_t coordinator_log_ms(const struct coordinator *c)
     return clock_now_ms() + LOG_TICKS * coordinator_tick_ms(c);
 }
 
-uint64_t coordinator_low(const struct coordinator *c)
+uint64_t coordinator_low_water_mark(const struct coordinator *c)
 {
-    uint64_t low;
-    rsm_read_local(replica_rsm(c->replica), read_low, &low);
-    return low;
+    uint64_t low_water_mark;
+    rsm_read_local(replica_rsm(c->replica), read_mark, &low_water_mark);
+    return low_water_mark;
 }
 
 Txn__Answer *coordinator_submit(const struct coordinator *c,
@@ -96,7 +96,7 @@ int64_t coordinator_extra_ticks(const Txn__Transaction *txn)
 static int64_t vote_ticks(const struct coordinator *c,
                           const Txn__Transaction *txn)
 {
-    int64_t began_ms = (int64_t)(txn->age->clock / 1000);
+    int64_t began_ms = (int64_t)(txn->timestamp->clock / 1000);
     if (node_wall_ms(c->node) < began_ms + VOTE_TICKS * coordinator_tick_ms(c))
         return 0;
     return OPS_FOUND_MAX / RPC_TICK_BYTES;
@@ -128,7 +128,7 @@ Txn__Answer *coordinator_decide(const struct coordinator *c,
 // The state of one client request.
 struct run {
     Txn__Transaction txn;
-    Txn__Timestamp age;
+    Txn__Timestamp timestamp;
     int64_t locks_ms;    // when to stop waiting for this group's locks
     int64_t votes_ms;    // when to stop waiting for votes
     int64_t deadline_ms; // when the client stops waiting
@@ -152,7 +152,8 @@ static void plan_time(const struct coordinator *c, struct run *r)
     r->votes_ms = r->deadline_ms - earlier(REPLY_TICKS * tick_ms, left_ms / 4);
     bool is_last_call = left_ms < r->txn.wait_ms;
     if (is_last_call && left_ms <= commit_ms)
-        r->txn.age = NULL; // as the youngest, it wounds and overtakes no other
+        r->txn.timestamp =
+            NULL; // as the youngest, it wounds and overtakes no other
 }
 
 // The gid of a participant that does not answer, or 0.
@@ -192,10 +193,10 @@ static Txn__Answer *run_attempts(const struct coordinator *c, struct run *r)
         if (answer != NULL && answer->status == TXN__STATUS__AGAIN &&
             clock_now_ms() >= votes_ms)
             answer->silent = silent_group(c, begun->txn);
-        r->age.clock = begun->txn->age->clock; // X4
-        r->age.gid = begun->txn->age->gid;
-        r->age.count = begun->txn->age->count;
-        r->txn.age = &r->age;
+        r->timestamp.clock = begun->txn->timestamp->clock; // X4
+        r->timestamp.gid = begun->txn->timestamp->gid;
+        r->timestamp.count = begun->txn->timestamp->count;
+        r->txn.timestamp = &r->timestamp;
         txn__answer__free_unpacked(begun, NULL);
         r->may_have_run = answer != NULL && answer->status == TXN__STATUS__OVER;
         if (!r->may_have_run)
@@ -213,7 +214,7 @@ Txn__Answer *coordinator_run(const struct coordinator *c,
     if (status != TXN__STATUS__OK)
         return ops_answer(status);
     struct run r = {.txn = *request,
-                    .age = TXN__TIMESTAMP__INIT,
+                    .timestamp = TXN__TIMESTAMP__INIT,
                     .deadline_ms = deadline_ms};
     plan_time(c, &r);
     Txn__Answer *answer = run_attempts(c, &r);
@@ -222,8 +223,8 @@ Txn__Answer *coordinator_run(const struct coordinator *c,
     // X9. After a commit, the session may have moved away with its shard.
     if (r.may_have_run)
         answer->status = TXN__STATUS__WAIT;
-    if (answer->age == NULL && r.txn.age != NULL)
-        answer->age = ops_copy(&r.txn.age->base); // X4
+    if (answer->timestamp == NULL && r.txn.timestamp != NULL)
+        answer->timestamp = ops_copy(&r.txn.timestamp->base); // X4
     if (answer->status != TXN__STATUS__WAIT || request->wait_ms > 0)
         return answer;
     txn__answer__free_unpacked(answer, NULL);

@@ -58,9 +58,9 @@ Txn__Answer *coordinator_submit(const struct coordinator *c,
 // a slot to fill.
 int64_t coordinator_log_ms(const struct coordinator *c);
 
-// Returns txns_low of this server's state. That may be stale, which is safe:
-// the low-water mark never falls.
-uint64_t coordinator_low(const struct coordinator *c);
+// Returns txns_low_water_mark of this server's state. That may be stale, which
+// is safe: the low-water mark never falls.
+uint64_t coordinator_low_water_mark(const struct coordinator *c);
 
 // --- Time ------------------------------------------------------------------
 

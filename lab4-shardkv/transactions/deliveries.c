@@ -36,8 +36,8 @@ static size_t choose_receivers(const struct recovery_spec *spec,
                                struct neighbor to[RPC_GATHER_MAX])
 {
     size_t count = 0;
-    for (size_t i = 0; i < due->n_ends; i++) {
-        const Txn__Transaction *txn = due->ends[i]->txn;
+    for (size_t i = 0; i < due->n_decisions; i++) {
+        const Txn__Transaction *txn = due->decisions[i]->txn;
         for (size_t g = 0; g < txn->n_groups && count < RPC_GATHER_MAX; g++) {
             if (is_listed(to, count, txn->groups[g]->gid))
                 continue;
@@ -54,8 +54,8 @@ static size_t choose_receivers(const struct recovery_spec *spec,
 static void finish(const struct recovery_spec *spec, const struct due *due)
 {
     struct neighbor to[RPC_GATHER_MAX];
-    struct delivery d = {.ends = due->ends,
-                         .n_ends = due->n_ends,
+    struct delivery d = {.decisions = due->decisions,
+                         .n_decisions = due->n_decisions,
                          .to = to,
                          .n_to = choose_receivers(spec, due, false, to)};
     for (size_t i = 0; i < d.n_to; i++)
@@ -70,24 +70,28 @@ struct retry {
     const struct recovery_spec *spec;
     uint64_t gid;
     size_t count;
-    Txn__End *ends[];
+    Txn__Decision *decisions[];
 };
 
 static void run_retry(void *retry)
 {
     struct retry *r = retry;
     const struct recovery_spec *spec = r->spec;
-    const Shard__Group *group = ops_group(r->ends[0]->txn, r->gid);
+    const Shard__Group *group = ops_group(r->decisions[0]->txn, r->gid);
     struct neighbor to = neighbors_find(spec->coordinator->neighbors, group);
-    const struct delivery d = {r->ends, r->count, &to, 1, deadline_for(&to)};
+    const struct delivery d = {.decisions = r->decisions,
+                               .n_decisions = r->count,
+                               .to = &to,
+                               .n_to = 1,
+                               .deadline_ms = deadline_for(&to)};
     commit_finish(spec->coordinator, &d);
     if (neighbors_find(spec->coordinator->neighbors, group).is_silent) {
         neighbors_rest(spec->coordinator->neighbors, group);
-        departed_confirm(spec->coordinator, spec->masters, r->gid, r->ends,
+        departed_confirm(spec->coordinator, spec->masters, r->gid, r->decisions,
                          r->count); // X17
     }
     for (size_t i = 0; i < r->count; i++)
-        txn__end__free_unpacked(r->ends[i], NULL);
+        txn__decision__free_unpacked(r->decisions[i], NULL);
     free(r);
 }
 
@@ -100,12 +104,12 @@ static void start_retries(const struct recovery_spec *spec,
         if (!tasks_can_start(retries, to[g].group->gid))
             continue;
         struct retry *r =
-            xcalloc(1, sizeof *r + due->n_ends * sizeof(Txn__End *));
+            xcalloc(1, sizeof *r + due->n_decisions * sizeof(Txn__Decision *));
         r->spec = spec;
         r->gid = to[g].group->gid;
-        for (size_t i = 0; i < due->n_ends; i++)
-            if (ops_group(due->ends[i]->txn, r->gid) != NULL)
-                r->ends[r->count++] = ops_copy(&due->ends[i]->base);
+        for (size_t i = 0; i < due->n_decisions; i++)
+            if (ops_group(due->decisions[i]->txn, r->gid) != NULL)
+                r->decisions[r->count++] = ops_copy(&due->decisions[i]->base);
         tasks_start(retries, r->gid, run_retry, r);
     }
 }

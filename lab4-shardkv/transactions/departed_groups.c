@@ -87,8 +87,8 @@ static bool has_moved(struct survey *s, const Txn__Operation *op)
 
 static bool have_all_moved(struct survey *s, const Txn__Transaction *txn)
 {
-    for (size_t i = 0; i < txn->n_acts; i++)
-        if (txn->acts[i]->gid == s->gid && !has_moved(s, txn->acts[i]))
+    for (size_t i = 0; i < txn->n_ops; i++)
+        if (txn->ops[i]->gid == s->gid && !has_moved(s, txn->ops[i]))
             return false;
     return true;
 }
@@ -107,20 +107,21 @@ static Shard__Config *ask_masters(const struct coordinator *c,
 }
 
 void departed_confirm(const struct coordinator *c, const char *masters,
-                      uint64_t gid, Txn__End *const *ends, size_t n_ends)
+                      uint64_t gid, Txn__Decision *const *decisions,
+                      size_t n_decisions)
 {
     struct survey s = {
         .coordinator = c, .gid = gid, .config = ask_masters(c, masters)};
     if (s.config == NULL)
         return;
-    Txn__Ending *endings = xcalloc(n_ends, sizeof *endings);
+    Txn__Ending *endings = xcalloc(n_decisions, sizeof *endings);
     Txn__Confirm confirm = TXN__CONFIRM__INIT;
-    confirm.endings = xcalloc(n_ends, sizeof(Txn__Ending *));
-    for (size_t i = 0; i < n_ends; i++) {
-        if (!have_all_moved(&s, ends[i]->txn))
+    confirm.endings = xcalloc(n_decisions, sizeof(Txn__Ending *));
+    for (size_t i = 0; i < n_decisions; i++) {
+        if (!have_all_moved(&s, decisions[i]->txn))
             continue;
         txn__ending__init(&endings[i]);
-        endings[i].count = ends[i]->number->count;
+        endings[i].count = decisions[i]->number->count;
         endings[i].gid = gid;
         confirm.endings[confirm.n_endings++] = &endings[i];
     }
@@ -145,12 +146,12 @@ struct deletion {
 
 // A shard that is served here again will be frozen again, so its older frozen
 // copy is not needed.
-static bool needs_shard(const Txn__End *end, const struct shards *shards,
-                        const struct deletion *d)
+static bool needs_shard(const Txn__Decision *decision,
+                        const struct shards *shards, const struct deletion *d)
 {
     size_t count = shards_current(shards)->n_owners;
-    for (size_t i = 0; i < end->txn->n_acts; i++) {
-        const Txn__Operation *op = end->txn->acts[i];
+    for (size_t i = 0; i < decision->txn->n_ops; i++) {
+        const Txn__Operation *op = decision->txn->ops[i];
         if (op->gid == d->gid &&
             config_shard_of(key_of(op), count) == d->id.shard)
             return shards_kv(shards, key_of(op)) == NULL;
@@ -166,8 +167,8 @@ static void examine_deletion(void *shards, void *deletion)
     if (d->is_behind)
         return;
     const Txn__State *state = txns_state(shards_txns(shards));
-    for (size_t i = 0; i < state->n_ends && !d->is_needed; i++)
-        d->is_needed = needs_shard(state->ends[i], shards, d);
+    for (size_t i = 0; i < state->n_decisions && !d->is_needed; i++)
+        d->is_needed = needs_shard(state->decisions[i], shards, d);
 }
 
 // A server that has frozen the shard has all decisions about it (X15), so its

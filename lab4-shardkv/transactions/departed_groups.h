@@ -19,7 +19,8 @@ struct coordinator;
 // Asks the masters (comma-separated names) for the owners of these shards, and
 // then the owners, whose answers go through their logs and so are not stale.
 void departed_confirm(const struct coordinator *c, const char *masters,
-                      uint64_t gid, Txn__End *const *ends, size_t n_ends);
+                      uint64_t gid, Txn__Decision *const *decisions,
+                      size_t n_decisions);
 
 // Whether this group may delete a frozen shard now. It keeps the shard while a
 // stored decision has a key in it. So a group without shards, served or frozen,

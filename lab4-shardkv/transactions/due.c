@@ -17,19 +17,19 @@ struct sighting {
 
 static void clear(struct due *d)
 {
-    for (size_t i = 0; i < d->n_ends; i++)
-        txn__end__free_unpacked(d->ends[i], NULL);
+    for (size_t i = 0; i < d->n_decisions; i++)
+        txn__decision__free_unpacked(d->decisions[i], NULL);
     for (size_t i = 0; i < d->n_orphans; i++)
         txn__answer__free_unpacked(d->orphans[i], NULL);
     for (size_t i = 0; i < d->n_strays; i++)
-        txn__part__free_unpacked(d->strays[i], NULL);
-    d->n_ends = d->n_orphans = d->n_strays = 0;
+        txn__subtransaction__free_unpacked(d->strays[i], NULL);
+    d->n_decisions = d->n_orphans = d->n_strays = 0;
 }
 
 void due_release(struct due *d)
 {
     clear(d);
-    free(d->ends);
+    free(d->decisions);
     free(d->orphans);
     free(d->strays);
     free(d->before);
@@ -53,26 +53,26 @@ bool due_since(struct due *d, const Txn__Number *number, enum due_kind kind,
 // X13: adds a subtransaction that is not wounded to d->orphans or d->strays, if
 // it is due. Both lists have room. Its kind, for due_since, is DUE_HELD.
 static void look_for_forgotten(struct due *d, const struct txns *t,
-                               const Txn__Part *part)
+                               const Txn__Subtransaction *subtxn)
 {
     // SOLUTION BEGIN T3; stub: not_yet("T3 look_for_forgotten");
-    if (!txns_is_coordinator(t, part)) {
-        if (due_since(d, part->number, DUE_HELD, DUE_STRAY_TICKS))
-            d->strays[d->n_strays++] = ops_copy(&part->base);
-    } else if (part->held &&
-               due_since(d, part->number, DUE_HELD, DUE_ORPHAN_TICKS)) {
-        d->orphans[d->n_orphans++] = locks_vote(t, part);
+    if (!txns_is_coordinator(t, subtxn)) {
+        if (due_since(d, subtxn->number, DUE_HELD, DUE_STRAY_TICKS))
+            d->strays[d->n_strays++] = ops_copy(&subtxn->base);
+    } else if (subtxn->held &&
+               due_since(d, subtxn->number, DUE_HELD, DUE_ORPHAN_TICKS)) {
+        d->orphans[d->n_orphans++] = locks_vote(t, subtxn);
     }
     // SOLUTION END
 }
 
-static void look_at_part(struct due *d, const struct txns *t,
-                         const Txn__Part *part)
+static void look_at_subtxn(struct due *d, const struct txns *t,
+                           const Txn__Subtransaction *subtxn)
 {
-    if (!part->wounded)
-        look_for_forgotten(d, t, part);
-    else if (due_since(d, part->number, DUE_WOUNDED, 0))
-        d->strays[d->n_strays++] = ops_copy(&part->base);
+    if (!subtxn->wounded)
+        look_for_forgotten(d, t, subtxn);
+    else if (due_since(d, subtxn->number, DUE_WOUNDED, 0))
+        d->strays[d->n_strays++] = ops_copy(&subtxn->base);
 }
 
 void due_look(struct due *d, const struct txns *t, bool hurry)
@@ -85,13 +85,15 @@ void due_look(struct due *d, const struct txns *t, bool hurry)
     d->seen = NULL;
     d->n_seen = 0;
     d->now_ms = clock_now_ms();
-    d->ends = xrealloc(d->ends, (state->n_ends + 1) * sizeof(Txn__End *));
-    size_t parts = state->n_parts + 1;
-    d->orphans = xrealloc(d->orphans, parts * sizeof(Txn__Answer *));
-    d->strays = xrealloc(d->strays, parts * sizeof(Txn__Part *));
-    for (size_t i = 0; i < state->n_ends; i++)
-        if (due_since(d, state->ends[i]->number, DUE_ENDED, 0) || hurry)
-            d->ends[d->n_ends++] = ops_copy(&state->ends[i]->base);
-    for (size_t i = 0; i < state->n_parts; i++)
-        look_at_part(d, t, state->parts[i]);
+    d->decisions = xrealloc(d->decisions,
+                            (state->n_decisions + 1) * sizeof(Txn__Decision *));
+    size_t subtxns = state->n_subtxns + 1;
+    d->orphans = xrealloc(d->orphans, subtxns * sizeof(Txn__Answer *));
+    d->strays = xrealloc(d->strays, subtxns * sizeof(Txn__Subtransaction *));
+    for (size_t i = 0; i < state->n_decisions; i++)
+        if (due_since(d, state->decisions[i]->number, DUE_ENDED, 0) || hurry)
+            d->decisions[d->n_decisions++] =
+                ops_copy(&state->decisions[i]->base);
+    for (size_t i = 0; i < state->n_subtxns; i++)
+        look_at_subtxn(d, t, state->subtxns[i]);
 }

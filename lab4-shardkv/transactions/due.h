@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/compat/transactions.h" // IWYU pragma: export
 #include "lab4-shardkv/transactions/log.pb-c.h"
 
 struct txns;
@@ -27,11 +28,11 @@ struct due {
     int64_t delay_ms; // X13: this server's delay after the first server
 
     // Set by due_look, owned.
-    Txn__End **ends; // this group's unconfirmed decisions
-    size_t n_ends;
+    WITH_OLD_NAME(Txn__Decision **, decisions); // those that are unconfirmed
+    WITH_OLD_NAME(size_t, n_decisions);
     Txn__Answer **orphans; // this group's votes (locks_vote) for its orphans
     size_t n_orphans;
-    Txn__Part **strays; // copies of strays and of wounded subtransactions
+    Txn__Subtransaction **strays; // copies; the wounded ones are here too
     size_t n_strays;
 
     int64_t now_ms;          // when due_look was called

@@ -19,11 +19,11 @@ static void look_for_vote(void *shards, void *prepare)
 {
     struct prepare *p = prepare;
     const struct txns *t = shards_txns(shards);
-    const Txn__Part *part = part_find(t, p->number);
+    const Txn__Subtransaction *subtxn = subtxn_find(t, p->number);
     if (over_has(t, p->number->gid, p->number->count))
         p->answer = ops_answer(TXN__STATUS__OVER);
-    else if (part != NULL && part->held)
-        p->answer = locks_vote(t, part);
+    else if (subtxn != NULL && subtxn->held)
+        p->answer = locks_vote(t, subtxn);
 }
 
 Txn__Answer *repeats_prepare(const struct replica *r,
@@ -48,7 +48,7 @@ static void look_for_endings(void *shards, void *finish)
     for (size_t i = 0; i < f->request->n_endings && f->is_done; i++) {
         const Txn__Ending *ending = f->request->endings[i];
         f->is_done = ending->gid != t->gid || // it concerns another participant
-                     over_has(t, f->request->home, ending->count);
+                     over_has(t, f->request->coordinator_gid, ending->count);
     }
 }
 

@@ -18,89 +18,93 @@ static void drop_group(Txn__Transaction *txn, uint64_t gid)
 
 static void drop_values(Txn__Transaction *txn)
 {
-    for (size_t i = 0; i < txn->n_acts; i++) {
-        Txn__Operation *op = txn->acts[i];
+    for (size_t i = 0; i < txn->n_ops; i++) {
+        Txn__Operation *op = txn->ops[i];
         free(op->value.data);
         free(op->expected.data);
         op->value = op->expected = (ProtobufCBinaryData){0, NULL};
     }
 }
 
-void ends_add(struct txns *t, Txn__Part *part, bool commit)
+void decisions_add(struct txns *t, Txn__Subtransaction *subtxn, bool commit)
 {
-    part_remove(t, part);
-    Txn__End *end = xmalloc(sizeof *end);
-    txn__end__init(end);
-    end->number = part->number;
-    end->commit = commit;
-    end->txn = part->txn;
-    part->number = NULL;
-    part->txn = NULL;
-    part_free(part);
-    drop_group(end->txn, t->gid);
-    drop_values(end->txn);
-    t->state->ends = state_grow(t->state->ends, t->state->n_ends);
-    t->state->ends[t->state->n_ends++] = end;
+    subtxn_remove(t, subtxn);
+    Txn__Decision *decision = xmalloc(sizeof *decision);
+    txn__decision__init(decision);
+    decision->number = subtxn->number;
+    decision->commit = commit;
+    decision->txn = subtxn->txn;
+    subtxn->number = NULL;
+    subtxn->txn = NULL;
+    subtxn_free(subtxn);
+    drop_group(decision->txn, t->gid);
+    drop_values(decision->txn);
+    t->state->decisions =
+        state_grow(t->state->decisions, t->state->n_decisions);
+    t->state->decisions[t->state->n_decisions++] = decision;
 }
 
-// Returns the index of a transaction's decision in state->ends, or n_ends.
-static size_t find_end(const struct txns *t, uint64_t count)
+// Returns the index of a transaction's decision in state->decisions, or
+// n_decisions.
+static size_t find_decision(const struct txns *t, uint64_t count)
 {
     size_t at = 0;
-    while (at < t->state->n_ends && t->state->ends[at]->number->count != count)
+    while (at < t->state->n_decisions &&
+           t->state->decisions[at]->number->count != count)
         at++;
     return at;
 }
 
-bool ends_has(const struct txns *t, uint64_t count)
+bool decisions_has(const struct txns *t, uint64_t count)
 {
-    return find_end(t, count) < t->state->n_ends;
+    return find_decision(t, count) < t->state->n_decisions;
 }
 
 void txns_confirm(struct txns *t, const Txn__Confirm *confirm)
 {
     for (size_t i = 0; i < confirm->n_endings; i++) {
-        size_t at = find_end(t, confirm->endings[i]->count);
-        if (at == t->state->n_ends)
+        size_t at = find_decision(t, confirm->endings[i]->count);
+        if (at == t->state->n_decisions)
             continue; // another server has already confirmed it
-        Txn__End *end = t->state->ends[at];
-        drop_group(end->txn, confirm->endings[i]->gid);
-        if (end->txn->n_groups > 0)
+        Txn__Decision *decision = t->state->decisions[at];
+        drop_group(decision->txn, confirm->endings[i]->gid);
+        if (decision->txn->n_groups > 0)
             continue;
-        txn__end__free_unpacked(end, NULL);
-        state_close_gap(t->state->ends, at, t->state->n_ends--);
+        txn__decision__free_unpacked(decision, NULL);
+        state_close_gap(t->state->decisions, at, t->state->n_decisions--);
     }
 }
 
 // Counts the decisions that group `gid` has yet to confirm.
-static size_t count_ends(const struct txns *t, uint64_t gid)
+static size_t count_decisions(const struct txns *t, uint64_t gid)
 {
     size_t count = 0;
-    for (size_t i = 0; i < t->state->n_ends; i++)
-        count += ops_group(t->state->ends[i]->txn, gid) != NULL;
+    for (size_t i = 0; i < t->state->n_decisions; i++)
+        count += ops_group(t->state->decisions[i]->txn, gid) != NULL;
     return count;
 }
 
-bool ends_allow(const struct txns *t, const Txn__Transaction *txn)
+bool decisions_allow(const struct txns *t, const Txn__Transaction *txn)
 {
-    for (size_t i = 0; i < txn->n_groups && t->state->n_ends > 0; i++)
-        if (count_ends(t, txn->groups[i]->gid) >= TXNS_ENDS_MAX)
+    for (size_t i = 0; i < txn->n_groups && t->state->n_decisions > 0; i++)
+        if (count_decisions(t, txn->groups[i]->gid) >= TXNS_DECISIONS_MAX)
             return false;
-    return t->state->n_parts < TXNS_PARTS_MAX;
+    return t->state->n_subtxns < TXNS_SUBTXNS_MAX;
 }
 
-uint64_t txns_low(const struct txns *t)
+uint64_t txns_low_water_mark(const struct txns *t)
 {
-    // SOLUTION BEGIN T3; stub: return not_yet("T3 txns_low"), 0;
-    uint64_t low = t->state->count + 1;
-    for (size_t i = 0; i < t->state->n_parts; i++) {
-        const Txn__Part *part = t->state->parts[i];
-        if (txns_is_coordinator(t, part) && part->number->count < low)
-            low = part->number->count;
+    // SOLUTION BEGIN T3; stub: return not_yet("T3 txns_low_water_mark"), 0;
+    uint64_t low_water_mark = t->state->count + 1;
+    for (size_t i = 0; i < t->state->n_subtxns; i++) {
+        const Txn__Subtransaction *subtxn = t->state->subtxns[i];
+        if (txns_is_coordinator(t, subtxn) &&
+            subtxn->number->count < low_water_mark)
+            low_water_mark = subtxn->number->count;
     }
-    for (size_t i = 0; i < t->state->n_ends; i++)
-        if (t->state->ends[i]->number->count < low)
-            low = t->state->ends[i]->number->count;
-    return low;
+    for (size_t i = 0; i < t->state->n_decisions; i++)
+        if (t->state->decisions[i]->number->count < low_water_mark)
+            low_water_mark = t->state->decisions[i]->number->count;
+    return low_water_mark;
     // SOLUTION END
 }

@@ -36,13 +36,14 @@ struct txns;
 
 // Admits a new subtransaction, and takes ownership of it. Returns YES if it
 // holds its locks, WAIT if it is blocked, or else its result or refusal.
-Txn__Answer *locks_arrive(struct txns *t, Txn__Part *part);
+Txn__Answer *locks_arrive(struct txns *t, Txn__Subtransaction *subtxn);
 
 // Call this whenever locks have been freed or subtransactions removed.
 void locks_wake(struct txns *t);
 
 // Returns the vote of a subtransaction that holds its locks.
-Txn__Answer *locks_vote(const struct txns *t, const Txn__Part *part);
+Txn__Answer *locks_vote(const struct txns *t,
+                        const Txn__Subtransaction *subtxn);
 
 // Whether a single operation (a Get or Put) has to wait for locks.
 bool locks_block(const struct txns *t, const Kv__Operation *operation);

@@ -8,14 +8,14 @@
 #include "lab4-shardkv/transactions/txns_private.h"
 
 // All of the subtransaction's keys here are in shards that this group serves.
-bool moves_touch(const struct txns *t, const Txn__Part *part)
+bool moves_touch(const struct txns *t, const Txn__Subtransaction *subtxn)
 {
     const Shard__Config *next = t->state->next;
     if (next == NULL)
         return false;
     // SOLUTION BEGIN T3; stub: not_implemented("T3 moves_touch");
-    for (size_t i = 0; i < part->txn->n_acts; i++) {
-        const Txn__Operation *op = part->txn->acts[i];
+    for (size_t i = 0; i < subtxn->txn->n_ops; i++) {
+        const Txn__Operation *op = subtxn->txn->ops[i];
         size_t shard = config_shard_of(slice_of(op->key.data, op->key.len),
                                        next->n_owners);
         if (op->gid == t->gid && next->owners[shard] != t->gid)
@@ -45,13 +45,13 @@ bool moves_configure(struct txns *t, const Shard__Config *next)
     if (!is_next(t, next))
         return false;
     t->state->next = config_copy(next);
-    for (size_t i = t->state->n_parts; i > 0; i--) {
-        Txn__Part *part = t->state->parts[i - 1];
-        if (part->held || !moves_touch(t, part))
+    for (size_t i = t->state->n_subtxns; i > 0; i--) {
+        Txn__Subtransaction *subtxn = t->state->subtxns[i - 1];
+        if (subtxn->held || !moves_touch(t, subtxn))
             continue;
-        part_remove(t, part);
-        part_answer(t, part->ticket, ops_answer(TXN__STATUS__WRONG_GROUP));
-        part_free(part);
+        subtxn_remove(t, subtxn);
+        subtxn_answer(t, subtxn->ticket, ops_answer(TXN__STATUS__WRONG_GROUP));
+        subtxn_free(subtxn);
     }
     locks_wake(t); // also adopts `next`, unless a lock prevents it
     return true;
@@ -64,8 +64,8 @@ void moves_adopt(struct txns *t)
     if (next == NULL)
         return;
     // SOLUTION BEGIN T3; stub: not_implemented("T3 moves_adopt");
-    for (size_t i = 0; i < t->state->n_parts; i++)
-        if (moves_touch(t, t->state->parts[i])) // it holds its locks
+    for (size_t i = 0; i < t->state->n_subtxns; i++)
+        if (moves_touch(t, t->state->subtxns[i])) // it holds its locks
             return;
     t->state->next = NULL;
     shards_reconfigure(t->shards, next);

@@ -24,6 +24,6 @@ bool moves_configure(struct txns *t, const Shard__Config *next);
 void moves_adopt(struct txns *t);
 
 // Whether this subtransaction has a key in a shard that is about to leave.
-bool moves_touch(const struct txns *t, const Txn__Part *part);
+bool moves_touch(const struct txns *t, const Txn__Subtransaction *subtxn);
 
 #endif

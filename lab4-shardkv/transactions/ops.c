@@ -69,17 +69,17 @@ void *ops_copy(const ProtobufCMessage *message)
 
 bool ops_have_groups(const Txn__Transaction *txn, bool all)
 {
-    if (txn->n_acts == 0 || txn->n_acts > OPS_MAX)
+    if (txn->n_ops == 0 || txn->n_ops > OPS_MAX)
         return false;
     uint64_t owners[OPS_MAX] = {0};
-    for (size_t i = 0; i < txn->n_acts && all; i++) {
-        owners[i] = txn->acts[i]->gid;
+    for (size_t i = 0; i < txn->n_ops && all; i++) {
+        owners[i] = txn->ops[i]->gid;
         if (owners[i] == 0)
             return false;
     }
     Shard__Config config = SHARD__CONFIG__INIT;
     config.owners = owners;
-    config.n_owners = txn->n_acts;
+    config.n_owners = txn->n_ops;
     config.groups = txn->groups;
     config.n_groups = txn->n_groups;
     return config_is_sound(&config);
@@ -91,10 +91,10 @@ Txn__Status ops_check(const Txn__Transaction *txn)
         return TXN__STATUS__BAD_TXN;
     size_t bytes = 0;
     bool fits = true;
-    for (size_t i = 0; i < txn->n_acts; i++) {
-        const Txn__Operation *op = txn->acts[i];
+    for (size_t i = 0; i < txn->n_ops; i++) {
+        const Txn__Operation *op = txn->ops[i];
         if (op->key.len == 0 ||
-            (i > 0 && ops_compare(txn->acts[i - 1], op) >= 0))
+            (i > 0 && ops_compare(txn->ops[i - 1], op) >= 0))
             return TXN__STATUS__BAD_TXN;
         fits = fits && op->key.len <= STORE_KEY_MAX &&
                op->value.len <= STORE_VALUE_MAX &&
@@ -110,8 +110,8 @@ Txn__Status ops_check(const Txn__Transaction *txn)
 bool ops_are_served(const Txn__Transaction *txn, uint64_t gid,
                     const struct shards *shards)
 {
-    for (size_t i = 0; i < txn->n_acts; i++) {
-        const Txn__Operation *op = txn->acts[i];
+    for (size_t i = 0; i < txn->n_ops; i++) {
+        const Txn__Operation *op = txn->ops[i];
         if (op->gid == gid && shards_kv(shards, slice_from(op->key)) == NULL)
             return false;
     }
@@ -126,12 +126,12 @@ struct kv *ops_session_shard(const Txn__Transaction *txn, uint64_t gid,
         return NULL;
     const Txn__Operation *first = NULL;
     size_t lowest = config->n_owners;
-    for (size_t i = 0; i < txn->n_acts; i++) {
+    for (size_t i = 0; i < txn->n_ops; i++) {
         size_t shard =
-            config_shard_of(slice_from(txn->acts[i]->key), config->n_owners);
+            config_shard_of(slice_from(txn->ops[i]->key), config->n_owners);
         if (shard < lowest) {
             lowest = shard;
-            first = txn->acts[i];
+            first = txn->ops[i];
         }
     }
     if (first == NULL || first->gid != gid)
@@ -173,13 +173,13 @@ Txn__Answer *ops_read(const Txn__Transaction *txn, uint64_t gid,
                       const struct shards *shards, Txn__Status success)
 {
     Txn__Answer *answer = ops_answer(success);
-    answer->found = xcalloc(txn->n_acts + 1, sizeof(Txn__Found *));
+    answer->found = xcalloc(txn->n_ops + 1, sizeof(Txn__Found *));
     size_t bytes = 0;
-    for (size_t i = 0; i < txn->n_acts; i++) {
-        if (txn->acts[i]->gid != gid)
+    for (size_t i = 0; i < txn->n_ops; i++) {
+        if (txn->ops[i]->gid != gid)
             continue;
-        Txn__Found *found = find(shards, txn->acts[i]);
-        if (!holds(txn->acts[i], found)) {
+        Txn__Found *found = find(shards, txn->ops[i]);
+        if (!holds(txn->ops[i], found)) {
             txn__answer__free_unpacked(answer, NULL);
             answer = ops_answer(TXN__STATUS__FAILED);
             answer->refused = (uint32_t)i;
@@ -199,8 +199,8 @@ Txn__Answer *ops_read(const Txn__Transaction *txn, uint64_t gid,
 void ops_write(const Txn__Transaction *txn, uint64_t gid,
                const struct shards *shards)
 {
-    for (size_t i = 0; i < txn->n_acts; i++) {
-        const Txn__Operation *op = txn->acts[i];
+    for (size_t i = 0; i < txn->n_ops; i++) {
+        const Txn__Operation *op = txn->ops[i];
         struct slice key = slice_from(op->key);
         if (op->gid == gid && op->writes)
             store_put(kv_store(shards_kv(shards, key)), key,

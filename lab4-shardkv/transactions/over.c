@@ -10,9 +10,9 @@
 // Returns the record of coordinator group `gid`, or NULL.
 static Txn__Coordinator *find_coordinator(const struct txns *t, uint64_t gid)
 {
-    for (size_t i = 0; i < t->state->n_homes; i++)
-        if (t->state->homes[i]->gid == gid)
-            return t->state->homes[i];
+    for (size_t i = 0; i < t->state->n_coordinators; i++)
+        if (t->state->coordinators[i]->gid == gid)
+            return t->state->coordinators[i];
     return NULL;
 }
 
@@ -21,9 +21,10 @@ static Txn__Coordinator *add_coordinator(struct txns *t, uint64_t gid)
     Txn__Coordinator *coord = xmalloc(sizeof *coord);
     txn__coordinator__init(coord);
     coord->gid = gid;
-    t->state->homes = xrealloc(t->state->homes, (t->state->n_homes + 1) *
-                                                    sizeof(Txn__Coordinator *));
-    t->state->homes[t->state->n_homes++] = coord;
+    t->state->coordinators =
+        xrealloc(t->state->coordinators,
+                 (t->state->n_coordinators + 1) * sizeof(Txn__Coordinator *));
+    t->state->coordinators[t->state->n_coordinators++] = coord;
     return coord;
 }
 
@@ -53,7 +54,7 @@ bool over_has(const struct txns *t, uint64_t gid, uint64_t count)
     for (size_t i = 0; i < coord->n_over; i++)
         if (coord->over[i] == count)
             return true;
-    return count < coord->low;
+    return count < coord->low_water_mark;
     // SOLUTION END
 }
 
@@ -63,13 +64,13 @@ bool over_has(const struct txns *t, uint64_t gid, uint64_t count)
 static void remove_strays(struct txns *t, const Txn__Coordinator *coord)
 {
     bool freed = false;
-    for (size_t i = t->state->n_parts; i > 0; i--) {
-        Txn__Part *part = t->state->parts[i - 1];
-        if (part->number->gid != coord->gid ||
-            part->number->count >= coord->low)
+    for (size_t i = t->state->n_subtxns; i > 0; i--) {
+        Txn__Subtransaction *subtxn = t->state->subtxns[i - 1];
+        if (subtxn->number->gid != coord->gid ||
+            subtxn->number->count >= coord->low_water_mark)
             continue;
-        part_remove(t, part);
-        part_free(part);
+        subtxn_remove(t, subtxn);
+        subtxn_free(subtxn);
         freed = true;
     }
     if (freed)
@@ -77,17 +78,17 @@ static void remove_strays(struct txns *t, const Txn__Coordinator *coord)
 }
 // SOLUTION END
 
-void over_forget(struct txns *t, uint64_t gid, uint64_t low)
+void over_forget(struct txns *t, uint64_t gid, uint64_t low_water_mark)
 {
     // SOLUTION BEGIN T3; stub: not_yet("T3 over_forget");
     Txn__Coordinator *coord = known_group(t, gid);
-    if (low <= coord->low || gid == t->gid)
+    if (low_water_mark <= coord->low_water_mark || gid == t->gid)
         return;
-    coord->low = low;
+    coord->low_water_mark = low_water_mark;
     remove_strays(t, coord);
     size_t kept = 0;
     for (size_t i = 0; i < coord->n_over; i++)
-        if (coord->over[i] >= low)
+        if (coord->over[i] >= low_water_mark)
             coord->over[kept++] = coord->over[i];
     coord->n_over = kept;
     // SOLUTION END

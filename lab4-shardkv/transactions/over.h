@@ -15,9 +15,9 @@
 
 struct txns;
 
-// Removes the subtransactions below `low`, the low-water mark of coordinator
-// group `gid`: no message will end them. Does nothing if `gid` is our own.
-void over_forget(struct txns *t, uint64_t gid, uint64_t low);
+// Removes the subtransactions of coordinator group `gid` below its low-water
+// mark: no message will end them. Does nothing if `gid` is our own.
+void over_forget(struct txns *t, uint64_t gid, uint64_t low_water_mark);
 
 // Records that attempt `count` of the coordinator group `gid` is over.
 void over_add(struct txns *t, uint64_t gid, uint64_t count);

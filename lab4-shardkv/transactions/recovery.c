@@ -75,10 +75,10 @@ static bool is_overdue(struct recovery *e, const Txn__Number *number,
 
 // X5: asks the coordinator group to abort a subtransaction. If that group has
 // already forgotten it, its Prepare was late, and this group removes it.
-static void wound(const struct recovery *e, const Txn__Part *part)
+static void wound(const struct recovery *e, const Txn__Subtransaction *subtxn)
 {
     static const struct rpc_method method = {&txn__groups__descriptor, "Wound"};
-    const Shard__Group *coord = ops_group(part->txn, part->number->gid);
+    const Shard__Group *coord = ops_group(subtxn->txn, subtxn->number->gid);
     if (coord == NULL)
         return;
     struct neighbors *neighbors = e->spec.coordinator->neighbors;
@@ -86,7 +86,8 @@ static void wound(const struct recovery *e, const Txn__Part *part)
     if (n.rests)
         return;
     struct rpc_answer answer;
-    rpc_call(e->spec.coordinator->node, n.server, &method, &part->number->base,
+    rpc_call(e->spec.coordinator->node, n.server, &method,
+             &subtxn->number->base,
              clock_now_ms() + COMMIT_ASK_TICKS * n.tick_ms, &answer);
     neighbors_note(neighbors, &n, answer.outcome == RPC_OK);
     if (answer.outcome != RPC_OK)
@@ -94,11 +95,11 @@ static void wound(const struct recovery *e, const Txn__Part *part)
     const Txn__Answer *reply = (const Txn__Answer *)answer.reply;
     if (reply != NULL && reply->status == TXN__STATUS__OVER) {
         Txn__Ending ending = TXN__ENDING__INIT;
-        ending.count = part->number->count;
+        ending.count = subtxn->number->count;
         ending.gid = e->spec.gid;
         Txn__Ending *list[] = {&ending};
         Txn__FinishRequest finish = TXN__FINISH_REQUEST__INIT;
-        finish.home = part->number->gid;
+        finish.coordinator_gid = subtxn->number->gid;
         finish.endings = list;
         finish.n_endings = 1;
         Txn__Entry entry = TXN__ENTRY__INIT;
@@ -113,37 +114,38 @@ static void wound(const struct recovery *e, const Txn__Part *part)
 struct wounds {
     const struct recovery *recovery;
     size_t count;
-    Txn__Part *parts[];
+    Txn__Subtransaction *subtxns[];
 };
 
 static void run_wounds(void *wounds)
 {
     struct wounds *w = wounds;
     for (size_t i = 0; i < w->count; i++) {
-        wound(w->recovery, w->parts[i]);
-        txn__part__free_unpacked(w->parts[i], NULL);
+        wound(w->recovery, w->subtxns[i]);
+        txn__subtransaction__free_unpacked(w->subtxns[i], NULL);
     }
     free(w);
 }
 
-static bool needs_wound(struct recovery *e, const Txn__Part *part)
+static bool needs_wound(struct recovery *e, const Txn__Subtransaction *subtxn)
 {
-    return part->wounded || is_overdue(e, part->number, part->txn);
+    return subtxn->wounded || is_overdue(e, subtxn->number, subtxn->txn);
 }
 
 static void start_wounds(struct recovery *e)
 {
-    Txn__Part *const *strays = e->due.strays;
+    Txn__Subtransaction *const *strays = e->due.strays;
     size_t count = e->due.n_strays;
     for (size_t first = 0; first < count; first++) {
         uint64_t gid = strays[first]->number->gid;
         if (!needs_wound(e, strays[first]) || !tasks_can_start(&e->wounds, gid))
             continue;
-        struct wounds *w = xcalloc(1, sizeof *w + count * sizeof(Txn__Part *));
+        struct wounds *w =
+            xcalloc(1, sizeof *w + count * sizeof(Txn__Subtransaction *));
         w->recovery = e;
         for (size_t i = first; i < count; i++)
             if (strays[i]->number->gid == gid && needs_wound(e, strays[i]))
-                w->parts[w->count++] = ops_copy(&strays[i]->base);
+                w->subtxns[w->count++] = ops_copy(&strays[i]->base);
         tasks_start(&e->wounds, gid, run_wounds, w);
     }
 }
@@ -205,9 +207,9 @@ static bool defers_finish(struct recovery *e, const struct look *l)
     if (l->attempts != e->attempts)
         e->busy_ms = after(e, BUSY_TICKS);
     e->attempts = l->attempts;
-    if (e->spec.rank == 0 || e->due.n_ends == 0)
+    if (e->spec.rank == 0 || e->due.n_decisions == 0)
         return false;
-    const Txn__Number *oldest = e->due.ends[0]->number;
+    const Txn__Number *oldest = e->due.decisions[0]->number;
     bool is_late = due_since(&e->due, oldest, DUE_OVERDUE, BUSY_TICKS);
     return !l->hurry && !is_late && clock_now_ms() < e->busy_ms;
 }

@@ -6,37 +6,40 @@
 #include "lab4-shardkv/transactions/txns_private.h"
 
 // A Get or Put has one operation and no groups.
-static bool is_single(const Txn__Part *part)
+static bool is_single(const Txn__Subtransaction *subtxn)
 {
-    return part->txn->n_acts == 1 && part->txn->n_groups == 0 && !part->held;
+    return subtxn->txn->n_ops == 1 && subtxn->txn->n_groups == 0 &&
+           !subtxn->held;
 }
 
-static bool is_part(const Txn__Part *part, uint64_t gid,
-                    const struct shards *shards)
+static bool is_subtxn(const Txn__Subtransaction *subtxn, uint64_t gid,
+                      const struct shards *shards)
 {
-    if (part->number == NULL || part->txn == NULL || part->txn->age == NULL)
+    if (subtxn->number == NULL || subtxn->txn == NULL ||
+        subtxn->txn->timestamp == NULL)
         return false;
-    bool coord = part->number->gid == gid;
-    if (part->single != NULL ? !is_single(part)
-                             : ops_check(part->txn) != TXN__STATUS__OK)
+    bool coord = subtxn->number->gid == gid;
+    if (subtxn->single != NULL ? !is_single(subtxn)
+                               : ops_check(subtxn->txn) != TXN__STATUS__OK)
         return false;
-    if (coord && part->single == NULL &&
-        (ops_session_shard(part->txn, gid, shards) == NULL ||
-         (part->held && part->txn->n_groups < 2)))
+    if (coord && subtxn->single == NULL &&
+        (ops_session_shard(subtxn->txn, gid, shards) == NULL ||
+         (subtxn->held && subtxn->txn->n_groups < 2)))
         return false;
-    return ops_are_served(part->txn, gid, shards);
+    return ops_are_served(subtxn->txn, gid, shards);
 }
 
-static bool is_end(const Txn__End *end, uint64_t gid)
+static bool is_decision(const Txn__Decision *decision, uint64_t gid)
 {
-    return end->number != NULL && end->number->gid == gid && end->txn != NULL &&
-           end->txn->n_groups > 0 && ops_have_groups(end->txn, false);
+    return decision->number != NULL && decision->number->gid == gid &&
+           decision->txn != NULL && decision->txn->n_groups > 0 &&
+           ops_have_groups(decision->txn, false);
 }
 
 static bool is_next(const Txn__State *state, const struct shards *shards)
 {
     const Shard__Config *current = shards_current(shards);
-    return state->n_parts > 0 && current != NULL &&
+    return state->n_subtxns > 0 && current != NULL &&
            config_is_sound(state->next) &&
            state->next->number == current->number + 1 &&
            state->next->n_owners == current->n_owners &&
@@ -46,11 +49,11 @@ static bool is_next(const Txn__State *state, const struct shards *shards)
 static bool is_sound(const Txn__State *state, uint64_t gid,
                      const struct shards *shards)
 {
-    for (size_t i = 0; i < state->n_parts; i++)
-        if (!is_part(state->parts[i], gid, shards))
+    for (size_t i = 0; i < state->n_subtxns; i++)
+        if (!is_subtxn(state->subtxns[i], gid, shards))
             return false;
-    for (size_t i = 0; i < state->n_ends; i++)
-        if (!is_end(state->ends[i], gid))
+    for (size_t i = 0; i < state->n_decisions; i++)
+        if (!is_decision(state->decisions[i], gid))
             return false;
     return state->next == NULL || is_next(state, shards);
 }

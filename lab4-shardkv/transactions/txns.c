@@ -47,12 +47,13 @@ void *txns_owner(const struct txns *t)
 
 bool txns_are_idle(const struct txns *t)
 {
-    return t->state->n_parts == 0;
+    return t->state->n_subtxns == 0;
 }
 
-bool txns_is_coordinator(const struct txns *t, const Txn__Part *part)
+bool txns_is_coordinator(const struct txns *t,
+                         const Txn__Subtransaction *subtxn)
 {
-    return part->number->gid == t->gid;
+    return subtxn->number->gid == t->gid;
 }
 
 const Txn__State *txns_state(const struct txns *t)
@@ -81,33 +82,33 @@ Txn__Answer *txns_begin(struct txns *t, const Txn__Begin *begin)
     case SESSIONS_EXPIRED:
         return ops_answer(TXN__STATUS__SESSION_EXPIRED);
     }
-    Txn__Part *part = part_of_session(t, txn);
-    if (part != NULL) // another server of this group has begun it
-        return part_join(t, part, begin->ticket);
-    if (!ends_allow(t, txn))
+    Txn__Subtransaction *subtxn = subtxn_of_session(t, txn);
+    if (subtxn != NULL) // another server of this group has begun it
+        return subtxn_join(t, subtxn, begin->ticket);
+    if (!decisions_allow(t, txn))
         return ops_answer(TXN__STATUS__AGAIN);
-    return locks_arrive(t, part_new(t, NULL, txn, begin->ticket));
+    return locks_arrive(t, subtxn_new(t, NULL, txn, begin->ticket));
     // SOLUTION END
 }
 
-void txns_abort(struct txns *t, Txn__Part *part)
+void txns_abort(struct txns *t, Txn__Subtransaction *subtxn)
 {
-    ends_add(t, part, false); // X10
+    decisions_add(t, subtxn, false); // X10
 }
 
 Txn__Answer *txns_decide(struct txns *t, const Txn__Decide *decide)
 {
     // SOLUTION BEGIN T2; stub: not_implemented("T2 txns_decide");
-    Txn__Part *part = part_find(t, decide->number);
-    if (part == NULL || !part->held || !txns_is_coordinator(t, part))
+    Txn__Subtransaction *subtxn = subtxn_find(t, decide->number);
+    if (subtxn == NULL || !subtxn->held || !txns_is_coordinator(t, subtxn))
         return ops_answer(TXN__STATUS__OVER); // X8
     const Txn__Answer *answer = decide->answer;
     bool commit = answer != NULL && answer->status == TXN__STATUS__OK;
     if (answer != NULL)
-        txns_record(t, part->txn, answer);
+        txns_record(t, subtxn->txn, answer);
     if (commit)
-        ops_write(part->txn, t->gid, t->shards);
-    ends_add(t, part, commit);
+        ops_write(subtxn->txn, t->gid, t->shards);
+    decisions_add(t, subtxn, commit);
     locks_wake(t);
     return answer == NULL ? ops_answer(TXN__STATUS__OVER)
                           : ops_copy(&answer->base);
@@ -120,7 +121,7 @@ Txn__Answer *txns_wound(struct txns *t, const Txn__Number *number)
     Txn__Decide abort_it = TXN__DECIDE__INIT;
     abort_it.number = (Txn__Number *)number;
     txn__answer__free_unpacked(txns_decide(t, &abort_it), NULL);
-    bool is_over = number->gid == t->gid && !ends_has(t, number->count);
+    bool is_over = number->gid == t->gid && !decisions_has(t, number->count);
     return ops_answer(is_over ? TXN__STATUS__OVER : TXN__STATUS__WAIT);
     // SOLUTION END
 }
@@ -130,16 +131,17 @@ Txn__Answer *txns_wound(struct txns *t, const Txn__Number *number)
 Txn__Answer *txns_prepare(struct txns *t, const Txn__PrepareRequest *prepare)
 {
     const Txn__Number *number = prepare->number;
-    over_forget(t, number->gid, prepare->low);
+    over_forget(t, number->gid, prepare->low_water_mark);
     if (over_has(t, number->gid, number->count)) // X11
         return ops_answer(TXN__STATUS__OVER);
     // SOLUTION BEGIN T2; stub: not_implemented("T2 txns_prepare");
-    Txn__Part *part = part_find(t, number);
-    if (part != NULL)
-        return part_join(t, part, prepare->ticket);
+    Txn__Subtransaction *subtxn = subtxn_find(t, number);
+    if (subtxn != NULL)
+        return subtxn_join(t, subtxn, prepare->ticket);
     if (!ops_are_served(prepare->txn, t->gid, t->shards))
         return ops_answer(TXN__STATUS__WRONG_GROUP);
-    return locks_arrive(t, part_new(t, number, prepare->txn, prepare->ticket));
+    return locks_arrive(t,
+                        subtxn_new(t, number, prepare->txn, prepare->ticket));
     // SOLUTION END
 }
 
@@ -155,22 +157,22 @@ static void finish_one(struct txns *t, uint64_t coord,
     Txn__Number number = TXN__NUMBER__INIT;
     number.gid = coord;
     number.count = ending->count;
-    Txn__Part *part = part_find(t, &number);
-    if (part == NULL)
+    Txn__Subtransaction *subtxn = subtxn_find(t, &number);
+    if (subtxn == NULL)
         return;
-    part_remove(t, part);
-    if (!part->held)
-        part_answer(t, part->ticket, ops_answer(TXN__STATUS__OVER));
+    subtxn_remove(t, subtxn);
+    if (!subtxn->held)
+        subtxn_answer(t, subtxn->ticket, ops_answer(TXN__STATUS__OVER));
     else if (ending->commit)
-        ops_write(part->txn, t->gid, t->shards);
-    part_free(part);
+        ops_write(subtxn->txn, t->gid, t->shards);
+    subtxn_free(subtxn);
     // SOLUTION END
 }
 
 void txns_finish(struct txns *t, const Txn__FinishRequest *finish)
 {
     for (size_t i = 0; i < finish->n_endings; i++)
-        finish_one(t, finish->home, finish->endings[i]);
-    over_forget(t, finish->home, finish->low);
+        finish_one(t, finish->coordinator_gid, finish->endings[i]);
+    over_forget(t, finish->coordinator_gid, finish->low_water_mark);
     locks_wake(t);
 }

@@ -2,10 +2,10 @@
 //
 // A transaction may need keys of several groups. The group that serves the
 // lowest shard of its keys is its *coordinator group*; the others are
-// *participants*. Its share in one group is a *subtransaction* (`Part` and
-// `part` in identifiers), which waits for its locks or holds them. This is
-// two-phase commit (Gray, "Notes on Data Base Operating Systems", 1978), but
-// each participant is replicated, and so survives a crash.
+// *participants*. Its share in one group is a *subtransaction* (`subtxn`),
+// which waits for its locks or holds them. This is two-phase commit (Gray,
+// "Notes on Data Base Operating Systems", 1978), but each participant is
+// replicated, and so survives a crash.
 //
 //  X1  Begin is refused unless this group serves all keys that the transaction
 //      assigns to it, including one in the transaction's lowest shard.
@@ -19,8 +19,8 @@
 //      group, records the answer in the session, and frees the locks there, in
 //      one entry. An abort is not recorded: the same sequence number may begin
 //      again.
-//  X10  The coordinator group keeps each decision (an `End`), including an
-//      abort, until every participant has confirmed it.
+//  X10  The coordinator group keeps each decision, including an abort, until
+//      every participant has confirmed it.
 //
 // Further rules cover locks (locks.h), late messages (over.h) and moving shards
 // (moves.h).
@@ -45,10 +45,10 @@ struct txns;
 enum {
     // Subtransactions in a group. At this limit no transaction begins here and
     // no single operation is queued, but Prepares are still accepted.
-    TXNS_PARTS_MAX = 4096,
+    TXNS_SUBTXNS_MAX = 4096,
     // Decisions that one participant has yet to confirm. At this limit no
     // transaction that needs this participant begins here.
-    TXNS_ENDS_MAX = 1024,
+    TXNS_DECISIONS_MAX = 1024,
 };
 
 // `shards`: the data of group `gid`, borrowed.
@@ -82,7 +82,7 @@ Txn__Answer *txns_prepare(struct txns *t, const Txn__PrepareRequest *prepare);
 void txns_finish(struct txns *t, const Txn__FinishRequest *finish);
 
 // Aborts and frees a lock holder that we coordinate. Then call locks_wake.
-void txns_abort(struct txns *t, Txn__Part *part);
+void txns_abort(struct txns *t, Txn__Subtransaction *subtxn);
 
 // --- State -----------------------------------------------------------------
 
@@ -97,10 +97,11 @@ const Txn__State *txns_state(const struct txns *t);
 char *txns_describe(const struct txns *t);
 
 // Whether this group is the coordinator group of the subtransaction.
-bool txns_is_coordinator(const struct txns *t, const Txn__Part *part);
+bool txns_is_coordinator(const struct txns *t,
+                         const Txn__Subtransaction *subtxn);
 
 // X11: the low-water mark. All of this group's attempts below it are over.
-uint64_t txns_low(const struct txns *t);
+uint64_t txns_low_water_mark(const struct txns *t);
 
 // Replaces the state with a snapshot's; `loaded` is that snapshot's data. A
 // NULL `state` is empty. Returns ERR_OK; or ERR_PROTO if it is malformed, and

@@ -22,22 +22,26 @@ void state_close_gap(void *array, size_t at, size_t count);
 
 // Returns a subtransaction (owned) with copies of the arguments. Assigns this
 // group's next number if `number` is NULL, and a timestamp if `txn` has none.
-Txn__Part *part_new(struct txns *t, const Txn__Number *number,
-                    const Txn__Transaction *txn, uint64_t ticket);
-void part_add(struct txns *t, Txn__Part *part);    // takes ownership
-void part_remove(struct txns *t, Txn__Part *part); // the caller owns it
-void part_free(Txn__Part *part);
-Txn__Part *part_find(const struct txns *t, const Txn__Number *number);
+Txn__Subtransaction *subtxn_new(struct txns *t, const Txn__Number *number,
+                                const Txn__Transaction *txn, uint64_t ticket);
+// The state owns a subtransaction from subtxn_add until subtxn_remove.
+void subtxn_add(struct txns *t, Txn__Subtransaction *subtxn);
+void subtxn_remove(struct txns *t, Txn__Subtransaction *subtxn);
+void subtxn_free(Txn__Subtransaction *subtxn);
+Txn__Subtransaction *subtxn_find(const struct txns *t,
+                                 const Txn__Number *number);
 // At the coordinator group, returns the subtransaction with the same client and
 // sequence number as `txn`, or NULL.
-Txn__Part *part_of_session(const struct txns *t, const Txn__Transaction *txn);
+Txn__Subtransaction *subtxn_of_session(const struct txns *t,
+                                       const Txn__Transaction *txn);
 
 // Attaches a retry to its existing subtransaction, whose ticket becomes
 // `ticket`. Returns the YES vote, or WAIT.
-Txn__Answer *part_join(const struct txns *t, Txn__Part *part, uint64_t ticket);
+Txn__Answer *subtxn_join(const struct txns *t, Txn__Subtransaction *subtxn,
+                         uint64_t ticket);
 
 // Answers the thread that waits with this ticket, and frees the answer.
-void part_answer(const struct txns *t, uint64_t ticket, Txn__Answer *answer);
+void subtxn_answer(const struct txns *t, uint64_t ticket, Txn__Answer *answer);
 
 // Records the answer in the session of the lowest shard, unless that session is
 // no longer waiting for it.
@@ -48,9 +52,9 @@ Txn__Answer *txns_recorded(struct slice packed);
 
 // X10: removes and frees a subtransaction that holds its locks at the
 // coordinator group, and keeps the decision until all participants confirm it.
-void ends_add(struct txns *t, Txn__Part *part, bool commit);
-bool ends_has(const struct txns *t, uint64_t count);
+void decisions_add(struct txns *t, Txn__Subtransaction *subtxn, bool commit);
+bool decisions_has(const struct txns *t, uint64_t count);
 // Whether the limits of txns.h allow this transaction to begin.
-bool ends_allow(const struct txns *t, const Txn__Transaction *txn);
+bool decisions_allow(const struct txns *t, const Txn__Transaction *txn);
 
 #endif

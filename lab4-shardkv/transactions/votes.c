@@ -9,8 +9,8 @@
 Txn__Answer *votes_again(const Txn__Transaction *txn)
 {
     Txn__Answer *again = ops_answer(TXN__STATUS__AGAIN);
-    if (txn->age != NULL)
-        again->age = ops_copy(&txn->age->base);
+    if (txn->timestamp != NULL)
+        again->timestamp = ops_copy(&txn->timestamp->base);
     return again;
 }
 
@@ -23,10 +23,10 @@ static Txn__Answer *merge(const Txn__Transaction *txn,
     Txn__Answer *all = ops_answer(TXN__STATUS__OK);
     size_t *next = xcalloc(txn->n_groups, sizeof *next);
     size_t bytes = 0;
-    all->found = xcalloc(txn->n_acts + 1, sizeof(Txn__Found *));
-    for (size_t i = 0; i < txn->n_acts; i++) {
+    all->found = xcalloc(txn->n_ops + 1, sizeof(Txn__Found *));
+    for (size_t i = 0; i < txn->n_ops; i++) {
         size_t g = 0;
-        while (txn->groups[g]->gid != txn->acts[i]->gid) // ends: ops_check
+        while (txn->groups[g]->gid != txn->ops[i]->gid) // ends: ops_check
             g++;
         if (next[g] == votes[g]->n_found)
             break; // malformed
@@ -35,9 +35,9 @@ static Txn__Answer *merge(const Txn__Transaction *txn,
         bytes += found->value.len;
     }
     free(next);
-    if (all->n_found == txn->n_acts && bytes <= OPS_FOUND_MAX)
+    if (all->n_found == txn->n_ops && bytes <= OPS_FOUND_MAX)
         return all;
-    bool whole = all->n_found == txn->n_acts;
+    bool whole = all->n_found == txn->n_ops;
     txn__answer__free_unpacked(all, NULL);
     return whole ? ops_answer(TXN__STATUS__TOO_LARGE) : votes_again(txn);
 }

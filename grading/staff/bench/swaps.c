@@ -51,8 +51,8 @@ void swapper_swap(struct swapper *s, const struct swap *swap)
     group.servers = servers;
     group.n_servers = 1;
     Txn__Transaction txn = TXN__TRANSACTION__INIT;
-    txn.acts = list;
-    txn.n_acts = 2;
+    txn.ops = list;
+    txn.n_ops = 2;
     txn.groups = groups;
     txn.n_groups = 1;
     txn.client = s->client;

@@ -75,7 +75,7 @@ static void serve_run(Txn__Transactions_Service *service,
     script += next != '\0';
     session = txn->client;
     sequence = txn->sequence;
-    clock_of_timestamp = txn->age == NULL ? 0 : txn->age->clock;
+    clock_of_timestamp = txn->timestamp == NULL ? 0 : txn->timestamp->clock;
     runs += next == 'x' || next == '\0';
     Txn__Timestamp timestamp = TXN__TIMESTAMP__INIT;
     timestamp.clock = CLOCK;
@@ -88,11 +88,11 @@ static void serve_run(Txn__Transactions_Service *service,
         answer.status = TXN__STATUS__SESSION_EXPIRED;
     if (next == 'a') {
         answer.status = TXN__STATUS__AGAIN;
-        answer.age = &timestamp;
+        answer.timestamp = &timestamp;
     }
     unit_call("  it sends client ..%04x, sequence %d, %s timestamp -> %s",
               (unsigned)session & 0xffff, (int)sequence,
-              txn->age != NULL ? "a" : "no",
+              txn->timestamp != NULL ? "a" : "no",
               next == 'x' ? "it runs, and the reply is lost"
                           : shown_status((int)answer.status));
     if (next != 'x')

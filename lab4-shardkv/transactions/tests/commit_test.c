@@ -31,8 +31,8 @@ static struct node *participant;
 static struct rpc_server *server; // the participant's
 
 // The low-water marks of the last requests that the participant has received.
-static _Atomic uint64_t low_of_prepare;
-static _Atomic uint64_t low_of_finish;
+static _Atomic uint64_t mark_of_prepare;
+static _Atomic uint64_t mark_of_finish;
 
 // --- The participant -------------------------------------------------------
 
@@ -40,7 +40,7 @@ static void mock_prepare(Txn__Groups_Service *service,
                          const Txn__PrepareRequest *request,
                          Txn__Answer_Closure reply, void *call)
 {
-    low_of_prepare = request->low;
+    mark_of_prepare = request->low_water_mark;
     Txn__Answer vote = TXN__ANSWER__INIT;
     vote.status = TXN__STATUS__WRONG_GROUP;
     reply(&vote, call);
@@ -50,7 +50,7 @@ static void mock_finish(Txn__Groups_Service *service,
                         const Txn__FinishRequest *request,
                         Txn__FinishReply_Closure reply, void *call)
 {
-    low_of_finish = request->low;
+    mark_of_finish = request->low_water_mark;
     reply(&(Txn__FinishReply)TXN__FINISH_REPLY__INIT, call);
 }
 
@@ -109,33 +109,39 @@ static void expect_abort(unsigned begun, int64_t for_ms)
     txn__answer__free_unpacked(answer, NULL);
 }
 
-static void copy_first_end(void *shards, void *end)
+static void copy_first_decision(void *shards, void *decision)
 {
     const Txn__State *state = txns_state(shards_txns(shards));
-    if (state->n_ends > 0)
-        *(Txn__End **)end = ops_copy(&state->ends[0]->base);
+    if (state->n_decisions > 0)
+        *(Txn__Decision **)decision = ops_copy(&state->decisions[0]->base);
 }
 
-static void deliver_first_end(int64_t for_ms)
+static void deliver_first_decision(int64_t for_ms)
 {
-    Txn__End *end = NULL;
-    rsm_read_local(replica_rsm(coordinator.replica), copy_first_end, &end);
-    ck_assert_msg(end != NULL, "group 1 has stored no decision");
+    Txn__Decision *decision = NULL;
+    rsm_read_local(replica_rsm(coordinator.replica), copy_first_decision,
+                   &decision);
+    ck_assert_msg(decision != NULL, "group 1 has stored no decision");
     struct neighbor to =
-        neighbors_find(coordinator.neighbors, end->txn->groups[0]);
-    const struct delivery d = {&end, 1, &to, 1, clock_now_ms() + for_ms};
+        neighbors_find(coordinator.neighbors, decision->txn->groups[0]);
+    const struct delivery d = {.decisions = &decision,
+                               .n_decisions = 1,
+                               .to = &to,
+                               .n_to = 1,
+                               .deadline_ms = clock_now_ms() + for_ms};
     commit_finish(&coordinator, &d);
-    txn__end__free_unpacked(end, NULL);
+    txn__decision__free_unpacked(decision, NULL);
 }
 
 // --- Tests -----------------------------------------------------------------
 
-static void expect_mark_2(const char *method, uint64_t low)
+static void expect_mark_2(const char *method, uint64_t low_water_mark)
 {
-    ck_assert_msg(low == 2,
-                  "`low` in the %s of attempt 3 is %d; expected 2, since "
-                  "attempt 1 is over and attempt 2 is not",
-                  method, (int)low);
+    ck_assert_msg(
+        low_water_mark == 2,
+        "`low_water_mark` in the %s of attempt 3 is %d; expected 2, since "
+        "attempt 1 is over and attempt 2 is not",
+        method, (int)low_water_mark);
 }
 
 static void each_message_carries_the_mark(void *arg)
@@ -148,9 +154,9 @@ static void each_message_carries_the_mark(void *arg)
     start_participant();
     start_coordinator();
     expect_abort(third, setting_stretched_ms(SOON_MS));
-    expect_mark_2("Prepare (commit_decide)", low_of_prepare);
-    deliver_first_end(setting_stretched_ms(SOON_MS));
-    expect_mark_2("Finish (commit_finish)", low_of_finish);
+    expect_mark_2("Prepare (commit_decide)", mark_of_prepare);
+    deliver_first_decision(setting_stretched_ms(SOON_MS));
+    expect_mark_2("Finish (commit_finish)", mark_of_finish);
     stop_all();
 }
 

@@ -72,12 +72,12 @@ const char *call_of(unsigned entry)
 void note_changes(void)
 {
     for (unsigned gid = 1; gid <= GROUPS && unit_observes(); gid++) {
-        char *parts = txns_describe(txns_of(gid));
+        char *subtxns = txns_describe(txns_of(gid));
         unit_state(unit_text("at %u:", gid), "no locks",
-                   parts[0] != '\0' ? parts : "no locks");
-        free(parts);
+                   subtxns[0] != '\0' ? subtxns : "no locks");
+        free(subtxns);
         unit_count(unit_text("ends at %u:", gid),
-                   txns_state(txns_of(gid))->n_ends);
+                   txns_state(txns_of(gid))->n_decisions);
     }
 }
 
@@ -129,12 +129,12 @@ const char *not_status(unsigned entry, Txn__Status status)
              call_of(entry), status_of(entry), shown_status((int)status));
     const size_t first_line = strlen(text);
     for (unsigned gid = 1; gid <= GROUPS; gid++) {
-        char *parts = txns_describe(txns_of(gid));
+        char *subtxns = txns_describe(txns_of(gid));
         size_t used = strlen(text);
-        if (parts[0] != '\0')
+        if (subtxns[0] != '\0')
             snprintf(text + used, sizeof text - used, "\ngroup %u: %.200s", gid,
-                     parts);
-        free(parts);
+                     subtxns);
+        free(subtxns);
     }
     const size_t used = strlen(text);
     if (used > first_line)
@@ -287,17 +287,17 @@ static Txn__Operation *parse_op(const char *word, size_t size)
     unsigned key = (unsigned)(word[0] - '0');
     op->key = bytes(key_name(key), strlen(key_name(key)));
     op->gid = (uint64_t)(owners[key % SHARDS] - '0');
-    const char *end = word + size;
+    const char *decision = word + size;
     const char *equals = memchr(word, '=', size);
     if (equals != NULL) {
         op->writes = true;
-        op->value = bytes(equals + 1, (size_t)(end - equals - 1));
-        end = equals;
+        op->value = bytes(equals + 1, (size_t)(decision - equals - 1));
+        decision = equals;
     }
-    if (end > word + 1) {
+    if (decision > word + 1) {
         op->condition = word[1] == '!' ? TXN__OPERATION__CONDITION__ABSENT
                                        : TXN__OPERATION__CONDITION__EQUALS;
-        op->expected = bytes(word + 2, (size_t)(end - word - 2));
+        op->expected = bytes(word + 2, (size_t)(decision - word - 2));
     }
     return op;
 }
@@ -312,19 +312,19 @@ Txn__Transaction *parse_ops(const char *text)
 {
     Txn__Transaction *txn = xmalloc(sizeof *txn);
     txn__transaction__init(txn);
-    txn->acts = xcalloc(KEYS, sizeof(Txn__Operation *));
+    txn->ops = xcalloc(KEYS, sizeof(Txn__Operation *));
     while (*text != '\0') { // ends: at the end of the text
         size_t size = strcspn(text, " ");
-        txn->acts[txn->n_acts++] = parse_op(text, size);
+        txn->ops[txn->n_ops++] = parse_op(text, size);
         text += size + strspn(text + size, " ");
     }
-    qsort(txn->acts, txn->n_acts, sizeof(Txn__Operation *), by_key);
+    qsort(txn->ops, txn->n_ops, sizeof(Txn__Operation *), by_key);
     txn->groups = xcalloc(GROUPS, sizeof(Shard__Group *));
     for (uint64_t gid = 1; gid <= GROUPS; gid++) {
         size_t i = 0;
-        while (i < txn->n_acts && txn->acts[i]->gid != gid)
+        while (i < txn->n_ops && txn->ops[i]->gid != gid)
             i++;
-        if (i < txn->n_acts)
+        if (i < txn->n_ops)
             txn->groups[txn->n_groups++] = group_new(gid);
     }
     return txn;
@@ -354,7 +354,7 @@ unsigned begin_again(unsigned begun, enum client client, uint64_t sequence,
     txn->client = client;
     txn->sequence = sequence;
     if (begun > 0)
-        txn->age = ops_copy(&answers[begun]->txn->age->base);
+        txn->timestamp = ops_copy(&answers[begun]->txn->timestamp->base);
     expect_enum(shown_status, ops_check(txn), TXN__STATUS__OK,
                 "ops_check(\"%s\")", ops);
     Txn__Begin begin = TXN__BEGIN__INIT;
@@ -383,7 +383,7 @@ unsigned prepare(uint64_t gid, unsigned begun)
     Txn__PrepareRequest request = TXN__PREPARE_REQUEST__INIT;
     request.number = answers[begun]->number;
     request.txn = answers[begun]->txn;
-    request.low = txns_low(coordinator_at(begun));
+    request.low_water_mark = txns_low_water_mark(coordinator_at(begun));
     request.ticket = entry;
     return keep_first(entry, txns_prepare(txns_of(gid), &request));
 }
@@ -444,10 +444,10 @@ void unlock(unsigned begun)
     struct txns *coord = coordinator_at(begun);
     const Txn__State *state = txns_state(coord);
     size_t i = 0;
-    while (state->parts[i]->number->count != answers[begun]->number->count)
+    while (state->subtxns[i]->number->count != answers[begun]->number->count)
         i++; // ends: it holds its locks
     unit_call("txns_abort(#%u), then locks_wake", begun);
-    txns_abort(coord, state->parts[i]);
+    txns_abort(coord, state->subtxns[i]);
     locks_wake(coord);
     note_changes();
 }
@@ -460,12 +460,12 @@ void finish(uint64_t gid, unsigned begun, bool commit)
     ending.commit = commit;
     Txn__Ending *list[] = {&ending};
     Txn__FinishRequest request = TXN__FINISH_REQUEST__INIT;
-    request.home = answers[begun]->number->gid;
-    request.low = txns_low(coordinator_at(begun));
+    request.coordinator_gid = answers[begun]->number->gid;
+    request.low_water_mark = txns_low_water_mark(coordinator_at(begun));
     request.endings = list;
     request.n_endings = 1;
     unit_call("txns_finish(group %d, #%u, %s, low %d)", (int)gid, begun,
-              commit ? "commit" : "abort", (int)request.low);
+              commit ? "commit" : "abort", (int)request.low_water_mark);
     txns_finish(txns_of(gid), &request);
     note_changes();
 }

@@ -214,15 +214,15 @@ static void a_retry_gets_the_decision_after_a_crash(void *arg)
 static Txn__Status check_many(size_t ops, size_t value)
 {
     Txn__Transaction *txn = parse_ops("1=a");
-    Txn__Operation *only = txn->acts[0];
-    free(txn->acts);
-    txn->acts = xcalloc(ops, sizeof(Txn__Operation *));
-    txn->n_acts = ops;
+    Txn__Operation *only = txn->ops[0];
+    free(txn->ops);
+    txn->ops = xcalloc(ops, sizeof(Txn__Operation *));
+    txn->n_ops = ops;
     for (size_t i = 0; i < ops; i++) {
-        txn->acts[i] = ops_copy(&only->base);
-        txn->acts[i]->key.data[0] = (uint8_t)(1 + i); // in order
-        free(txn->acts[i]->value.data);
-        txn->acts[i]->value =
+        txn->ops[i] = ops_copy(&only->base);
+        txn->ops[i]->key.data[0] = (uint8_t)(1 + i); // in order
+        free(txn->ops[i]->value.data);
+        txn->ops[i]->value =
             (ProtobufCBinaryData){value, xcalloc(1, value + 1)};
     }
     txn__operation__free_unpacked(only, NULL);
@@ -254,7 +254,7 @@ static void oversized_and_malformed_transactions_are_refused(void *arg)
                 "ops_check with a key twice");
     txn__transaction__free_unpacked(twice, NULL);
     Txn__Transaction *strange = parse_ops("1=a 3");
-    strange->acts[0]->gid = 7; // not one of its groups
+    strange->ops[0]->gid = 7; // not one of its groups
     expect_enum(shown_status, ops_check(strange), TXN__STATUS__BAD_TXN,
                 "ops_check with an unknown gid");
     txn__transaction__free_unpacked(strange, NULL);
@@ -297,7 +297,7 @@ static void expect_retries_to_join(unsigned ann)
     expect(begin(ANN, 1, "1=a 3=a"), YES);
     expect(begin(BOB, 1, "1=b"), WAIT);
     unsigned twice = begin(BOB, 1, "1=b");
-    expect_eq(txns_state(shards_txns(groups[1]))->n_parts, 2,
+    expect_eq(txns_state(shards_txns(groups[1]))->n_subtxns, 2,
               "the number of subtransactions at group 1");
     unlock(ann);
     expect(twice, OK);
@@ -306,9 +306,10 @@ static void expect_retries_to_join(unsigned ann)
 // Group 2 confirms nothing, not even the end of `ann`.
 static void expect_room_to_be_checked(unsigned ann)
 {
-    unit_rule("1.3", "Only a new transaction needs room (ends_allow); without "
-                     "it, the answer is AGAIN.");
-    for (int i = 1; i < TXNS_ENDS_MAX; i++)
+    unit_rule("1.3",
+              "Only a new transaction needs room (decisions_allow); without "
+              "it, the answer is AGAIN.");
+    for (int i = 1; i < TXNS_DECISIONS_MAX; i++)
         unlock(begin(ANN, 1, "1=a 3=a"));
     expect(begin(ANN, 1, "1=a 3=a"), AGAIN);
     confirm(2, ann);
@@ -354,7 +355,7 @@ static void a_vote_is_repeated_not_cast_again(void *arg)
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(prepare(2, ann), YES);
     expect(prepare(2, ann), YES);
-    expect_eq(txns_state(shards_txns(groups[2]))->n_parts, 1,
+    expect_eq(txns_state(shards_txns(groups[2]))->n_subtxns, 1,
               "the number of subtransactions at group 2");
     unit_rule("2.1", "Finish removes the participant's subtransaction.");
     finish(2, ann, true);
@@ -362,7 +363,7 @@ static void a_vote_is_repeated_not_cast_again(void *arg)
                 "txns_are_idle(group 2)");
     unit_rule("2.1",
               "A participant votes even if it has no room for more ends.");
-    for (int i = 0; i < TXNS_ENDS_MAX; i++) // nothing more begins there
+    for (int i = 0; i < TXNS_DECISIONS_MAX; i++) // nothing more begins there
         unlock(begin(BOB, 1, "0 2"));
     expect(prepare(2, begin(EVE, 1, "5 7")), YES);
     scenes_end();
@@ -379,7 +380,7 @@ static void an_abort_answers_a_waiting_prepare(void *arg)
                      "subtransaction.");
     expect(vote, WAIT);
     vote = prepare(2, ann); // the retry takes over the ticket
-    expect_eq(txns_state(shards_txns(groups[2]))->n_parts, 2,
+    expect_eq(txns_state(shards_txns(groups[2]))->n_subtxns, 2,
               "the number of subtransactions at group 2");
     unit_rule_end();
     give_up(ann);
@@ -404,14 +405,14 @@ static void expect_decision(unsigned begun, Txn__Status vote, Txn__Status is)
     expect_enum(shown_status, decision->status, is, "votes_decide(YES, %s)",
                 shown_status((int)vote));
     if (is == TXN__STATUS__AGAIN) {
-        ck_assert_msg(decision->age != NULL,
-                      "the AGAIN from votes_decide has no `age`");
-        expect_eq(decision->age->clock, txn->age->clock,
-                  "age->clock in the AGAIN from votes_decide");
-        expect_eq(decision->age->gid, txn->age->gid,
-                  "age->gid in the AGAIN from votes_decide");
-        expect_eq(decision->age->count, txn->age->count,
-                  "age->count in the AGAIN from votes_decide");
+        ck_assert_msg(decision->timestamp != NULL,
+                      "the AGAIN from votes_decide has no `timestamp`");
+        expect_eq(decision->timestamp->clock, txn->timestamp->clock,
+                  "timestamp->clock in the AGAIN from votes_decide");
+        expect_eq(decision->timestamp->gid, txn->timestamp->gid,
+                  "timestamp->gid in the AGAIN from votes_decide");
+        expect_eq(decision->timestamp->count, txn->timestamp->count,
+                  "timestamp->count in the AGAIN from votes_decide");
     }
     txn__answer__free_unpacked(decision, NULL);
 }
@@ -466,12 +467,14 @@ static void the_first_decision_counts(void *arg)
     unit_rule("2.3",
               "Each decision is kept until the participants confirm it.");
     const Txn__State *coord = txns_state(shards_txns(groups[1]));
-    expect_eq(coord->n_ends, 2, "n_ends at group 1");
-    expect_bool(coord->ends[0]->commit, true, "ends[0]->commit at group 1");
-    expect_bool(coord->ends[1]->commit, false, "ends[1]->commit at group 1");
+    expect_eq(coord->n_decisions, 2, "n_decisions at group 1");
+    expect_bool(coord->decisions[0]->commit, true,
+                "ends[0]->commit at group 1");
+    expect_bool(coord->decisions[1]->commit, false,
+                "ends[1]->commit at group 1");
     confirm(2, bob);
     confirm(2, ann);
-    expect_eq(coord->n_ends, 0, "n_ends at group 1");
+    expect_eq(coord->n_decisions, 0, "n_decisions at group 1");
     scenes_end();
 }
 
@@ -536,7 +539,7 @@ static void expect_readers_not_to_wound(void)
     unsigned ann = begin(ANN, 1, "1 3");
     unsigned bob = begin(BOB, 1, "0 3 2");
     expect(prepare(2, ann), YES);
-    ck_assert_msg(txns_state(shards_txns(groups[2]))->n_ends == 0,
+    ck_assert_msg(txns_state(shards_txns(groups[2]))->n_decisions == 0,
                   "a reader has wounded another reader; they do not conflict");
     expect(commit(bob, prepare(1, bob)), OK);
     scenes_end();
@@ -569,9 +572,9 @@ static void only_the_coordinator_aborts(void *arg)
     unit_rule("2.4", "A participant marks a younger, conflicting "
                      "subtransaction as wounded.");
     const Txn__State *participant = txns_state(shards_txns(groups[2]));
-    expect_bool(participant->parts[0]->held, true,
+    expect_bool(participant->subtxns[0]->held, true,
                 "`held` of the younger subtransaction at group 2");
-    expect_bool(participant->parts[0]->wounded, true,
+    expect_bool(participant->subtxns[0]->wounded, true,
                 "`wounded` of the younger subtransaction at group 2");
     unit_rule("2.4", "A wound aborts an undecided transaction, and wakes the "
                      "subtransactions that waited for its keys.");
@@ -660,7 +663,7 @@ static void expect_due(uint64_t gid, size_t n_orphans, size_t n_strays)
         expect_eq(due.n_strays, n_strays, "n_strays after due_look(group %d)",
                   (int)gid);
         for (int j = 0; j < OFTEN; j++) // repeated calls must be harmless
-            expect_bool(due_since(&due, txns_state(t)->parts[0]->number,
+            expect_bool(due_since(&due, txns_state(t)->subtxns[0]->number,
                                   DUE_HELD, DUE_STRAY_TICKS),
                         true, "with timeouts of 0, call %d of due_since",
                         j + 1);
@@ -707,13 +710,14 @@ static void abandoned_transactions_are_detected(void *arg)
 
 // A Prepare arrives at group 2, with the low-water mark of the time when it was
 // sent.
-static Txn__Status prepare_late(unsigned begun, uint64_t low)
+static Txn__Status prepare_late(unsigned begun, uint64_t low_water_mark)
 {
     Txn__PrepareRequest late = TXN__PREPARE_REQUEST__INIT;
     late.number = answer_of(begun)->number;
     late.txn = answer_of(begun)->txn;
-    late.low = low;
-    unit_call("txns_prepare(group 2, #%u, late, with low %d)", begun, (int)low);
+    late.low_water_mark = low_water_mark;
+    unit_call("txns_prepare(group 2, #%u, late, with low %d)", begun,
+              (int)low_water_mark);
     Txn__Answer *vote = txns_prepare(shards_txns(groups[2]), &late);
     note_changes();
     Txn__Status status = vote->status;
@@ -732,18 +736,17 @@ static void an_unfinished_transaction_is_not_over(void *arg)
     unsigned bob = begin(BOB, 1, "1=b 3=b");
     expect(bob, WAIT);
     unsigned eve = begin(EVE, 1, "2=e 7=e");
-    uint64_t low = txns_low(shards_txns(groups[1]));
+    uint64_t low_water_mark = txns_low_water_mark(shards_txns(groups[1]));
     give_up(joe);
     finish(1, joe, false);
     expect(bob, YES);
-    unit_rule(
-        "3.2",
-        "txns_low passes no transaction that waits, runs or is unconfirmed.");
-    expect_le(low, answer_of(bob)->number->count,
-              "while %s waited for locks, txns_low", call_of(bob));
+    unit_rule("3.2", "txns_low_water_mark passes no transaction that waits, "
+                     "runs or is unconfirmed.");
+    expect_le(low_water_mark, answer_of(bob)->number->count,
+              "while %s waited for locks, txns_low_water_mark", call_of(bob));
     expect(commit(bob, prepare(2, bob)), OK);
-    expect_enum(shown_status, prepare_late(eve, low), TXN__STATUS__YES, "%s",
-                unit_last_call());
+    expect_enum(shown_status, prepare_late(eve, low_water_mark),
+                TXN__STATUS__YES, "%s", unit_last_call());
     expect(commit(eve, prepare(2, eve)), OK);
     finish(2, eve, true);
     finish(2, bob, true);
@@ -796,21 +799,25 @@ static void finished_transactions_are_forgotten(void *arg)
     }
     unit_rule_end();
     const Txn__State *participant = txns_state(shards_txns(groups[2]));
-    expect_eq(participant->n_homes, 1,
-              "n_homes at group 2, after 9 finished transactions,");
-    expect_le(participant->homes[0]->n_over, 1,
-              "homes[0]->n_over at group 2, after 9 finished transactions,");
+    expect_eq(participant->n_coordinators, 1,
+              "n_coordinators at group 2, after 9 finished transactions,");
+    expect_le(
+        participant->coordinators[0]->n_over, 1,
+        "coordinators[0]->n_over at group 2, after 9 finished transactions,");
     unit_rule("3.2", "A Prepare of a transaction that is over gets OVER.");
     expect(prepare(2, ann), OVER);
     uint64_t count = answer_of(ann)->number->count;
     expect_enum(shown_status, prepare_late(ann, count), TXN__STATUS__OVER, "%s",
                 unit_last_call());
-    unit_rule("3.2", "Without subtransactions or ends of its own, txns_low is "
-                     "the next number.");
+    unit_rule(
+        "3.2",
+        "Without subtransactions or ends of its own, txns_low_water_mark is "
+        "the next number.");
     expect(prepare(1, begin(JOE, 1, "0 6")), YES);
-    expect_eq(txns_low(shards_txns(groups[1])), count + 1, "txns_low(group 1)");
+    expect_eq(txns_low_water_mark(shards_txns(groups[1])), count + 1,
+              "txns_low_water_mark(group 1)");
     unit_rule("3.2", "A decided transaction is not over until it is confirmed: "
-                     "txns_low counts the ends too.");
+                     "txns_low_water_mark counts the ends too.");
     unsigned bob = begin(BOB, 1, "1=b 3=b");
     expect(commit(bob, prepare(2, bob)), OK);
     expect(prepare(2, begin(EVE, 1, "2=e 7")), YES);
@@ -830,7 +837,7 @@ static void prepare_too_late(enum client client)
 }
 
 // A late subtransaction that kept waiting would lock key 3 once it is free.
-static void a_late_part_that_waits_goes(void)
+static void a_late_subtxn_that_waits_goes(void)
 {
     scenes_begin();
     unit_rule("3.2", "over_forget removes every subtransaction below the mark, "
@@ -845,7 +852,7 @@ static void a_late_part_that_waits_goes(void)
     scenes_end();
 }
 
-static void all_late_parts_go(void)
+static void all_late_subtxns_go(void)
 {
     scenes_begin();
     prepare_too_late(ANN);
@@ -853,13 +860,13 @@ static void all_late_parts_go(void)
     prepare_too_late(EVE);
     expect(prepare(2, begin(JOE, 1, "1 7")),
            YES); // with the next low-water mark
-    size_t left = txns_state(shards_txns(groups[2]))->n_parts - 1;
+    size_t left = txns_state(shards_txns(groups[2]))->n_subtxns - 1;
     ck_assert_msg(left == 0,
                   "over_forget has left %zu of 3 late subtransactions", left);
     scenes_end();
 }
 
-static void a_part_below_the_mark_goes(void *arg)
+static void a_subtxn_below_the_mark_goes(void *arg)
 {
     scenes_begin();
     prepare_too_late(ANN);
@@ -873,15 +880,15 @@ static void a_part_below_the_mark_goes(void *arg)
     unit_rule("3.2", "The low-water mark removes no subtransaction at its "
                      "coordinator group.");
     Txn__FinishRequest own = TXN__FINISH_REQUEST__INIT;
-    own.home = 1;
-    own.low = UINT64_MAX;
+    own.coordinator_gid = 1;
+    own.low_water_mark = UINT64_MAX;
     unit_call("txns_finish(group 1, from itself, low UINT64_MAX)");
     txns_finish(shards_txns(groups[1]), &own);
     note_changes();
     expect(commit(joe, voted), OK); // the mark is for participants
     scenes_end();
-    a_late_part_that_waits_goes();
-    all_late_parts_go();
+    a_late_subtxn_that_waits_goes();
+    all_late_subtxns_go();
 }
 
 static void a_silent_participant_delays_only_its_transactions(void *arg)
@@ -889,7 +896,7 @@ static void a_silent_participant_delays_only_its_transactions(void *arg)
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     give_up(ann);
-    for (int i = 1; i < TXNS_ENDS_MAX; i++)
+    for (int i = 1; i < TXNS_DECISIONS_MAX; i++)
         give_up(begin(ANN, 1, "1=a 3"));
     unit_rule("1.3", "A transaction gets AGAIN while a participant has too "
                      "many ends to confirm.");
@@ -906,7 +913,7 @@ static void waiting_operations_have_a_limit(void *arg)
 {
     scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
-    for (unsigned i = 1; i < TXNS_PARTS_MAX; i++)
+    for (unsigned i = 1; i < TXNS_SUBTXNS_MAX; i++)
         expect(single(JOE + i, 0, KV__KIND__GET, 1, ""), WAIT);
     expect(single(BOB, 0, KV__KIND__GET, 1, ""), AGAIN);
     expect(begin(BOB, 1, "2=b"), AGAIN);
@@ -1006,8 +1013,8 @@ static void a_retry_after_a_move_runs_once(void *arg)
 
 // --- The registry ------------------------------------------------------------
 
-#define TEST(part, section, weight, kind, ...)                                 \
-    WEIGHTED_TEST(part, section, weight, GRADED_##kind, __VA_ARGS__)
+#define TEST(subtxn, section, weight, kind, ...)                               \
+    WEIGHTED_TEST(subtxn, section, weight, GRADED_##kind, __VA_ARGS__)
 
 static const struct graded_test tests[] = {
     TEST("T1", "1.1", 1, SAFETY, "all keys change, or none",
@@ -1118,7 +1125,7 @@ static const struct graded_test tests[] = {
          "Memory does not grow with the number of transactions."),
     TEST("T3", "3.2", 1, PROGRESS,
          "the low-water mark removes late subtransactions",
-         a_part_below_the_mark_goes,
+         a_subtxn_below_the_mark_goes,
          "A late Prepare that has locked keys does not keep them."),
     TEST("T3", "3.3", 1, SAFETY, "a shard with a locked key does not move",
          a_shard_with_a_locked_key_does_not_move,

@@ -1,0 +1,144 @@
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/alloc.h"
+#include "lab4-shardkv/transactions/locks.h"
+#include "lab4-shardkv/transactions/ops.h"
+#include "lab4-shardkv/transactions/txns_private.h"
+
+enum {
+    // The limits of txns_describe.
+    SUBTXNS_SHOWN = 12,
+    KEY_SHOWN = 32, // bytes
+};
+
+void *state_grow(void *array, size_t count)
+{
+    return xrealloc(array, (count + 1) * sizeof(void *));
+}
+
+void state_close_gap(void *array, size_t at, size_t count)
+{
+    void **elements = array;
+    memmove(&elements[at], &elements[at + 1],
+            (count - at - 1) * sizeof(void *));
+}
+
+Txn__Subtransaction *subtxn_new(struct txns *t, const Txn__Number *number,
+                                const Txn__Transaction *txn, uint64_t ticket)
+{
+    Txn__Subtransaction *subtxn = xmalloc(sizeof *subtxn);
+    txn__subtransaction__init(subtxn);
+    Txn__Number next = TXN__NUMBER__INIT;
+    if (number == NULL) {
+        next.gid = t->gid;
+        next.count = ++t->state->count;
+        number = &next;
+    }
+    subtxn->number = ops_copy(&number->base);
+    subtxn->txn = ops_copy(&txn->base);
+    subtxn->ticket = ticket;
+    if (subtxn->txn->timestamp == NULL) { // X4
+        Txn__Timestamp timestamp = TXN__TIMESTAMP__INIT;
+        timestamp.clock = t->state->clock + 1;
+        timestamp.gid = number->gid;
+        timestamp.count = number->count;
+        subtxn->txn->timestamp = ops_copy(&timestamp.base);
+    }
+    return subtxn;
+}
+
+void subtxn_free(Txn__Subtransaction *subtxn)
+{
+    txn__subtransaction__free_unpacked(subtxn, NULL);
+}
+
+void subtxn_add(struct txns *t, Txn__Subtransaction *subtxn)
+{
+    t->state->subtxns = state_grow(t->state->subtxns, t->state->n_subtxns);
+    t->state->subtxns[t->state->n_subtxns++] = subtxn;
+}
+
+void subtxn_remove(struct txns *t, Txn__Subtransaction *subtxn)
+{
+    size_t at = 0;
+    while (t->state->subtxns[at] != subtxn) // ends: `subtxn` is in the array
+        at++;
+    state_close_gap(t->state->subtxns, at, t->state->n_subtxns--);
+}
+
+void subtxn_answer(const struct txns *t, uint64_t ticket, Txn__Answer *answer)
+{
+    if (t->answer != NULL)
+        t->answer(t->owner, ticket, answer);
+    txn__answer__free_unpacked(answer, NULL);
+}
+
+Txn__Subtransaction *subtxn_find(const struct txns *t,
+                                 const Txn__Number *number)
+{
+    for (size_t i = 0; i < t->state->n_subtxns; i++) {
+        Txn__Subtransaction *subtxn = t->state->subtxns[i];
+        if (subtxn->number->gid == number->gid &&
+            subtxn->number->count == number->count)
+            return subtxn;
+    }
+    return NULL;
+}
+
+Txn__Subtransaction *subtxn_of_session(const struct txns *t,
+                                       const Txn__Transaction *txn)
+{
+    for (size_t i = 0; i < t->state->n_subtxns; i++) {
+        Txn__Subtransaction *subtxn = t->state->subtxns[i];
+        if (txns_is_coordinator(t, subtxn) && subtxn->single == NULL &&
+            subtxn->txn->client == txn->client &&
+            subtxn->txn->sequence == txn->sequence)
+            return subtxn;
+    }
+    return NULL;
+}
+
+Txn__Answer *subtxn_join(const struct txns *t, Txn__Subtransaction *subtxn,
+                         uint64_t ticket)
+{
+    subtxn->ticket = ticket;
+    return subtxn->held ? locks_vote(t, subtxn) // X7
+                        : ops_answer(TXN__STATUS__WAIT);
+}
+
+// --- Status text -----------------------------------------------------------
+
+static void print_keys(const struct txns *t, const Txn__Subtransaction *subtxn,
+                       FILE *out)
+{
+    for (size_t i = 0; i < subtxn->txn->n_ops; i++) {
+        const Txn__Operation *op = subtxn->txn->ops[i];
+        if (op->gid != t->gid)
+            continue;
+        fputc(' ', out);
+        for (size_t k = 0; k < op->key.len && k < KEY_SHOWN; k++)
+            fputc(isgraph(op->key.data[k]) ? op->key.data[k] : '?', out);
+    }
+}
+
+char *txns_describe(const struct txns *t)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    for (size_t i = 0; i < t->state->n_subtxns && i < SUBTXNS_SHOWN; i++) {
+        const Txn__Subtransaction *subtxn = t->state->subtxns[i];
+        fprintf(out, "%s%" PRIu64 ".%" PRIu64 " %s", i == 0 ? "" : "; ",
+                subtxn->number->gid, subtxn->number->count,
+                subtxn->held ? "holds" : "waits for");
+        print_keys(t, subtxn, out);
+    }
+    if (t->state->n_subtxns > SUBTXNS_SHOWN)
+        fprintf(out, "; and %zu more", t->state->n_subtxns - SUBTXNS_SHOWN);
+    fclose(out);
+    return text;
+}
