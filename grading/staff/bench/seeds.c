@@ -2,17 +2,13 @@
 // runs a second, of lab 2's simulated tests.
 //
 // The baseline is calls on a bare socket, which follow the machine's speed.
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
-#include "common/runtime/err.h"
-#include "common/runtime/json.h"
-#include "common/runtime/process.h"
 #include "grading/staff/bench/bare.h"
 #include "grading/staff/bench/bench.h"
-#include "grading/staff/bench/echo.h"
+#include "grading/staff/bench/sim_runs.h"
 
 enum {
     BARE_CALLS = 20000,
@@ -28,46 +24,18 @@ struct job {
     int bare;
 };
 
-static double read_count(const char *path, const char *field)
-{
-    char line[4096];
-    FILE *file = fopen(path, "re");
-    bench_check(file != NULL && fgets(line, sizeof line, file) != NULL, path);
-    fclose(file);
-    remove(path);
-    return (double)json_number(line, field);
-}
-
 static double runs_a_second(void *job)
 {
     const struct job *j = job;
-    char *sim = xasprintf("%s/sim", getenv("BENCH_BIN"));
-    char *program = xasprintf("%s/../tests/lab2-pbservice/%s-sim",
-                              getenv("BENCH_BIN"), j->program);
+    char *program = xasprintf("lab2-pbservice/%s", j->program);
     char *result = xasprintf("%s/result", getenv("TMPDIR"));
-    char *test = xasprintf("T=%s", j->test);
-    char *number = xasprintf("%d", bench_size(j->number));
-    const struct process_spec spec = {
-        .argv = (const char *[]){sim, "-j", "1", "-o", result, j->option,
-                                 number, program, NULL},
-        .env = (const char *[]){test, "SEED=1", "PART=", NULL},
-        .output = "/dev/null",
-    };
-    struct process *p = NULL;
-    struct process_end end = {0};
     int64_t begin_ns = clock_now_ns();
-    bench_check(process_spawn(&spec, &p) == ERR_OK &&
-                    process_wait(p, CLOCK_NEVER, &end) == ERR_OK &&
-                    end.exited && end.code == 0,
-                program);
+    sim_runs_execute(program, j->test, j->option, bench_size(j->number),
+                     result);
     double seconds = (double)(clock_now_ns() - begin_ns) / 1e9;
-    double runs = read_count(result, j->counted);
-    process_free(p);
-    free(number);
-    free(test);
+    double runs = sim_runs_sum(result, j->counted);
     free(result);
     free(program);
-    free(sim);
     return runs / seconds;
 }
 
