@@ -1,6 +1,6 @@
 // The given code of transactions under lasting stress: queues after an outage,
-// hung and departed groups, and narrow links. The tests need exact times, so
-// they run only in the simulation.
+// hung and departed groups, and narrow links. All tests but the first need
+// exact times, so they run only in the simulation.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -322,6 +322,10 @@ static void large_on_raft(struct cluster *c)
 #define LARGE "A large transaction commits at RPC_TICK_BYTES a tick."
 
 static const struct cluster_test tests[] = {
+    TEST(
+        "a departed coordinator group may stop",
+        a_departed_coordinator_group_may_stop,
+        "A group without served or frozen shards has delivered its decisions."),
     // grading/staff/bench/outage.c knows this name.
     TEST("steady arrivals recover", steady_arrivals_recover,
          "Transactions commit again after their key was locked for long."),
@@ -337,10 +341,6 @@ static const struct cluster_test tests[] = {
          "Later transactions of a quiet group do not count as older."),
     TEST("a hung group delays no others", a_hung_group_delays_no_others,
          "Healthy participants get their decisions while another one hangs."),
-    TEST(
-        "a departed coordinator group may stop",
-        a_departed_coordinator_group_may_stop,
-        "A group without served or frozen shards has delivered its decisions."),
     TEST("Paxos: large transactions get time", large_on_paxos, LARGE),
     TEST("Raft: large transactions get time", large_on_raft, LARGE),
 };
@@ -348,5 +348,6 @@ static const struct cluster_test tests[] = {
 int main(int argc, char **argv)
 {
     return cluster_main(argc, argv, "lab4 outage", &lab4, tests,
-                        sizeof tests / sizeof tests[0]);
+                        world_is_simulated() ? sizeof tests / sizeof tests[0]
+                                             : 1);
 }
