@@ -108,16 +108,6 @@ static void send_request(struct call *c, unsigned from)
         c->arrivals_ms[1] = arrival_ms();
 }
 
-// The changes that must be durable before the reply, as in handlers.c.
-static uint64_t before_reply(const struct raft *r,
-                             const struct raft_request *request)
-{
-    bool is_new = request->call != RAFT_APPEND_ENTRIES ||
-                  request->append.n_entries > 0 ||
-                  request->append.prev_log_index > r->durable.saved_index;
-    return is_new ? durable_before_reply(r) : durable_before_request(r);
-}
-
 static const char *const requests[] = {
     [RAFT_REQUEST_VOTE] = "gets a RequestVote",
     [RAFT_APPEND_ENTRIES] = "gets an AppendEntries",
@@ -136,7 +126,8 @@ static void receive_request(struct call *c, unsigned from, unsigned to)
         ProtobufCMessage *reply = server_answer(to, &c->request);
         if (c->is_open && c->reply == NULL) {
             c->reply = reply;
-            c->reply_after = before_reply(&servers[to].raft, &c->request);
+            c->reply_after =
+                change_before_reply(&servers[to].raft, &c->request);
         } else {
             free(reply);
         }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "grading/harness/check/rule.h"
 #include "lab3-paxos/raft/read.h"
 #include "lab3-paxos/raft/snapshot.h"
 #include "lab3-paxos/raft/tests/faulty.h"
@@ -15,10 +16,27 @@ enum {
     BIG_STATE = SNAPSHOT_PIECE + 1000,
     INDEX_MAX = 8000,
     TERM_MAX = 1000,
-    TERMS = 16, // different terms at one index, at most
+    TERMS = 64, // different terms at one index, at most
 };
 
 static unsigned count; // servers
+
+static void (*on_violation)(void); // NULL: none
+
+static void begin_failure(void)
+{
+    if (on_violation != NULL)
+        on_violation();
+    unit_answers_begin();
+}
+
+#define expect_safe(holds, ...)                                                \
+    do {                                                                       \
+        if (!(holds)) {                                                        \
+            begin_failure();                                                   \
+            ck_abort_msg(__VA_ARGS__);                                         \
+        }                                                                      \
+    } while (0)
 
 // --- Observed history ------------------------------------------------------
 
@@ -32,16 +50,17 @@ static struct known {
     uint64_t committed_term; // the lowest term in which it was committed
 } known[INDEX_MAX];
 static uint64_t highest; // committed index
+static uint64_t longest; // index in any log
 
 static int leader_of[TERM_MAX]; // its number + 1; 0: none so far
 
 static struct life { // a server's state since its last start
     bool rejoins;    // it has lost its disk
     uint64_t applied, state;
-    struct raft_read read;                    // term 0: none
-    uint64_t read_highest;                    // `highest` when the read began
-    uint64_t led_term, led_index, led_digest; // when last seen as leader
-    uint64_t changes, commit_index;           // at the last check of its log
+    struct raft_read read;                      // term 0: none
+    uint64_t read_highest;                      // `highest` when the read began
+    uint64_t led_term, led_index, led_digest;   // when last seen as leader
+    uint64_t changes, commit_index, last_index; // at the last check of its log
 } lives[RAFT_SERVERS_MAX];
 
 struct figure3_had had;
@@ -53,31 +72,52 @@ static uint64_t extend(uint64_t digest, const struct entry *e)
                       random_hash(command.data, command.size));
 }
 
+// A snapshot begins with this, and ends with its hash. So equal states have
+// different bytes at different servers, and mixed pieces show.
+struct head {
+    uint64_t digest;
+    uint32_t server, size;
+};
+
 static uint64_t snapshot_digest(const struct raft_log *log)
 {
-    uint64_t digest = 0;
-    if (log->snapshot != NULL)
-        memcpy(&digest, entry_command(log->snapshot).data, sizeof digest);
-    return digest;
+    if (log->snapshot == NULL)
+        return 0;
+    struct slice state = entry_command(log->snapshot);
+    struct head head = {0};
+    uint64_t hash = 0;
+    if (state.size >= FIGURE3_STATE_BYTES) {
+        memcpy(&head, state.data, sizeof head);
+        memcpy(&hash, state.data + state.size - sizeof hash, sizeof hash);
+    }
+    expect_safe(head.size == state.size &&
+                    hash == random_hash(&head, sizeof head),
+                "State Machine Safety: no server has taken the snapshot of %zu "
+                "bytes that now replaces a log up to entry %d",
+                state.size, (int)log->snapshot_index);
+    return head.digest;
 }
 
 // --- Figure 3 --------------------------------------------------------------
 
 static void check_matching(uint64_t index, uint64_t term, uint64_t digest)
 {
-    ck_assert_msg(index < INDEX_MAX, "a log has grown to %d entries",
-                  INDEX_MAX);
+    if (index >= INDEX_MAX)
+        ck_abort_msg("a log has grown to %d entries", INDEX_MAX);
+    if (index > longest)
+        longest = index;
     size_t i = 0;
     while (i < TERMS && known[index].seen[i].term != 0 &&
            known[index].seen[i].term != term)
         i++;
-    ck_assert_msg(i < TERMS, "entry %d has had too many terms", (int)index);
+    if (i >= TERMS)
+        ck_abort_msg("entry %d has had too many terms", (int)index);
     if (known[index].seen[i].term == 0) {
         had.conflicts += i > 0;
         known[index].seen[i].term = term;
         known[index].seen[i].digest = digest;
     }
-    ck_assert_msg(
+    expect_safe(
         known[index].seen[i].digest == digest,
         "Log Matching: two logs have entry %d of term %d, but differ up to it",
         (int)index, (int)term);
@@ -88,21 +128,41 @@ static void check_committed(uint64_t index, uint64_t term, uint64_t digest)
     struct known *k = &known[index];
     if (k->digest == 0)
         *k = (struct known){.digest = digest, .committed_term = term};
-    ck_assert_msg(k->digest == digest,
-                  "State Machine Safety: two servers commit different logs up "
-                  "to entry %d",
-                  (int)index);
+    expect_safe(k->digest == digest,
+                "State Machine Safety: two servers commit different logs up "
+                "to entry %d",
+                (int)index);
     if (term < k->committed_term)
         k->committed_term = term;
     if (index > highest)
         highest = index;
 }
 
+// A majority that lacks the entry could elect a leader after a power failure.
+// Servers that have lost a disk do not vote before they have it again.
+static void check_durable(unsigned i)
+{
+    const struct raft *r = &servers[i].raft;
+    uint64_t index = r->commit_index;
+    uint64_t term = raft_log_term(&r->log, index);
+    unsigned lacking = 0;
+    for (unsigned k = 0; k < r->servers; k++) {
+        const struct image *disk = &servers[k].disk;
+        lacking += !servers[k].was_damaged &&
+                   index > disk->log.snapshot_index &&
+                   !raft_log_has(&disk->log, index, term);
+    }
+    expect_safe(lacking <= r->servers / 2,
+                "server %u has committed entry %d, but %u of %u disks lack it: "
+                "a power failure would lose it",
+                i, (int)index, lacking, r->servers);
+}
+
 static void check_append_only(const struct life *life, uint64_t index,
                               uint64_t digest)
 {
     if (index == life->led_index)
-        ck_assert_msg(
+        expect_safe(
             digest == life->led_digest,
             "Leader Append-Only: server %d changed its log up to entry %d",
             (int)(life - lives), (int)index);
@@ -135,29 +195,29 @@ static void check_completeness(unsigned i)
     while (index > r->log.snapshot_index &&
            known[index].committed_term >= r->current_term)
         index--;
-    ck_assert_msg(raft_log_last_index(&r->log) >= index,
-                  "Leader Completeness: leader %u lacks committed entry %d", i,
-                  (int)index);
+    expect_safe(raft_log_last_index(&r->log) >= index,
+                "Leader Completeness: leader %u lacks committed entry %d", i,
+                (int)index);
     uint64_t digest = snapshot_digest(&r->log);
     for (uint64_t k = r->log.snapshot_index + 1; k <= index; k++)
         digest = extend(digest, raft_log_at(&r->log, k));
     if (index > r->log.snapshot_index)
-        ck_assert_msg(digest == known[index].digest,
-                      "Leader Completeness: leader %u differs from the "
-                      "committed log up to entry %d",
-                      i, (int)index);
+        expect_safe(digest == known[index].digest,
+                    "Leader Completeness: leader %u differs from the "
+                    "committed log up to entry %d",
+                    i, (int)index);
 }
 
 static void check_leader(unsigned i, uint64_t digest)
 {
     const struct raft *r = &servers[i].raft;
-    ck_assert_msg(r->current_term < TERM_MAX,
-                  "elections do not end: server %u has reached term %d", i,
-                  TERM_MAX);
+    if (r->current_term >= TERM_MAX)
+        ck_abort_msg("elections do not end: server %u has reached term %d", i,
+                     TERM_MAX);
     int *leader = &leader_of[r->current_term];
-    ck_assert_msg(*leader == 0 || *leader == (int)i + 1,
-                  "Election Safety: servers %d and %u both lead term %d",
-                  *leader - 1, i, (int)r->current_term);
+    expect_safe(*leader == 0 || *leader == (int)i + 1,
+                "Election Safety: servers %d and %u both lead term %d",
+                *leader - 1, i, (int)r->current_term);
     if (*leader == 0) {
         *leader = (int)i + 1;
         had.leaders++;
@@ -166,8 +226,8 @@ static void check_leader(unsigned i, uint64_t digest)
     struct life *life = &lives[i];
     uint64_t last_index = raft_log_last_index(&r->log);
     if (life->led_term == r->current_term) // Leader Append-Only
-        ck_assert_msg(last_index >= life->led_index,
-                      "Leader Append-Only: server %u shortened its log", i);
+        expect_safe(last_index >= life->led_index,
+                    "Leader Append-Only: server %u shortened its log", i);
     life->led_term = r->current_term;
     life->led_index = last_index;
     life->led_digest = digest;
@@ -192,34 +252,42 @@ static void apply(unsigned i)
     struct raft *r = &servers[i].raft;
     struct life *life = &lives[i];
     load_snapshot(i);
-    while (life->applied < r->commit_index)
-        life->state =
-            extend(life->state, raft_log_at(&r->log, ++life->applied));
-    if (r->log.count <= SNAPSHOT_ENTRIES || !happens(50))
-        return;
-    static unsigned char state[BIG_STATE];
-    memcpy(state, &life->state, sizeof life->state);
-    size_t size = life->applied % 16 == 0 ? BIG_STATE : sizeof life->state;
-    snapshot_take(r, life->applied, slice_of(state, size));
+    while (life->applied < r->commit_index) {
+        const struct entry *e = raft_log_at(&r->log, ++life->applied);
+        expect_safe(e != NULL,
+                    "State Machine Safety: server %u has committed entry %d, "
+                    "which is not in its log",
+                    i, (int)life->applied);
+        life->state = extend(life->state, e);
+    }
 }
 
-static void read_and_write(unsigned i)
+void figure3_take_snapshot(unsigned i, size_t bytes)
+{
+    static unsigned char state[BIG_STATE];
+    struct raft *r = &servers[i].raft;
+    const struct head head = {lives[i].state, i, (uint32_t)bytes};
+    uint64_t hash = random_hash(&head, sizeof head);
+    memcpy(state, &head, sizeof head);
+    memcpy(state + bytes - sizeof hash, &hash, sizeof hash);
+    if (lives[i].applied > r->log.snapshot_index &&
+        lives[i].applied <= r->commit_index)
+        noted_snapshot_take(r, lives[i].applied, slice_of(state, bytes));
+}
+
+void figure3_read(unsigned i, bool may_begin)
 {
     struct raft *r = &servers[i].raft;
     struct life *life = &lives[i];
-    uint64_t command = random_next(&chance);
-    if (happens(30))
-        replication_propose(r, slice_of(&command, sizeof command));
-    if (life->read.term == 0 && happens(20) && read_begin(r, &life->read))
+    if (life->read.term == 0 && may_begin && read_begin(r, &life->read))
         life->read_highest = highest;
     if (life->read.term == 0)
         return;
     enum read_state state = read_check(r, &life->read);
     if (state == READ_CONFIRMED)
-        ck_assert_msg(
-            life->read.index >= life->read_highest,
-            "server %u confirms a read that misses committed entry %d", i,
-            (int)life->read_highest);
+        expect_safe(life->read.index >= life->read_highest,
+                    "server %u confirms a read that misses committed entry %d",
+                    i, (int)life->read_highest);
     had.reads += state == READ_CONFIRMED;
     if (state != READ_WAITS)
         life->read.term = 0;
@@ -232,7 +300,7 @@ static void note_rejoining(unsigned i)
     lives[i].rejoins = rejoins;
 }
 
-static void forget_life(unsigned i)
+void figure3_forget(unsigned i)
 {
     lives[i] = (struct life){0};
 }
@@ -242,14 +310,38 @@ static void check_server(unsigned i)
 {
     const struct raft *r = &servers[i].raft;
     struct life *life = &lives[i];
-    if (life->changes == r->durable.changes &&
+    uint64_t last_index = raft_log_last_index(&r->log);
+    if (life->changes == r->durable.changes && life->last_index == last_index &&
         life->commit_index == r->commit_index)
         return;
+    life->last_index = last_index;
     life->changes = r->durable.changes;
     life->commit_index = r->commit_index;
     uint64_t digest = check_log(i);
     if (r->role == RAFT_LEADER)
         check_leader(i, digest);
+}
+
+void figure3_check(unsigned i)
+{
+    uint64_t before = highest;
+    check_server(i);
+    note_rejoining(i);
+    apply(i);
+    if (highest > before)
+        check_durable(i);
+}
+
+static void use_server(unsigned i)
+{
+    struct raft *r = &servers[i].raft;
+    if (r->log.count > SNAPSHOT_ENTRIES && happens(50))
+        figure3_take_snapshot(
+            i, lives[i].applied % 16 == 0 ? BIG_STATE : FIGURE3_STATE_BYTES);
+    uint64_t command = random_next(&chance);
+    if (happens(30))
+        replication_propose(r, slice_of(&command, sizeof command));
+    figure3_read(i, lives[i].read.term == 0 && happens(20));
 }
 
 static void step(bool faults)
@@ -258,24 +350,29 @@ static void step(bool faults)
     for (unsigned i = 0; i < count; i++) {
         if (!servers[i].is_up)
             continue;
-        check_server(i);
-        note_rejoining(i);
-        apply(i);
-        read_and_write(i);
+        figure3_check(i);
+        use_server(i);
     }
 }
 
 // --- Runs ------------------------------------------------------------------
 
+void figure3_begin(void (*before_failure)(void))
+{
+    on_violation = before_failure;
+    memset(known, 0,
+           ((longest > highest ? longest : highest) + 1) * sizeof known[0]);
+    highest = longest = 0;
+    memset(leader_of, 0, sizeof leader_of);
+    memset(lives, 0, sizeof lives);
+}
+
 void figure3_run(uint64_t seed)
 {
     count = seed % 3 == 0 ? 5 : 3;
-    highest = 0;
-    memset(known, 0, sizeof known);
-    memset(leader_of, 0, sizeof leader_of);
-    memset(lives, 0, sizeof lives);
+    figure3_begin(NULL);
     faulty_begin(count, seed);
-    on_restart = forget_life;
+    on_restart = figure3_forget;
     for (int i = 0; i < FAULTS_MS; i++)
         step(true);
     uint64_t before = highest;

@@ -241,6 +241,15 @@ void deliver(unsigned from, unsigned to, struct raft_request *request)
     free(reply);
 }
 
+uint64_t change_before_reply(const struct raft *r,
+                             const struct raft_request *request)
+{
+    bool is_new = request->call != RAFT_APPEND_ENTRIES ||
+                  request->append.n_entries > 0 ||
+                  request->append.prev_log_index > r->durable.saved_index;
+    return is_new ? durable_before_reply(r) : durable_before_request(r);
+}
+
 void expect_reply_waits(const struct raft *r, const char *change)
 {
     ck_assert_msg(r->durable.saved < durable_before_reply(r),

@@ -56,6 +56,10 @@ void write_put(unsigned i, const struct write *w, uint64_t entries);
 void write_release(struct write *w);
 void server_save(unsigned i); // writes until everything is durable
 
+// The change that must be durable before the reply, as in handlers.c.
+uint64_t change_before_reply(const struct raft *r,
+                             const struct raft_request *request);
+
 // Checks of D1 and D2 (durable.h). `change` names what is not yet saved.
 void expect_reply_waits(const struct raft *r, const char *change);
 void expect_may_send(const struct raft *r, const struct raft_request *request);
