@@ -9,6 +9,7 @@
 #include "common/runtime/random.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/unit.h"
 #include "lab3-paxos/acceptor.h"
 #include "lab3-paxos/paxos.h"
@@ -268,7 +269,7 @@ enum {
     PEERS = 5,
     ROUNDS = 6, // of each proposer
     LATE = 8,   // requests that are delayed for long
-    SCHEDULES = 3000,
+    SCHEDULES = 9000,
 };
 
 // A peer: its acceptor, and a proposer that asks one peer after the other, in a
@@ -282,7 +283,8 @@ struct peer {
 };
 
 static struct peer peers[PEERS];
-static char decided[8]; // the first decided value; "": none yet
+static unsigned peer_count; // in this schedule
+static char decided[8];     // the first decided value; "": none yet
 
 struct request {
     uint64_t ballot; // BALLOT_NONE: there is no request
@@ -304,6 +306,7 @@ static void check_decided(struct slice value)
              (const char *)value.data);
     if (decided[0] == '\0')
         strcpy(decided, text);
+    unit_answers_begin();
     expect_text(text, decided,
                 "after one proposer has decided, proposer_value of another "
                 "that reaches PROPOSER_DECIDED");
@@ -311,6 +314,7 @@ static void check_decided(struct slice value)
                   "proposer_value is %s at PROPOSER_DECIDED; expected a value "
                   "that a peer has proposed, \"v0\" to \"v4\"",
                   unit_bytes(value));
+    unit_answers_end();
 }
 
 static struct request request_of(const struct proposer *from)
@@ -368,7 +372,7 @@ static void step(struct random *r, unsigned k)
         peer->asked = 0;
         return;
     }
-    unsigned to = (unsigned)random_below(r, PEERS);
+    unsigned to = (unsigned)random_below(r, peer_count);
     if (peer->asked & 1u << to)
         return;
     peer->asked |= 1u << to;
@@ -394,19 +398,21 @@ static bool run_schedule(uint64_t seed)
     struct random r;
     random_init(&r, seed);
     decided[0] = '\0';
-    for (unsigned k = 0; k < PEERS; k++) {
+    for (unsigned k = 0; k < peer_count; k++) {
         struct peer *peer = &peers[k];
         *peer = (struct peer){.asked = 0};
-        snprintf(peer->own_value, sizeof peer->own_value, "v%u", k);
+        snprintf(peer->own_value, sizeof peer->own_value, "v%c",
+                 (char)('0' + k));
         acceptor_init(&peer->acceptor);
-        proposer_init(&peer->proposer, PEERS, slice_text(peer->own_value), 0);
+        proposer_init(&peer->proposer, peer_count, slice_text(peer->own_value),
+                      0);
     }
     memset(late, 0, sizeof late);
     for (unsigned i = 0; i < 400; i++) {
-        step(&r, (unsigned)random_below(&r, PEERS));
+        step(&r, (unsigned)random_below(&r, peer_count));
         deliver_late(&r);
     }
-    for (unsigned k = 0; k < PEERS; k++) {
+    for (unsigned k = 0; k < peer_count; k++) {
         acceptor_release(&peers[k].acceptor);
         proposer_release(&peers[k].proposer);
     }
@@ -418,7 +424,9 @@ static void no_schedule_decides_two_values(void *arg)
     unsigned some = 0;
     uint64_t seed = random_seed();
     for (unsigned i = 0; i < SCHEDULES; i++) {
-        unit_step("schedule %u of %d", i + 1, SCHEDULES);
+        peer_count = 3 + i % (PEERS - 2);
+        unit_step("schedule %u of %d, with %u peers", i + 1, SCHEDULES,
+                  peer_count);
         some += run_schedule(random_mix(seed, i));
     }
     expect_gt(some, SCHEDULES / 2,

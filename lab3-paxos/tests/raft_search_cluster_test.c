@@ -167,6 +167,63 @@ static void the_power_fails(struct cluster *c)
     expect_same_state(c);
 }
 
+// While the leader is paused, only `late` can call other servers. Returns when
+// it has won its pre-vote, and cuts it off before its next requests arrive.
+static void await_candidacy(struct cluster *c, int count,
+                            const struct raft_view *before, const char *late)
+{
+    cluster_pause(c, before->leader);
+    cluster_partition(c, late, before->leader, CUT_REFUSE);
+    cluster_cut(c, others(late, count), "s1 s2 s3 s4", CUT_REFUSE);
+    unsigned muted = cluster_last_fault(c);
+    cluster_inject(c, &(struct cluster_rule){.method = "Raft.RequestVote",
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = 1,
+                                             .delay_max_ticks = 1});
+    eventually(c, raft_view(c, late).term > before->term, SOON,
+               "%s wins a pre-vote", late);
+    cluster_partition(c, late, others(late, count), CUT_REFUSE);
+    cluster_clear(c);
+    cluster_resume(c, before->leader);
+    cluster_undo(c, muted);
+}
+
+// The candidate's log was up to date at its pre-vote, and is not at its vote,
+// which comes at least `ticks` after the commit.
+static void commit_before_the_vote(struct cluster *c, int count, int ticks)
+{
+    start_on_raft(c, count);
+    struct raft_view before = await_leader(c, NULL);
+    const char *late = strcmp(before.leader, "s3") == 0 ? "s2" : "s3";
+    start_clerks(c, "c1", before.leader);
+    start_clerks(c, "c2", late);
+    kv_put(c, "c1", "k", "old");
+    never(c, false, WRITTEN / 2);
+    await_candidacy(c, count, &before, late);
+    kv_put(c, "c1", "k", "new");
+    never(c, false, ticks);
+    cluster_heal(c);
+    cluster_partition(c, before.leader, others(before.leader, count),
+                      CUT_SILENT);
+    cluster_search_begin(
+        c, &(struct cluster_search){.crashes = CRASHES_NONE,
+                                    .late_ticks = faults.late_ticks,
+                                    .spared = before.leader});
+    kv_expect(c, "c2", "k", "new");
+    cluster_search_end(c);
+}
+
+static void three_servers_commit_before_the_vote(struct cluster *c)
+{
+    commit_before_the_vote(c, 3, 0);
+}
+
+// By then the voters know that the entry is committed.
+static void four_servers_commit_before_the_vote(struct cluster *c)
+{
+    commit_before_the_vote(c, 4, WRITTEN / 2);
+}
+
 // --- The key/value service -------------------------------------------------
 
 static void start(struct cluster *c)
@@ -212,6 +269,14 @@ static const struct cluster_test tests[] = {
     WORLD("R2", "1.5", "the leader is cut off", the_leader_is_cut_off,
           "A replaced leader answers no client, whatever fault occurs.",
           "a new term"),
+    WORLD("R2", "1.3", "three servers commit between pre-vote and vote",
+          three_servers_commit_before_the_vote,
+          "A candidate that lacks a committed entry gets no majority.",
+          "lose-reply Raft.RequestVote"),
+    WORLD("R2", "1.3", "four servers commit between pre-vote and vote",
+          four_servers_commit_before_the_vote,
+          "A candidate that lacks a committed entry gets no majority.",
+          "lose-reply Raft.RequestVote"),
     WORLD("R2", "2.2", "one client after the other", one_client_after_the_other,
           "Each client sees all earlier writes, whatever fault occurs.",
           "a new term"),

@@ -13,7 +13,7 @@ enum {
 // Any number of servers crash, and restart with their disks.
 extern const struct cluster_lab lab3_on_raft;
 
-// Starts servers s1 to s3, or to s5, and waits until they are ready.
+// Starts servers s1 to s3, s4 or s5, and waits until they are ready.
 void start_on_raft(struct cluster *c, int count);
 // The same with more options, each behind a blank.
 void start_on_raft_with(struct cluster *c, int count, const char *options);

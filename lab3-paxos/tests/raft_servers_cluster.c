@@ -155,7 +155,9 @@ void watch_terms(void *terms)
 
 static const char *list_of(int count)
 {
-    return count == 3 ? "s1,s2,s3" : "s1,s2,s3,s4,s5";
+    static const char *const lists[] = {
+        [3] = "s1,s2,s3", [4] = "s1,s2,s3,s4", [5] = "s1,s2,s3,s4,s5"};
+    return lists[count];
 }
 
 void start_without_disk(struct cluster *c, const char *name, int count,

@@ -59,9 +59,9 @@ static void note(const struct observed *txn)
 {
     const Txn__ClerkRequest *request = (const Txn__ClerkRequest *)txn->request;
     const Txn__Answer *answer = (const Txn__Answer *)txn->reply;
-    for (size_t i = 0; i < request->n_acts; i++) {
-        const Txn__Operation *op = request->acts[i];
-        const Txn__Found *found = found_by(answer, i, request->n_acts);
+    for (size_t i = 0; i < request->n_ops; i++) {
+        const Txn__Operation *op = request->ops[i];
+        const Txn__Found *found = found_by(answer, i, request->n_ops);
         if (op->writes || found != NULL)
             store_audit_note(txn, slice_from(op->key),
                              access_of(op, found, outcome_of_writes(answer)));

@@ -1,6 +1,6 @@
 // The coordinator's two-phase commit, one rule of commit.h at a time. Group a
-// coordinates; b and c are its participants. Runs with processes and in the
-// simulation.
+// coordinates, and b and c are its participants, unless a test says otherwise.
+// Runs with processes and in the simulation.
 //
 // The tests of phase one pass without phase two: each uses a participant's key
 // once, since that key may stay locked.
@@ -16,10 +16,11 @@ enum {
     PROMPT = 30,   // less than a coordinator waits for votes
     PATIENT = 180, // longer than a server waits for votes and for its log
 
-    COSTS = 3,           // repetitions of a measurement
-    PHASE_TWO_CALLS = 6, // in a row, at most
-    KEYS_MAX = 12,       // of one test in one group
-    SLOW_TICK = 10,      // ticks in one tick of a patient client
+    COSTS = 3,                    // repetitions of a measurement
+    PHASE_TWO_CALLS = 6,          // in a row, at most
+    BACKLOG = RPC_GATHER_MAX + 6, // decisions
+    KEYS_MAX = BACKLOG + 1,       // of one test in one group
+    SLOW_TICK = 10,               // ticks in one tick of a patient client
 };
 
 #define SERVERS GROUP_A " " GROUP_B " " GROUP_C
@@ -183,9 +184,8 @@ static void participants_apply_the_decision(struct cluster *c)
 
 // b receives the decision, and c does not. If a forgets the decision, the
 // second transaction's low-water mark tells c to drop the first one's write.
-static void a_lost_finish_is_sent_again(struct cluster *c)
+static void commit_while_finish_to_c_is_lost(struct cluster *c)
 {
-    begin(c, "abc");
     cluster_lose(c, GROUP_C, "Groups.Finish", 100, 0);
     begin_write(c, "k1", "abc", 0, '-');
     txn_expect(c, "k1", TXN__STATUS__OK);
@@ -198,6 +198,12 @@ static void a_lost_finish_is_sent_again(struct cluster *c)
     await_confirmations(c, "abc");
 }
 
+static void a_lost_finish_is_sent_again(struct cluster *c)
+{
+    begin(c, "abc");
+    commit_while_finish_to_c_is_lost(c);
+}
+
 // b1 votes, and crashes when the decision arrives.
 static void another_server_gets_the_decision(struct cluster *c)
 {
@@ -207,6 +213,48 @@ static void another_server_gets_the_decision(struct cluster *c)
     txn_expect(c, "k1", TXN__STATUS__OK);
     kv_expect(c, "k3", key('b', 0), "new");
     await_confirmations(c, "ab");
+}
+
+// The coordinator group has the highest gid, and then the middle one.
+static void any_group_coordinates(struct cluster *c)
+{
+    static const char *const owners[] = {"cab", "bca"}; // of shards 0 to 2
+    begin(c, "abc");
+    for (unsigned n = 0; n < 2; n++) {
+        for (unsigned shard = 0; shard < 3; shard++)
+            move(c, shard, owners[n][shard]);
+        await_settled(c, "abc");
+        const char *client = n == 0 ? "k1" : "k2"; // has no old configuration
+        begin_write(c, client, "abc", n, '-');
+        txn_expect(c, client, TXN__STATUS__OK);
+        for (const char *g = "abc"; *g != '\0'; g++)
+            kv_expect(c, "k3", key(*g, n), "new");
+        await_confirmations(c, "abc");
+    }
+}
+
+// In one round of calls, b fails at once and c is silent.
+static void two_participants_fail_differently(struct cluster *c)
+{
+    begin(c, "abc");
+    cluster_crash_at(c, "b1", CRASH_BEFORE_HANDLER, "Groups.Finish", 1);
+    commit_while_finish_to_c_is_lost(c);
+}
+
+static void a_backlog_is_delivered(struct cluster *c)
+{
+    begin(c, "ab");
+    cluster_lose(c, GROUP_B, "Groups.Finish", 100, 0);
+    for (unsigned n = 0; n < BACKLOG; n++) {
+        begin_write(c, "k1", "ab", n, '-');
+        txn_expect(c, "k1", TXN__STATUS__OK);
+    }
+    cluster_clear(c);
+    await_confirmations(c, "a");
+    begin_write(c, "k1", "ab", BACKLOG, '-'); // b gets the low-water mark
+    txn_expect(c, "k1", TXN__STATUS__OK);
+    for (unsigned n = 0; n < BACKLOG; n++)
+        kv_expect(c, "k3", key('b', n), "new");
 }
 
 // --- Two coordinators ------------------------------------------------------
@@ -304,6 +352,17 @@ static const struct cluster_test tests[] = {
          another_server_gets_the_decision,
          "A participant learns the decision although the server that voted "
          "has crashed."),
+    TEST("T2", "2.6", 1, SAFETY, "phase two: any group coordinates",
+         any_group_coordinates,
+         "All groups write, also if the coordinator group does not have the "
+         "lowest gid."),
+    TEST("T2", "2.6", 1, SAFETY, "phase two: two participants fail differently",
+         two_participants_fail_differently,
+         "A silent participant is not confirmed when the call to another one "
+         "fails."),
+    TEST("T2", "2.6", 1, SAFETY, "phase two: a backlog is delivered",
+         a_backlog_is_delivered,
+         "A participant gets all decisions that it has missed."),
     TEST("T3", "3.1", 1, SAFETY,
          "two coordinators: a late abort is not a refusal",
          a_late_abort_is_not_a_refusal,

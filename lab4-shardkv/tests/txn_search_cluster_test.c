@@ -2,6 +2,7 @@
 // Faults between groups need the recovery of part T3.
 #include "grading/harness/check/rule.h"
 #include "grading/search.h"
+#include "grading/workload.h"
 #include "lab4-shardkv/tests/txn_clients.h"
 
 enum {
@@ -131,6 +132,36 @@ static void a_shard_moves_meanwhile(struct cluster *c)
     expect_both(&w, '1');
 }
 
+// c coordinates, and a gets no Finish. So each fault of b's Finish meets
+// another one in the same round of calls.
+static void a_participant_misses_the_decision(struct cluster *c)
+{
+    struct txn_op ops[2][3];
+    char keys[2][3][KEY_SIZE];
+    begin_groups(c, "abc", "abc");
+    for (unsigned shard = 0; shard < 3; shard++) {
+        move(c, shard, "cab"[shard]);
+        for (unsigned n = 0; n < 2; n++) {
+            nth_key_in(shard, n, keys[n][shard]);
+            ops[n][shard] = (struct txn_op){keys[n][shard], NULL, "1"};
+        }
+    }
+    await_settled(c, "abc");
+    start_txn_clients(c, "k1");
+    start_clerks(c, "k2");
+    cluster_lose(c, GROUP_A, "Groups.Finish", 100, 0);
+    struct cluster_search between_groups = faults;
+    between_groups.spared = MASTERS " a2 a3 b2 b3 c2 c3";
+    cluster_search_begin(c, &between_groups);
+    txn_run(c, "k1", ops[0], 3, TXN__STATUS__OK);
+    never(c, false, LATE);
+    cluster_search_end(c);
+    txn_run(c, "k1", ops[1], 3, TXN__STATUS__OK); // sends the low-water mark
+    cluster_clear(c);
+    for (unsigned shard = 0; shard < 3; shard++)
+        kv_expect(c, "k2", keys[0][shard], "1");
+}
+
 // --- The registry ----------------------------------------------------------
 
 #define NODES MASTERS " " GROUP_A " " GROUP_B " " GROUP_C " adm k1 k2"
@@ -153,6 +184,10 @@ static const struct cluster_test tests[] = {
     WORLD("T3", "3.3", "a client went on at the new owner",
           "a shard moves during a transaction", a_shard_moves_meanwhile,
           "The transaction commits once, whatever fault occurs."),
+    WORLD("T3", "3.4", "lose-reply Groups.Prepare",
+          "a participant misses the decision",
+          a_participant_misses_the_decision,
+          "All three groups write, whatever other fault occurs."),
 };
 
 int main(int argc, char **argv)

@@ -8,11 +8,12 @@
 void unit_rule(const char *section, const char *sentence);
 void unit_rule_end(void);
 
-// Called in the process of a cluster test. If a check between these two calls
+// Called in the process of a test. If a check between these two calls
 // fails, the run records a *wrong answer*: a client of the running service saw
 // a result that the lab's consistency rules out, such as a stale value, a lost
 // write or a job's wrong output. Missing answers, costs, and what a test reads
-// from a node's state do not belong here.
+// from a node's state do not belong here. A unit test uses this only where it
+// plays a whole system, and sees such a result or two different decisions.
 void unit_answers_begin(void);
 void unit_answers_end(void);
 

@@ -9,6 +9,7 @@
 #include "common/runtime/err.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "lab4-shardkv/clerk.h"
 #include "lab4-shardkv/config.h"
@@ -34,6 +35,12 @@ static uint64_t session;
 static uint64_t sequence;
 static uint64_t clock_of_timestamp; // 0: it had no timestamp
 static int runs;
+// The first run of the current transaction, whose reply was lost.
+static struct {
+    bool has_run;
+    uint64_t session, sequence;
+    bool was_repeated; // under another number, so it has run twice
+} lost;
 static int queries; // calls to the master
 
 // --- A master and a group --------------------------------------------------
@@ -64,6 +71,16 @@ static const char *shown_status(int status)
     return unit_proto_enum(&txn__status__descriptor, status);
 }
 
+static void note_run(bool is_lost)
+{
+    runs++;
+    if (lost.has_run && (session != lost.session || sequence != lost.sequence))
+        lost.was_repeated = true;
+    lost.has_run = lost.has_run || is_lost;
+    lost.session = session;
+    lost.sequence = sequence;
+}
+
 // A letter of the script for each call: 'w' answers WRONG_GROUP, 'a' AGAIN, 'e'
 // SESSION_EXPIRED, 't' TOO_LARGE, and 'x' runs the transaction and loses the
 // reply. After the end of the script, all transactions run and are answered.
@@ -76,7 +93,8 @@ static void serve_run(Txn__Transactions_Service *service,
     session = txn->client;
     sequence = txn->sequence;
     clock_of_timestamp = txn->timestamp == NULL ? 0 : txn->timestamp->clock;
-    runs += next == 'x' || next == '\0';
+    if (next == 'x' || next == '\0')
+        note_run(next == 'x');
     Txn__Timestamp timestamp = TXN__TIMESTAMP__INIT;
     timestamp.clock = CLOCK;
     Txn__Answer answer = TXN__ANSWER__INIT;
@@ -129,6 +147,23 @@ static void end(void)
         node_close(nodes[i]);
 }
 
+static void expect_true_report(const Txn__Answer *answer, bool may_have_run)
+{
+    bool denies = answer == NULL
+                      ? !may_have_run
+                      : answer->status == TXN__STATUS__AGAIN ||
+                            answer->status == TXN__STATUS__WRONG_GROUP ||
+                            answer->status == TXN__STATUS__FAILED;
+    unit_answers_begin();
+    ck_assert_msg(!lost.was_repeated,
+                  "the transaction has run twice: after a lost reply, the "
+                  "clerk sent it under another number");
+    ck_assert_msg(
+        !lost.has_run || !denies,
+        "the transaction has run, but txn_clerk_run reports that it has not");
+    unit_answers_end();
+}
+
 // Runs a transaction while the group follows the script `next`. True: there was
 // an answer, which must be OK, or TOO_LARGE after 't'.
 static bool run(const char *next, bool *may_have_run)
@@ -137,10 +172,12 @@ static bool run(const char *next, bool *may_have_run)
     op.key = (ProtobufCBinaryData){1, (uint8_t *)"k"};
     Txn__Operation *ops[] = {&op};
     script = next;
+    lost.has_run = false;
     unit_call("txn_clerk_run, which passes each reply to judge");
     Txn__Answer *answer = txn_clerk_run(
         clerk, ops, 1, clock_now_ms() + setting_stretched_ms(SOON_MS),
         may_have_run);
+    expect_true_report(answer, *may_have_run);
     bool is_answered = answer != NULL;
     if (is_answered)
         expect_enum(shown_status, answer->status,
@@ -172,7 +209,8 @@ static void no_retry_after_a_lost_session(void *arg)
                       "has forgotten that the first attempt may have run",
                       i == 0 ? "WRONG_GROUP" : "AGAIN");
     }
-    expect_answer("", &may_have_run); // the next transaction
+    expect_answer("", &may_have_run);    // the next transaction
+    expect_answer("xwa", &may_have_run); // a retry that the session recognizes
     end();
 }
 

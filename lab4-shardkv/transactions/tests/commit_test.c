@@ -1,5 +1,5 @@
 // Tests what the coordinator sends. It is the only server of group 1 of
-// scenes.h, and its participant, group 2, is a mock.
+// scenes.h, and its participants, groups 2 and 3, are mocks.
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -27,8 +27,12 @@ enum {
 };
 
 static struct coordinator coordinator;
-static struct node *participant;
-static struct rpc_server *server; // the participant's
+static struct participant {
+    Txn__Groups_Service service; // must be first: it is cast
+    struct node *node;
+    struct rpc_server *server;
+    _Atomic bool has_ending[TXNS_DECISIONS_MAX + 1]; // by the attempt's count
+} participants[GROUPS + 1];                          // by gid
 
 // The low-water marks of the last requests that the participant has received.
 static _Atomic uint64_t mark_of_prepare;
@@ -50,6 +54,13 @@ static void mock_finish(Txn__Groups_Service *service,
                         const Txn__FinishRequest *request,
                         Txn__FinishReply_Closure reply, void *call)
 {
+    struct participant *p = (struct participant *)service;
+    for (size_t i = 0; i < request->n_endings; i++) {
+        const Txn__Ending *e = request->endings[i];
+        if (e->gid == (uint64_t)(p - participants) &&
+            e->count <= TXNS_DECISIONS_MAX)
+            p->has_ending[e->count] = true;
+    }
     mark_of_finish = request->low_water_mark;
     reply(&(Txn__FinishReply)TXN__FINISH_REPLY__INIT, call);
 }
@@ -60,13 +71,15 @@ static void mock_wound(Txn__Groups_Service *service, const Txn__Number *request,
     ck_abort_msg("the coordinator has sent Wound to a participant");
 }
 
-static void start_participant(void)
+static void start_participant(int gid)
 {
-    static Txn__Groups_Service group = TXN__GROUPS__INIT(mock_);
-    ProtobufCService *service = &group.base;
-    ck_assert_int_eq(node_open(getenv("TMPDIR"), "g2", false, &participant),
-                     ERR_OK);
-    ck_assert_int_eq(rpc_server_start(participant, NULL, &service, 1, &server),
+    struct participant *p = &participants[gid];
+    p->service = (Txn__Groups_Service)TXN__GROUPS__INIT(mock_);
+    ProtobufCService *service = &p->service.base;
+    ck_assert_int_eq(
+        node_open(getenv("TMPDIR"), unit_text("g%d", gid), false, &p->node),
+        ERR_OK);
+    ck_assert_int_eq(rpc_server_start(p->node, NULL, &service, 1, &p->server),
                      ERR_OK);
 }
 
@@ -93,8 +106,10 @@ static void stop_all(void)
     replica_free(coordinator.replica);
     neighbors_free(coordinator.neighbors);
     node_close(coordinator.node);
-    rpc_server_stop(server);
-    node_close(participant);
+    for (int gid = 2; gid <= GROUPS; gid++) {
+        rpc_server_stop(participants[gid].server);
+        node_close(participants[gid].node);
+    }
     scenes_end();
 }
 
@@ -109,28 +124,37 @@ static void expect_abort(unsigned begun, int64_t for_ms)
     txn__answer__free_unpacked(answer, NULL);
 }
 
-static void copy_first_decision(void *shards, void *decision)
+static void copy_state(void *shards, void *state)
 {
-    const Txn__State *state = txns_state(shards_txns(shards));
-    if (state->n_decisions > 0)
-        *(Txn__Decision **)decision = ops_copy(&state->decisions[0]->base);
+    *(Txn__State **)state = ops_copy(&txns_state(shards_txns(shards))->base);
 }
 
-static void deliver_first_decision(int64_t for_ms)
+// Calls commit_finish with all stored decisions, for the participants of the
+// first one. Returns how many confirmations were missing before.
+static size_t deliver_decisions(void)
 {
-    Txn__Decision *decision = NULL;
-    rsm_read_local(replica_rsm(coordinator.replica), copy_first_decision,
-                   &decision);
-    ck_assert_msg(decision != NULL, "group 1 has stored no decision");
-    struct neighbor to =
-        neighbors_find(coordinator.neighbors, decision->txn->groups[0]);
-    const struct delivery d = {.decisions = &decision,
-                               .n_decisions = 1,
-                               .to = &to,
-                               .n_to = 1,
-                               .deadline_ms = clock_now_ms() + for_ms};
-    commit_finish(&coordinator, &d);
-    txn__decision__free_unpacked(decision, NULL);
+    Txn__State *state = NULL;
+    rsm_read_local(replica_rsm(coordinator.replica), copy_state, &state);
+    struct neighbor to[GROUPS];
+    struct delivery d = {.decisions = state->decisions,
+                         .n_decisions = state->n_decisions,
+                         .to = to,
+                         .deadline_ms =
+                             clock_now_ms() + setting_stretched_ms(SOON_MS)};
+    size_t missing = 0;
+    for (size_t i = 0; i < d.n_decisions; i++)
+        missing += d.decisions[i]->txn->n_groups;
+    if (missing > 0) {
+        const Txn__Transaction *txn = d.decisions[0]->txn;
+        for (; d.n_to < txn->n_groups; d.n_to++)
+            to[d.n_to] =
+                neighbors_find(coordinator.neighbors, txn->groups[d.n_to]);
+        unit_call("commit_finish(%zu decisions, %zu participants)",
+                  d.n_decisions, d.n_to);
+        commit_finish(&coordinator, &d);
+    }
+    txn__state__free_unpacked(state, NULL);
+    return missing;
 }
 
 // --- Tests -----------------------------------------------------------------
@@ -151,11 +175,11 @@ static void each_message_carries_the_mark(void *arg)
     expect(begin(BOB, 1, "1=b 3=b"), YES);
     unsigned third = begin(EVE, 1, "2=c 7=c");
     expect(third, YES);
-    start_participant();
+    start_participant(2);
     start_coordinator();
     expect_abort(third, setting_stretched_ms(SOON_MS));
     expect_mark_2("Prepare (commit_decide)", mark_of_prepare);
-    deliver_first_decision(setting_stretched_ms(SOON_MS));
+    ck_assert_msg(deliver_decisions() > 0, "group 1 has stored no decision");
     expect_mark_2("Finish (commit_finish)", mark_of_finish);
     stop_all();
 }
@@ -185,6 +209,38 @@ static void a_group_that_is_down_is_not_flooded(void *arg)
     stop_all();
 }
 
+static void the_largest_backlog_is_delivered(void *arg)
+{
+    scenes_begin();
+    for (uint64_t gid = 1; gid <= GROUPS; gid++)
+        adopt(gid, 2, "2123");
+    for (int i = 0; i < TXNS_DECISIONS_MAX; i++) {
+        unsigned begun = begin(ANN, 1, "1=a 2=a 3=a");
+        expect(begun, YES);
+        give_up(begun);
+    }
+    unit_scenario("%d aborts that groups 2 and 3 have missed",
+                  TXNS_DECISIONS_MAX);
+    start_participant(2);
+    start_participant(3);
+    start_coordinator();
+    for (size_t before = deliver_decisions(); before > 0;) { // ends: it falls
+        size_t missing = deliver_decisions();
+        ck_assert_msg(missing < before,
+                      "commit_finish has logged none of %zu missing "
+                      "confirmations, although both participants reply",
+                      before);
+        before = missing;
+    }
+    for (int gid = 2; gid <= GROUPS; gid++)
+        for (int count = 1; count <= TXNS_DECISIONS_MAX; count++)
+            ck_assert_msg(participants[gid].has_ending[count],
+                          "group %d is confirmed for attempt %d, but has not "
+                          "received its decision",
+                          gid, count);
+    stop_all();
+}
+
 // --- The registry ----------------------------------------------------------
 
 static const struct graded_test tests[] = {
@@ -196,6 +252,11 @@ static const struct graded_test tests[] = {
                   "a group that is down is not flooded",
                   a_group_that_is_down_is_not_flooded,
                   "A coordinator pauses between calls that fail at once."),
+    WEIGHTED_TEST(
+        "T3", "3.5", 1, GRADED_SAFETY, "the largest backlog is delivered",
+        the_largest_backlog_is_delivered,
+        "Each participant gets all decisions, even TXNS_DECISIONS_MAX of them.",
+        .limit_s = 60),
 };
 
 int main(int argc, char **argv)
