@@ -9,6 +9,8 @@
 //
 // An audit only ends faults. It restarts no node, since the test's part may not
 // ask for recovery yet. Check's own assertions end a test without an audit.
+// With LAB_NO_AUDIT=1 in the environment, tests and searches end at their first
+// failure.
 #ifndef GRADING_AUDIT_H
 #define GRADING_AUDIT_H
 

@@ -98,9 +98,9 @@ static bool has_run_commands(const struct cluster *c)
 
 static bool is_wanted(const struct cluster *c)
 {
-    bool is_debugged =
-        setting("UNIT_GDB") != NULL || setting("UNIT_KEEP") != NULL;
-    return c->auditor.read_back != NULL && c->audit == NULL && !is_debugged &&
+    bool is_off = setting("LAB_NO_AUDIT") != NULL ||
+                  setting("UNIT_GDB") != NULL || setting("UNIT_KEEP") != NULL;
+    return c->auditor.read_back != NULL && c->audit == NULL && !is_off &&
            !trial_has_finding() && !has_run_commands(c);
 }
 
