@@ -182,7 +182,8 @@ class Passed:
         self.rows = {
             row["key"]: row
             for row in rows(self.path)
-            if {"key", "what", "tests", "ended"} <= row.keys()
+            if all(isinstance(row.get(name), str) for name in ("key", "what", "ended"))
+            and isinstance(row.get("tests"), int)
         }
 
     @staticmethod

@@ -1,8 +1,11 @@
 """Runs the untimed and the timed commands of `make bench-commands`."""
-from grading.staff import ci
+import time
+
+from grading.staff.ci import process
 from grading.support import suites
 
 LOG = "build/waits.log"  # the output of the latest command
+LIMIT_S = 3600
 
 
 class Failed(Exception):
@@ -17,7 +20,6 @@ def failure(command: str, tree: str, what: str = "failed") -> Failed:
 
 
 def call(tree: str, command: str) -> None:
-    # When timeout(1) is terminated, it ends the whole process group.
-    words = ["timeout", "-k", "10", "1h", "sh", "-c", command]
-    if ci.follow(words, LOG, False, tree) != 0:
+    deadline = process.Deadline(time.monotonic() + LIMIT_S)
+    if process.follow(["sh", "-c", command], LOG, False, tree, deadline).status != 0:
         raise failure(command, tree)
