@@ -22,7 +22,7 @@ from grading.support import findings
 
 # The checkout may belong to another user than the one who works with it.
 GIT = ["git", "-c", "safe.directory=*"]
-NOT_SOURCES = {".git", "build"}  # folders, where there is no git to ask
+NOT_SOURCES = {".git", "build", "__pycache__"}  # where there is no git to ask
 # What students have handed in may lie beside the course's own folders.
 OWN = re.compile(r"(common|docs|grading|handout|lab\d+-[^/]+|\.[^/]+)/|[^/]+$")
 

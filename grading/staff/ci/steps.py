@@ -15,11 +15,16 @@ class Step(NamedTuple):
     command: str
     tests: bool = False  # the step fails if it runs no test
     # An earlier step with which it may run in parallel (beside.py). It must then
-    # install no package, and need no build but the debug one.
+    # install no package, and reuse no build but the debug one.
     beside: str = ""
 
 
 SAMPLES = "grading/staff/samples/check"
+
+# For CI's short runs, optimizing sanitized code takes longer than it saves.
+SANITIZERS = (
+    "'FLAGS.asan=-O0 -g1 -fsanitize=address,undefined -fno-sanitize-recover=all'"
+)
 
 # This build also catches clang's warnings. Recording a full stack for each
 # malloc would cost a fifth of the time; a failure's `again` command does so.
@@ -31,6 +36,7 @@ UBUNTU = "CC=grading/staff/systems/ubuntu-gcc 'FLAGS.release=-O2 -g1'"
 RELEASE = f"SEED=1 {UBUNTU} VARIANT=release"
 
 PYTHON = "make test-python"  # uses only one processor
+HANDOUTS = "make handout-check"  # so does this, between its builds
 
 
 def memory_command(lab: int) -> str:
@@ -38,7 +44,7 @@ def memory_command(lab: int) -> str:
     without = "%cluster_test"
     if lab in (3, 4):
         without += " %cluster_test-sim"
-    return f"{ASAN} LAB={lab} 'WITHOUT={without}'"
+    return f"{ASAN} {SANITIZERS} LAB={lab} 'WITHOUT={without}'"
 
 
 def valgrind_command(lab: int) -> str:
@@ -53,7 +59,7 @@ def valgrind_command(lab: int) -> str:
 # All steps together must take at most 25 minutes with empty caches. Where a
 # step is a quick form, NIGHT has the full one.
 CHANGE = [
-    Step("pages", 60, "make pages-check site"),
+    Step("pages", 20, "make pages-check"),
     # A fixed seed, so that a failure is due to the change and not to chance.
     Step("make test", 270, "make test SEED=1 WITHOUT=tools", tests=True),
     *(
@@ -65,10 +71,13 @@ CHANGE = [
         )
         for lab in assignments.OPEN
     ),
-    Step("make test-install", 30, "make test-install", tests=True),
+    # The grader writes no bytecode, so each of its many starts would compile it.
+    Step("bytecode", 5, "python3 -m compileall -q grading/grader grading/support"),
     Step("saved traces", 5, "make regressions"),
     Step("make test-browser", 25, "make test-browser", tests=True),
-    Step("make handout-check", 110, "make handout-check BRIEF=1", tests=True),
+    Step(HANDOUTS, 180, f"{HANDOUTS} BRIEF=1", tests=True),
+    Step("lint", 180, "make lint BRIEF=1", beside=HANDOUTS),
+    Step("site", 30, "make site", beside=HANDOUTS),
     Step("make demo", 90, "make demo"),
     # Old releases and hand-packed archives.
     Step("graded, lab 1", 50, f"{SAMPLES} 1 --only earlier,mail", tests=True),
@@ -79,21 +88,21 @@ CHANGE = [
         "simulation, as on Ubuntu", 10, f"make test LAB=2 SIM=1 {RELEASE}", tests=True
     ),
     Step("simulation, twice", 10, f"make sim LAB=2 N=200 TWICE=1 {RELEASE}"),
-    Step("clang", 100, "make objects VARIANT=asan CC=clang"),
+    Step("clang", 60, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
     *(
         Step(f"memory errors, lab {lab}", 15, memory_command(lab), tests=True)
         for lab in labs.LABS
     ),
-    Step("fuzz corpora", 35, "make fuzz FUZZ_S=0"),
-    Step("lint", 110, "make lint BRIEF=1"),
     Step("seeded bugs compile", 60, "make bugs-check"),
     Step("an oral question", 20, "make questions-check LAB=2 BUG=P43", tests=True),
-    Step(PYTHON, 300, f"{PYTHON} BRIEF=1", tests=True),
+    Step(PYTHON, 430, f"{PYTHON} BRIEF=1", tests=True),
+    Step("make test-manual", 200, "make test-manual", tests=True, beside=PYTHON),
+    Step("make test-install", 40, "make test-install", tests=True, beside=PYTHON),
     Step("other systems", 50, "make test-systems", tests=True, beside=PYTHON),
     Step(
         "a new lab", 40, "make test-tools 'T=new labs pass'", tests=True, beside=PYTHON
     ),
-    Step("make test-manual", 200, "make test-manual", tests=True, beside=PYTHON),
+    Step("fuzz corpora", 25, f"make fuzz FUZZ_S=0 {SANITIZERS}", beside=PYTHON),
 ]
 
 GRADED = [name for name in assignments.NAMES if name != "0"]

@@ -13,8 +13,13 @@ commit() {
         commit -q --allow-empty -m test
 }
 
+# `make handout` would also build the lab's tests, to check the table of points.
+generate() { # LAB
+    (cd "$course" && LAB=$1 handout/cut >/dev/null)
+}
+
 in_handout() {
-    make handout LAB=1 >/dev/null && cp build/handout/lab1.tar.gz ~ &&
+    generate 1 && cp build/handout/lab1.tar.gz ~ &&
         cd ~ && tar -xzf lab1.tar.gz && cd lab1 || return
 }
 
@@ -32,7 +37,7 @@ in_term() {
 
 # Two untouched submissions, which are quick to grade.
 hand_in() { # LAB ZIP [DIRECTORY]
-    make -C "$course" handout "LAB=$1" >/dev/null && rm -rf ~/class &&
+    generate "$1" && rm -rf ~/class &&
         mkdir -p ~/class/"${3:-ann}" &&
         cp "$course/build/handout/lab$1.tar.gz" ~/class/"${3:-ann}" &&
         cp "$course/build/handout/lab$1.tar.gz" ~/class/bob.tar.gz &&
