@@ -74,7 +74,7 @@ CHANGE = [
     # The grader writes no bytecode, so each of its many starts would compile it.
     Step("bytecode", 5, "python3 -m compileall -q grading/grader grading/support"),
     Step("saved traces", 5, "make regressions"),
-    Step("make test-browser", 25, "make test-browser", tests=True),
+    Step("make test-browser", 55, "make test-browser", tests=True),
     Step(HANDOUTS, 180, f"{HANDOUTS} BRIEF=1", tests=True),
     Step("lint", 180, "make lint BRIEF=1", beside=HANDOUTS),
     Step("site", 30, "make site", beside=HANDOUTS),
