@@ -238,6 +238,8 @@ static void the_largest_backlog_is_delivered(void *arg)
                           "group %d is confirmed for attempt %d, but has not "
                           "received its decision",
                           gid, count);
+    expect_eq(coordinator_low_water_mark(&coordinator), TXNS_DECISIONS_MAX + 1,
+              "after all confirmations, the low-water mark");
     stop_all();
 }
 

@@ -78,7 +78,7 @@ static const char *text_of(const Txn__Found *found)
     text[0] = '\0';
     if (found->found)
         snprintf(text, sizeof text, "=%.*s", (int)found->value.len,
-                 (const char *)found->value.data);
+                 found->value.len > 0 ? (const char *)found->value.data : "");
     return text;
 }
 
@@ -93,8 +93,9 @@ static bool holds(const Txn__Operation *op)
     if (op->condition == TXN__OPERATION__CONDITION__ABSENT)
         return value[0] == '\0';
     return op->condition == TXN__OPERATION__CONDITION__NONE ||
-           (value[0] != '\0' && strlen(value + 1) == op->expected.len &&
-            memcmp(value + 1, op->expected.data, op->expected.len) == 0);
+           (value[0] != '\0' &&
+            slice_equal(slice_text(value + 1),
+                        slice_of(op->expected.data, op->expected.len)));
 }
 
 static void write_to_map(const Txn__Transaction *txn)
@@ -103,7 +104,9 @@ static void write_to_map(const Txn__Transaction *txn)
         if (txn->ops[i]->writes)
             snprintf(map[key_of(txn->ops[i])], TEXT, "=%.*s",
                      (int)txn->ops[i]->value.len,
-                     (const char *)txn->ops[i]->value.data);
+                     txn->ops[i]->value.len > 0
+                         ? (const char *)txn->ops[i]->value.data
+                         : "");
 }
 
 // Whether the values in a final answer are those of the map.
