@@ -206,6 +206,9 @@ static void a_group_that_is_down_is_not_flooded(void *arg)
                   "ticks: expected at "
                   "most %d; got %d",
                   DOWN_TICKS, DOWN_TICKS * CALLS_MAX, calls);
+    expect_eq(
+        coordinator_low_water_mark(&coordinator), 1,
+        "while that group has not confirmed the abort, the low-water mark");
     stop_all();
 }
 
