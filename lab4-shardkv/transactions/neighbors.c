@@ -14,6 +14,8 @@ enum {
     // proposals compete. Its timeouts stay doubled until no call has failed for
     // this many ticks.
     CALM_TICKS = 40,
+    // For a server that keeps answering some calls and missing others.
+    EXCUSE_TICKS = 100,
 };
 
 struct record {
@@ -22,9 +24,11 @@ struct record {
     size_t failures;
     size_t misses[CONFIG_SERVERS_MAX]; // consecutive failures of each server
     uint64_t replies[CONFIG_SERVERS_MAX];
-    int64_t avoid_ms; // when to return to the first server
-    int64_t rest_ms;  // when `rests` ends
-    int64_t slow_ms;  // until then, timeouts are doubled
+    int64_t avoid_ms;  // when to return to the first server
+    int64_t rest_ms;   // when `rests` ends
+    int64_t slow_ms;   // until then, timeouts are doubled
+    int64_t streak_ms; // when the present streak of missed calls began
+    int64_t calm_ms;   // when it ends, unless another call is missed
     struct record *next;
 };
 
@@ -119,6 +123,20 @@ struct neighbor neighbors_find(struct neighbors *n, const Shard__Group *group)
     return found;
 }
 
+// Whether to stay with a server that has missed a call. Leaving one that is
+// merely busy would add a competing proposer, and slow its group down further.
+static bool excuse(struct record *r, const struct neighbor *called,
+                   int64_t tick_ms)
+{
+    int64_t now_ms = clock_now_ms();
+    if (now_ms >= r->calm_ms)
+        r->streak_ms = now_ms;
+    r->calm_ms = now_ms + CALM_TICKS * tick_ms;
+    size_t server = called->turn % called->group->n_servers;
+    bool is_busy = r->replies[server] != called->replies;
+    return is_busy && now_ms < r->streak_ms + EXCUSE_TICKS * tick_ms;
+}
+
 void neighbors_note(struct neighbors *n, const struct neighbor *called,
                     bool answered)
 {
@@ -129,9 +147,6 @@ void neighbors_note(struct neighbors *n, const struct neighbor *called,
     struct record *r = record_of_locked(n, called->group->gid);
     size_t server = called->turn % called->group->n_servers;
     size_t *misses = &r->misses[server];
-    // Leaving a server that is merely busy would add a competing proposer, and
-    // slow the group down further.
-    bool is_busy = r->replies[server] != called->replies;
     bool is_counted = r->turn != called->turn; // by another thread
     bool was_silent = r->failures >= called->group->n_servers;
     if (was_silent || (!answered && clock_now_ms() < r->slow_ms))
@@ -140,7 +155,8 @@ void neighbors_note(struct neighbors *n, const struct neighbor *called,
         r->replies[server]++;
         *misses = 0;
         r->failures = 0;
-    } else if (!is_busy && !is_counted) {
+    } else if (!is_counted && !excuse(r, called, tick_ms)) {
+        r->calm_ms = 0;
         ++*misses;
         r->turn++;
         r->failures++;
