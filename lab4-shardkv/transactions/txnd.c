@@ -19,6 +19,10 @@
 #include "lab4-shardkv/transactions/recovery.h"
 #include "lab4-shardkv/transactions/txns.h"
 
+enum {
+    WITHDRAW_TICKS = 4, // for an entry in a busy log
+};
+
 struct clients {
     Txn__Transactions_Service service; // must be first: it is cast
     struct txnd *txnd;
@@ -92,8 +96,12 @@ static Txn__Answer *log_prepare(const struct coordinator *c,
     if (until_ms <= 0 || until_ms > reply_ms + wall_offset_ms)
         return txn_log_lock(c->replica, &entry, &prepare.ticket, log_ms,
                             reply_ms);
+    // A late reply would make the coordinator take this server for dead.
+    int64_t locks_ms = reply_ms - WITHDRAW_TICKS * coordinator_tick_ms(c);
+    if (until_ms - wall_offset_ms < locks_ms)
+        locks_ms = until_ms - wall_offset_ms;
     return txn_log_lock_or_withdraw(c->replica, &entry, &prepare.ticket, log_ms,
-                                    until_ms - wall_offset_ms);
+                                    locks_ms);
 }
 
 static void groups_prepare(Txn__Groups_Service *service,
