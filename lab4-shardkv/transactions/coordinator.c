@@ -116,8 +116,8 @@ Txn__Answer *coordinator_decide(const struct coordinator *c,
 
     int64_t extra_ms = (travel_ticks(&txn) + vote_ticks(c, &txn)) * c->tick_ms;
     struct coordinator sized = *c;
-    sized.neighbors =
-        neighbors_slower(c->neighbors, extra_ms / COMMIT_ASK_TICKS);
+    sized.neighbors = neighbors_for_attempt(
+        c->neighbors, extra_ms / COMMIT_ASK_TICKS, votes_ms);
     Txn__Answer *outcome = commit_decide(&sized, &timed, votes_ms);
     neighbors_free(sized.neighbors);
     return outcome;

@@ -40,7 +40,8 @@ struct table {
 struct neighbors { // constant
     struct node *node;
     int64_t tick_ms;
-    int64_t extra_ms; // neighbors_slower
+    int64_t extra_ms; // see neighbors_for_attempt
+    int64_t votes_ms; // the same
     struct table *table;
     bool owns_table;
 };
@@ -51,17 +52,20 @@ struct neighbors *neighbors_new(struct node *n, int64_t tick_ms)
     all->node = n;
     all->tick_ms = tick_ms;
     all->table = xcalloc(1, sizeof *all->table);
+    all->votes_ms = CLOCK_NEVER;
     all->owns_table = true;
     mutex_init(&all->table->lock);
     return all;
 }
 
-struct neighbors *neighbors_slower(struct neighbors *n, int64_t extra_ms)
+struct neighbors *neighbors_for_attempt(struct neighbors *n, int64_t extra_ms,
+                                        int64_t votes_ms)
 {
-    struct neighbors *slower = xmemdup(n, sizeof *n);
-    slower->extra_ms = extra_ms;
-    slower->owns_table = false;
-    return slower;
+    struct neighbors *view = xmemdup(n, sizeof *n);
+    view->extra_ms = extra_ms;
+    view->votes_ms = votes_ms;
+    view->owns_table = false;
+    return view;
 }
 
 static void table_free(struct table *table)
@@ -143,6 +147,8 @@ void neighbors_note(struct neighbors *n, const struct neighbor *called,
     int64_t tick_ms = node_tick_ms(n->node, n->tick_ms);
     if (!answered && tick_ms >= 2 * called->tick_ms)
         return; // the network has become slower: the timeout was too short
+    if (!answered && clock_now_ms() >= n->votes_ms)
+        return; // the attempt has cut the call short
     mutex_lock(&n->table->lock);
     struct record *r = record_of_locked(n, called->group->gid);
     size_t server = called->turn % called->group->n_servers;

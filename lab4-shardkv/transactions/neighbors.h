@@ -38,9 +38,11 @@ struct neighbor {
 struct neighbors *neighbors_new(struct node *n, int64_t tick_ms); // borrows n
 void neighbors_free(struct neighbors *n); // NULL is fine
 
-// For large messages: returns neighbors (owned) that borrow the records of `n`,
-// and whose ticks are longer by `extra_ms`.
-struct neighbors *neighbors_slower(struct neighbors *n, int64_t extra_ms);
+// For coordinator.c: returns neighbors (owned) that borrow the records of `n`.
+// Their ticks are longer by `extra_ms`, and a call that fails at `votes_ms` or
+// later does not count against its server.
+struct neighbors *neighbors_for_attempt(struct neighbors *n, int64_t extra_ms,
+                                        int64_t votes_ms);
 
 // Chooses the server of `group` for the next call.
 struct neighbor neighbors_find(struct neighbors *n, const Shard__Group *group);
