@@ -11,6 +11,11 @@
 #include "common/runtime/err.h"
 #include "common/runtime/log.h"
 #include "common/runtime/process.h"
+#include "common/runtime/self.h"
+
+enum {
+    START_SEEDS = 1 << 20, // calls of random_seed() in one incarnation
+};
 
 struct clerk {
     struct node *node;
@@ -32,6 +37,10 @@ static bool add_clerk(struct home *h, const char *folder, const char *name,
     struct clerk *c = &h->clerks[h->count++];
     if (node_open(folder, name, h->count == 1, &c->node) != ERR_OK)
         return false;
+    // Under a harness a restarted process would get the same seeds again, and
+    // so reuse the sessions of its last incarnation.
+    if (h->count == 1)
+        self_get()->seeds += START_SEEDS * node_earlier_starts(c->node);
     c->service = h->kind->start(c->node, arg);
     if (c->service == NULL)
         return false;

@@ -88,6 +88,9 @@ char *node_serve_path(const struct node *n);
 // socket is a warning, except in a test. One system call; any thread.
 bool node_has_socket(struct node *n);
 
+// How often a harness has started this node before; otherwise 0.
+unsigned node_earlier_starts(const struct node *n);
+
 // Whether a harness runs this node, that is, whether it has a fault page. Then
 // the node should answer the harness at a control server (server.h) at this
 // path, which is owned.
