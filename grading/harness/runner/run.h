@@ -19,6 +19,7 @@
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/scratch.h"
 #include "grading/harness/runner/build.h"
+#include "grading/harness/runner/demand_counts.h"
 #include "grading/harness/runner/early.h"
 #include "grading/harness/runner/seed_jobs.h"
 
@@ -63,6 +64,7 @@ struct test {
     char *reached;      // owned; the marks of its seeds; NULL: none
     int stuck;          // seeds
     uint64_t seed_cost; // in calls of the runtime, from its first seed
+    struct demand_counts demands;
 };
 
 struct job {

@@ -134,6 +134,7 @@ void tally_add(struct run *run, struct test *test, uint64_t seed,
         t->counts[i] += json_number(row, plan_kind_text((enum plan_kind)i));
     char *marks = json_text(row, "marks");
     add_marks(&test->reached, marks);
+    demand_counts_add(&test->demands, marks);
     free(marks);
     if (slice_equal(json_field(row, "verdict"), slice_text("pass")))
         return;
@@ -276,6 +277,12 @@ static void print_missing(struct missing *early)
     free(early->example);
 }
 
+static bool check_demands(const struct test *test)
+{
+    return demand_counts_print(&test->demands, test->about.suite,
+                               test->about.name, test->ended);
+}
+
 static bool check_stuck(const struct test *test)
 {
     if (test->stuck == 0)
@@ -358,6 +365,7 @@ int tally_print(struct run *run)
     for (size_t i = 0; i < run->test_count; i++)
         if (!run->deal.hunt || t->failed == 0) {
             fine = check_marks(run->tests[i], &early) && fine;
+            fine = check_demands(run->tests[i]) && fine;
             fine = check_stuck(run->tests[i]) && fine;
         }
     print_missing(&early);

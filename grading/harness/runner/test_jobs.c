@@ -235,4 +235,5 @@ void test_release(struct test *test)
     free(test->to_do);
     free(test->more);
     free(test->reached);
+    demand_counts_release(&test->demands);
 }
