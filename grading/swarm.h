@@ -23,6 +23,17 @@
 //     swarm_run(c, &promise, load_as_work(l));
 //     load_end(l);
 //
+// If the work has `begin`, the generator also *plays the clients*. The seed
+// then draws their habits: whether they wait for answers or arrive at a fixed
+// rate, and how soon they give up. They may crash, whole groups may hang, and
+// links may be slow or narrow. Such a run has one round, with three more
+// phases:
+//
+//     swarm_age              A long history without faults, in some seeds.
+//     swarm_measure          Notes the rate of answers. The storm follows.
+//     swarm_expect_recovery  All faults end, and the clients keep their habits.
+//                            The rate must come back, and no client may starve.
+//
 // Each fault is an event of its own, so a failure shrinks to the few that it
 // needs. With real processes a run is short, and does not check bounds.
 #ifndef GRADING_SWARM_H
@@ -32,6 +43,8 @@
 
 enum {
     SWARM_GROUPS_MAX = 8,
+    // Of its earlier rate, a service must reach so much within `answer_ticks`.
+    SWARM_RECOVERY_PERCENT = 25,
 };
 
 // --- What a lab promises ---------------------------------------------------
@@ -75,6 +88,10 @@ struct swarm_promise {
     bool (*suffices)(void *test, const char *healthy);
     // Whether the service would survive a crash now. Most storms wait for that.
     bool (*can_crash)(void *test);
+
+    // If the generator plays the clients: calls between two groups may take so
+    // many ticks for the whole run.
+    int far_ticks;
 };
 
 // --- The clients -----------------------------------------------------------
@@ -102,6 +119,14 @@ struct swarm_work {
     int64_t data_bytes; // of all values that are stored or under way, at most
     int ticks;          // after so many, a phase costs too much; 0: no limit
     int call_ticks; // each call takes so many, so that little work lasts longer
+
+    // With these two the generator plays the clients, and ignores `step` and
+    // `ticks`. `is_idle` records the end of a client's operation, and returns
+    // false while it runs. `begin` begins one that may take so many ticks; it
+    // returns false, and counts an answer, if swarm_grants leaves it out.
+    bool (*is_idle)(void *arg, const char *client);
+    bool (*begin)(void *arg, const char *client, int ticks);
+    int operations; // after so many, a phase costs too much
 };
 
 // --- Running ---------------------------------------------------------------
@@ -133,6 +158,50 @@ void swarm_expect_answers(struct swarm *s);
 // Borrowed until the next phase.
 const char *swarm_healthy(const struct swarm *s);
 
+// For a service that may stop: the latest fault in the last `ticks` that may
+// have kept the calls of `node` from reaching `other`, in words. NULL: there
+// was none, so nothing excuses a stall. Borrowed until the next call.
+const char *swarm_excuse(struct swarm *s, const char *node, const char *other,
+                         int ticks);
+
+// --- If the generator plays the clients --------------------------------------
+
+// These three phases do nothing otherwise.
+void swarm_age(struct swarm *s);
+void swarm_measure(struct swarm *s);
+void swarm_expect_recovery(struct swarm *s);
+// As swarm_expect_recovery, but the faults go on, and only these clients count.
+// False: nothing was checked, since they had too few answers before the faults.
+bool swarm_expect_rate(struct swarm *s, const char *clients);
+
+// Names for many clients, if a test has none of its own.
+#define SWARM_USERS                                                            \
+    "u1 u2 u3 u4 u5 u6 u7 u8 u9 u10 u11 u12 u13 u14 u15 u16 u17 u18 u19 u20 "  \
+    "u21 u22 u23 u24"
+
+// Draws how many of `clients` take part, and calls `start` for each process,
+// with the names of its few clients and its number from 0.
+void swarm_start_clients(struct cluster *c, const char *clients,
+                         void (*start)(struct cluster *c, const char *names,
+                                       int process));
+
+// --- The operator ----------------------------------------------------------
+
+// Shuts down a whole group that the service no longer needs. It is then not
+// part of the promise, and gets no faults.
+void swarm_stop_group(struct swarm *s, const char *nodes);
+// Starts it again with the same commands and disks. False, and no change, if
+// the fault model has no restarts.
+bool swarm_restart_group(struct swarm *s, const char *nodes);
+
+// --- Counting checks ---------------------------------------------------------
+
+// A hunt prints in how many seeds each demand was checked, and fails if many
+// seeds have never checked one. The generator counts its own; these are for a
+// test's further demands. `what` has a few words.
+void swarm_demands(const char *what);
+void swarm_has_checked(const char *what);
+
 // --- Drawing a workload ----------------------------------------------------
 
 // These depend only on the seed and on `what`, so one more draw in a test
@@ -155,6 +224,8 @@ bool swarm_grants(const char *client, uint64_t k, const char *words);
 #define swarm_storm(...) CLUSTER_AT(swarm_storm(__VA_ARGS__))
 #define swarm_outlast(...) CLUSTER_AT(swarm_outlast(__VA_ARGS__))
 #define swarm_recover(...) CLUSTER_AT(swarm_recover(__VA_ARGS__))
+#define swarm_expect_recovery(...)                                             \
+    CLUSTER_AT(swarm_expect_recovery(__VA_ARGS__))
 #define swarm_expect_answers(...) CLUSTER_AT(swarm_expect_answers(__VA_ARGS__))
 #endif
 

@@ -176,6 +176,12 @@ void load_leave(struct load *l);
 // awkward data first, which load_end reads.
 struct load *load_begin_drawn(struct cluster *c, const char *clients,
                               const char *reader);
+// The same, for a generator that plays the clients. Some seeds first write
+// values of up to the largest size, which load_end reads.
+struct load *load_begin_played(struct cluster *c, const char *clients,
+                               const char *reader);
+// Replaces the spec's `patience`, for a lab that promises another time.
+void load_set_patience(struct load *l, int ticks);
 struct swarm_work load_as_work(struct load *l); // borrows `l`
 
 // So that a failure names the line of the test.
@@ -203,6 +209,7 @@ struct swarm_work load_as_work(struct load *l); // borrows `l`
 #define kv_expect(...) CLUSTER_AT(kv_expect(__VA_ARGS__))
 #define kv_expect_answer(...) CLUSTER_AT(kv_expect_answer(__VA_ARGS__))
 #define load_begin_drawn(...) CLUSTER_AT(load_begin_drawn(__VA_ARGS__))
+#define load_begin_played(...) CLUSTER_AT(load_begin_played(__VA_ARGS__))
 #define load_run(...) CLUSTER_AT(load_run(__VA_ARGS__))
 #define load_end(...) CLUSTER_AT(load_end(__VA_ARGS__))
 #define load_leave(...) CLUSTER_AT(load_leave(__VA_ARGS__))

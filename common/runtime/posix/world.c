@@ -43,6 +43,13 @@ int64_t world_faults_last_until_ms(void)
     return 0;
 }
 
+bool world_has_stalled(const char *node, int64_t since_ms)
+{
+    (void)node;
+    (void)since_ms;
+    return true;
+}
+
 bool world_repeats(void)
 {
     return false;

@@ -83,7 +83,8 @@ enum link_cut { LINK_WHOLE, LINK_SILENT, LINK_REFUSED };
 
 struct cluster {
     const struct cluster_lab *lab;
-    char *folder; // absolute
+    int published_seeds; // of the test
+    char *folder;        // absolute
     uint64_t seed;
     uint32_t flags; // of fault pages, whatever the test says
     uint32_t last_flags;

@@ -1,4 +1,5 @@
 // answers.c - each client gets answers within the promised time.
+#include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/swarm/swarm_private.h"
@@ -40,60 +41,63 @@ uint64_t swarm_answered(const struct swarm *s)
     return all;
 }
 
-static void print_lasting(const struct swarm *s, FILE *out)
+void answers_fail(struct swarm *s, const char *client, const char *text)
 {
+    if (s->work.judge != NULL)
+        s->work.judge(s->work.arg);
+    char *faults = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&faults, &size);
     for (size_t i = 0; i < s->fault_count; i++)
         fprintf(out, "\nthis fault lasts: %s", s->faults[i].words);
     if (s->gone != 0)
         fprintf(out, "\nfailed permanently: %s", nodes_names(s, s->gone).text);
+    if (s->far_ticks > 0)
+        fprintf(out, "\neach call between two groups takes %d ticks",
+                s->far_ticks);
+    if (s->tick_bytes > 0)
+        fprintf(out, "\neach node receives at most %d KiB in a tick",
+                s->tick_bytes >> 10);
+    fclose(out);
+    focus_reset();
+    int64_t span_ns = s->promise->answer_ticks * cluster_tick_ms() * 1000000;
+    if (client != NULL)
+        focus_add_span(focus_now(), FOCUS_NODE, slice_text(client),
+                       clock_now_ns() - span_ns, 0);
+    cluster_fail_waiting(s->c, "%s%s", text, faults);
 }
 
-_Noreturn static void fail_unanswered(struct swarm *s, const char *client)
+// Owned.
+static char *describe_silence(struct swarm *s, const char *client)
 {
-    if (s->work.judge != NULL)
-        s->work.judge(s->work.arg);
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    uint64_t pins =
-        client != NULL ? s->pins[cluster_member(s->c, client)->number] : 0;
     int ticks = s->promise->answer_ticks;
+    if (client == NULL)
+        return xasprintf("no work was finished for %d ticks, although enough "
+                         "nodes are healthy: %s",
+                         ticks, s->healthy_names.text);
+    uint64_t pins = s->pins[cluster_member(s->c, client)->number];
     if (pins != 0)
-        fprintf(
-            out,
+        return xasprintf(
             "%s got no answer for %d ticks through %s, after all faults had "
             "ended\nit could call no other server of that group",
             client, ticks, nodes_names(s, pins).text);
-    else if (client != NULL)
-        fprintf(out,
-                "%s got no answer for %d ticks, although enough servers are "
-                "healthy: %s",
-                client, ticks, s->healthy_names.text);
-    else
-        fprintf(out,
-                "no work was finished for %d ticks, although enough nodes are "
-                "healthy: %s",
-                ticks, s->healthy_names.text);
-    print_lasting(s, out);
-    fclose(out);
-    focus_reset();
-    if (client != NULL)
-        focus_add_span(focus_now(), FOCUS_NODE, slice_text(client),
-                       clock_now_ns() - ticks * cluster_tick_ms() * 1000000, 0);
-    cluster_fail_waiting(s->c, "%s", text);
+    return xasprintf("%s got no answer for %d ticks, although enough servers "
+                     "are healthy: %s",
+                     client, ticks, s->healthy_names.text);
 }
 
 // Returns whether the client still misses answers.
 static bool look_at(struct swarm *s, struct waiter *w)
 {
     uint64_t answered = s->work.answered(s->work.arg, w->client);
+    // A client that the generator plays may rest long between its operations.
+    int ticks = s->promise->answer_ticks + 2 * s->period;
     if (answered > w->answered) {
         w->missing--;
         w->answered = answered;
         w->since_ms = cluster_clock_ms(s->c);
-    } else if (cluster_wait_is_over(s->c, w->since_ms,
-                                    s->promise->answer_ticks)) {
-        fail_unanswered(s, w->client);
+    } else if (cluster_wait_is_over(s->c, w->since_ms, ticks)) {
+        answers_fail(s, w->client, describe_silence(s, w->client));
     }
     return w->missing > 0;
 }
@@ -103,6 +107,7 @@ void swarm_expect_answers(struct swarm *s)
     struct waiter waiters[NAMES_MAX];
     size_t count = list_waiters(s, waiters);
     bool waits = true;
+    s->has_habits = false;
     while (waits && !swarm_is_done(s)) { // ends: in time, or the test fails
         ticks_pass_one(s);
         waits = false;

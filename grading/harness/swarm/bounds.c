@@ -10,33 +10,29 @@
 #include "grading/harness/swarm/swarm_private.h"
 
 enum {
-    CALL_BYTES = 1024,   // of a call and its reply, besides clients' data
     RATE_TICKS_MIN = 50, // over which a rate is averaged
 };
 
-// --- Traffic ---------------------------------------------------------------
-
-static uint64_t bytes_of_clients(struct swarm *s)
+void bounds_declare(const struct swarm *s)
 {
-    uint64_t bytes = 0;
-    for (EACH_NODE(i, s->clients))
-        bytes += nodes_traffic(s, i, s->servers).bytes;
-    return bytes;
+    if (s->promise->bounds.calls > 0)
+        demand_declare(DEMAND_CALLS);
+    if (s->promise->bounds.memory_bytes > 0)
+        demand_declare(DEMAND_SPACE);
 }
+
+// --- Traffic ---------------------------------------------------------------
 
 struct window {
     int ticks;
     uint64_t operations;
-    uint64_t client_bytes; // since the run began: a server may have missed them
-    struct traffic before[NAMES_MAX][NAMES_MAX];
+    uint64_t before[NAMES_MAX][NAMES_MAX]; // calls
 };
 
 static void expect_link(struct swarm *s, const struct window *w, int from,
                         int to)
 {
-    struct traffic now = nodes_traffic(s, from, set_of(to));
-    uint64_t calls = now.calls - w->before[from][to].calls;
-    uint64_t bytes = now.bytes - w->before[from][to].bytes;
+    uint64_t calls = nodes_calls(s, from, set_of(to)) - w->before[from][to];
     uint64_t factor = (uint64_t)s->promise->bounds.calls;
     // The bound is a rate. A shorter window may hold nothing but a burst, such
     // as that of a replica which catches up.
@@ -48,14 +44,6 @@ static void expect_link(struct swarm *s, const struct window *w, int from,
                      " operations: expected at most %" PRIu64 "; got %" PRIu64,
                      name_of(s, from), name_of(s, to), w->ticks, w->operations,
                      most, calls);
-    most = most * CALL_BYTES + factor * w->client_bytes;
-    if (bytes > most && set_has(s->healthy, to))
-        cluster_fail(s->c,
-                     "bytes of calls from %s to %s in %d ticks: expected at "
-                     "most %" PRIu64 "; got %" PRIu64
-                     "\nall calls of clients so far had %" PRIu64 " bytes",
-                     name_of(s, from), name_of(s, to), w->ticks, most, bytes,
-                     w->client_bytes);
 }
 
 void bounds_expect_traffic(struct swarm *s, int ticks)
@@ -67,16 +55,16 @@ void bounds_expect_traffic(struct swarm *s, int ticks)
     struct window *w = xcalloc(1, sizeof *w);
     for (EACH_NODE(from, s->healthy))
         for (EACH_NODE(to, s->servers))
-            w->before[from][to] = nodes_traffic(s, from, set_of(to));
+            w->before[from][to] = nodes_calls(s, from, set_of(to));
     uint64_t answered = swarm_answered(s);
     swarm_pass(s, ticks);
     w->ticks = ticks;
     w->operations = swarm_answered(s) - answered;
-    w->client_bytes = bytes_of_clients(s);
     for (EACH_NODE(from, s->healthy))
         for (EACH_NODE(to, s->servers))
             expect_link(s, w, from, to);
     free(w);
+    demand_note_check(DEMAND_CALLS);
 }
 
 // --- Memory and disks ------------------------------------------------------
@@ -123,4 +111,6 @@ void bounds_expect_space(struct swarm *s)
                          s->work.data_bytes >> 10, ticks);
         swarm_pass(s, 1);
     }
+    if (s->healthy != 0)
+        demand_note_check(DEMAND_SPACE);
 }

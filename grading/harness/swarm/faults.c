@@ -1,9 +1,12 @@
 // faults.c - the faults that last now, and whether one more may begin.
+#include <string.h>
+
+#include "common/runtime/clock.h"
 #include "common/runtime/world.h"
 #include "grading/harness/swarm/swarm_private.h"
 
 enum {
-    STARTS_MAX = 300, // of servers in a run: a simulation has room for 512
+    STARTS_MAX = 300, // of nodes in a run: a simulation has room for 512
 };
 
 static bool is_in_conflict(const struct swarm *s, const struct fault *f)
@@ -35,6 +38,8 @@ static unsigned count_starts(const struct swarm *s)
     unsigned starts = 0;
     for (EACH_NODE(i, s->servers))
         starts += cluster_starts(s->c, name_of(s, i));
+    for (EACH_NODE(i, s->clients)) // only their restarts
+        starts += cluster_starts(s->c, name_of(s, i)) - 1;
     return starts;
 }
 
@@ -90,12 +95,41 @@ bool faults_begin(struct swarm *s, struct fault f, const char *who, uint64_t k)
     return true;
 }
 
+static void note_excuses(struct swarm *s, const struct fault *f)
+{
+    for (EACH_NODE(from, s->servers)) {
+        uint64_t hidden = kind_table[f->kind].target->hides(s, f, from);
+        for (EACH_NODE(to, hidden)) {
+            struct excuse *e = &s->excuses[from * s->c->count + to];
+            e->tick = s->tick;
+            memcpy(e->words, f->words, sizeof e->words);
+        }
+    }
+}
+
+const char *swarm_excuse(struct swarm *s, const char *node, const char *other,
+                         int ticks)
+{
+    for (size_t i = 0; i < s->fault_count; i++)
+        note_excuses(s, &s->faults[i]);
+    int from = cluster_member(s->c, node)->number;
+    int to = cluster_member(s->c, other)->number;
+    const struct excuse *e = &s->excuses[from * s->c->count + to];
+    if (e->words[0] != '\0' && e->tick >= s->tick - ticks)
+        return e->words;
+    int64_t since_ms = clock_now_ms() - ticks * cluster_tick_ms();
+    if (world_has_stalled(node, since_ms) || world_has_stalled(other, since_ms))
+        return "a thread has stalled";
+    return NULL;
+}
+
 static void end_fault(struct swarm *s, size_t index)
 {
     struct fault f = s->faults[index];
     s->fault_count--;
     for (size_t i = index; i < s->fault_count; i++)
         s->faults[i] = s->faults[i + 1];
+    note_excuses(s, &f);
     kind_table[f.kind].end(s, &f);
 }
 
@@ -111,4 +145,13 @@ void faults_end_at(struct swarm *s, uint64_t nodes)
     for (size_t i = s->fault_count; i > 0; i--)
         if ((s->faults[i - 1].victims & nodes) != 0)
             end_fault(s, i - 1);
+}
+
+void faults_end_using(struct swarm *s, uint64_t nodes)
+{
+    for (size_t i = s->fault_count; i > 0; i--) {
+        const struct fault *f = &s->faults[i - 1];
+        if ((f->victims & nodes) != 0 && kind_table[f->kind].uses != 0)
+            end_fault(s, i - 1);
+    }
 }

@@ -7,8 +7,9 @@
 #include "grading/harness/swarm/swarm_private.h"
 
 enum {
-    PASSES_MAX = 8,     // of a point, before a crash or a hold
-    SPLIT_PERCENT = 60, // of all links are cut
+    PASSES_MAX = 8,             // of a point, before a crash or a hold
+    SPLIT_PERCENT = 60,         // of all links are cut
+    NARROW_BYTES_MIN = 1 << 10, // in a tick
     MILD_PERCENT = 10,
     MILD_TICKS = 3,
     CLOCK_STEP_MS = 3600 * 1000,
@@ -242,6 +243,27 @@ static bool delays_much(const struct fault *f)
     return f->message_ticks > MILD_TICKS;
 }
 
+// --- Bandwidth -------------------------------------------------------------
+
+static int tick_bytes_of(const struct fault *f)
+{
+    struct random dice = details_of(f);
+    return dice_scaled(&dice, NARROW_BYTES_MIN, RPC_TICK_BYTES);
+}
+
+static void narrow(struct swarm *s, const struct fault *f)
+{
+    cluster_log_fault(s->c, "%s", f->words);
+    network_limit(tick_bytes_of(f));
+}
+
+static void widen(struct swarm *s, const struct fault *f)
+{
+    (void)f;
+    cluster_log(s->c, "the links have their earlier bandwidth");
+    network_limit(s->tick_bytes);
+}
+
 // --- In words --------------------------------------------------------------
 
 static struct names short_names_of(const struct swarm *s, uint64_t set)
@@ -286,6 +308,13 @@ static void describe_messages(const struct swarm *s, const struct fault *f,
     describe_links(s, f, out);
     fprintf(out, ", %d %% of %s", f->percent,
             method_of(f) != NULL ? f->method : "all calls");
+}
+
+static void describe_bandwidth(const struct swarm *s, const struct fault *f,
+                               FILE *out)
+{
+    (void)s;
+    fprintf(out, "all links to %d bytes a tick", tick_bytes_of(f));
 }
 
 // --- The table -------------------------------------------------------------
@@ -338,6 +367,26 @@ static const struct kind table[] = {
                     .needs = ALLOW_LOSS, .weight = 5, .limps = delays_much},
     [KIND_CLOCK] = {"clock", &on_nodes, set_clock, leave_clock,
                     describe_victims, .needs = ALLOW_CLOCK, .weight = 4},
+    [KIND_HANG] = {"hang", &on_nodes, pause_victims, resume_victims,
+                   describe_victims, .needs = ALLOW_PAUSE, .uses = USES_PROCESS,
+                   .extra = {40, AIM_GROUP, 32, 255}},
+    [KIND_BLOCK_REQUESTS] = {"block", &on_messages, lose_requests, undo,
+                             describe_messages, .needs = ALLOW_LOSS,
+                             .extra = {40, AIM_GROUP, 64, 511}},
+    [KIND_BLOCK_REPLIES] = {"block-replies", &on_messages, lose_replies, undo,
+                            describe_messages, .needs = ALLOW_LOSS,
+                            .extra = {40, AIM_GROUP, 64, 511}},
+    [KIND_NARROW] = {"narrow", &on_nodes, narrow, widen, describe_bandwidth,
+                     .needs = ALLOW_LOSS, .extra = {10, AIM_ALL, 8, 127}},
+    [KIND_KILL_CLIENTS] = {"kill-clients", &on_clients, kill_victims,
+                           restart_victims, describe_victims,
+                           .needs = ALLOW_KILL | ALLOW_RESTART_EMPTY,
+                           .uses = USES_PROCESS, .stops = true,
+                           .extra = {30, AIM_ANY, 2, 63}},
+    [KIND_PAUSE_CLIENTS] = {"pause-clients", &on_clients, pause_victims,
+                            resume_victims, describe_victims,
+                            .needs = ALLOW_PAUSE, .uses = USES_PROCESS,
+                            .extra = {15, AIM_ANY, 8, 127}},
 };
 _Static_assert(sizeof table / sizeof *table == KINDS, "each kind needs a row");
 const struct kind *const kind_table = table;

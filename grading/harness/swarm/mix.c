@@ -16,10 +16,13 @@ enum {
     ROAMING_MAX = 7,         // ticks, the mean stay of a client that roams
     FIRST_CALLS = 31,        // ticks in which most methods are called once
     LASTING_DRAWS = 50,
-    // Sources, besides those for slowness and for roaming.
+    // Sources, besides those for slowness, roaming and extra kinds.
     METHODS_MAX = 4,
-    OTHERS_MAX = SOURCES_MAX - METHODS_MAX - 2,
+    OTHERS_MAX = 6,
 };
+
+_Static_assert(2 + METHODS_MAX + OTHERS_MAX + KINDS <= SOURCES_MAX,
+               "a storm has room for its sources");
 
 // --- Parts of a fault ------------------------------------------------------
 
@@ -33,7 +36,8 @@ static enum fault_kind draw_kind(const struct swarm *s, struct random *dice)
     enum fault_kind drawn = KIND_KILL;
     int weights = 0;
     for (int i = 0; i < KINDS; i++) {
-        if (kind_victims(s, (enum fault_kind)i, s->servers) == 0)
+        if (kind_table[i].weight == 0 ||
+            kind_victims(s, (enum fault_kind)i, s->servers) == 0)
             continue;
         weights += kind_table[i].weight;
         if (dice_between(dice, 1, weights) <= kind_table[i].weight)
@@ -104,8 +108,9 @@ static uint64_t partners_of(const struct swarm *s, enum partners partners,
         return one;
     case PARTNERS_CLIENTS:
         return s->clients;
+    case PARTNERS_OTHERS:
+        return s->servers & ~victims;
     case PARTNERS_ALL:
-    case PARTNERS_KINDS:
         break;
     }
     return s->servers | s->clients;
@@ -150,7 +155,7 @@ static void draw_method(struct swarm *s, const struct source *from,
 void mix_note_activity(struct swarm *s, uint64_t nodes)
 {
     for (EACH_NODE(i, nodes))
-        s->activity[i] = nodes_traffic(s, i, s->servers).calls;
+        s->activity[i] = nodes_calls(s, i, s->servers);
 }
 
 uint64_t mix_busiest(struct swarm *s, uint64_t nodes)
@@ -158,7 +163,7 @@ uint64_t mix_busiest(struct swarm *s, uint64_t nodes)
     uint64_t busiest = 0;
     uint64_t most = 0;
     for (EACH_NODE(i, nodes)) {
-        uint64_t calls = nodes_traffic(s, i, s->servers).calls - s->activity[i];
+        uint64_t calls = nodes_calls(s, i, s->servers) - s->activity[i];
         if (busiest == 0 || calls > most) {
             busiest = set_of(i);
             most = calls;
@@ -198,7 +203,7 @@ static struct source draw_source(struct swarm *s, int storm_ticks,
     enum fault_kind kind = draw_kind(s, dice);
     struct source from = {.pattern = draw_pattern(s, kind, dice)};
     from.aim = draw_aim(kind, dice);
-    from.partners = (enum partners)dice_between(dice, 0, PARTNERS_KINDS - 1);
+    from.partners = (enum partners)dice_between(dice, 0, PARTNERS_CLIENTS);
     from.focus = draw_focus(&from.pattern, dice);
     from.candidates = kind_victims(s, kind, s->servers);
     uint64_t first = dice_one_of(dice, from.candidates);
@@ -285,10 +290,37 @@ static void add_source(struct swarm *s, struct source from)
     s->sources[s->source_count++] = from;
 }
 
-void mix_draw(struct swarm *s, int storm_ticks)
+// The source's name and dice depend on no other source.
+static void draw_extra(struct swarm *s, enum fault_kind kind, int storm_ticks)
+{
+    const struct extra *extra = &kind_table[kind].extra;
+    struct random dice =
+        dice_for(s->c, kind_table[kind].name, (uint64_t)s->round);
+    if (!dice_percent(&dice, extra->percent))
+        return;
+    struct source *from = &s->sources[s->source_count++];
+    *from = (struct source){
+        .pattern = {.kind = kind,
+                    .direction = CALLS_IN,
+                    .percent = 100,
+                    .key = random_next(&dice)},
+        .aim = extra->aim,
+        .partners = PARTNERS_OTHERS,
+        .candidates = kind_victims(s, kind, s->servers | s->clients),
+    };
+    snprintf(from->name, sizeof from->name, "%s-%d", kind_table[kind].name,
+             s->round);
+    from->focus = draw_focus(&from->pattern, &dice);
+    from->spreads = dice_percent(&dice, 50);
+    from->mean_ticks =
+        dice_scaled(&dice, extra->least_ticks, extra->most_ticks);
+    from->mean_gap = dice_scaled(&dice, 1, from->mean_ticks);
+    from->next_tick = s->tick + dice_scaled(&dice, 0, storm_ticks / 2);
+}
+
+static void draw_weighted(struct swarm *s, int storm_ticks)
 {
     struct random dice = dice_for(s->c, "mix", (uint64_t)s->round);
-    s->source_count = 0;
     if (dice_percent(&dice, 50))
         add_source(s, draw_slowness(s, &dice));
     int methods =
@@ -301,6 +333,33 @@ void mix_draw(struct swarm *s, int storm_ticks)
                              : dice_between(&dice, 1, OTHERS_MAX);
     for (int i = 0; i < others; i++)
         add_source(s, draw_source(s, storm_ticks, &dice));
+}
+
+void mix_draw(struct swarm *s, int storm_ticks)
+{
+    uint64_t seed = cluster_seed(s->c);
+    bool is_published = seed >= 1 && seed <= (uint64_t)s->c->published_seeds;
+    bool has_extras = swarm_plays_clients(s) && !is_published;
+    s->source_count = 0;
+    // Some stalls need a service that works well, apart from one long fault.
+    if (!has_extras || swarm_draws(s->c, "many small faults", 50))
+        draw_weighted(s, storm_ticks);
+    for (int kind = 0; has_extras && kind < KINDS; kind++)
+        draw_extra(s, (enum fault_kind)kind, storm_ticks);
+}
+
+// Mostly the whole group of `one`, unless a fault of messages would then have
+// none to affect.
+static uint64_t draw_in_group(struct swarm *s, const struct source *from,
+                              uint64_t one, struct random *dice)
+{
+    uint64_t group = from->candidates & nodes_of_groups(s, one) & ~s->gone;
+    uint64_t calls = 0;
+    for (EACH_NODE(i, s->servers & ~group))
+        calls += nodes_calls(s, i, group);
+    if (has_messages(from->pattern.kind) && calls == 0)
+        return one;
+    return dice_percent(dice, 80) ? group : dice_some_of(dice, group);
 }
 
 static uint64_t draw_victims(struct swarm *s, const struct source *from,
@@ -317,6 +376,8 @@ static uint64_t draw_victims(struct swarm *s, const struct source *from,
         return some;
     case AIM_ALL:
         return from->candidates;
+    case AIM_GROUP:
+        return draw_in_group(s, from, one, dice);
     case AIM_SAME:
     case AIM_ANY:
         break;
@@ -334,10 +395,14 @@ struct fault mix_next(struct swarm *s, struct source *from)
     from->next_tick =
         s->tick + f.ticks + dice_between(&dice, 0, 2 * from->mean_gap);
     f.key = random_next(&dice);
+    from->candidates &=
+        s->servers | s->clients; // a group may have been stopped
     f.victims = draw_victims(s, from, &dice);
     f.partners = partners_of(s, from->partners, f.victims, &dice);
     if (from->focus != ON_ALL_METHODS)
         draw_method(s, from, &f);
+    if (from->spreads && method_of(&f) != NULL)
+        f.victims = f.partners = s->servers;
     return f;
 }
 
@@ -351,7 +416,7 @@ struct fault mix_lasting(struct swarm *s, uint64_t victims, bool silent,
     do { // ends: after LASTING_DRAWS
         f = draw_pattern(s, draw_kind(s, dice), dice);
         enum partners partners =
-            (enum partners)dice_between(dice, 0, PARTNERS_KINDS - 1);
+            (enum partners)dice_between(dice, 0, PARTNERS_CLIENTS);
         if (silent || dice_percent(dice, 40))
             partners = PARTNERS_ALL;
         if (silent)

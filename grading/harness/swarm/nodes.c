@@ -3,7 +3,7 @@
 
 #include "grading/harness/swarm/swarm_private.h"
 
-struct names nodes_names(const struct swarm *s, uint64_t set)
+struct names names_of(const struct cluster *c, uint64_t set)
 {
     struct names names;
     char *end = names.text;
@@ -11,9 +11,14 @@ struct names nodes_names(const struct swarm *s, uint64_t set)
     for (EACH_NODE(i, set)) {
         if (end > names.text)
             *end++ = ' ';
-        end = stpcpy(end, name_of(s, i));
+        end = stpcpy(end, c->members[i].name);
     }
     return names;
+}
+
+struct names nodes_names(const struct swarm *s, uint64_t set)
+{
+    return names_of(s->c, set);
 }
 
 uint64_t nodes_started(struct cluster *c, const char *names)
@@ -101,16 +106,15 @@ uint64_t nodes_with_method(struct swarm *s, uint64_t set, const char *method)
     return having;
 }
 
-struct traffic nodes_traffic(struct swarm *s, int from, uint64_t to)
+uint64_t nodes_calls(struct swarm *s, int from, uint64_t to)
 {
-    struct traffic sum = {0};
+    uint64_t sum = 0;
     struct count_page *page =
         member_counts(s->c, &s->c->members[from], s->c->count);
     for (int m = 0; m < COUNT_METHODS_MAX; m++)
         for (EACH_NODE(i, to)) {
             const struct count *cell = count_at(page, i, m);
-            sum.calls += cell->requests_sent + cell->refused;
-            sum.bytes += cell->request_bytes + cell->reply_bytes;
+            sum += cell->requests_sent + cell->refused;
         }
     member_counts_close(page);
     return sum;

@@ -11,6 +11,7 @@ enum {
     // In ticks:
     WARM_UP_MAX = 32,
     STORM_MIN = 16,
+    OUTAGE_MIN = 128, // a storm that outlasts the deadlines of played clients
     STORM_MAX = 1000,
     STEADY_MIN = 8, // after the first answers, while faults last
     STEADY_MAX = 127,
@@ -36,7 +37,9 @@ void swarm_storm(struct swarm *s)
 {
     int most =
         s->promise->storm_ticks > 0 ? s->promise->storm_ticks : STORM_MAX;
-    int ticks = phase_ticks(s, "storm", STORM_MIN, most);
+    int least = swarm_plays_clients(s) ? OUTAGE_MIN : STORM_MIN;
+    int ticks = phase_ticks(s, "storm", least, most);
+    s->has_habits = true;
     cluster_log(s->c, "a storm of %d ticks begins", ticks);
     rely_on(s, 0);
     mix_draw(s, ticks);
@@ -46,8 +49,22 @@ void swarm_storm(struct swarm *s)
 void swarm_heal(struct swarm *s)
 {
     s->source_count = 0;
-    faults_end_at(s, s->servers);
+    faults_end_at(s, UINT64_MAX);
     rely_on(s, s->servers & ~s->gone);
+}
+
+void swarm_expect_recovery(struct swarm *s)
+{
+    if (!swarm_plays_clients(s))
+        return;
+    cluster_log(s->c, "all faults end, and the clients keep their habits");
+    swarm_heal(s);
+    // Where no call is refused, each call to a crashed server costs a timeout.
+    uint32_t flags = cluster_last_flags(s->c);
+    cluster_flags(s->c, flags & ~(uint32_t)FAULT_NO_REFUSED);
+    if (swarm_expect_rate(s, s->promise->clients))
+        demand_note_check(DEMAND_RATE);
+    cluster_flags(s->c, flags);
 }
 
 // --- Faults that last ------------------------------------------------------
@@ -127,6 +144,8 @@ void swarm_outlast(struct swarm *s)
     swarm_expect_answers(s);
     bounds_expect_traffic(s, phase_ticks(s, "steady", STEADY_MIN, STEADY_MAX));
     swarm_expect_answers(s);
+    if (others != 0)
+        demand_note_check(DEMAND_OUTLAST);
     if (!s->promise->bounds.needs_all)
         bounds_expect_space(s);
     s->returning = others;
@@ -201,16 +220,20 @@ static void expect_caught_up(struct swarm *s, uint64_t returned)
         swarm_expect_answers(s);
         swarm_expect_answers(s);
         unpin_all(s, number);
+        demand_note_check(DEMAND_CATCH_UP);
     }
     if (is_silent)
         cluster_flags(s->c, flags);
 }
 
-// Servers may need clients of their own to free their memory.
+// Servers may need clients of their own to free their memory. A client calls
+// one server of each group.
 static void expect_space_of_all(struct swarm *s)
 {
     unsigned number = cluster_last_fault(s->c) + 1;
-    if (set_size(s->clients) < set_size(s->servers) || s->gone != 0)
+    bool has_idle_server =
+        nth_of_groups(s, s->servers, set_size(s->clients), false) != 0;
+    if (has_idle_server || s->gone != 0)
         return;
     int n = 0;
     for (EACH_NODE(client, s->clients))
@@ -235,6 +258,18 @@ void swarm_recover(struct swarm *s)
 
 // --- A whole run -----------------------------------------------------------
 
+static void declare_demands(const struct swarm *s)
+{
+    for (EACH_NODE(i, s->servers))
+        if (nodes_are_enough(s, s->servers & ~set_of(i)))
+            demand_declare(DEMAND_OUTLAST);
+    if (s->clients != 0 && nth_of_groups(s, s->servers, 0, false) != 0)
+        demand_declare(DEMAND_CATCH_UP);
+    if (swarm_plays_clients(s))
+        demand_declare(DEMAND_RATE);
+    bounds_declare(s);
+}
+
 struct swarm *swarm_begin(struct cluster *c,
                           const struct swarm_promise *promise,
                           struct swarm_work work)
@@ -243,6 +278,8 @@ struct swarm *swarm_begin(struct cluster *c,
     s->c = c;
     s->promise = promise;
     s->work = work;
+    s->excuses =
+        xcalloc((size_t)c->count * (size_t)c->count, sizeof *s->excuses);
     s->flags = cluster_last_flags(c);
     for (size_t g = 0; g < SWARM_GROUPS_MAX; g++) {
         s->groups[g] = nodes_started(c, promise->groups[g].nodes);
@@ -252,13 +289,17 @@ struct swarm *swarm_begin(struct cluster *c,
     if (s->servers == 0 || promise->answer_ticks <= 0)
         cluster_fail(c, "a swarm's promise needs a group of started nodes, and "
                         "answer_ticks");
-    bool is_cheap = world_is_simulated() && work.data_bytes <= MUCH_DATA;
+    bool is_cheap = world_is_simulated() && work.data_bytes <= MUCH_DATA &&
+                    !swarm_plays_clients(s);
     s->rounds = is_cheap ? swarm_draw(c, "rounds", 1, ROUNDS_MAX) : 1;
     s->is_careful = promise->can_crash != NULL &&
                     !swarm_draws(c, "servers crash at any time", 20);
     world_may_stall();
     network_draw(s);
-    if (!swarm_draws(c, "faults from the start", 25))
+    declare_demands(s);
+    if (swarm_plays_clients(s))
+        clients_draw(s);
+    else if (!swarm_draws(c, "faults from the start", 25))
         swarm_pass(s, phase_ticks(s, "warm-up", 1, WARM_UP_MAX));
     return s;
 }
@@ -275,6 +316,7 @@ void swarm_end(struct swarm *s)
 {
     swarm_heal(s);
     network_restore(s);
+    free(s->excuses);
     free(s);
 }
 
@@ -282,8 +324,11 @@ void swarm_run(struct cluster *c, const struct swarm_promise *promise,
                struct swarm_work work)
 {
     struct swarm *s = swarm_begin(c, promise, work);
+    swarm_age(s);
     while (swarm_next_round(s)) {
+        swarm_measure(s);
         swarm_storm(s);
+        swarm_expect_recovery(s);
         swarm_outlast(s);
         swarm_recover(s);
     }

@@ -4,13 +4,17 @@
 //
 //     dice.c      keyed random numbers
 //     nodes.c     sets of nodes, and what the promise says about them
+//     demands.c   counts what a run has checked
 //     network.c   the conditions of the network that last for a whole run
 //     targets.c   what faults can hit: nodes, points, links, messages
 //     kinds.c     the kinds of faults: how each begins, ends and is described
 //     faults.c    the faults that last now
 //     mix.c       draws the sources of faults, and the faults of a source
+//     operator.c  stops and restarts whole groups
+//     clients.c   draws the clients' habits, and begins their operations
 //     ticks.c     lets time pass
 //     answers.c   demands answers
+//     rates.c     demands that the rate of answers recovers
 //     bounds.c    demands bounded memory, disks and traffic
 //     phases.c    a round
 //
@@ -24,7 +28,7 @@
 #include "grading/swarm.h"
 
 enum {
-    SOURCES_MAX = 12,
+    SOURCES_MAX = 48,
     FAULTS_MAX = 32, // that last at the same time
     FOREVER = INT_MAX / 2,
     WORDS_BYTES = 80,
@@ -59,6 +63,12 @@ enum fault_kind {
     KIND_LATE,
     KIND_DELAY,
     KIND_CLOCK,
+    KIND_HANG,
+    KIND_BLOCK_REQUESTS,
+    KIND_BLOCK_REPLIES,
+    KIND_NARROW,
+    KIND_KILL_CLIENTS,
+    KIND_PAUSE_CLIENTS,
     KINDS,
 };
 
@@ -92,6 +102,16 @@ static inline const char *method_of(const struct fault *f)
 // What a fault occupies at its victims: no two faults have the same at once.
 enum { USES_PROCESS = 1, USES_SOCKET = 2 };
 
+// How a source finds the victim of each of its faults.
+enum aim {
+    AIM_SAME,    // one node, which flaps
+    AIM_ANY,     // another one each time
+    AIM_BUSIEST, // the one that has lately made most calls
+    AIM_SOME,    // several at once
+    AIM_ALL,
+    AIM_GROUP, // mostly all nodes of one group, otherwise some of them
+};
+
 struct target {
     // The nodes of `set` that can be victims of a kind with these needs.
     uint64_t (*victims)(const struct swarm *s, unsigned needs, uint64_t set);
@@ -99,6 +119,8 @@ struct target {
     uint64_t (*receivers)(const struct swarm *s, const struct fault *f);
     // Whether the fault would affect anything, and the fault pages have room.
     bool (*fits)(struct swarm *s, const struct fault *f);
+    // The nodes that the calls of node `from` may not reach during the fault.
+    uint64_t (*hides)(struct swarm *s, const struct fault *f, int from);
 };
 
 struct kind {
@@ -119,17 +141,17 @@ struct kind {
     // Whether the fault leaves a link neither dead nor nearly well. NULL:
     // never.
     bool (*limps)(const struct fault *f);
+
+    // A new kind has this instead of a weight, which would change every seed.
+    // It is drawn by dice of its own, where the generator plays the clients,
+    // and never in a published seed.
+    struct extra {
+        int percent; // of the storms
+        enum aim aim;
+        int least_ticks, most_ticks; // the mean of a fault
+    } extra;
 };
 extern const struct kind *const kind_table; // by enum fault_kind
-
-// How a source finds the victim of each of its faults.
-enum aim {
-    AIM_SAME,    // one node, which flaps
-    AIM_ANY,     // another one each time
-    AIM_BUSIEST, // the one that has lately made most calls
-    AIM_SOME,    // several at once
-    AIM_ALL,
-};
 
 enum partners {
     PARTNERS_ALL,
@@ -137,7 +159,7 @@ enum partners {
     PARTNERS_GROUP,
     PARTNERS_ONE,
     PARTNERS_CLIENTS,
-    PARTNERS_KINDS,
+    PARTNERS_OTHERS, // the servers that are not victims: for extra kinds
 };
 
 enum focus_on { ON_ALL_METHODS, ON_CALLED_METHOD, ON_ANY_METHOD };
@@ -150,6 +172,7 @@ struct source {
     enum aim aim;
     enum partners partners;
     enum focus_on focus;
+    bool spreads; // once it has drawn a method, that fails at all servers
     uint64_t candidates; // for victims
     int mean_ticks;      // of a fault
     int mean_gap;        // between two faults, in ticks
@@ -161,6 +184,19 @@ struct names {
     char text[NAMES_MAX * (NODE_NAME_MAX + 1)];
 };
 
+// A client that the generator plays.
+struct player {
+    int deadline; // ticks after which it gives up, by its habit
+    int next_tick;
+    uint64_t begun, left_out; // operations
+};
+
+// The latest fault that has hidden one node from another.
+struct excuse {
+    int tick;                // its last one
+    char words[WORDS_BYTES]; // "": there was none
+};
+
 struct swarm {
     struct cluster *c;
     const struct swarm_promise *promise;
@@ -170,10 +206,12 @@ struct swarm {
     uint64_t clients;
     int round, rounds;
     int tick;
-    int call_ticks;     // that each call between servers takes
-    unsigned slow_rule; // the number of the rule for that
-    uint32_t flags;     // the test's own (cluster_flags)
-    bool is_careful;    // crashes wait for promise->can_crash
+    int call_ticks;                 // that each call between servers takes
+    int far_ticks;                  // the same between two groups
+    unsigned first_rule, last_rule; // the numbers of the rules for these
+    int tick_bytes;  // that a node can receive in a tick; 0: any number
+    uint32_t flags;  // the test's own (cluster_flags)
+    bool is_careful; // crashes wait for promise->can_crash
 
     struct source sources[SOURCES_MAX];
     size_t source_count;
@@ -189,11 +227,26 @@ struct swarm {
     uint64_t lasting[NAMES_MAX];  // lasting faults of each server so far
     // For each client, the only servers of their groups that it may call.
     uint64_t pins[NAMES_MAX];
+    struct excuse *excuses; // by caller and receiver
+
+    // If the generator plays the clients:
+    struct player players[NAMES_MAX];
+    int period;          // mean ticks between two operations of a client
+    bool has_fixed_rate; // exactly so many, whatever the answers
+    int patient_period;  // the same without habits
+    bool has_habits;     // now; otherwise all clients are patient
+    uint64_t measured[NAMES_MAX]; // each client's answers in swarm_measure
+    int measured_ticks;           // its length; 0: the rate is not known
 };
 
 static inline bool swarm_is_done(const struct swarm *s)
 {
     return s->work.is_done != NULL && s->work.is_done(s->work.arg);
+}
+
+static inline bool swarm_plays_clients(const struct swarm *s)
+{
+    return s->work.begin != NULL;
 }
 
 // --- nodes.c ---
@@ -227,6 +280,7 @@ static inline const char *name_of(const struct swarm *s, int number)
     return s->c->members[number].name;
 }
 
+struct names names_of(const struct cluster *c, uint64_t set);
 struct names nodes_names(const struct swarm *s, uint64_t set);
 uint64_t nodes_started(struct cluster *c, const char *names); // NULL: none
 uint64_t nodes_running(struct swarm *s, uint64_t set);
@@ -239,21 +293,31 @@ uint64_t nodes_of_groups(const struct swarm *s, uint64_t set);
 // Whether each group has as many of these nodes as it needs.
 bool nodes_are_enough(const struct swarm *s, uint64_t set);
 
-// What a node has sent to the nodes `to`, and what they have replied.
-struct traffic {
-    uint64_t calls; // the refused ones too
-    uint64_t bytes;
+// The calls that a node has made to the nodes `to`, also the refused ones.
+uint64_t nodes_calls(struct swarm *s, int from, uint64_t to);
+
+// --- demands.c ---
+
+enum demand {
+    DEMAND_OUTLAST,
+    DEMAND_CATCH_UP,
+    DEMAND_CALLS,
+    DEMAND_SPACE,
+    DEMAND_RATE,
 };
-struct traffic nodes_traffic(struct swarm *s, int from, uint64_t to);
+void demand_declare(enum demand demand);
+void demand_note_check(enum demand demand);
 
 // --- network.c ---
 
 void network_draw(struct swarm *s);
+void network_limit(int tick_bytes); // as in struct swarm
 void network_restore(struct swarm *s);
 
 // --- targets.c ---
 
-extern const struct target on_nodes, on_points, on_links, on_messages;
+extern const struct target on_nodes, on_points, on_clients, on_links,
+    on_messages;
 
 // The partners that the victims can be cut off from.
 uint64_t links_far_side(const struct swarm *s, const struct fault *f);
@@ -281,6 +345,8 @@ bool faults_allow(struct swarm *s, const struct fault *f);
 void faults_end_due(struct swarm *s);
 // Ends all faults that harm one of these nodes.
 void faults_end_at(struct swarm *s, uint64_t nodes);
+// The same for those that occupy a process or a socket.
+void faults_end_using(struct swarm *s, uint64_t nodes);
 
 // --- mix.c ---
 
@@ -296,6 +362,12 @@ void mix_note_activity(struct swarm *s, uint64_t nodes);
 struct fault mix_lasting(struct swarm *s, uint64_t victims, bool silent,
                          struct random *dice);
 
+// --- clients.c ---
+
+// Draws the habits, and sets work.ticks.
+void clients_draw(struct swarm *s);
+void clients_step(struct swarm *s);
+
 // --- ticks.c ---
 
 void ticks_pass_one(struct swarm *s);
@@ -307,9 +379,13 @@ int phase_ticks(const struct swarm *s, const char *phase, int least, int most);
 // --- answers.c ---
 
 uint64_t swarm_answered(const struct swarm *s); // of all clients
+// Fails the test with `text` and the faults that last. `client` may be NULL.
+_Noreturn void answers_fail(struct swarm *s, const char *client,
+                            const char *text);
 
 // --- bounds.c ---
 
+void bounds_declare(const struct swarm *s);
 // Passes so many ticks, in which healthy servers must not send too much.
 void bounds_expect_traffic(struct swarm *s, int ticks);
 // Passes ticks until no healthy server has too much in memory or on its disk.

@@ -9,7 +9,7 @@ static uint64_t allowing_nodes(const struct swarm *s, unsigned needs,
 {
     if ((needs & ALLOW_SOCKET) != 0)
         set = nodes_serving(s, set);
-    return nodes_allowing(s, set, needs);
+    return nodes_allowing(s, set & s->servers, needs);
 }
 
 static uint64_t serving_victims(const struct swarm *s, const struct fault *f)
@@ -24,10 +24,36 @@ static bool always_fits(struct swarm *s, const struct fault *f)
     return true;
 }
 
+static uint64_t hides_victims(struct swarm *s, const struct fault *f, int from)
+{
+    return set_has(f->victims, from) ? s->servers : f->victims;
+}
+
 const struct target on_nodes = {
     .victims = allowing_nodes,
     .receivers = serving_victims,
     .fits = always_fits,
+    .hides = hides_victims,
+};
+
+// --- Processes of clients ----------------------------------------------------
+
+// The first client of a process stands for all of its clients.
+static uint64_t client_processes(const struct swarm *s, unsigned needs,
+                                 uint64_t set)
+{
+    uint64_t firsts = 0;
+    for (EACH_NODE(i, set & s->clients))
+        if (s->c->members[i].home == i)
+            firsts |= set_of(i);
+    return nodes_allowing(s, firsts, needs);
+}
+
+const struct target on_clients = {
+    .victims = client_processes,
+    .receivers = serving_victims,
+    .fits = always_fits,
+    .hides = hides_victims,
 };
 
 // --- Points in a node's code -----------------------------------------------
@@ -53,6 +79,7 @@ const struct target on_points = {
     .victims = allowing_nodes,
     .receivers = serving_victims,
     .fits = point_fits,
+    .hides = hides_victims,
 };
 
 // --- Links -----------------------------------------------------------------
@@ -67,10 +94,21 @@ static bool has_far_side(struct swarm *s, const struct fault *f)
     return links_far_side(s, f) != 0;
 }
 
+static uint64_t hides_far_side(struct swarm *s, const struct fault *f, int from)
+{
+    uint64_t far_side = links_far_side(s, f);
+    if (set_has(f->victims, from) && f->direction != CALLS_IN)
+        return far_side;
+    if (set_has(far_side, from) && f->direction != CALLS_OUT)
+        return f->victims;
+    return 0;
+}
+
 const struct target on_links = {
     .victims = allowing_nodes,
     .receivers = serving_victims,
     .fits = has_far_side,
+    .hides = hides_far_side,
 };
 
 // --- Messages --------------------------------------------------------------
@@ -79,7 +117,7 @@ const struct target on_links = {
 static uint64_t callers_or_receivers(const struct swarm *s, unsigned needs,
                                      uint64_t set)
 {
-    return nodes_allowing(s, s->servers, needs) != 0 ? set : 0;
+    return nodes_allowing(s, s->servers, needs) != 0 ? set & s->servers : 0;
 }
 
 uint64_t messages_senders(const struct fault *f)
@@ -129,8 +167,15 @@ void messages_inject(struct swarm *s, const struct fault *f,
     cluster_inject(s->c, &rule);
 }
 
+static uint64_t hides_receivers(struct swarm *s, const struct fault *f,
+                                int from)
+{
+    return set_has(messages_senders(f), from) ? receivers_of(s, f) : 0;
+}
+
 const struct target on_messages = {
     .victims = callers_or_receivers,
     .receivers = possible_receivers,
     .fits = rule_fits,
+    .hides = hides_receivers,
 };

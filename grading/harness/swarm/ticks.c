@@ -38,7 +38,10 @@ void ticks_pass_one(struct swarm *s)
     int first_ms = dice_scaled(&dice, 0, tick_ms);
     if (s->work.on_tick != NULL)
         s->work.on_tick(s->work.test);
-    s->work.step(s->work.arg);
+    if (swarm_plays_clients(s))
+        clients_step(s);
+    else
+        s->work.step(s->work.arg);
     sleep_ms(s, first_ms);
     faults_end_due(s);
     if (!swarm_is_done(s))

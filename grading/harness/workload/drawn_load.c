@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/kv/store.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/world.h"
 #include "grading/harness/workload/load_private.h"
@@ -16,11 +17,13 @@ enum {
     DATA_MAX = 6 << 20,
     TICK_BYTES = 640 << 10, // that all clients write in a tick, at most
     SMALL_VALUE = 1 << 10,  // of the Appends that follow a Put
+    LARGE_MIN = 128 << 10,
     AWKWARD_DATA = 64 << 10,
     // The cost of a phase: in operations, each of which counts once more for
     // every OPERATION_BYTES.
     PHASE_OPERATIONS = 1200,
     OPERATION_BYTES = 8 << 10,
+    PLAYED_OPERATIONS = 400,
 };
 
 // --- Drawing ---------------------------------------------------------------
@@ -58,14 +61,19 @@ static void draw_bulk(struct cluster *c, int clients, struct load_spec *spec)
 }
 
 // Appends show best which operations have run, and how often.
-static void draw_small(struct cluster *c, struct load_spec *spec)
+static void draw_operations(struct cluster *c, struct load_spec *spec)
 {
-    if (swarm_draws(c, "padded values", 20))
-        spec->value_bytes = swarm_draw(c, "bytes of a value", 16, 16 << 10);
     spec->keys = (unsigned)swarm_draw(c, "keys", 1, 2 * FEW_KEYS);
     spec->get_percent = (unsigned)swarm_draw(c, "percent of Gets", 8, 63);
     int puts = swarm_draw(c, "percent of Puts", 2, 31);
     spec->append_percent = 100 - spec->get_percent - (unsigned)puts;
+}
+
+static void draw_small(struct cluster *c, struct load_spec *spec)
+{
+    if (swarm_draws(c, "padded values", 20))
+        spec->value_bytes = swarm_draw(c, "bytes of a value", 16, 16 << 10);
+    draw_operations(c, spec);
     int least = swarm_draws(c, "hurried clients", 25) ? 0 : 4;
     spec->rest = swarm_draw(c, "ticks between operations", least,
                             least > 0 ? REST_MAX : 3);
@@ -102,6 +110,33 @@ struct load *load_begin_drawn(struct cluster *c, const char *clients,
     return l;
 }
 
+struct load *load_begin_played(struct cluster *c, const char *clients,
+                               const char *reader)
+{
+    int count = 0;
+    char *started = started_of(c, clients, &count);
+    struct load_spec spec = {.clients = started, .reader = reader};
+    draw_operations(c, &spec);
+    struct load *l = load_begin(c, &spec);
+    l->spec.clients = clients;
+    free(started);
+    l->is_played = true;
+    for (int i = 0; i < count;
+         i++) // so each says whether an operation may have run
+        l->workers[i].has_short_deadlines = true;
+    if (world_is_simulated() && swarm_draws(c, "large values", 25)) {
+        load_put_large(
+            l, swarm_draw(c, "bytes of a value", LARGE_MIN, STORE_VALUE_MAX));
+        load_put_large(l, STORE_VALUE_MAX);
+    }
+    return l;
+}
+
+void load_set_patience(struct load *l, int ticks)
+{
+    l->spec.patience = ticks;
+}
+
 // --- As the work of a swarm ------------------------------------------------
 
 static void step(void *load)
@@ -109,13 +144,27 @@ static void step(void *load)
     load_step(load);
 }
 
-static uint64_t answered(void *load, const char *client)
+static struct worker *worker_of(struct load *l, const char *client)
 {
-    const struct load *l = load;
     for (size_t i = 0; i < l->worker_count; i++)
         if (client != NULL && strcmp(l->workers[i].name, client) == 0)
-            return l->workers[i].answered;
+            return &l->workers[i];
     cluster_fail(l->c, "the promise's clients are not those of the load");
+}
+
+static uint64_t answered(void *load, const char *client)
+{
+    return worker_of(load, client)->answered;
+}
+
+static bool is_idle(void *load, const char *client)
+{
+    return load_is_idle(load, worker_of(load, client));
+}
+
+static bool begin(void *load, const char *client, int ticks)
+{
+    return load_begin_next(load, worker_of(load, client), ticks);
 }
 
 static void rely_on(void *load, const char *healthy)
@@ -135,8 +184,11 @@ struct swarm_work load_as_work(struct load *l)
         .step = step,
         .answered = answered,
         .rely_on = rely_on,
-        .data_bytes =
-            values * (l->spec.value_bytes + SMALL_VALUE) + AWKWARD_DATA,
+        .data_bytes = values * (l->spec.value_bytes + SMALL_VALUE) +
+                      AWKWARD_DATA + (int64_t)l->large_values * STORE_VALUE_MAX,
         .ticks = PHASE_OPERATIONS * (2 + l->spec.rest) / 2 / cost,
+        .is_idle = is_idle,
+        .begin = l->is_played ? begin : NULL,
+        .operations = PLAYED_OPERATIONS,
     };
 }

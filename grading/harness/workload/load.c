@@ -211,7 +211,7 @@ static void note_answer(struct load *l, struct worker *w,
 }
 
 // Has its operation ended? Then that is noted.
-static bool is_idle(struct load *l, struct worker *w)
+bool load_is_idle(struct load *l, struct worker *w)
 {
     if (!w->runs)
         return true;
@@ -236,7 +236,7 @@ static bool keep_to_limit(const struct load *l, char key[TEXT_MAX])
 
 // The next operation of a client that is idle. In a simulation that replays a
 // part of a run it may be one that is left out.
-static void begin_next(struct load *l, struct worker *w)
+bool load_begin_next(struct load *l, struct worker *w, int ticks)
 {
     static const char *const kinds[] = {
         [LINEAR_GET] = "Get", [LINEAR_PUT] = "Put", [LINEAR_APPEND] = "Append"};
@@ -247,7 +247,8 @@ static void begin_next(struct load *l, struct worker *w)
         w->next_ms = clock_now_ms() +
                      cluster_tick_ms() * (int64_t)random_below(
                                              &dice, (uint64_t)l->spec.rest + 1);
-    int ticks = w->has_short_deadlines && !l->is_patient
+    if (ticks == 0)
+        ticks = w->has_short_deadlines && !l->is_patient
                     ? 1 << random_below(&dice, SHORT_DEADLINES)
                     : l->spec.patience;
     bool is_new = l->spec.keys > 1 && random_below(&dice, NEW_KEY_ODDS) == 0;
@@ -265,7 +266,7 @@ static void begin_next(struct load *l, struct worker *w)
     if (!world_grants(PLAN_OP, w->name, w->begun, words)) {
         l->left_out++;
         w->answered++;
-        return;
+        return false;
     }
     if (is_usual && kind != LINEAR_GET)
         l->appends[key] = kind == LINEAR_PUT ? 0 : l->appends[key] + 1;
@@ -273,6 +274,7 @@ static void begin_next(struct load *l, struct worker *w)
         is_usual && kind == LINEAR_PUT ? (uint64_t)l->spec.value_bytes / 2 : 0;
     begin_operation(l, w, name, kind, ticks,
                     half + random_below(&dice, half + 1));
+    return true;
 }
 
 static bool may_begin(const struct load *l, const struct worker *w)
@@ -285,8 +287,8 @@ void load_step(struct load *l)
 {
     for (size_t i = 0; i < l->worker_count; i++) {
         struct worker *w = &l->workers[i];
-        if (is_idle(l, w) && may_begin(l, w))
-            begin_next(l, w);
+        if (load_is_idle(l, w) && may_begin(l, w))
+            load_begin_next(l, w, 0);
     }
 }
 
@@ -319,7 +321,7 @@ static void await_all(struct load *l)
         struct worker *w = &l->workers[i];
         if (w->runs)
             kv_end(l->c, w->name); // fails if it takes too long
-        is_idle(l, w);
+        load_is_idle(l, w);
     }
 }
 
@@ -327,7 +329,7 @@ static bool all_idle(struct load *l)
 {
     bool idle = true;
     for (size_t i = 0; i < l->worker_count; i++)
-        idle = is_idle(l, &l->workers[i]) && idle;
+        idle = load_is_idle(l, &l->workers[i]) && idle;
     return idle;
 }
 
@@ -346,17 +348,37 @@ void load_leave(struct load *l)
     free(l);
 }
 
+static void run_reader(struct load *l, const char *key, enum linear_kind kind,
+                       size_t padding)
+{
+    struct worker *reader = &l->workers[l->worker_count];
+    begin_operation(l, reader, key, kind, l->spec.patience, padding);
+    if (kv_end(l->c, reader->name) == NULL)
+        client_fail_unanswered(l->c, reader->name);
+    load_is_idle(l, reader);
+}
+
+static void use_large(struct load *l, unsigned number, enum linear_kind kind,
+                      size_t padding)
+{
+    char key[TEXT_MAX];
+    snprintf(key, sizeof key, "large%u", number);
+    run_reader(l, key, kind, padding);
+}
+
+void load_put_large(struct load *l, int bytes)
+{
+    use_large(l, l->large_values++, LINEAR_PUT, (size_t)bytes - TEXT_MAX);
+}
+
 void load_end(struct load *l)
 {
     await_all(l);
     struct worker *reader = &l->workers[l->worker_count];
-    for (unsigned key = 0; key < l->spec.keys; key++) {
-        begin_operation(l, reader, l->keys[key], LINEAR_GET, l->spec.patience,
-                        0);
-        if (kv_end(l->c, reader->name) == NULL)
-            client_fail_unanswered(l->c, reader->name);
-        is_idle(l, reader);
-    }
+    for (unsigned key = 0; key < l->spec.keys; key++)
+        run_reader(l, l->keys[key], LINEAR_GET, 0);
+    for (unsigned i = 0; i < l->large_values; i++)
+        use_large(l, i, LINEAR_GET, 0);
     if (l->has_awkward_data)
         kv_expect_awkward(l->c, reader->name);
     load_leave(l);

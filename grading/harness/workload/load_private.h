@@ -35,6 +35,8 @@ struct load {
     bool is_patient;       // no client has short deadlines now
     bool expects_retries;  // see client_expect_retries
     bool has_awkward_data; // which load_end expects
+    bool is_played;        // the fault generator begins the operations
+    unsigned large_values; // which load_end reads
     bool (*may_use)(void *arg, const char *key);
     void *may_use_arg;
 
@@ -45,5 +47,11 @@ struct load {
 
 // Notes the operations that have ended, and begins the next ones.
 void load_step(struct load *l);
+// The same in two steps, for one client. The operation may take `ticks`; with
+// 0, the load decides. False: a replay leaves it out.
+bool load_is_idle(struct load *l, struct worker *w);
+bool load_begin_next(struct load *l, struct worker *w, int ticks);
+// The reader puts a value of nearly so many bytes under a key of its own.
+void load_put_large(struct load *l, int bytes);
 
 #endif

@@ -18,7 +18,8 @@ enum {
     FEW_SEEDS = 6,
     CALL_TICKS = 8,
     SOON = 100, // ticks
-    LONG_TEXT_BYTES = 32 << 10,
+    CALLS_IN_A_TICK = 20,
+    OPERATIONS = 100,
     OUTPUT_MAX = 1 << 16,
     MORTAL = ALLOW_KILL | ALLOW_PAUSE | ALLOW_CUT | ALLOW_LOSS | ALLOW_SOCKET,
     EVERYTHING =
@@ -28,7 +29,9 @@ enum {
 // Each test sets the fault model of the servers.
 static struct cluster_role roles[] = {
     {.name = "server", .serves = true},
-    {.name = "clerks", .clerks = true},
+    {.name = "clerks",
+     .allows = ALLOW_KILL | ALLOW_PAUSE | ALLOW_RESTART_EMPTY,
+     .clerks = true},
     {.name = NULL},
 };
 
@@ -44,28 +47,43 @@ static const struct swarm_promise kept = {
 struct caller {
     struct cluster *c;
     const char *name;
-    char *text; // of each request
-    bool has_begun;
+    bool runs;
     uint64_t answered;
 };
 
-static void step(void *arg)
+static bool is_idle(void *arg, const char *client)
+{
+    struct caller *caller = arg;
+    const ProtobufCMessage *said = NULL;
+    if (client_result(caller->c, client, &said) == CLIENT_RUNNING)
+        return false;
+    if (caller->runs && said != NULL &&
+        ((const Echo__ClerkSaid *)said)->outcome ==
+            ECHO__CLERK_SAID__OUTCOME__OK)
+        caller->answered++;
+    caller->runs = false;
+    return true;
+}
+
+// An echo clerk does not retry, so a long deadline would be of no use.
+static bool begin(void *arg, const char *client, int ticks)
 {
     static const struct rpc_method say = {&echo__clerk__descriptor, "Say"};
     struct caller *caller = arg;
-    if (caller->has_begun) {
-        const ProtobufCMessage *said = NULL;
-        if (client_result(caller->c, caller->name, &said) == CLIENT_RUNNING)
-            return;
-        if (((const Echo__ClerkSaid *)said)->outcome ==
-            ECHO__CLERK_SAID__OUTCOME__OK)
-            caller->answered++;
-    }
+    (void)ticks;
     Echo__ClerkSay request = ECHO__CLERK_SAY__INIT;
-    request.text = caller->text;
+    request.text = "hello";
     request.timeout_ms = (uint32_t)(CALL_TICKS * cluster_tick_ms());
-    client_begin(caller->c, caller->name, &say, &request.base);
-    caller->has_begun = true;
+    client_begin(caller->c, client, &say, &request.base);
+    caller->runs = true;
+    return true;
+}
+
+static void step(void *arg)
+{
+    const struct caller *caller = arg;
+    if (is_idle(arg, caller->name))
+        begin(arg, caller->name, CALL_TICKS);
 }
 
 static uint64_t answered(void *arg, const char *client)
@@ -82,7 +100,7 @@ static struct swarm_work start(struct cluster *c, unsigned model)
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         cluster_start(c, names[i], "server");
     cluster_start_clerks(c, "c1", "--server s1");
-    c1 = (struct caller){.c = c, .name = "c1", .text = "hello"};
+    c1 = (struct caller){.c = c, .name = "c1"};
     return (struct swarm_work){.arg = &c1, .step = step, .answered = answered};
 }
 
@@ -95,6 +113,57 @@ static void all_faults_end(struct cluster *c)
     ck_assert_msg(!cluster_has_ended(c, "s2") && !cluster_has_ended(c, "s3") &&
                       !cluster_has_ended(c, "s4"),
                   "a server was not restarted");
+}
+
+static struct swarm_work start_played(struct cluster *c, unsigned model)
+{
+    struct swarm_work work = start(c, model);
+    work.is_idle = is_idle;
+    work.begin = begin;
+    work.operations = OPERATIONS;
+    return work;
+}
+
+static void played_faults_end(struct cluster *c)
+{
+    swarm_run(c, &kept, start_played(c, EVERYTHING));
+    ck_assert(!cluster_has_ended(c, "c1") && !cluster_is_paused(c, "c1"));
+}
+
+static void a_stopped_group_stays_down(struct cluster *c)
+{
+    struct swarm *s = swarm_begin(c, &kept, start_played(c, EVERYTHING));
+    swarm_storm(s);
+    swarm_stop_group(s, "s2 s3 s4");
+    swarm_pass(s, SOON);
+    swarm_recover(s);
+    ck_assert(cluster_has_ended(c, "s2") && cluster_has_ended(c, "s3") &&
+              cluster_has_ended(c, "s4"));
+    ck_assert_str_eq(swarm_healthy(s), "s1");
+    ck_assert(swarm_restart_group(s, "s2 s3 s4"));
+    ck_assert_str_eq(swarm_healthy(s), "s1 s2 s3 s4");
+    ck_assert(!cluster_has_ended(c, "s3"));
+    swarm_end(s);
+}
+
+// Threads may stall in any run, so that excuse does not count here.
+static bool is_excused_by(struct swarm *s, const char *node, const char *fault)
+{
+    const char *excuse = swarm_excuse(s, node, "s1", CALL_TICKS);
+    return excuse != NULL && strcmp(excuse, fault) == 0;
+}
+
+static void an_excuse_names_its_fault(struct cluster *c)
+{
+    struct swarm *s = swarm_begin(c, &kept, start(c, ALLOW_PAUSE));
+    swarm_silence(s, "s2");
+    ck_assert(is_excused_by(s, "s2", "pause s2"));
+    ck_assert(!is_excused_by(s, "s3", "pause s2"));
+    swarm_heal(s);
+    ck_assert(is_excused_by(s, "s2", "pause s2"));
+    swarm_pass(s, 2 * CALL_TICKS);
+    ck_assert(!is_excused_by(s, "s2", "pause s2"));
+    swarm_end(s);
 }
 
 // The harness also fails a test that injects what a role forbids.
@@ -154,20 +223,93 @@ static void victim_needs_memory(struct cluster *c)
     swarm_run(c, &promise, start(c, ALLOW_PAUSE));
 }
 
-// c2 counts as a server, and sends a long text to s1 in each tick.
+static void call_often(void *arg)
+{
+    struct caller *caller = arg;
+    for (int i = 0; i < CALLS_IN_A_TICK; i++) {
+        begin(caller, caller->name, CALL_TICKS);
+        client_wait(caller->c, caller->name, SOON);
+    }
+}
+
+// c2 counts as a server, and calls s1 often.
 static void victim_sends_too_much(struct cluster *c)
 {
-    static char text[LONG_TEXT_BYTES + 1];
-    memset(text, 'x', LONG_TEXT_BYTES);
-    struct caller c2 = {.c = c, .name = "c2", .text = text};
+    struct caller c2 = {.c = c, .name = "c2"};
     struct swarm_work work = start(c, ALLOW_CLOCK);
     cluster_start_clerks(c, "c2", "--server s1");
-    work.on_tick = step;
+    work.on_tick = call_often;
     work.test = &c2;
     struct swarm_promise promise = kept;
     promise.groups[0].nodes = "s1 c2";
     promise.bounds.calls = 2;
     swarm_run(c, &promise, work);
+}
+
+// A made-up service, which answers c1 and c2 at once until it fades. From
+// then on it answers only every `rarity`-th operation of each.
+struct fading {
+    uint64_t rarity[2], begun[2], answered[2];
+    bool has_faded;
+};
+
+static bool is_always_idle(void *arg, const char *client)
+{
+    (void)arg;
+    (void)client;
+    return true;
+}
+
+static bool begin_fading(void *arg, const char *client, int ticks)
+{
+    struct fading *f = arg;
+    int i = client[1] - '1';
+    (void)ticks;
+    if (!f->has_faded || ++f->begun[i] % f->rarity[i] == 0)
+        f->answered[i]++;
+    return true;
+}
+
+static uint64_t answered_fading(void *arg, const char *client)
+{
+    return ((const struct fading *)arg)->answered[client[1] - '1'];
+}
+
+static void fade(struct cluster *c, struct fading f)
+{
+    struct swarm_promise promise = kept;
+    promise.clients = "c1 c2";
+    start(c, ALLOW_PAUSE);
+    cluster_start_clerks(c, "c2", "--server s1");
+    struct swarm *s =
+        swarm_begin(c, &promise,
+                    (struct swarm_work){.arg = &f,
+                                        .answered = answered_fading,
+                                        .is_idle = is_always_idle,
+                                        .begin = begin_fading,
+                                        .operations = OPERATIONS});
+    swarm_measure(s);
+    f.has_faded = true;
+    swarm_expect_recovery(s);
+    swarm_end(s);
+}
+
+static void victim_stays_slow(struct cluster *c)
+{
+    fade(c, (struct fading){.rarity = {20, 20}});
+}
+
+static void victim_starves(struct cluster *c)
+{
+    fade(c, (struct fading){.rarity = {1, UINT64_MAX}});
+}
+
+static void victim_skips_a_check(struct cluster *c)
+{
+    (void)c;
+    swarm_demands("one bound");
+    swarm_demands("another bound");
+    swarm_has_checked("one bound");
 }
 
 // --- Running the victims -----------------------------------------------------
@@ -192,16 +334,6 @@ static int run_victims(const char *tool, const char *name,
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-// bin/sim fails if no seed reaches one of a test's marks.
-static void every_kind_occurs(struct cluster *c)
-{
-    (void)c;
-    static char output[OUTPUT_MAX];
-    int status = run_victims("\"${self%/tests/*}/bin/sim\" -n 150",
-                             "meets every kind", output);
-    ck_assert_msg(status == 0, "%.2000s", output);
-}
-
 static void expect_failure(const char *name, const char *message)
 {
     static char output[OUTPUT_MAX];
@@ -209,6 +341,49 @@ static void expect_failure(const char *name, const char *message)
     ck_assert_msg(status == 1 && strstr(output, message) != NULL,
                   "expected status 1 and '%s'; got %d and:\n%.2000s", message,
                   status, output);
+}
+
+static void expect_of_seeds(int seeds, const char *name, int wanted,
+                            const char *message)
+{
+    static char output[OUTPUT_MAX];
+    char tool[64];
+    snprintf(tool, sizeof tool, "\"${self%%/tests/*}/bin/sim\" -n %d", seeds);
+    int status = run_victims(tool, name, output);
+    ck_assert_msg(status == wanted && strstr(output, message) != NULL,
+                  "expected status %d and '%s'; got %d and:\n%.2000s", wanted,
+                  message, status, output);
+}
+
+// bin/sim fails if no seed reaches one of a test's marks.
+static void every_kind_occurs(struct cluster *c)
+{
+    (void)c;
+    expect_of_seeds(150, "meets every kind", 0, "0 failed");
+    expect_of_seeds(SEEDS, "meets the extra kinds", 0, "0 failed");
+}
+
+// Almost any change of a weight, or of the order of draws, changes these
+// counts.
+static void published_seeds_stay(struct cluster *c)
+{
+    (void)c;
+    expect_of_seeds(SEEDS, "is published", 0, " 5102 deed,");
+}
+
+static void a_missed_check_fails(struct cluster *c)
+{
+    (void)c;
+    expect_of_seeds(150, "skips a check", 1,
+                    "150 of 150 seeds checked: one bound\nFAILED     0 of 150 "
+                    "seeds checked: another bound");
+}
+
+static void a_low_rate_fails(struct cluster *c)
+{
+    (void)c;
+    expect_failure("stays slow", "the rate has not recovered");
+    expect_failure("starves", "c2 starves");
 }
 
 static void a_stall_fails(struct cluster *c)
@@ -220,7 +395,7 @@ static void a_stall_fails(struct cluster *c)
 static void too_much_traffic_fails(struct cluster *c)
 {
     (void)c;
-    expect_failure("sends too much", "bytes of calls from c2 to s1");
+    expect_failure("sends too much", "calls from c2 to s1");
 }
 
 #ifndef WITH_SANITIZER // with one, memory is not measured
@@ -253,6 +428,14 @@ static const struct cluster_test tests[] = {
     TEST("draws are independent, and of all sizes",
          draws_are_independent_and_spread, NULL),
     TEST("every kind of fault occurs", every_kind_occurs, NULL),
+    TEST("a new kind changes no published seed", published_seeds_stay, NULL),
+    TEST("a stopped group stays down until it is restarted",
+         a_stopped_group_stays_down, NULL, .repetitions = FEW_SEEDS),
+    TEST("an excuse names a recent fault of that node",
+         an_excuse_names_its_fault, NULL),
+    TEST("a demand that no seed checks fails", a_missed_check_fails, NULL),
+    TEST("a low rate fails, and so does a client that starves",
+         a_low_rate_fails, NULL),
     TEST("a stall fails, and names the fault that lasts", a_stall_fails, NULL),
     TEST("too much traffic fails", too_much_traffic_fails, NULL),
 #ifndef WITH_SANITIZER
@@ -268,6 +451,15 @@ static const struct cluster_test victims[] = {
                   "deed pause;deed hold;deed hide;deed delete;deed cut;"
                   "deed split;deed lose;deed lose-replies;deed late;"
                   "deed delay;deed clock"),
+    TEST("a victim meets the extra kinds", played_faults_end, NULL,
+         .generated = true,
+         .marks = "deed hang;deed block;deed block-replies;deed narrow;deed "
+                  "kill-clients;deed pause-clients"),
+    TEST("a victim is published", played_faults_end, NULL, .generated = true,
+         .published_seeds = SEEDS),
+    TEST("a victim skips a check", victim_skips_a_check, NULL),
+    TEST("a victim stays slow", victim_stays_slow, NULL),
+    TEST("a victim starves", victim_starves, NULL),
     TEST("a victim stalls", victim_stalls, NULL, .repetitions = SEEDS),
     TEST("a victim needs memory", victim_needs_memory, NULL),
     TEST("a victim sends too much", victim_sends_too_much, NULL,
