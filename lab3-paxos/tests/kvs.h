@@ -29,6 +29,9 @@ void start_clerks(struct cluster *c, const char *names, const char *servers);
 #define SWARM_CLIENTS "c1 c2 c3 c4 c5 c6 c7 c8"
 #define SWARM_NODES SWARM_SERVERS " " SWARM_CLIENTS " c9"
 struct load *begin_drawn_clients(struct cluster *c, int servers);
+// The same for SWARM_USERS, which the generator plays.
+#define PLAYED_NODES SWARM_SERVERS " " SWARM_USERS " c9"
+struct load *begin_played_clients(struct cluster *c);
 
 // A client that sends each request once, to this server. In the open form it
 // retries there, since a server may give a request up before its deadline.

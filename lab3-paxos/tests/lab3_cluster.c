@@ -17,7 +17,10 @@ static const struct cluster_role roles[] = {
      .majority = true,
      .bytes = LOG_BYTES("kv.Operation"),
      .open_bytes = OPEN_LOG_BYTES("kvopen")},
-    {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
+    {.name = "clerks",
+     .allows = ALLOW_LOSS | ALLOW_CUT | ALLOW_KILL | ALLOW_PAUSE |
+               ALLOW_RESTART_EMPTY,
+     .clerks = true},
     {.name = NULL},
 };
 

@@ -15,7 +15,10 @@ static const struct cluster_role roles[] = {
      .serves = true,
      .bytes = LOG_BYTES("kv.Operation"),
      .empty_argument = "--start=again"},
-    {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
+    {.name = "clerks",
+     .allows = ALLOW_LOSS | ALLOW_CUT | ALLOW_KILL | ALLOW_PAUSE |
+               ALLOW_RESTART_EMPTY,
+     .clerks = true},
     {.name = NULL},
 };
 

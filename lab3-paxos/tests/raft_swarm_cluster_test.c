@@ -6,7 +6,6 @@
 // "Faults that last" in the assignment.
 static const struct swarm_promise promise = {
     .groups = {{SWARM_SERVERS, SWARM_MAJORITY}},
-    .clients = SWARM_CLIENTS,
     .answer_ticks = KV_SOON,
     .slow_ticks = 2,
     .bounds = {.memory_bytes = 16 << 20, .copies = 24, .calls = 8},
@@ -25,7 +24,8 @@ static void watch_leaders(void *watch)
         watch_terms(&w->terms);
 }
 
-static void survives_generated_faults(struct cluster *c)
+// Returns their number.
+static int start_drawn_servers(struct cluster *c)
 {
     int servers = swarm_draws(c, "five servers", 25) ? 5 : 3;
     char options[32] = "";
@@ -33,14 +33,31 @@ static void survives_generated_faults(struct cluster *c)
         snprintf(options, sizeof options, " --log-bytes %d",
                  swarm_draw(c, "bytes of a log", 512, 64 << 10));
     start_on_raft_with(c, servers, options);
-    struct load *l = begin_drawn_clients(c, servers);
+    return servers;
+}
+
+static void run_swarm(struct cluster *c, const char *clients, struct load *l)
+{
+    struct swarm_promise promised = promise;
+    promised.clients = clients;
     static struct watch watch;
     watch = (struct watch){.terms.cluster = c};
     struct swarm_work work = load_as_work(l);
     work.on_tick = watch_leaders;
     work.test = &watch;
-    swarm_run(c, &promise, work);
+    swarm_run(c, &promised, work);
     load_end(l);
+}
+
+static void survives_generated_faults(struct cluster *c)
+{
+    run_swarm(c, SWARM_CLIENTS, begin_drawn_clients(c, start_drawn_servers(c)));
+}
+
+static void recovers(struct cluster *c)
+{
+    start_drawn_servers(c);
+    run_swarm(c, SWARM_USERS, begin_played_clients(c));
 }
 
 int main(int argc, char **argv)
@@ -52,6 +69,11 @@ int main(int argc, char **argv)
                      "The store is linearizable under any faults. While a "
                      "majority is healthy it answers, and stays within bounds.",
                      .generated = true, .published_seeds = 100),
+        CLUSTER_TEST("R4", 60, PLAYED_NODES, "4.5", 0, GRADED_SAFETY,
+                     "the store recovers under generated clients", recovers,
+                     "After any faults the rate of answers comes back, "
+                     "although clients are many, give up, or crash.",
+                     .generated = true),
     };
-    return cluster_main(argc, argv, "raft swarm", &lab3_on_raft, tests, 1);
+    return cluster_main(argc, argv, "raft swarm", &lab3_on_raft, tests, 2);
 }

@@ -3,11 +3,11 @@
 #include "lab3-paxos/tests/kvs.h"
 
 // "Faults that last" in the assignment. The open form does not count messages.
-static struct swarm_promise promise(void)
+static struct swarm_promise promise(const char *clients)
 {
     return (struct swarm_promise){
         .groups = {{SWARM_SERVERS, SWARM_MAJORITY}},
-        .clients = SWARM_CLIENTS,
+        .clients = clients,
         .answer_ticks = KV_SOON,
         .bounds = {.memory_bytes = 20 << 20,
                    .copies = 4,
@@ -18,10 +18,19 @@ static struct swarm_promise promise(void)
 
 static void survives_generated_faults(struct cluster *c)
 {
-    const struct swarm_promise promised = promise();
+    const struct swarm_promise promised = promise(SWARM_CLIENTS);
     int servers = swarm_draws(c, "five servers", 35) ? 5 : 3;
     start_servers(c, servers);
     struct load *l = begin_drawn_clients(c, servers);
+    swarm_run(c, &promised, load_as_work(l));
+    load_end(l);
+}
+
+static void recovers(struct cluster *c)
+{
+    const struct swarm_promise promised = promise(SWARM_USERS);
+    start_servers(c, swarm_draws(c, "five servers", 35) ? 5 : 3);
+    struct load *l = begin_played_clients(c);
     swarm_run(c, &promised, load_as_work(l));
     load_end(l);
 }
@@ -35,6 +44,11 @@ int main(int argc, char **argv)
                      "The store is linearizable under any faults. While a "
                      "quorum is healthy it answers, and stays within bounds.",
                      .generated = true, .published_seeds = 150),
+        CLUSTER_TEST("3b", 60, PLAYED_NODES, "2.8", 0, GRADED_SAFETY,
+                     "the store recovers under generated clients", recovers,
+                     "After any faults the rate of answers comes back, "
+                     "although clients are many, give up, or crash.",
+                     .generated = true),
     };
-    return cluster_main(argc, argv, "lab3 swarm", &lab3, tests, 1);
+    return cluster_main(argc, argv, "lab3 swarm", &lab3, tests, 2);
 }

@@ -25,7 +25,8 @@ struct changer {
     struct owners configs[CHANGER_CONFIGS_MAX];
     uint64_t newest;
     unsigned changes_left; // the test sets it; otherwise there are only Queries
-    int rest;              // mean ticks between two requests
+    bool shrinks; // a change is a Leave, as long as a group would remain
+    int rest;     // mean ticks between two requests
 
     uint64_t ticks, requests, rolls; // so far
     enum changer_request runs;
@@ -34,12 +35,16 @@ struct changer {
 };
 
 // `groups` ("abc") have been started. Joins the first of them, or several.
+// `groups` is borrowed, and the caller may remove a group that has left from
+// it.
 void changer_init(struct changer *a, struct cluster *c, const char *groups);
 
 // Call at each tick: checks an answer, or may begin a request.
 void changer_step(struct changer *a);
 // Begins a change that leaves some group in the configuration.
 void changer_begin_change(struct changer *a);
+// Lets the group join, unless it is in the configuration.
+void changer_join(struct changer *a, char group);
 // Waits for the answer, if a request runs, and until a group has the shards.
 void changer_finish(struct changer *a);
 

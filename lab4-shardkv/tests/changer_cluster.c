@@ -89,7 +89,7 @@ static void begin_change_of(struct changer *a, char group, bool may_leave)
         a->runs = CHANGER_JOIN;
         *is_in(a, group) = true;
         begin_join(a->c, name);
-    } else if (may_leave && roll(a, 2) == 0) {
+    } else if (may_leave && (a->shrinks || roll(a, 2) == 0)) {
         a->runs = CHANGER_LEAVE;
         *is_in(a, group) = false;
         begin_leave(a->c, name);
@@ -121,6 +121,9 @@ static void begin_request(struct changer *a)
         return;
     if (changes) {
         char group = any_group(a);
+        a->shrinks = a->shrinks && count_in(a) > 1;
+        while (a->shrinks && !*is_in(a, group)) // ends: two groups are in
+            group = any_group(a);
         begin_change_of(a, group, count_in(a) > 1 || roll(a, 3) == 0);
         return;
     }
@@ -151,6 +154,16 @@ void changer_finish(struct changer *a)
     end_request(a);
 }
 
+void changer_join(struct changer *a, char group)
+{
+    if (a->runs != CHANGER_IDLE)
+        end_request(a);
+    if (*is_in(a, group))
+        return;
+    begin_change_of(a, group, false);
+    end_request(a);
+}
+
 void changer_init(struct changer *a, struct cluster *c, const char *groups)
 {
     memset(a, 0, sizeof *a);
@@ -159,8 +172,6 @@ void changer_init(struct changer *a, struct cluster *c, const char *groups)
     a->rest = swarm_draw(c, "ticks between requests of adm", 1, 31);
     int joined =
         swarm_draw(c, "groups that have joined", 1, (int)strlen(groups));
-    for (int i = 0; i < joined; i++) {
-        begin_change_of(a, groups[i], false);
-        end_request(a);
-    }
+    for (int i = 0; i < joined; i++)
+        changer_join(a, groups[i]);
 }

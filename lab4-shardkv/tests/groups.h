@@ -37,6 +37,10 @@ void begin_groups(struct cluster *c, const char *groups, const char *joined);
 // Before these two: the masters get this number of shards instead of SHARDS.
 void use_shards(unsigned count);
 
+// From now on the masters get so many ticks to answer, and groups to settle,
+// instead of SOON.
+void use_timeout(int ticks);
+
 // Groups a and b serve, and k1 and k2 run. Returns the first shard of a, whose
 // key_in has the value "1".
 unsigned begin_two_groups(struct cluster *c);

@@ -54,6 +54,13 @@ void use_shards(unsigned count)
     shard_count = count;
 }
 
+static int timeout_ticks = SOON;
+
+void use_timeout(int ticks)
+{
+    timeout_ticks = ticks;
+}
+
 static void launch_group(struct cluster *c, char group)
 {
     for (int i = 1; i <= REPLICAS; i++) {
@@ -194,9 +201,9 @@ bool change_runs(struct cluster *c)
 static const Shard__MasterAnswer *await_change(struct cluster *c)
 {
     const ProtobufCMessage *reply = NULL;
-    if (client_wait(c, "adm", SOON) == CLIENT_RUNNING)
+    if (client_wait(c, "adm", timeout_ticks) == CLIENT_RUNNING)
         cluster_fail_waiting(c, "%s: not answered in %d ticks",
-                             client_operation(c, "adm"), SOON);
+                             client_operation(c, "adm"), timeout_ticks);
     client_result(c, "adm", &reply);
     const Shard__MasterAnswer *answer = (const Shard__MasterAnswer *)reply;
     if (answer == NULL)
@@ -492,9 +499,10 @@ static bool are_settled(struct cluster *c, const char *groups, bool all,
 static void await(struct cluster *c, const char *groups, bool all)
 {
     char text[80] = "";
-    struct cluster_wait wait = cluster_wait_begin(c, text, SOON, NULL, 0);
+    struct cluster_wait wait =
+        cluster_wait_begin(c, text, timeout_ticks, NULL, 0);
     struct owners o = newest(c);
-    // ends: after SOON ticks
+    // ends: after timeout_ticks
     for (int looks = 0; !are_settled(c, groups, all, &o); looks++) {
         if (looks > QUICK_LOOKS)
             never(c, false, 1);

@@ -13,6 +13,9 @@
             " " SWARM_READER
 
 enum {
+    PROMISED_TICKS =
+        4 * SOON, // for an answer: "Faults that last" in the assignments
+    ALL_SHARDS = (1 << SHARDS) - 1,
     CALLS_MAX = 8, // see struct swarm_bounds
 };
 
@@ -26,7 +29,18 @@ struct shard_clients {
     // From now on they use only these shards: a bit for each. False, and no
     // change, if these are too few.
     bool (*limit)(void *arg, unsigned shards);
+    // They leave state at a group that does not move with its shards.
+    bool has_transactions;
 };
+
+// Clients of the key/value service. Borrows `l`.
+struct load;
+struct shard_clients store_clients(struct load *l);
+
+// "Faults that last" in the assignments.
+struct swarm_promise groups_promise(const char *clients,
+                                    struct swarm_bounds bounds);
+const char *servers_of(char group); // "a1 a2 a3"
 
 // "ab" or "abc", as the seed draws it.
 const char *draw_groups(struct cluster *c);

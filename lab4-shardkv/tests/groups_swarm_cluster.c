@@ -11,7 +11,8 @@
 enum {
     STORM_CHANGES = 15, // of the configuration, at most
     LASTING_CHANGES = 3,
-    ALL_SHARDS = (1 << SHARDS) - 1,
+    FAR_TICKS = 4, // of a call between two groups
+    OPEN_FAR_TICKS = 20,
 };
 
 struct groups_swarm {
@@ -23,18 +24,25 @@ struct groups_swarm {
     struct changer changer;
 };
 
-// "Faults that last" in the assignments.
-static struct swarm_promise promise(struct swarm_bounds bounds)
+struct swarm_promise groups_promise(const char *clients,
+                                    struct swarm_bounds bounds)
 {
     return (struct swarm_promise){
         .groups = {{MASTERS, SWARM_MAJORITY},
                    {GROUP_A, SWARM_MAJORITY},
                    {GROUP_B, SWARM_MAJORITY},
                    {GROUP_C, SWARM_MAJORITY}},
-        .clients = SWARM_CLIENTS,
-        .answer_ticks = 4 * SOON,
+        .clients = clients,
+        .answer_ticks = PROMISED_TICKS,
+        .far_ticks = form_is_open() ? OPEN_FAR_TICKS : FAR_TICKS,
         .bounds = bounds,
     };
+}
+
+const char *servers_of(char group)
+{
+    static const char *const servers[] = {GROUP_A, GROUP_B, GROUP_C};
+    return servers[group - 'a'];
 }
 
 const char *draw_groups(struct cluster *c)
@@ -50,6 +58,8 @@ const char *draw_clients(struct cluster *c)
 }
 
 // --- A group that hangs as a whole -----------------------------------------
+
+static const char hang_demand[] = "answers while a whole group hangs";
 
 static unsigned bit_of(char group)
 {
@@ -89,7 +99,6 @@ static unsigned healthy_shards(const struct owners *before,
 // depend on the one that hangs.
 static void hang_a_group(struct groups_swarm *g, uint64_t round)
 {
-    static const char *const servers[] = {GROUP_A, GROUP_B, GROUP_C};
     struct changer *a = &g->changer;
     void *clients = g->clients.work.arg;
     uint64_t hung =
@@ -101,7 +110,7 @@ static void hang_a_group(struct groups_swarm *g, uint64_t round)
     g->clients.rest(clients, g->c);
     await_mostly_settled(g->c, g->groups);
     struct owners before = a->configs[a->newest];
-    swarm_silence(g->swarm, servers[hung]);
+    swarm_silence(g->swarm, servers_of(g->groups[hung]));
     changer_begin_change(a);
     changer_finish(a);
     unsigned shards =
@@ -113,6 +122,7 @@ static void hang_a_group(struct groups_swarm *g, uint64_t round)
         cluster_mark(g->c, "a whole group hangs");
         swarm_expect_answers(g->swarm);
         swarm_expect_answers(g->swarm);
+        swarm_has_checked(hang_demand);
     }
     g->clients.limit(clients, ALL_SHARDS);
     swarm_heal(g->swarm);
@@ -132,7 +142,9 @@ struct groups_swarm *groups_swarm_begin(struct cluster *c, const char *groups,
     struct groups_swarm *g = xcalloc(1, sizeof *g);
     g->c = c;
     g->groups = groups;
-    g->promise = promise(bounds);
+    g->promise = groups_promise(SWARM_CLIENTS, bounds);
+    use_timeout(PROMISED_TICKS);
+    swarm_demands(hang_demand);
     char last = groups[strlen(groups) - 1];
     bool is_late = swarm_draws(c, "the last group starts late", 30);
     if (is_late)
@@ -194,10 +206,17 @@ static bool limit_load(void *load, unsigned shards)
 
 static void rest_load(void *load, struct cluster *c)
 {
-    if (!load_comes_to_rest(load, 2 * KV_SOON))
+    if (!load_comes_to_rest(load, 2 * PROMISED_TICKS))
         cluster_fail_waiting(
             c, "operations still run %d ticks after the last fault",
-            2 * KV_SOON);
+            2 * PROMISED_TICKS);
+}
+
+struct shard_clients store_clients(struct load *l)
+{
+    load_set_patience(l, PROMISED_TICKS);
+    return (struct shard_clients){
+        .work = load_as_work(l), .rest = rest_load, .limit = limit_load};
 }
 
 void swarm_store(struct cluster *c, const char *groups,
@@ -207,7 +226,6 @@ void swarm_store(struct cluster *c, const char *groups,
     start_clerks(c, draw_clients(c));
     start_clerks(c, SWARM_READER);
     struct load *l = load_begin_drawn(c, SWARM_CLIENTS, SWARM_READER);
-    groups_swarm_run(
-        g, (struct shard_clients){load_as_work(l), rest_load, limit_load});
+    groups_swarm_run(g, store_clients(l));
     load_end(l);
 }

@@ -22,7 +22,10 @@ static const struct cluster_role roles[] = {
      .majority = true,
      .bytes = LOG_BYTES("shard.GroupOperation kv.operations=txn.Entry"),
      .open_bytes = OPEN_LOG_BYTES("shardopen")},
-    {.name = "clerks", .allows = ALLOW_LOSS | ALLOW_CUT, .clerks = true},
+    {.name = "clerks",
+     .allows = ALLOW_LOSS | ALLOW_CUT | ALLOW_KILL | ALLOW_PAUSE |
+               ALLOW_RESTART_EMPTY,
+     .clerks = true},
     {.name = NULL},
 };
 

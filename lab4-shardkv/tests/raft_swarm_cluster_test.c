@@ -3,10 +3,11 @@
 
 #include "lab4-shardkv/tests/raft_groups.h"
 #include "lab4-shardkv/tests/txn_clients.h"
+#include "lab4-shardkv/tests/txn_mix.h"
 
-static const char *start_drawn_groups(struct cluster *c)
+// Returns `groups`.
+static const char *start_on_raft(struct cluster *c, const char *groups)
 {
-    const char *groups = draw_groups(c);
     char options[32] = "";
     if (swarm_draws(c, "frequent snapshots", 60))
         snprintf(options, sizeof options, " --log-bytes %d",
@@ -24,29 +25,49 @@ static struct swarm_bounds bounds_with(int calls)
 
 static void the_store_survives(struct cluster *c)
 {
-    swarm_store(c, start_drawn_groups(c), bounds_with(CALLS_MAX));
+    swarm_store(c, start_on_raft(c, draw_groups(c)), bounds_with(CALLS_MAX));
 }
 
 static void transactions_survive(struct cluster *c)
 {
-    swarm_bank(c, start_drawn_groups(c), bounds_with(TXN_CALLS_MAX));
+    swarm_bank(c, start_on_raft(c, draw_groups(c)), bounds_with(TXN_CALLS_MAX));
 }
 
-#define TEST(name, run, claim)                                                 \
-    CLUSTER_TEST("raft", 60, SWARM_NODES, "raft", 0, GRADED_SAFETY, name, run, \
+static void the_store_recovers(struct cluster *c)
+{
+    start_on_raft(c, OPERATED_GROUPS);
+    operate_store(c, bounds_with(CALLS_MAX));
+}
+
+static void transactions_recover(struct cluster *c)
+{
+    start_on_raft(c, OPERATED_GROUPS);
+    operate_mix(c, bounds_with(TXN_CALLS_MAX));
+}
+
+#define TEST(nodes, name, run, claim)                                          \
+    CLUSTER_TEST("raft", 60, nodes, "raft", 0, GRADED_SAFETY, name, run,       \
                  claim, .hidden = true, .generated = true)
 
 int main(int argc, char **argv)
 {
     static const struct cluster_test tests[] = {
-        TEST("the store survives generated faults", the_store_survives,
+        TEST(SWARM_NODES, "the store survives generated faults",
+             the_store_survives,
              "The store is linearizable under any faults and changes, and "
              "answers "
              "while a majority of each group is healthy."),
-        TEST("transactions survive generated faults", transactions_survive,
+        TEST(SWARM_NODES, "transactions survive generated faults",
+             transactions_survive,
              "Transactions are serializable under any faults and changes, and "
              "end "
              "while a majority of each group is healthy."),
+        TEST(OPERATED_NODES, "the store recovers under generated clients",
+             the_store_recovers,
+             "After any faults the rate of answers comes back."),
+        TEST(OPERATED_NODES, "transactions recover under generated clients",
+             transactions_recover,
+             "After any faults the rate of transactions comes back."),
     };
-    return cluster_main(argc, argv, "lab4 raft swarm", &lab4_on_raft, tests, 2);
+    return cluster_main(argc, argv, "lab4 raft swarm", &lab4_on_raft, tests, 4);
 }

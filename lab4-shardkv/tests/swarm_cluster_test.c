@@ -1,16 +1,28 @@
 // Part 4b: the sharded store under generated faults (grading/swarm.h).
-#include "lab4-shardkv/tests/groups_swarm.h"
+#include "lab4-shardkv/tests/groups_swarm_operated.h"
+
+// The open variant does not count calls, and need not delete shards.
+static struct swarm_bounds bounds(void)
+{
+    if (form_is_open())
+        return (struct swarm_bounds){0};
+    return (struct swarm_bounds){.memory_bytes = 20 << 20,
+                                 .copies = 8,
+                                 .needs_all = true,
+                                 .calls = CALLS_MAX};
+}
 
 static void survives_generated_faults(struct cluster *c)
 {
     const char *groups = draw_groups(c);
     start_groups(c, groups);
-    struct swarm_bounds bounds = {.memory_bytes = 20 << 20,
-                                  .copies = 8,
-                                  .needs_all = true,
-                                  .calls = CALLS_MAX};
-    // The open form does not count calls, and need not delete shards.
-    swarm_store(c, groups, form_is_open() ? (struct swarm_bounds){0} : bounds);
+    swarm_store(c, groups, bounds());
+}
+
+static void recovers(struct cluster *c)
+{
+    start_groups(c, OPERATED_GROUPS);
+    operate_store(c, bounds());
 }
 
 int main(int argc, char **argv)
@@ -23,6 +35,12 @@ int main(int argc, char **argv)
             "It answers while a majority of each group is healthy, and "
             "a group that hangs stops only what depends on it.",
             .generated = true, .published_seeds = 120, .open.section = "2.10"),
+        CLUSTER_TEST("4b", 60, OPERATED_NODES, "2.9", 0, GRADED_SAFETY,
+                     "the store recovers under generated clients", recovers,
+                     "After any faults the rate of answers comes back, "
+                     "although clients are many, give up, or crash, and a "
+                     "group that has left is stopped.",
+                     .generated = true, .open.section = "2.10"),
     };
-    return cluster_main(argc, argv, "lab4 swarm", &lab4, tests, 1);
+    return cluster_main(argc, argv, "lab4 swarm", &lab4, tests, 2);
 }

@@ -8,6 +8,7 @@
 
 #include "lab4-shardkv/tests/groups_swarm.h"
 #include "lab4-shardkv/transactions/api.pb-c.h"
+#include "lab4-shardkv/transactions/ops.h"
 
 extern const char absent[]; // as `expected`: the key must not exist
 
@@ -40,6 +41,10 @@ const Txn__Answer *txn_expect(struct cluster *c, const char *client,
 // The same, and it must end within `ticks`.
 void txn_expect_within(struct cluster *c, const char *client,
                        Txn__Status status, int ticks);
+// The answer to a transaction of `count` operations must be a well-formed OK or
+// FAILED. Returns whether it is OK.
+bool txn_expect_decided(struct cluster *c, const char *client,
+                        const Txn__Answer *answer, size_t count);
 // Waits until the operation of any client has ended, and returns the ticks that
 // this took: 1 to SOON.
 int txn_ticks(struct cluster *c, const char *client);

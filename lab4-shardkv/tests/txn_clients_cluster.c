@@ -13,7 +13,6 @@
 #include "lab4-shardkv/tests/txn_audit.h"
 
 enum {
-    OPS = 16,
     CLIENTS = 16,
     SHORT_DEADLINES = 7,      // 1, 2, 4, ... ticks
     AUDIT_REST = 4,           // times that of the other clients
@@ -65,10 +64,10 @@ void txn_begin_for(struct cluster *c, const char *client,
                    const struct txn_op *ops, size_t count, int ticks)
 {
     static const struct rpc_method method = {&txn__clerk__descriptor, "Run"};
-    struct txn_op sorted[OPS];
-    Txn__Operation messages[OPS];
-    Txn__Operation *list[OPS];
-    ck_assert_msg(count <= OPS, "the test's transaction is too large");
+    struct txn_op sorted[OPS_MAX];
+    Txn__Operation messages[OPS_MAX];
+    Txn__Operation *list[OPS_MAX];
+    ck_assert_msg(count <= OPS_MAX, "the test's transaction is too large");
     memcpy(sorted, ops, count * sizeof *ops);
     sort_ops(sorted, count);
     for (size_t i = 0; i < count; i++) {
@@ -144,6 +143,21 @@ const Txn__Answer *txn_expect(struct cluster *c, const char *client,
     return answer;
 }
 
+bool txn_expect_decided(struct cluster *c, const char *client,
+                        const Txn__Answer *answer, size_t count)
+{
+    if (!is_decided(answer->status))
+        cluster_fail(c, "the transaction of %s: expected OK or FAILED; got %s",
+                     client, status_name(answer->status));
+    bool is_ok = answer->status == TXN__STATUS__OK;
+    cluster_expect_eq(c, answer->n_found, is_ok ? count : 1,
+                      "values in the answer to %s", client);
+    if (!is_ok)
+        cluster_expect_le(c, answer->refused, count - 1,
+                          "`refused` in the answer to %s", client);
+    return is_ok;
+}
+
 void txn_expect_within(struct cluster *c, const char *client,
                        Txn__Status status, int ticks)
 {
@@ -161,18 +175,22 @@ int txn_ticks(struct cluster *c, const char *client)
     return ticks;
 }
 
+static unsigned transactions_at(struct cluster *c, const char *server)
+{
+    struct rpc_answer answer;
+    unsigned count = ask_status(c, server, &answer)->transactions;
+    rpc_answer_release(&answer);
+    return count;
+}
+
 unsigned count_ends(struct cluster *c, const char *groups)
 {
     unsigned count = 0;
     for (const char *g = groups; *g != '\0'; g++)
         for (int i = 1; i <= REPLICAS; i++) {
             const char name[] = {*g, (char)('0' + i), '\0'};
-            if (cluster_has_ended(c, name))
-                continue;
-            struct rpc_answer answer;
-            const Shard__ShardsStatusReply *r = ask_status(c, name, &answer);
-            count += r->transactions;
-            rpc_answer_release(&answer);
+            if (!cluster_has_ended(c, name))
+                count += transactions_at(c, name);
         }
     return count;
 }
@@ -204,6 +222,7 @@ struct bank {
     unsigned transfers; // committed
     unsigned audits;    // answered
     bool is_closing;
+    int patience; // ticks of a transaction without a short deadline
 
     // Under generated faults:
     bool is_drawn;     // each transaction is an event that shrinking may remove
@@ -240,7 +259,7 @@ static void call(struct bank *b, struct customer *who, struct txn_op *ops,
     who->runs = true;
     int ticks = who->moves && who->has_short_deadlines && !b->is_patient
                     ? 1 << draw_below(b, who, SHORT_DEADLINES)
-                    : SOON;
+                    : b->patience;
     who->ticks = ticks;
     txn_begin_for(b->cluster, who->name, ops, count, ticks);
     recorder_call_txn(b->recorder, who->name, who->acts, count);
@@ -290,16 +309,10 @@ static const Txn__Answer *returned(struct bank *b, struct customer *who)
     who->answered++;
     for (size_t i = 0; i < who->count; i++)
         who->acts[i].seen = LINEAR_SAW_UNKNOWN;
-    bool is_ok = answer->status == TXN__STATUS__OK;
-    if (!is_ok && !(who->moves && answer->status == TXN__STATUS__FAILED))
-        cluster_fail(b->cluster, "the transaction of %s: expected OK%s; got %s",
-                     who->name, who->moves ? " or FAILED" : "",
-                     status_name(answer->status));
-    cluster_expect_eq(b->cluster, answer->n_found, is_ok ? who->count : 1,
-                      "values in the answer to %s", who->name);
-    if (!is_ok)
-        cluster_expect_le(b->cluster, answer->refused, who->count - 1,
-                          "`refused` in the answer to %s", who->name);
+    if (!who->moves && answer->status != TXN__STATUS__OK)
+        cluster_fail(b->cluster, "the transaction of %s: expected OK; got %s",
+                     who->name, status_name(answer->status));
+    bool is_ok = txn_expect_decided(b->cluster, who->name, answer, who->count);
     for (size_t i = 0; i < answer->n_found; i++)
         note_found(&who->acts[is_ok ? i : answer->refused], answer->found[i]);
     if (who->moves)
@@ -495,6 +508,7 @@ struct bank *bank_open(struct cluster *c, const char *clients,
         recorder_begin(c, "the transactions are not strictly serializable");
     cluster_judge_first(c, recorder_judge_so_far, b->recorder);
     b->accounts = accounts;
+    b->patience = SOON;
     b->names = xstrdup(clients);
     char *rest = b->names;
     while (rest != NULL) {
@@ -536,7 +550,7 @@ static void finish_all(struct bank *b)
 {
     b->is_closing = true;
     struct cluster_wait wait = cluster_wait_begin(
-        b->cluster, "all transactions end", SOON + KV_SOON, NULL, 0);
+        b->cluster, "all transactions end", b->patience + KV_SOON, NULL, 0);
     while (step(b)) // ends: in time, or the test fails
         cluster_wait_more(&wait);
     b->is_closing = false;
@@ -579,13 +593,29 @@ static void judge(void *bank)
     recorder_judge_so_far(((struct bank *)bank)->recorder);
 }
 
+// A server that was cut off may lag until its group's log grows.
+static bool majorities_have_ended(struct cluster *c, const char *groups)
+{
+    for (const char *g = groups; *g != '\0'; g++) {
+        int idle = 0;
+        for (int i = 1; i <= REPLICAS; i++) {
+            const char name[] = {*g, (char)('0' + i), '\0'};
+            idle +=
+                !cluster_has_ended(c, name) && transactions_at(c, name) == 0;
+        }
+        if (2 * idle <= REPLICAS)
+            return false;
+    }
+    return true;
+}
+
 // A transaction has locks until all of its groups know that it has ended.
 static void rest(void *bank, struct cluster *c)
 {
     struct bank *b = bank;
     finish_all(b);
     await_mostly_settled(c, b->groups);
-    eventually(c, count_ends(c, b->groups) == 0, SOON,
+    eventually(c, majorities_have_ended(c, b->groups), PROMISED_TICKS,
                "every group has finished all of its transactions");
 }
 
@@ -610,6 +640,7 @@ void swarm_bank(struct cluster *c, const char *groups,
     struct bank *b = bank_open(c, clients, SWARM_READER,
                                (unsigned)swarm_draw(c, "accounts", 2, SHARDS));
     b->is_drawn = true;
+    b->patience = PROMISED_TICKS;
     b->groups = groups;
     b->rest = swarm_draw(c, "ticks between transactions", 1, 7);
     if (swarm_draws(c, "impatient clients", 70))
@@ -622,6 +653,7 @@ void swarm_bank(struct cluster *c, const char *groups,
                               .judge = judge,
                               .ticks =
                                   PHASE_TRANSACTIONS * b->rest / (int)b->count};
-    groups_swarm_run(g, (struct shard_clients){work, rest, limit});
+    groups_swarm_run(
+        g, (struct shard_clients){.work = work, .rest = rest, .limit = limit});
     bank_close(b);
 }

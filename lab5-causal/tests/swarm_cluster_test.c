@@ -41,7 +41,7 @@ static int roll(struct users *u, int client, int n)
                            (uint64_t)n);
 }
 
-static void begin_operation(struct users *u, int client)
+static bool begin_operation(struct users *u, int client)
 {
     int place = client <= u->settled ? client : roll(u, client, SERVERS_MAX);
     int server = u->servers[place % u->server_count];
@@ -50,31 +50,52 @@ static void begin_operation(struct users *u, int client)
     u->r->padding =
         put && u->written < WRITTEN_MAX ? roll(u, client, u->padding + 1) : 0;
     u->written += u->r->padding;
-    if (swarm_grants(client_names[client], ++u->of[client].begun,
-                     put ? "Put" : "Get"))
-        run_start(u->r, put, client, server, key);
-    else
+    if (!swarm_grants(client_names[client], ++u->of[client].begun,
+                      put ? "Put" : "Get")) {
         u->of[client].answered++;
+        return false;
+    }
+    run_start(u->r, put, client, server, key);
+    return true;
+}
+
+static int number_of(const char *client)
+{
+    return client[1] - '0';
 }
 
 // "Behind" is an answer too: a session's past may be at a server that is down.
+static bool is_idle(void *users, const char *name)
+{
+    struct users *u = users;
+    int client = number_of(name);
+    int running = u->r->users[client].running;
+    if (!run_is_idle(u->r, client))
+        return false;
+    if (running != NONE && u->r->ops[running].outcome != UNKNOWN)
+        u->of[client].answered++;
+    return true;
+}
+
 static void step(void *users)
 {
     struct users *u = users;
-    for (int client = 1; client <= CLIENTS; client++) {
-        int running = u->r->users[client].running;
-        if (!run_is_idle(u->r, client))
-            continue;
-        if (running != NONE && u->r->ops[running].outcome != UNKNOWN)
-            u->of[client].answered++;
-        if (roll(u, client, u->rest) == 0)
+    for (int client = 1; client <= CLIENTS; client++)
+        if (is_idle(u, client_names[client]) && roll(u, client, u->rest) == 0)
             begin_operation(u, client);
-    }
+}
+
+// A client sends each request once, so waiting long for a lost one is useless.
+static bool begin(void *users, const char *client, int ticks)
+{
+    struct users *u = users;
+    u->r->timeout_ticks = ticks < SOON / 2 ? ticks : SOON / 2;
+    return begin_operation(u, number_of(client));
 }
 
 static uint64_t answered(void *users, const char *client)
 {
-    return ((const struct users *)users)->of[client[1] - '0'].answered;
+    return ((const struct users *)users)->of[number_of(client)].answered;
 }
 
 static void rely_on(void *users, const char *healthy)
@@ -115,7 +136,7 @@ static void expect_spread(struct swarm *s, struct users *u)
     r->timeout_ticks = timeout_ticks;
 }
 
-static void survive(struct cluster *c, enum sessions sessions)
+static void survive(struct cluster *c, enum sessions sessions, bool is_played)
 {
     int servers = swarm_draws(c, "five servers", 40) ? 5 : 3;
     struct users u = {.r = run_begin(c, servers, sessions)};
@@ -124,7 +145,7 @@ static void survive(struct cluster *c, enum sessions sessions)
     u.rest = swarm_draw(c, "ticks between operations", 1, 7);
     u.settled = swarm_draw(c, "clients that stay with a server", 0, CLIENTS);
     u.r->timeout_ticks = swarm_draw(c, "ticks until a client gives up", 5, 19);
-    if (swarm_draws(c, "padded values", 40))
+    if (!is_played && swarm_draws(c, "padded values", 40))
         u.padding = swarm_draw(c, "bytes of a value", 1 << 10, VALUE_BYTES_MAX);
     rely_on(&u, NULL);
     struct swarm *s = swarm_begin(
@@ -134,9 +155,15 @@ static void survive(struct cluster *c, enum sessions sessions)
                             .answered = answered,
                             .rely_on = rely_on,
                             .judge = judge,
-                            .ticks = PHASE_OPERATIONS * u.rest / CLIENTS});
+                            .ticks = PHASE_OPERATIONS * u.rest / CLIENTS,
+                            .is_idle = is_idle,
+                            .begin = is_played ? begin : NULL,
+                            .operations = PHASE_OPERATIONS / 2});
+    swarm_age(s);
     while (swarm_next_round(s)) {
+        swarm_measure(s);
         swarm_storm(s);
+        swarm_expect_recovery(s);
         swarm_outlast(s);
         if (swarm_healthy(s)[0] != '\0')
             expect_spread(s, &u);
@@ -149,12 +176,17 @@ static void survive(struct cluster *c, enum sessions sessions)
 
 static void converges(struct cluster *c)
 {
-    survive(c, NO_SESSIONS);
+    survive(c, NO_SESSIONS, false);
 }
 
 static void is_causal(struct cluster *c)
 {
-    survive(c, WITH_SESSIONS);
+    survive(c, WITH_SESSIONS, false);
+}
+
+static void recovers(struct cluster *c)
+{
+    survive(c, WITH_SESSIONS, true);
 }
 
 int main(int argc, char **argv)
@@ -170,6 +202,11 @@ int main(int argc, char **argv)
                      "sessions survive generated faults", is_causal,
                      "The store is causally consistent under any faults.",
                      .generated = true, .published_seeds = 50),
+        CLUSTER_TEST("5c", 60, NODES, "3.1", 0, GRADED_SAFETY,
+                     "sessions recover under generated clients", recovers,
+                     "After long outages the rate of answers comes back, and "
+                     "the store is causally consistent.",
+                     .generated = true),
     };
-    return cluster_main(argc, argv, "lab5 swarm", &lab5, tests, 2);
+    return cluster_main(argc, argv, "lab5 swarm", &lab5, tests, 3);
 }

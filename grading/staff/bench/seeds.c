@@ -56,7 +56,7 @@ int main(int argc, char **argv)
         {"seeds: scripted / 1,000 bare calls", "views_cluster_test", "", "-n",
          200, "seeds", 0},
         {"seeds: generated / 1,000 bare calls", "random_cluster_test",
-         "generated", "-n", 12, "seeds", 0},
+         "generated faults", "-n", 12, "seeds", 0},
         {"seeds: runs of a search / 1,000 bare calls", "search_cluster_test",
          "a retried Put does not run again", "--search", 1, "runs", 0},
     };

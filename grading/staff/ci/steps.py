@@ -219,7 +219,7 @@ NIGHT = [
     *(Step(f"bugs-{lab}", 400, f"make bugs LAB={lab}") for lab in ("rpc", "linear")),
     # Target situations are checked only from 30 seeds per test on.
     Step("sim", 4600, "make sim N=15000 TWICE=1"),
-    *per_assignment("generated", 100, "make hunt LAB={lab} T=generated N=2000"),
+    *per_assignment("generated", 300, "make hunt LAB={lab} T=generated N=2000"),
     # 2,000 power failures of all servers, and 2,000 of a single server.
     Step("power", 30, "make sim LAB=3 T='power fails' N=200"),
     Step("bugs-sim", 900, "make bugs LAB=2 SIM=1"),
