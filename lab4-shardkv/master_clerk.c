@@ -17,6 +17,7 @@ struct master_clerk {
     struct servers masters;
     struct session session;
     int64_t missed_tick_ms; // the last call timed out, with this tick; 0: no
+    size_t timeouts;        // since the last quick answer
 };
 
 struct master_clerk *master_clerk_start(struct node *n,
@@ -73,6 +74,20 @@ void master_clerk_probe(struct master_clerk *c, int64_t deadline_ms)
     c->missed_tick_ms = 0;
 }
 
+// A server's measured round trip is mostly that of its own group, and the
+// masters may be much farther away. So calls get more time once each master has
+// had a turn to time out, until one answers quickly again.
+static void adapt_timeout(struct master_clerk *c, bool is_answered,
+                          bool is_late)
+{
+    if (is_late && !is_answered)
+        c->timeouts++;
+    else if (is_answered && !is_late)
+        c->timeouts = 0;
+    bool is_far = c->timeouts >= c->masters.count;
+    c->caller.try_ticks = is_far ? 2 * CALLER_TRY_TICKS : CALLER_TRY_TICKS;
+}
+
 // One attempt. The answer if it is final, owned. *ran: an attempt may have run.
 // *lost: one may have run, and its session has expired: the outcome is unknown.
 static Shard__MasterAnswer *try(struct master_clerk *c,
@@ -85,7 +100,9 @@ static Shard__MasterAnswer *try(struct master_clerk *c,
     // An earlier failure is a refusal, a crash, or the caller's own deadline.
     int64_t late_ms = clock_now_ms() + CALLER_TRY_TICKS / 2 * tick_ms;
     Shard__MasterAnswer *answer = call_master(c, op, deadline_ms, ran);
-    if (answer == NULL && clock_now_ms() >= late_ms)
+    bool is_late = clock_now_ms() >= late_ms;
+    adapt_timeout(c, answer != NULL, is_late);
+    if (answer == NULL && is_late)
         c->missed_tick_ms = tick_ms;
     if (answer == NULL ||
         answer->status != SHARD__MASTER_STATUS__SESSION_EXPIRED)
