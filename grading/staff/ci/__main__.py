@@ -18,6 +18,7 @@ import os
 import re
 import sys
 
+from grading.grader.base.errors import Fatal
 from grading.staff.ci import change, environment, night, schedule, steps
 from grading.staff.ci.running import Runner
 from grading.support import record, suites
@@ -100,7 +101,7 @@ def main() -> int:
     except suites.Ended as ended:
         print("interrupted; the next run skips the steps that are recorded")
         return 128 + ended.args[0]
-    except OSError as error:
+    except (OSError, Fatal) as error:
         print(f"ci: {error}", file=sys.stderr)
         return 2
 

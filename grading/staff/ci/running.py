@@ -7,6 +7,7 @@ import time
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from grading.grader.base import disk_space
 from grading.staff.ci import process
 from grading.staff.ci.process import Deadline
 from grading.staff.ci.steps import Step
@@ -77,7 +78,7 @@ def why_failed(step: Step, status: int | None, passed: int, changes: set[str]) -
 
 
 def run(step: Step, log: str, shown: bool, tree: str, end: Deadline) -> Result:
-    """end: of the whole run."""
+    """end: of the whole run. Raises Fatal if the step fails on a full disk."""
     begun = time.monotonic()
     hung = end._replace(at_s=begun + 3 * step.budget_s + BUILD_S)
     is_copy = tree != "."  # the tree itself is compared once, after all steps
@@ -89,6 +90,7 @@ def run(step: Step, log: str, shown: bool, tree: str, end: Deadline) -> Result:
     passed, failed = tests_in(log)
     changes = git_status(tree) ^ before if is_copy else set()
     if why := why_failed(step, ended.status, passed, changes):
+        disk_space.expect(os.path.dirname(log))
         verdict = f"FAILED ({why})"
         return Result(step, Outcome.FAILED, verdict, log, *cost, passed, max(failed, 1))
     return Result(step, Outcome.PASSED, "ok", log, *cost, passed, failed)
