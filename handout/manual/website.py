@@ -228,6 +228,23 @@ def faults(site: Path, secrets: leaks.Secrets) -> Iterator[str]:
                 yield f"{page}: dead link to {link}#{anchor}"
 
 
+def replace(out: Path, site: Path) -> None:
+    """Keeps the old site until the new one is whole."""
+    if out.is_symlink():
+        raise tree.Unusable(
+            f"{out} is a symbolic link: remove it, and copy the site to your web server"
+        )
+    drafts = out.with_name(f".{out.name}.half")
+    workbench.remove(str(drafts))  # left by a killed run
+    try:
+        workbench.copy(str(site), str(drafts / "new"))
+        if out.is_dir():
+            out.rename(drafts / "old")
+        (drafts / "new").rename(out)
+    finally:
+        workbench.remove(str(drafts))
+
+
 def publish(files: Files, title: str, secrets: leaks.Secrets, out: Path) -> bool:
     """Replaces `out` with the site for these files, unless it has a fault."""
     with tempfile.TemporaryDirectory(prefix="site-") as work:
@@ -235,8 +252,7 @@ def publish(files: Files, title: str, secrets: leaks.Secrets, out: Path) -> bool
         if found := list(faults(site, secrets)):
             print(*found, f"{out} was not written", sep="\n", file=sys.stderr)
             return False
-        workbench.remove(str(out))
-        shutil.copytree(site, out)
+        replace(out, site)
     return True
 
 

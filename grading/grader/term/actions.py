@@ -318,6 +318,7 @@ def site(term: Term, args: Namespace) -> int:
                 f"lab {lab.name} is left out, since {archive} is missing; to publish "
                 f"it again, run {COMMAND} term handout {lab.name}"
             )
+    (term.top / "record").mkdir(exist_ok=True)
     with record.waiting_lock(f"{term.top}/record/site.lock"):
         print(website.build(term, published))
         publish.note(term, "site")

@@ -3,14 +3,20 @@
 The pages come from the release that was handed out last, and the home page and
 theme from the installed one. So a term of an earlier release gets them too.
 """
+import contextlib
 import pickle
 import re
 import shutil
+import tarfile
+import zlib
 from pathlib import Path
 
+from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
+from grading.grader.commands.usage import COMMAND
 from grading.grader.formats.term_settings import Term
+from grading.grader.intake.lab_releases import word_in
 from grading.grader.term import editions, publish, schedule
 from grading.grader.term.editions import Edition
 from grading.support import suites
@@ -50,6 +56,36 @@ def without_lost_anchors(page: str, files: Files) -> bytes:
     return markdown.LINK.sub(mended, files[page].decode()).encode()
 
 
+def earlier_of(archive: Path) -> str | None:
+    """Returns how a handout includes earlier labs; None if it is damaged.
+    course.toml cannot tell, since it may have changed after the handout was made."""
+    with contextlib.suppress(tarfile.TarError, EOFError, zlib.error):
+        with tarfile.open(archive) as packed:
+            for entry in packed.getmembers():
+                is_manifest = entry.name.partition("/")[2] == "MANIFEST"
+                if is_manifest and (file := packed.extractfile(entry)):
+                    return word_in(file.read().decode(errors="replace"), "earlier")
+    return None
+
+
+def download_of(term: Term, edition: Edition) -> Path | None:
+    """Returns the lab's handout if anyone may have it, and warns if it is outdated."""
+    archive = publish.handout_path(term, edition)
+    again = f"run {COMMAND} term handout {edition.name}"
+    earlier = earlier_of(archive)
+    if earlier is None:
+        raise Fatal(f"{archive} is damaged: {again}")
+    if earlier != "linked":
+        terminal.say(
+            f'{archive} is not on the site: with earlier = "{earlier}", it may have '
+            "solutions of earlier labs, so give it only to your class"
+        )
+        return None
+    if edition.told != publish.announcement(term, edition):
+        terminal.say(f"{archive} states other dates or rules than the site: {again}")
+    return archive
+
+
 def build(term: Term, published: list[Edition]) -> Path:
     """Replaces the whole site, and returns its front page."""
     if not shutil.which("mkdocs", path=suites.environment()["PATH"]):
@@ -62,14 +98,15 @@ def build(term: Term, published: list[Edition]) -> Path:
     archives: Files = {}
     pages = {}
     for edition in published:
+        archive = download_of(term, edition)
         edition.told = publish.announcement(term, edition)
         own = publish.assignment(term, edition)
         texts |= own
         page = next(path for path in own if path.endswith(tree.ASSIGNMENT))
-        archive = publish.handout_path(term, edition)
         pages[edition.name] = page
-        course.downloads[page] = home.DOWNLOADS + archive.name
-        archives[course.downloads[page]] = archive.read_bytes()
+        if archive:
+            course.downloads[page] = home.DOWNLOADS + archive.name
+            archives[course.downloads[page]] = archive.read_bytes()
     course.weeks = schedule.weeks(term, pages)
     files, secrets = content_of(term, published, texts)
     for page in pages.values():

@@ -4,6 +4,7 @@ import csv
 import functools
 import io
 import os
+import tarfile
 import time
 import types
 import typing
@@ -242,6 +243,16 @@ def file_of(data: bytes) -> File:
 
 
 @functools.cache
+def a_handout(earlier: str = "linked") -> bytes:
+    """Returns an archive that has only a MANIFEST."""
+    manifest, packed = f"lab 1\nearlier {earlier}\n".encode(), io.BytesIO()
+    entry = tarfile.TarInfo("lab1/MANIFEST")
+    entry.size = len(manifest)
+    with tarfile.open(fileobj=packed, mode="w:gz") as archive:
+        archive.addfile(entry, io.BytesIO(manifest))
+    return packed.getvalue()
+
+
 def every_lab() -> list[Lab]:
     return [
         Lab(str(number), form=form)

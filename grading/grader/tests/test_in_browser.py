@@ -13,7 +13,7 @@ from grading.grader.records import results
 from grading.grader.records.results import Outcome, Test, WrongAnswer
 from grading.grader.term import editions, website
 from grading.grader.tests import stored_term
-from grading.grader.tests.builders import a_result, override, write
+from grading.grader.tests.builders import a_handout, a_result, override, write
 from grading.support import record
 from handout import labs
 
@@ -70,7 +70,7 @@ def hand_out(top, course):
     edition.course = course
     edition.tests[0].update(name="unannounced", hidden=True)
     editions.save(term, edition)
-    write(top / "handouts", "lab1.tar.gz", "the handout")
+    write(top / "handouts", "lab1.tar.gz", a_handout())
     write(top / "handouts", "gradescope-lab1.zip", "unannounced")
 
 
@@ -193,7 +193,7 @@ def test_the_home_page_has_the_name_the_schedule_and_the_handout(browser, visit,
     assert "Lab 2 due" in weeks[5] and texts(browser, ".tag a") == ["Lab 1 due"]
     (download,) = browser.find_elements("css selector", "a[download]")
     archive = top / "site" / download.get_dom_attribute("href")
-    assert archive.read_text() == "the handout"
+    assert archive.read_bytes() == (top / "handouts/lab1.tar.gz").read_bytes()
     browser.find_element("link text", "Lab 1 due").click()
     assert f"Course: CS {TEXT}" in texts(browser, "article")[0]
 
