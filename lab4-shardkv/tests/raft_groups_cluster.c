@@ -24,7 +24,8 @@ static const struct cluster_role roles[] = {
     {.name = "clerks",
      .allows = ALLOW_LOSS | ALLOW_CUT | ALLOW_KILL | ALLOW_PAUSE |
                ALLOW_RESTART_EMPTY,
-     .clerks = true},
+     .clerks = true,
+     .is_unsearched = true},
     {.name = NULL},
 };
 

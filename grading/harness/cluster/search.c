@@ -18,6 +18,11 @@ enum {
     OVERTAKEN_US = 3000,
 };
 
+static bool is_searched(const struct member *m)
+{
+    return m->role != NULL && !m->role->is_unsearched;
+}
+
 static bool may_restart(const struct member *m)
 {
     return (m->role->allows & (ALLOW_RESTART | ALLOW_RESTART_EMPTY)) != 0;
@@ -79,7 +84,7 @@ static char *list_nodes(struct cluster *c)
     char *names = xstrdup("");
     for (int i = 0; i < c->count; i++) {
         const struct member *m = &c->members[i];
-        if (m->role == NULL || (m->role->allows & ALLOW_KILL) == 0)
+        if (!is_searched(m) || (m->role->allows & ALLOW_KILL) == 0)
             continue;
         char *longer = xasprintf("%s%s ", names, m->name);
         free(names);
@@ -92,7 +97,7 @@ static char *list_nodes(struct cluster *c)
 static bool restarts(const struct cluster *c)
 {
     for (int i = 0; i < c->count; i++)
-        if (c->members[i].role != NULL && may_restart(&c->members[i]))
+        if (is_searched(&c->members[i]) && may_restart(&c->members[i]))
             return true;
     return false;
 }
