@@ -8,12 +8,15 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/process.h"
 #include "common/runtime/random.h"
+#include "lab4-shardkv/config.h"
+#include "lab4-shardkv/master_clerk.h"
 #include "lab4-shardkv/shardkvd.h"
 
 enum {
     // Not in ticks: these also bound the time to notice a signal.
     CALL_MS = 1000,
     PAUSE_MS = 50,
+    QUERY_PAUSES = 8, // between two looks for the group's first Join
 };
 
 // --- A master --------------------------------------------------------------
@@ -35,6 +38,8 @@ bool incarnations_record(struct incarnations *t, const char *server,
 {
     uint64_t hash = hash_of(a->gid, server);
     for (size_t i = 0; i < INCARNATIONS_MAX; i++) {
+        if (a->only_asks && t->all[i].server != hash)
+            continue;
         if (!set_once(&t->all[i].server, hash))
             continue;
         bool restarted = !set_once(&t->all[i].first, a->incarnation);
@@ -92,24 +97,49 @@ static struct tally announce(struct node *n, const struct shardkvd_spec *spec,
     return t;
 }
 
+// Whether a configuration from *next on has the group. Advances *next.
+static bool has_joined(struct master_clerk *masters, uint64_t gid,
+                       uint64_t *next)
+{
+    int64_t deadline_ms = clock_now_ms() + CALL_MS;
+    for (;; ++*next) { // ends: at the newest configuration, or at the deadline
+        Shard__Config *config = master_clerk_query(masters, *next, deadline_ms);
+        bool exists = config != NULL && config->number == *next;
+        bool has_group = exists && config_group(config, gid) != NULL;
+        config_free(config);
+        if (!exists || has_group)
+            return has_group;
+    }
+}
+
 bool incarnations_watch(struct node *n, const struct shardkvd_spec *spec)
 {
     Shard__Announcement a = SHARD__ANNOUNCEMENT__INIT;
     a.gid = spec->gid;
     // With LAB_SEED, each start draws the same seed.
     a.incarnation = random_mix(random_seed(), (uint64_t)clock_now_ms()) | 1;
-    bool is_known = false;
-    while (process_interrupted() == 0 && !node_is_cancelled(n)) {
-        if (!is_known) {
-            struct tally t = announce(n, spec, &a);
-            if (t.restarted)
-                return true;
-            is_known = t.missing == 0;
-        }
+    a.only_asks = true;
+    struct master_clerk *masters = master_clerk_start(
+        n, &(struct master_clerk_spec){spec->masters, spec->tick_ms});
+    uint64_t next = 1;
+    struct tally t = announce(n, spec, &a);
+    for (unsigned pauses = 0;
+         !t.restarted && process_interrupted() == 0 && !node_is_cancelled(n);
+         pauses++) {
         clock_sleep_ms(PAUSE_MS);
+        bool joins = a.only_asks && t.missing == 0 &&
+                     pauses % QUERY_PAUSES == 0 &&
+                     has_joined(masters, a.gid, &next);
+        a.only_asks = a.only_asks && !joins;
+        if (joins || t.missing > 0)
+            t = announce(n, spec, &a);
     }
-    a.stops = true;
-    if (is_known)
+    if (!t.restarted && t.missing == 0 &&
+        (!a.only_asks || has_joined(masters, a.gid, &next))) {
+        a.only_asks = false;
+        a.stops = true;
         announce(n, spec, &a);
-    return false;
+    }
+    master_clerk_stop(masters);
+    return t.restarted;
 }

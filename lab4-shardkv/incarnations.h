@@ -4,7 +4,8 @@
 // shards without the data. They cannot know that they ran before, but the
 // masters can. Each server announces a random number, its incarnation, to a
 // majority of the masters, and each master remembers the first number of each
-// server. Two majorities share a master, so this needs no log.
+// server. Two majorities share a master, so this needs no log. A group that has
+// never joined has no data to lose, so its servers are not remembered.
 //
 // This guards against an operator's mistake; the fault model has no such
 // restart.

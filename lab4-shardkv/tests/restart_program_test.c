@@ -14,6 +14,11 @@ START_TEST(a_restarted_group_is_refused)
         "a1=\"lab4 shardkvd $o --name a1 --peers a1 --gid\"\n"
         "trap 'kill $m $a $b; wait' EXIT\n"
         "lab4 masterd $o --name m1 & m=$!\n"
+        // Before the first Join, a restart does no harm.
+        "$a1 1 & a=$!\n"
+        "until [ -S c/sock/a1/s ]; do kill -0 $a || exit; sleep 0.05; done\n"
+        "for k in $(seq 20); do lab4 admin $o query >/dev/null; done\n"
+        "kill $a; wait $a\n"
         "$a1 1 & a=$!\n"
         "lab4 shardkvd $o --name b1 --peers b1 --gid 2 & b=$!\n"
         "admin() { lab4 admin $o \"$@\" >/dev/null; }\n"
