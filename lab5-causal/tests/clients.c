@@ -35,7 +35,18 @@ const struct cluster_lab lab5 = {
 static void read_back(void *run)
 {
     _Static_assert((int)AUDIT_SIMULATED_TICKS < (int)SOON, "see above");
-    run_settle(run);
+    struct run *r = run;
+    if (!run_is_idle(r, 0))
+        return;
+    bool was_read[KEYS] = {false};
+    for (int i = r->count - 1; i >= 0; i--) {
+        int key = r->ops[i].key;
+        for (int s = 1; s <= r->servers && !was_read[key]; s++)
+            if (!cluster_has_ended(r->c, server_names[s]))
+                run_try(r, false, 0, s, key);
+        was_read[key] = true;
+    }
+    run_settle(r);
 }
 
 static void judge(void *run)
