@@ -287,7 +287,8 @@ static void expect_largest(struct cluster *c)
 {
     char *value = large_value();
     for (unsigned i = 0; i < LARGE_KEYS; i++)
-        txn_run(c, SWARM_READER, &(struct txn_op){key_in(2 * i), value, NULL}, 1, TXN__STATUS__OK);
+        txn_run(c, SWARM_READER, &(struct txn_op){key_in(2 * i), value, NULL},
+                1, TXN__STATUS__OK);
     free(value);
 }
 
@@ -337,11 +338,13 @@ void operate_mix(struct cluster *c, struct swarm_bounds bounds)
     starting = m;
     swarm_start_clients(c, SWARM_USERS, start_users);
     start_txn_clients(c, SWARM_READER);
-    bool has_largest = world_is_simulated() && swarm_draws(c, "the largest transaction", 5);
-if (has_largest)
-write_largest(c);
+    bool has_largest =
+        world_is_simulated() && swarm_draws(c, "the largest transaction", 5);
+    if (has_largest)
+        write_largest(c);
     struct swarm_work work = {.arg = m,
-                              .answered = answered, .data_bytes = has_largest ? OPS_BYTES_MAX : 0,
+                              .answered = answered,
+                              .data_bytes = has_largest ? OPS_BYTES_MAX : 0,
                               .is_idle = is_idle,
                               .begin = begin,
                               .operations = PHASE_OPERATIONS};
@@ -350,8 +353,8 @@ write_largest(c);
                                            .limit = limit,
                                            .has_transactions = true});
     read_all(m);
-if (has_largest)
-expect_largest(c);
+    if (has_largest)
+        expect_largest(c);
     cluster_judge_first(c, NULL, NULL);
     recorder_end(m->recorder);
     free(m);

@@ -43,9 +43,10 @@ int64_t world_faults_last_until_ms(void)
     return 0;
 }
 
-bool world_has_stalled(const char *node, int64_t since_ms)
+bool world_has_stalled(const char *node, int64_t least_ms, int64_t since_ms)
 {
     (void)node;
+    (void)least_ms;
     (void)since_ms;
     return true;
 }

@@ -126,15 +126,15 @@ int64_t world_faults_last_until_ms(void)
 
 // --- What has happened ------------------------------------------------------
 
-bool world_has_stalled(const char *node, int64_t since_ms)
+bool world_has_stalled(const char *node, int64_t least_ms, int64_t since_ms)
 {
     const struct sim_record *r = sim_record();
     int64_t since_us = since_ms * 1000 - SIM_START_NS / 1000;
     size_t size = strlen(node);
     for (size_t i = 0; i < r->event_count; i++) {
         const struct plan_event *e = &r->events[i];
-        if (e->kind == PLAN_STALL && e->at_us >= since_us &&
-            strncmp(e->who, node, size) == 0 &&
+        if (e->kind == PLAN_STALL && e->value >= least_ms * 1000 &&
+            e->at_us >= since_us && strncmp(e->who, node, size) == 0 &&
             !isalnum((unsigned char)e->who[size]))
             return true;
     }

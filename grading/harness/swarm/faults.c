@@ -118,7 +118,8 @@ const char *swarm_excuse(struct swarm *s, const char *node, const char *other,
     if (e->words[0] != '\0' && e->tick >= s->tick - ticks)
         return e->words;
     int64_t since_ms = clock_now_ms() - ticks * cluster_tick_ms();
-    if (world_has_stalled(node, since_ms) || world_has_stalled(other, since_ms))
+    if (world_has_stalled(node, cluster_tick_ms(), since_ms) ||
+        world_has_stalled(other, cluster_tick_ms(), since_ms))
         return "a thread has stalled";
     return NULL;
 }

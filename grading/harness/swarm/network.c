@@ -38,7 +38,8 @@ static void draw_wide_area(struct swarm *s)
     if (least < RPC_TICK_BYTES)
         least = RPC_TICK_BYTES;
     if (swarm_draws(c, "narrow links", 20))
-        s->tick_bytes = swarm_draw(c, "bytes that a node receives in a tick", least, 2 * least);
+        s->tick_bytes = swarm_draw(c, "bytes that a node receives in a tick",
+                                   least, 2 * least);
     network_limit(s->tick_bytes);
 }
 

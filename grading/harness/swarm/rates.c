@@ -119,7 +119,8 @@ _Noreturn static void fail_starved(struct swarm *s, int client, int ticks)
 
 static bool is_too_impatient(const struct swarm *s, int client)
 {
-    return s->measured[client] == 0 && s->players[client].deadline < s->promise->answer_ticks;
+    return s->measured[client] == 0 &&
+           s->players[client].deadline < s->promise->answer_ticks;
 }
 
 bool swarm_expect_rate(struct swarm *s, const char *names)
