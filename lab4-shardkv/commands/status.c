@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
@@ -87,12 +88,23 @@ static void print_member(struct survey *s, const Shard__Group *group)
     }
 }
 
+static bool has_server(const Shard__Config *config, const char *name)
+{
+    for (size_t g = 0; g < config->n_groups; g++)
+        for (size_t i = 0; i < config->groups[g]->n_servers; i++)
+            if (strcmp(config->groups[g]->servers[i], name) == 0)
+                return true;
+    return false;
+}
+
 // Servers apply the same log, so the one that is furthest speaks for the group.
 static void print_departed(const struct survey *s, const Shard__Group *group,
                            uint64_t left)
 {
     enum departure furthest = SILENT;
     for (size_t i = 0; i < group->n_servers; i++) {
+        if (has_server(s->newest, group->servers[i])) // now in another group
+            continue;
         Shard__ShardsStatusReply *r =
             groups_print_server(s->node, group->servers[i], s->timeout_ms);
         if (r != NULL && r->gid == group->gid &&
