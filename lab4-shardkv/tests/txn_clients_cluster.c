@@ -85,8 +85,8 @@ void txn_begin_for(struct cluster *c, const char *client,
             list[i]->value = bytes_of(sorted[i].value);
     }
     Txn__ClerkRequest request = TXN__CLERK_REQUEST__INIT;
-    request.acts = list;
-    request.n_acts = count;
+    request.ops = list;
+    request.n_ops = count;
     request.timeout_ms = (uint32_t)(ticks * cluster_tick_ms());
     request.report_not_run = true;
     store_audit_add(&txn_audit_client);
