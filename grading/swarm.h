@@ -187,6 +187,10 @@ void swarm_start_clients(struct cluster *c, const char *clients,
 
 // --- The operator ----------------------------------------------------------
 
+// Call before a storm in which these nodes are to leave. Until the storm ends,
+// one of the methods that they call at other servers loses all requests or all
+// replies. So they leave with unfinished work.
+void swarm_hinder(struct swarm *s, const char *nodes);
 // Shuts down a whole group that the service no longer needs. It is then not
 // part of the promise, and gets no faults.
 void swarm_stop_group(struct swarm *s, const char *nodes);

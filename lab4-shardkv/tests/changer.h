@@ -25,8 +25,9 @@ struct changer {
     struct owners configs[CHANGER_CONFIGS_MAX];
     uint64_t newest;
     unsigned changes_left; // the test sets it; otherwise there are only Queries
-    bool shrinks; // a change is a Leave, as long as a group would remain
-    int rest;     // mean ticks between two requests
+    bool shrinks;      // a change is a Leave, as long as a group would remain
+    char first_leaver; // if it shrinks; 0: any group
+    int rest;          // mean ticks between two requests
 
     uint64_t ticks, requests, rolls; // so far
     enum changer_request runs;

@@ -122,6 +122,8 @@ static void begin_request(struct changer *a)
     if (changes) {
         char group = any_group(a);
         a->shrinks = a->shrinks && count_in(a) > 1;
+        if (a->shrinks && a->first_leaver != 0)
+            group = a->first_leaver;
         while (a->shrinks && !*is_in(a, group)) // ends: two groups are in
             group = any_group(a);
         begin_change_of(a, group, count_in(a) > 1 || roll(a, 3) == 0);

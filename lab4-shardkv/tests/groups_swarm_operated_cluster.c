@@ -243,6 +243,12 @@ static void run_round(struct operated *o)
     o->idle_ticks =
         swarm_draw(c, "ticks before the first change", LOOK_TICKS, IDLE_MAX);
     o->to_stop = draw_owner(o, "stopped group");
+    if (o->changer.shrinks && swarm_draws(c, "a hindered departure", 60)) {
+        o->changer.first_leaver = draw_owner(o, "hindered group");
+        swarm_hinder(o->swarm, servers_of(o->changer.first_leaver));
+        if (o->changer.changes_left == 1)
+            o->to_stop = o->changer.first_leaver;
+    }
     swarm_storm(o->swarm);
     o->changer.changes_left = 0;
     swarm_expect_recovery(o->swarm);

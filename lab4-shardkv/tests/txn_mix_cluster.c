@@ -65,7 +65,7 @@ static struct user *user_of(struct mix *m, const char *name)
     for (size_t i = 0; i < m->user_count; i++)
         if (strcmp(m->users[i].name, name) == 0)
             return &m->users[i];
-    ck_assert_uint_lt(m->user_count, USERS_MAX);
+    ck_assert_msg(m->user_count < USERS_MAX, "the test has too many clients");
     struct user *u = &m->users[m->user_count++];
     snprintf(u->name, sizeof u->name, "%s", name);
     return u;

@@ -10,6 +10,25 @@ static size_t group_of(struct swarm *s, const char *nodes)
     cluster_fail(s->c, "%s is not a started group of the promise", nodes);
 }
 
+void swarm_hinder(struct swarm *s, const char *nodes)
+{
+    struct random dice = dice_for(s->c, "hinder", (uint64_t)s->round);
+    struct source from = {
+        .name = "hinder",
+        .pattern = {.direction = CALLS_OUT,
+                    .percent = 100,
+                    .key = random_next(&dice)},
+        .aim = AIM_ALL,
+        .partners = PARTNERS_OTHERS,
+        .focus = ON_CALLED_METHOD,
+        .candidates = nodes_started(s->c, nodes),
+        .mean_ticks = FOREVER,
+    };
+    from.pattern.kind =
+        dice_percent(&dice, 70) ? KIND_BLOCK_REQUESTS : KIND_BLOCK_REPLIES;
+    faults_begin(s, mix_next(s, &from), from.name, (uint64_t)s->round);
+}
+
 void swarm_stop_group(struct swarm *s, const char *nodes)
 {
     size_t g = group_of(s, nodes);
