@@ -226,7 +226,7 @@ static void victim_needs_memory(struct cluster *c)
 static void call_often(void *arg)
 {
     struct caller *caller = arg;
-    for (int i = 0; i < CALLS_IN_A_TICK; i++) {
+    for (int i = 0; i < CALLS_IN_A_TICK && is_idle(arg, caller->name); i++) {
         begin(caller, caller->name, CALL_TICKS);
         client_wait(caller->c, caller->name, SOON);
     }
