@@ -242,7 +242,6 @@ def file_of(data: bytes) -> File:
     return File(len(data), 0, lambda: iter([data]))
 
 
-@functools.cache
 def a_handout(earlier: str = "linked") -> bytes:
     """Returns an archive that has only a MANIFEST."""
     manifest, packed = f"lab 1\nearlier {earlier}\n".encode(), io.BytesIO()
@@ -253,6 +252,7 @@ def a_handout(earlier: str = "linked") -> bytes:
     return packed.getvalue()
 
 
+@functools.cache
 def every_lab() -> list[Lab]:
     return [
         Lab(str(number), form=form)

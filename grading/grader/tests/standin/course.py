@@ -72,7 +72,8 @@ def write_course(place, tests, checkout=TOP):
     os.chmod(f"{place}/grading/make/deps.sh", 0o755)
     shutil.copy(HERE / "build.mk", f"{place}/Makefile")
     shutil.copy(HERE / "test.sh", f"{place}/grading")
-    copied = [str(p.relative_to(checkout)) for p in Path(checkout).glob("handout/*.py")]
+    modules = Path(checkout).glob("handout/**/*.py")
+    copied = [str(p.relative_to(checkout)) for p in modules]
     copied += [p for p in (findings.FILE, INSPECT) if Path(checkout, p).exists()]
     workbench.copy(str(checkout), str(place), copied)
 
