@@ -28,6 +28,10 @@ void world_may_stall(void)
 {
 }
 
+void world_end_stalls(void)
+{
+}
+
 void world_limit_bandwidth(int64_t bytes_per_s)
 {
     (void)bytes_per_s;

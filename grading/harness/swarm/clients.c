@@ -29,8 +29,10 @@ void swarm_start_clients(struct cluster *c, const char *clients,
         c, "clients", most < PROCESS_CLIENTS ? most : PROCESS_CLIENTS, most);
     for (int process = 0; count > 0; process++) {
         uint64_t some = 0;
-        for (; count > 0 && set_size(some) < PROCESS_CLIENTS; count--)
-            some |= set_of(set_next(rest & ~some, 0));
+        for (EACH_NODE(i, rest))
+            if (set_size(some) < count && set_size(some) < PROCESS_CLIENTS)
+                some |= set_of(i);
+        count -= set_size(some);
         rest &= ~some;
         start(c, names_of(c, some).text, process);
     }

@@ -59,6 +59,7 @@ void swarm_expect_recovery(struct swarm *s)
         return;
     cluster_log(s->c, "all faults end, and the clients keep their habits");
     swarm_heal(s);
+    world_end_stalls(); // two in a row can make a healthy server seem dead
     // Where no call is refused, each call to a crashed server costs a timeout.
     uint32_t flags = cluster_last_flags(s->c);
     cluster_flags(s->c, flags & ~(uint32_t)FAULT_NO_REFUSED);
