@@ -92,8 +92,6 @@ struct swarm_promise {
     // If the generator plays the clients: calls between two groups may take so
     // many ticks for the whole run.
     int far_ticks;
-    // Links may stay narrow even while the work has megabytes of data.
-    bool endures_narrow_links;
 };
 
 // --- The clients -----------------------------------------------------------

@@ -41,6 +41,7 @@ struct process {
     bool asks;             // process_interrupted, at least once
     bool asked;            // to end in order
     int64_t busy_until_ns; // receiving: see world_limit_bandwidth
+    int64_t busy_rate;     // the bandwidth that this time was computed with
     struct process_end end;
     struct sim_code code;
     int argc;

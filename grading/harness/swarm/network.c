@@ -37,9 +37,7 @@ static void draw_wide_area(struct swarm *s)
     int least = (int)(s->work.data_bytes / COPY_TICKS);
     if (least < RPC_TICK_BYTES)
         least = RPC_TICK_BYTES;
-    bool may_narrow =
-        s->promise->endures_narrow_links || s->work.data_bytes <= MUCH_DATA;
-    if (may_narrow && swarm_draws(c, "narrow links", 20))
+    if (swarm_draws(c, "narrow links", 20))
         s->tick_bytes = swarm_draw(c, "bytes that a node receives in a tick",
                                    least, 2 * least);
     network_limit(s->tick_bytes);
