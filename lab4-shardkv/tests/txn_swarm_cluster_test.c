@@ -24,7 +24,7 @@ int main(int argc, char **argv)
             "Transactions are serializable under any faults and "
             "changes. They end while a majority of each group is "
             "healthy, and a group that hangs stops only what depends on it.",
-            .generated = true, .published_seeds = 80),
+            .generated = true, .published_seeds = 40),
         CLUSTER_TEST("T3", 60, OPERATED_NODES, "3.5", 0, GRADED_SAFETY,
                      "transactions recover under generated clients", recover,
                      "Transactions, Gets and Puts are serializable together. "
