@@ -1,5 +1,6 @@
-"""Opens terms that version 6.0 wrote, with the commands of stored_term.py. The Moodle
-term was graded from data/moodle/4.5: `drafts` as 1-a, and `berlin` as 1-b."""
+"""Opens terms that versions 6.0 and 7.0 wrote, with the commands of stored_term.py.
+The Moodle term was graded from data/moodle/4.5: `drafts` as 1-a, and `berlin` as 1-b.
+"""
 import shutil
 from pathlib import Path
 
@@ -23,12 +24,20 @@ def shown(term, deadline):
     return {grade.name: "?" if grade.doubt else grade.points for grade in grades}
 
 
-def opened(term, name):
-    """Returns the points that version 6.0 showed for both deadlines."""
-    shutil.copytree(DATA / "terms-e7bd3682" / name, term.top, dirs_exist_ok=True)
+def opened(term, name, commit="e7bd3682"):
+    """Returns the points that the release showed for both deadlines."""
+    shutil.copytree(DATA / f"terms-{commit}" / name, term.top, dirs_exist_ok=True)
     before = shown(term, "a"), shown(term, "b")
     term.run("term", "table")
     return before
+
+
+def test_a_term_of_version_7_keeps_its_points(term):
+    before = opened(term, "canvas", "c2f31ce5")
+    assert before[0] == {"Ann Ames": "44", "Bob Birch": "0", "Cy Cole": "31.5"}
+    term.run("report", "1-a")
+    term.run("report", "1-b")
+    assert (shown(term, "a"), shown(term, "b")) == before
 
 
 def test_teams_decisions_and_exports_keep_their_meaning(term):
