@@ -12,6 +12,7 @@ from grading.grader.records import evidence
 from grading.grader.scoring import points
 from grading.grader.tests.builders import a_book, a_result, file_of
 from grading.support import record, version, workbench
+from handout import owned
 
 # Not read from grading/staff/releases, so that a line lost there is noticed.
 WITHOUT_FEATURES = ("09d3807", "ac4519a", "92518070", "442a6d0c")
@@ -63,16 +64,16 @@ def test_loose_files_are_not_asked_for_a_file_that_came_later(place):
 
 
 @pytest.mark.slow
-@pytest.mark.long
 def test_files_that_came_later_are_declared(place):
-    root = lab_releases.export(list(version.releases())[-1], place)
     later = set()
-    for number in "12345":
-        for form in "", *Lab(number, root).forms:
-            old = {Path(path).name for path in Lab(number, root, form=form).pieces}
-            now = Lab(number, form=form).pieces
-            later |= {path for path in now if Path(path).name not in old}
-    assert later <= set(lab_releases.LATER)
+    for commit in list(version.releases())[1:]:
+        root = lab_releases.export(commit, place)
+        for number, lab in owned.labs_of(root).items():
+            for form in "", *getattr(lab, "logs", ()):
+                old = {Path(p).name for p in owned.owned_files(root, number, form)}
+                now = owned.owned_files(".", number, form)
+                later |= {path for path in now if Path(path).name not in old}
+    assert later == {*lab_releases.LATER, *lab_releases.OPTIONAL}
 
 
 @pytest.mark.parametrize("manifest", ("lab 4\nlog transactions\nrelease 2b7ffd8", None))

@@ -4,7 +4,8 @@
 
 A student of each release solves each assignment, builds it, and updates to this
 tree's handout. The solution must still build, and pass today's tests, except as
-updates.txt says. Cluster tests run only in the simulation.
+updates.txt says. It gets the reference's version of the files in LATER that it lacks.
+Cluster tests run only in the simulation.
 
 An update does not replace the given code in a student's files. So that code must
 also be as in the last release, apart from comments and #include lines.
@@ -13,7 +14,7 @@ BRIEF=1 compares that code for all assignments, but updates only one solution,
 and runs only the first suite of its tests.
 
 Ends in "N passed, N failed". The trees that failed stay in build/updates/. Exit
-status: 0; 1, a check has failed; 2, the call or updates.txt is invalid.
+status: 0; 1, a check has failed, or none ran; 2, the call or updates.txt is invalid.
 """
 import enum
 import os
@@ -23,6 +24,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from grading.grader.intake.lab_releases import LATER
 from grading.staff.samples import solutions
 from grading.staff.samples.solutions import BadSample
 from grading.support import processors, record, suites, version, workbench
@@ -36,8 +38,6 @@ BRIEF_RELEASE, BRIEF_ASSIGNMENT = "4", "1"
 
 
 class Kind(enum.Enum):
-    NEW = "new"
-    OPTIONAL = "optional"
     FAILS = "fails"
     CHANGED = "changed"
 
@@ -117,11 +117,6 @@ def disagreements(
     ]
 
 
-def required(table: list[Difference], case: Case, paths: set[str]) -> set[str]:
-    """Leaves out the files that a solution need not fill."""
-    return paths - subjects(table, case, Kind.OPTIONAL)
-
-
 # --- the given code in students' files ---------------------------------------
 
 
@@ -142,11 +137,7 @@ def compare_given_code(table: list[Difference], case: Case, root: str) -> list[s
     old = given_code(case.sources, case.assignment)
     now = given_code(root, case.assignment)
     changed = {path for path in old if old[path] != now.get(path)}
-    new = required(table, case, now.keys() - old.keys())
-    return [
-        *disagreements(table, case, Kind.CHANGED, changed),
-        *disagreements(table, case, Kind.NEW, new),
-    ]
+    return disagreements(table, case, Kind.CHANGED, changed)
 
 
 # --- an update ---------------------------------------------------------------
@@ -200,8 +191,7 @@ def try_update(
 ) -> list[str]:
     """Returns the problems."""
     student = Student(case)
-    new = required(table, case, update.solution.keys() - set(student.written))
-    problems = disagreements(table, case, Kind.NEW, new)
+    new = (update.solution.keys() - set(student.written)).intersection(LATER)
     tests = [f"LAB={case.assignment}", "WITHOUT=%cluster_test"]
     if brief:
         tests.append(f"T={update.first_suite}")
@@ -216,8 +206,8 @@ def try_update(
             workbench.lay({path: update.handout[path]}, student.top)
             student.make(f"with today's {path}")
     except MakeFailed as error:
-        return [*problems, str(error)]
-    problems += disagreements([] if brief else table, case, Kind.FAILS, failed)
+        return [str(error)]
+    problems = disagreements([] if brief else table, case, Kind.FAILS, failed)
     if problems:
         return [*problems, f"see {student.log}"]
     workbench.remove(student.top)
@@ -254,8 +244,11 @@ def checks() -> Iterator[tuple[str, Callable[[], list[str]]]]:
         releases = [os.environ.get("FROM") or BRIEF_RELEASE]
         names = [os.environ.get("LAB") or BRIEF_ASSIGNMENT]
     for name in names:
+        cases = cases_of(releases, name)
+        if not cases and len(names) == 1:
+            raise BadSample(f"version {releases[-1]} has no assignment {name}")
         update = Update(name)
-        for case in cases_of(releases, name):
+        for case in cases:
             yield f"update: {case}", partial(try_update, table, case, update, brief)
 
 
@@ -273,7 +266,7 @@ def main() -> int:
     if failed:
         print('docs/maintain/architecture.md, "Releases", has the rule')
     print(f"{passed} passed, {failed} failed")
-    return 1 if failed else 0
+    return 1 if failed or not passed else 0
 
 
 if __name__ == "__main__":
