@@ -86,16 +86,9 @@ static void report(const struct bench *b, enum bench_mode mode, double value,
     fprintf(out,
             "{\"name\": \"%s\", \"mode\": \"%s\", \"value\": %.3f, "
             "\"unit\": \"%s\", \"baseline\": %.3f, \"ratio\": %.3f, "
-            "\"quartiles\": [%.3f, %.3f], \"at_least\": %s, ",
+            "\"quartiles\": [%.3f, %.3f], \"at_least\": %s}\n",
             b->name, bench_mode_text(mode), value, b->unit, baseline, ratio,
             quartiles[0], quartiles[1], b->at_least ? "true" : "false");
-    if (b->goal > 0) {
-        bool met = b->at_least ? ratio >= b->goal : ratio <= b->goal;
-        fprintf(out, "\"goal\": \"%s %.2f\", \"met\": %s}\n",
-                b->at_least ? ">=" : "<=", b->goal, met ? "true" : "false");
-    } else {
-        fprintf(out, "\"goal\": null, \"met\": null}\n");
-    }
     if (path != NULL)
         fclose(out);
 }

@@ -32,7 +32,6 @@ struct bench {
     double (*subject)(void *arg);
     double (*baseline)(void *arg);
     void *arg;
-    double goal;   // of the ratio subject / baseline; 0: none
     bool at_least; // more is better; else less is
 };
 

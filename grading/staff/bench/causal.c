@@ -141,20 +141,17 @@ static double puts_a_second(struct side *s, bool cut_off)
     return rate;
 }
 
-static void compare(struct side *s, const char *store, double trips,
-                    double rate)
+static void compare(struct side *s, const char *store)
 {
     struct process *echo = rafts_start_echo(&s->cluster);
     char name[64];
     snprintf(name, sizeof name, "%s: Put / round trip of 2 ms", store);
-    bench_run(&(struct bench){name, "ms", put_ms, echo_ms, s, trips, false},
+    bench_run(&(struct bench){name, "ms", put_ms, echo_ms, s, false},
               BENCH_FREE);
     snprintf(name, sizeof name, "%s: cut off / connected", store);
     double connected = puts_a_second(s, false);
-    bench_tell(
-        &(struct bench){
-            .name = name, .unit = "1/s", .goal = rate, .at_least = true},
-        puts_a_second(s, true), connected);
+    bench_tell(&(struct bench){.name = name, .unit = "1/s", .at_least = true},
+               puts_a_second(s, true), connected);
     process_free(echo);
     rafts_stop(&s->cluster);
 }
@@ -192,9 +189,9 @@ int main(int argc, char **argv)
     rafts_start(&s.cluster, rafts_memory(), true);
     s.at = rafts_leader(&s.cluster);
     s.client = rafts_client(&s.cluster);
-    compare(&s, "lab 3 on Raft", 0, 0);
+    compare(&s, "lab 3 on Raft");
     start_causal(&s, true);
-    compare(&s, "causal", 1.1, 0.9);
+    compare(&s, "causal");
 
     const char *names[] = {"causal: memory, 1 M / 0.1 M Puts",
                            "causal: disk, 1 M / 0.1 M Puts"};
@@ -203,8 +200,8 @@ int main(int argc, char **argv)
     put_until(&s, bench_size(FIRST_PUTS), first);
     put_until(&s, bench_size(10 * FIRST_PUTS), last);
     for (int k = 0; k < 2; k++)
-        bench_tell(&(struct bench){.name = names[k], .unit = "MB", .goal = 1.1},
-                   last[k], first[k]);
+        bench_tell(&(struct bench){.name = names[k], .unit = "MB"}, last[k],
+                   first[k]);
     rafts_stop(&s.cluster);
     return 0;
 }

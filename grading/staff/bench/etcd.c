@@ -17,7 +17,6 @@
 #include "grading/staff/bench/swaps.h"
 
 enum {
-    SKIPPED = 77, // exit status
     CLIENTS = 64,
     MEASURE_MS = 300,
     LATENCIES = 1 << 20, // the most samples per measurement
@@ -176,14 +175,14 @@ static double next_latency(void *row)
 // `what` labels the row, as in "flushed: Puts".
 static void bench_clients(const struct servers *ours,
                           const struct servers *etcds, int clients,
-                          const char *what, double goal)
+                          const char *what)
 {
     struct row row = {.ours = *ours, .etcds = *etcds, .clients = clients};
     char *rate = xasprintf("etcd, %s, clients: %d", what, clients);
     char *latency = xasprintf("etcd, %s, median of %d", what, clients);
     const struct bench all[] = {
-        {rate, "1000/s", our_rate, rate_of_etcd, &row, goal, true},
-        {latency, "ms", next_latency, next_latency, &row, 0, false},
+        {rate, "1000/s", our_rate, rate_of_etcd, &row, true},
+        {latency, "ms", next_latency, next_latency, &row, false},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         bench_run(&all[i], BENCH_FREE);
@@ -191,8 +190,7 @@ static void bench_clients(const struct servers *ours,
     free(latency);
 }
 
-static void bench_puts(const char *disks, const char *what, double goal_of_one,
-                       double goal)
+static void bench_puts(const char *disks, const char *what)
 {
     struct rafts rafts;
     struct etcds etcds;
@@ -200,15 +198,15 @@ static void bench_puts(const char *disks, const char *what, double goal_of_one,
     etcds_start(&etcds, disks);
     const struct servers ours = {.rafts = &rafts};
     const struct servers theirs = {.etcds = &etcds};
-    bench_clients(&ours, &theirs, 1, what, goal_of_one);
-    bench_clients(&ours, &theirs, 16, what, 0);
-    bench_clients(&ours, &theirs, CLIENTS, what, goal);
+    bench_clients(&ours, &theirs, 1, what);
+    bench_clients(&ours, &theirs, 16, what);
+    bench_clients(&ours, &theirs, CLIENTS, what);
     etcds_stop(&etcds);
     rafts_stop(&rafts);
 }
 
 // Each transaction compares and replaces two keys in one group.
-static void bench_transactions(const char *disks, const char *what, double goal)
+static void bench_transactions(const char *disks, const char *what)
 {
     struct groups groups;
     struct etcds etcds;
@@ -216,8 +214,8 @@ static void bench_transactions(const char *disks, const char *what, double goal)
     etcds_start(&etcds, disks);
     const struct servers ours = {.groups = &groups};
     const struct servers theirs = {.etcds = &etcds, .swaps = true};
-    bench_clients(&ours, &theirs, 1, what, 0);
-    bench_clients(&ours, &theirs, CLIENTS, what, goal);
+    bench_clients(&ours, &theirs, 1, what);
+    bench_clients(&ours, &theirs, CLIENTS, what);
     etcds_stop(&etcds);
     groups_stop(&groups);
 }
@@ -227,11 +225,11 @@ int main(int argc, char **argv)
     if (bench_mode_of(argc, argv) != BENCH_FREE)
         return 0;
     if (!etcds_are_installed()) {
-        fprintf(stderr, "etcd: skipped: install the package etcd-server\n");
-        return SKIPPED;
+        fprintf(stderr, "etcd: install the package etcd-server\n");
+        return 1;
     }
-    bench_puts(getenv("TMPDIR"), "flushed: Puts", 2.5, 6);
-    bench_transactions(getenv("TMPDIR"), "flushed: txns", 3);
-    bench_puts(rafts_memory(), "in memory: Puts", 0, 0);
+    bench_puts(getenv("TMPDIR"), "flushed: Puts");
+    bench_transactions(getenv("TMPDIR"), "flushed: txns");
+    bench_puts(rafts_memory(), "in memory: Puts");
     return 0;
 }

@@ -237,18 +237,22 @@ LINES = [
 ]
 
 
-def format_line(line: Line, figures: list[float], base: str) -> str:
-    """figures: of HEAD and, if there is one, of `base`."""
+def judge_line(line: Line, figures: list[float], base: str) -> bool:
+    """Prints a line, and returns False if it misses its goal. figures: of HEAD
+    and, if there is one, of `base`."""
     text = f"  {line.name:<21}" + "".join(f"{each:8.2f}" for each in figures)
     text += f" {line.unit:<12}"
     if line.is_relative and not base.startswith(RELEASE):
-        return text.rstrip()
+        print(text.rstrip(), flush=True)
+        return True
     goal = line.goal * figures[1] if line.is_relative else line.goal
-    return f"{text}goal {goal:.2f}" + (" missed" if figures[0] > goal else "")
+    is_met = figures[0] <= goal
+    print(f"{text}goal {goal:.2f}" + ("" if is_met else " missed"), flush=True)
+    return is_met
 
 
-def measure(assignment: str, trees: list[str], base: str, rounds: int) -> None:
-    """Prints an assignment's lines. `trees` are as in waits.measure."""
+def measure(assignment: str, trees: list[str], base: str, rounds: int) -> list[bool]:
+    """Like waits.measure, for each of an assignment's lines."""
     try:
         states = states_of(assignment)
     except solutions.BadSample as why:
@@ -259,9 +263,11 @@ def measure(assignment: str, trees: list[str], base: str, rounds: int) -> None:
     for number in range(rounds):
         for tree in trees[::-1] if number % 2 else trees:
             runs[tree].append(measure_once(tree, assignment, states))
+    passes = []
     for index, line in enumerate(LINES):
         medians = [
             statistics.median(figures[index] for figures in of_tree)
             for of_tree in runs.values()
         ]
-        print(format_line(line, medians, base), flush=True)
+        passes.append(judge_line(line, medians, base))
+    return passes

@@ -1,17 +1,44 @@
-"""Decides whether a benchmark's figure is a regression.
+"""Decides whether a benchmark's figure is a regression, or refutes a claim.
 
 guards.tsv has each figure's recorded range: from its lowest lower quartile to
 its highest upper quartile, over the recorded runs. The guard lies beyond the
 worse end, by a fifth of that end plus the width of the range.
 """
 import os
-from typing import Any
+from typing import Any, NamedTuple
 
 PATH = os.path.join(os.path.dirname(__file__), "guards.tsv")
 MARGIN = 0.2
 
 Row = dict[str, Any]  # as a benchmark reports it: see `run`
 Ranges = dict[tuple[str, str], tuple[float, float]]  # by name and mode
+
+
+class Claim(NamedTuple):
+    """A bound that the project's README states. Recording does not move it."""
+
+    row: str
+    field: str  # "ratio" or "value"
+    bound: float
+
+    def holds(self, rows: list[Row]) -> bool:
+        """A claim whose row is missing does not hold."""
+        own = [row for row in rows if row["name"] == self.row]
+        return bool(own) and all(map(self.is_kept_by, own))
+
+    def is_kept_by(self, row: Row) -> bool:
+        figure: float = row[self.field]
+        return figure >= self.bound if row["at_least"] else figure < self.bound
+
+
+CLAIMS = {  # by benchmark
+    "etcd": [
+        Claim(f"etcd, {disks}: Puts, clients: {clients}", "ratio", 2)
+        for disks in ("flushed", "in memory")
+        for clients in (1, 16, 64)
+    ],
+    "histories": [Claim("histories: 10^6, read + check", "value", 1000)],  # ms
+}
 
 
 def load() -> Ranges:

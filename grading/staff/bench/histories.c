@@ -47,10 +47,9 @@ static void fail(const char *what)
 }
 
 static void report(const char *name, double value, const char *unit,
-                   double baseline, double goal)
+                   double baseline)
 {
-    bench_tell(&(struct bench){.name = name, .unit = unit, .goal = goal}, value,
-               baseline);
+    bench_tell(&(struct bench){.name = name, .unit = unit}, value, baseline);
 }
 
 static int by_value(const void *a, const void *b)
@@ -207,7 +206,7 @@ static void bench_formats(const char *folder, const char *path)
     struct cost ours = measure_often(paths[0], false, ROUNDS);
     struct cost porcupine = measure_often(paths[1], false, ROUNDS);
     report("histories: 10^6, Porcupine's format", porcupine.read_ms, "ms",
-           ours.read_ms, 1);
+           ours.read_ms);
     for (size_t i = 0; i < 2; i++) {
         unlink(paths[i]);
         free(paths[i]);
@@ -229,24 +228,23 @@ static double bench_files(const char *folder)
     make_file(path, 1000000, 0, NULL);
     struct cost one = measure_often(path, false, ROUNDS);
     double all_ms = one.read_ms + one.check_ms;
-    report("histories: 10^6, read + check", all_ms, "ms", one.lines_ms, 10);
-    report("histories: 10^6, check", one.check_ms, "ms", one.lines_ms, 1.7);
-    report("histories: 10^6, memory", one.anonymous_mb, "MB", file_mb(path), 2);
+    report("histories: 10^6, read + check", all_ms, "ms", one.lines_ms);
+    report("histories: 10^6, check", one.check_ms, "ms", one.lines_ms);
+    report("histories: 10^6, memory", one.anonymous_mb, "MB", file_mb(path));
     bench_formats(folder, path);
     make_file(path, 1000000, 0, "stale");
     struct cost bad = measure_often(path, true, 3);
     report("histories: 10^6, one violation", bad.read_ms + bad.check_ms, "ms",
-           all_ms, 0);
-    report("histories: 10^6, explained", bad.explain_ms, "ms", all_ms, 0);
+           all_ms);
+    report("histories: 10^6, explained", bad.explain_ms, "ms", all_ms);
     make_file(path, 10000000, 0, NULL);
     struct cost ten = measure_often(path, false, 3);
-    report("histories: 10^7 / 10^6", ten.read_ms + ten.check_ms, "ms", all_ms,
-           15);
-    report("histories: 10^7, memory", ten.anonymous_mb, "MB", file_mb(path), 2);
+    report("histories: 10^7 / 10^6", ten.read_ms + ten.check_ms, "ms", all_ms);
+    report("histories: 10^7, memory", ten.anonymous_mb, "MB", file_mb(path));
     make_file(path, 1000000, 2, NULL);
     struct cost txns = measure_often(path, false, ROUNDS);
     report("histories: 10^6 transactions, read + check",
-           txns.read_ms + txns.check_ms, "ms", txns.lines_ms, 20);
+           txns.read_ms + txns.check_ms, "ms", txns.lines_ms);
     unlink(path);
     free(path);
     return one.lines_ms;
@@ -331,8 +329,8 @@ static void bench_small(const char *name, struct linear_arguments a, bool few,
     char *median_name = xasprintf("%s, 1,000 x median", name);
     char *worst_name = xasprintf("%s, 1,000 x worst", name);
     double middle = median(ms, seeds);
-    report(median_name, SEEDS * middle, "ms", lines_ms, 34);
-    report(worst_name, SEEDS * worst, "ms", lines_ms, 34);
+    report(median_name, SEEDS * middle, "ms", lines_ms);
+    report(worst_name, SEEDS * worst, "ms", lines_ms);
     free(median_name);
     free(worst_name);
 }

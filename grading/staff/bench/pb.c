@@ -148,9 +148,7 @@ static void run_slow(void)
     world_start(&w, BENCH_FREE, true);
     const struct store_slow slow = {
         .put = "pb: Put / round trip, calls take 2 ms",
-        .put_goal = 3.5,
         .many = "pb: 16 clients / one, calls take 2 ms",
-        .many_goal = 4,
         .client = client_of,
         .world = &w,
         .node = w.store.node,
@@ -174,11 +172,10 @@ int main(int argc, char **argv)
     world_start(&w, mode, false);
     struct bench all[] = {
         {"pb: Put / round trip", "us", store_world_put_us,
-         store_world_round_trip_us, &w, cross ? 3.5 : 0, false},
+         store_world_round_trip_us, &w, false},
         {"pb: 16 clients / one", "1000/s", store_world_rate_many,
-         store_world_rate_one, &w, cross ? 4 : 0, true},
-        {"pb: fail-over / dead time", "ms", fail_over_ms, dead_ms, &w,
-         cross ? 2 : 0, false},
+         store_world_rate_one, &w, true},
+        {"pb: fail-over / dead time", "ms", fail_over_ms, dead_ms, &w, false},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         if (cross || all[i].subject != fail_over_ms)

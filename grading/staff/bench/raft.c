@@ -37,9 +37,7 @@ static void bench_slow_calls(void)
     struct process *echo = rafts_start_echo(&r);
     store_bench_slow(&(struct store_slow){
         .put = "raft: Put / round trip, calls take 2 ms",
-        .put_goal = 2.1,
         .many = "raft: 16 clients / one, calls take 2 ms",
-        .many_goal = 5,
         .client = rafts_client,
         .world = &r,
         .node = r.node,
@@ -78,11 +76,10 @@ static void sample(const struct rafts *r, struct usage *most)
     most->on_disk = larger(most->on_disk, now.on_disk);
 }
 
-static void report(const char *what, double value, double first, double goal)
+static void report(const char *what, double value, double first)
 {
     char *name = xasprintf("raft, s3 down: %s, 10 M / 1 M Puts", what);
-    bench_tell(&(struct bench){.name = name, .unit = "MB", .goal = goal}, value,
-               first);
+    bench_tell(&(struct bench){.name = name, .unit = "MB"}, value, first);
     free(name);
 }
 
@@ -140,12 +137,12 @@ static void bench_server_down(void)
         if (phase == 1)
             first = most;
     }
-    report("memory", most.in_memory, first.in_memory, 1.05);
-    report("disk", most.on_disk, first.on_disk, 1.25);
+    report("memory", most.in_memory, first.in_memory);
+    report("disk", most.on_disk, first.on_disk);
     store_load_stop(load);
     bench_run(&(struct bench){"raft: time for s3 to catch up / tick", "ms",
                               catch_up_ms, tick_ms,
-                              &(struct outage){&r, clients}, 0, false},
+                              &(struct outage){&r, clients}, false},
               BENCH_FREE);
     rafts_stop(&r);
 }
@@ -209,7 +206,7 @@ static void bench_return_under_load(void)
     }
     bench_run(&(struct bench){"raft: catching up under load / when idle", "ms",
                               return_under_load_ms, return_when_idle_ms,
-                              &(struct outage){&r, clients}, 0, false},
+                              &(struct outage){&r, clients}, false},
               BENCH_FREE);
     rafts_stop(&r);
 }

@@ -232,18 +232,17 @@ int main(int argc, char **argv)
     enum bench_mode mode = bench_mode_of(argc, argv);
     if (mode == BENCH_FREE)
         return 0; // it would measure the scheduler
-    const double goal = 1.25;
     struct world w;
     world_start(&w, mode);
     struct bench all[] = {
         {"rpc: stat + bare sockets / bare sockets", "us", floor_calls_us,
-         bare_calls_us, &w, 0, false},
+         bare_calls_us, &w, false},
         {"rpc: call of 64 bytes / bare sockets", "us", calls_us, bare_calls_us,
-         &w, goal, false},
+         &w, false},
         {"rpc: gather of 4 / bare sockets", "us", gathers_us, bare_gathers_us,
-         &w, goal, false},
+         &w, false},
         {"rpc: 16 callers / bare sockets", "us", callers_us, bare_callers_us,
-         &w, goal, false},
+         &w, false},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         bench_run(&all[i], mode);

@@ -109,9 +109,7 @@ static void run_slow(void)
     world_start(&w, BENCH_FREE, true);
     const struct store_slow slow = {
         .put = "rsm: Put / round trip, calls take 2 ms",
-        .put_goal = 6,
         .many = "rsm: 16 clients / one, calls take 2 ms",
-        .many_goal = 5,
         .client = client_of,
         .world = &w,
         .node = w.store.node,
@@ -135,11 +133,11 @@ int main(int argc, char **argv)
     world_start(&w, mode, false);
     struct bench all[] = {
         {"rsm: Put / round trip", "us", store_world_put_us,
-         store_world_round_trip_us, &w, cross ? 6 : 0, false},
+         store_world_round_trip_us, &w, false},
         {"rsm: 16 clients / one", "1000/s", store_world_rate_many,
-         store_world_rate_one, &w, cross ? 5 : 0, true},
+         store_world_rate_one, &w, true},
         {"rsm: memory / that after a tenth", "MB", memory_later_mb,
-         memory_early_mb, &w, cross ? 1.1 : 0, false},
+         memory_early_mb, &w, false},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         if (cross || all[i].subject != memory_later_mb)

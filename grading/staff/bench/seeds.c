@@ -67,7 +67,7 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
         bare_start(mode, &jobs[i].bare, 1);
         bench_run(&(struct bench){jobs[i].name, "1/s", runs_a_second,
-                                  bare_calls_a_second, &jobs[i], 0, true},
+                                  bare_calls_a_second, &jobs[i], true},
                   mode);
     }
     return 0;

@@ -6,7 +6,7 @@
 // Then a group does as many as that lets it, whatever the number of its
 // clients; which is shown first. All four groups are there all the time; those
 // that are not measured have no clients. The same without delay and limit is
-// what the machine can do: a figure, and no goal. Nothing is pinned: with one
+// what the machine can do. Nothing is pinned: with one
 // CPU for all servers it would be the moves that wait for it.
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,13 +86,13 @@ static void run_limited(void)
     world_start(&w, true);
     const struct bench all[] = {
         {"shards: 1 group, 64 clients / 32", "1/s",
-         one_group_with_twice_the_clients, one_group, &w, 0.95, true},
+         one_group_with_twice_the_clients, one_group, &w, true},
         {"shards: 1 group, 32 clients / 64", "1/s", one_group,
-         one_group_with_twice_the_clients, &w, 0.95, true},
+         one_group_with_twice_the_clients, &w, true},
         {"shards: 2 groups / twice 1", "1/s", two_groups, twice_one_group, &w,
-         0.9, true},
+         true},
         {"shards: 4 groups / 4 times 1", "1/s", four_groups,
-         four_times_one_group, &w, 0.9, true},
+         four_times_one_group, &w, true},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         bench_run(&all[i], BENCH_FREE);
@@ -104,10 +104,10 @@ static void run_unlimited(void)
     struct world w;
     world_start(&w, false);
     const struct bench all[] = {
-        {"shards: CPU-bound, 2 groups / 1", "1/s", two_groups, one_group, &w, 0,
+        {"shards: CPU-bound, 2 groups / 1", "1/s", two_groups, one_group, &w,
          true},
         {"shards: CPU-bound, 4 groups / 1", "1/s", four_groups, one_group, &w,
-         0, true},
+         true},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         bench_run(&all[i], BENCH_FREE);
@@ -190,7 +190,6 @@ static void run_moves(void)
                             worst_while_moving,
                             before_moving,
                             &m,
-                            0.8,
                             true};
     bench_run(&b, BENCH_FREE);
     groups_stop(&m.groups);

@@ -150,7 +150,6 @@ int main(int argc, char **argv)
                                 .subject = calls_a_second,
                                 .baseline = bare_calls_a_second,
                                 .arg = &w,
-                                .goal = 1.25,
                                 .at_least = true};
     bench_run(&bench, mode);
     process_kill(you);

@@ -240,10 +240,8 @@ void store_bench_slow(const struct store_slow *s)
 {
     struct store_slow slow = *s;
     const struct bench all[] = {
-        {s->put, "ms", slow_put_ms, slow_round_trip_ms, &slow, s->put_goal,
-         false},
-        {s->many, "1/s", slow_rate_many, slow_rate_one, &slow, s->many_goal,
-         true},
+        {s->put, "ms", slow_put_ms, slow_round_trip_ms, &slow, false},
+        {s->many, "1/s", slow_rate_many, slow_rate_one, &slow, true},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         bench_run(&all[i], BENCH_FREE);

@@ -61,9 +61,7 @@ void store_make_slow(const char *folder, const char *const *names, size_t count,
 // is seen, and not what the machine needs to wake somebody up.
 struct store_slow {
     const char *put;  // name: a Put by one client / a round trip
-    double put_goal;  // at most
     const char *many; // name: what STORE_CLIENTS do / one
-    double many_goal; // at least
     struct store_client (*client)(void *world); // makes one, each time
     void *world;
     struct node *node; // that asks

@@ -5,8 +5,8 @@ With BASE, it alternates with that commit and adds the median ratio. ONLY
 selects a row by its name, or several by the start of theirs; N is the number of
 rounds.
 
-Exit status: 0, even if a goal is missed; 2, a command has failed, or bad
-settings.
+Ends in "N passed, N failed". Exit status: 0; 1, a goal is missed, or no row was
+measured; 2, a command has failed, or bad settings.
 """
 import os
 import re
@@ -133,8 +133,9 @@ def cost(row: Row, tree: str) -> float:
     return 1000 * seconds / sum(map(int, runs))
 
 
-def measure(row: Row, trees: list[str], base: str) -> None:
-    """Prints a row. `trees` are the clones of HEAD and, if given, `base`."""
+def measure(row: Row, trees: list[str], base: str) -> bool:
+    """Prints a row, and returns False if it misses its goal. `trees` are the
+    clones of HEAD and, if given, `base`."""
     print(f"{row.name:<23}", end="", flush=True)
     costs: dict[str, list[float]] = {tree: [] for tree in trees}
     for tree in trees:
@@ -146,15 +147,16 @@ def measure(row: Row, trees: list[str], base: str) -> None:
         "".join(f"{statistics.median(each):8.2f}" for each in costs.values())
         + f" {row.unit:<12}"
     )
+    is_met = True
     if base:
         ratios = [a / b for a, b in zip(*costs.values())]
         ratio = statistics.median(ratios)
         line += f"{ratio:.2f} ({min(ratios):.2f}-{max(ratios):.2f})"
         if row.goal and base.startswith(row.goal[0]):
             line += f" {row.goal[1]}"
-            if ratio > row.goal[1]:
-                line += " missed"
-    print(line.rstrip(), flush=True)
+            is_met = ratio <= row.goal[1]
+    print(line.rstrip() + ("" if is_met else " missed"), flush=True)
+    return is_met
 
 
 def chosen_rows() -> list[Row]:
@@ -170,19 +172,21 @@ def chosen_rows() -> list[Row]:
     return [row._replace(rounds=int(rounds or row.rounds)) for row in rows]
 
 
-def measure_all(rows: list[Row], trees: list[str], base: str) -> None:
+def measure_all(rows: list[Row], trees: list[str], base: str) -> list[bool]:
     heading = f"{'HEAD':>31}"
     if base:
         heading += f"{'BASE':>8}{'':13}ratio (range)    goal"
     print(heading)
+    passes = []
     for row in rows:
         if not all(os.path.exists(f"{tree}/{row.needs}") for tree in trees):
             print(f"{row.name:<23}needs {row.needs}", flush=True)
         elif row.assignment:
             print(row.name, flush=True)
-            feedback.measure(row.assignment, trees, base, row.rounds)
+            passes += feedback.measure(row.assignment, trees, base, row.rounds)
         else:
-            measure(row, trees, base)
+            passes.append(measure(row, trees, base))
+    return passes
 
 
 def main() -> int:
@@ -208,10 +212,11 @@ def main() -> int:
     try:
         for tree, commit in commits.items():
             call(".", f"git clone -q . {tree} && git -C {tree} checkout -q {commit}")
-        measure_all(rows, list(commits), base)
+        passes = measure_all(rows, list(commits), base)
     finally:
         workbench.remove(place)
-    return 0
+    print(f"{passes.count(True)} passed, {passes.count(False)} failed")
+    return 0 if passes and all(passes) else 1
 
 
 if __name__ == "__main__":

@@ -66,9 +66,8 @@ done | sort -n | awk '
         q = median(r, NR)
         printf "{\"name\": \"lab1: word count of 43 MB, mr / tr | awk | sort\"," \
             " \"mode\": \"free\", \"value\": %.0f, \"unit\": \"ms\"," \
-            " \"baseline\": %.0f, \"ratio\": %.3f, \"goal\": \"<= 1.00\"," \
-            " \"quartiles\": [%.3f, %.3f], \"at_least\": false," \
-            " \"met\": %s}\n", median(a, NR), median(b, NR), q,
-            r[int(NR / 4) + 1], r[int(3 * NR / 4) + 1],
-            q <= 1 ? "true" : "false"
+            " \"baseline\": %.0f, \"ratio\": %.3f," \
+            " \"quartiles\": [%.3f, %.3f], \"at_least\": false}\n",
+            median(a, NR), median(b, NR), q,
+            r[int(NR / 4) + 1], r[int(3 * NR / 4) + 1]
     }' >>"${BENCH_OUT:-/dev/stdout}"

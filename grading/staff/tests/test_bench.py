@@ -18,8 +18,6 @@ ROW = {
     "ratio": 2,
     "quartiles": [1.9, 2.1],
     "at_least": False,
-    "goal": "<= 1.00",
-    "met": False,
 }
 
 
@@ -55,11 +53,11 @@ def bench(scratch, monkeypatch, capsys):
         ({"baseline": 0, "ratio": 0}, "value", 23.9, 24.1),
     ),
 )
-def test_the_guard_decides_and_not_the_goal(bench, kind, figure, kept, broken):
+def test_the_guard_decides(bench, kind, figure, kept, broken):
     assert bench(record="2", **kind)[0] == 0
     status, said = bench(**kind | {figure: kept})
-    assert status == 0 and "<= 1.00 missed\n" in said
-    status, said = bench(**kind | {figure: broken, "met": True})
+    assert status == 0 and said.endswith("1 passed, 0 failed\n")
+    status, said = bench(**kind | {figure: broken})
     assert status == 1 and "FAILED row (free): its guard is" in said
     assert guards.load()["other", "same"] == (1, 2)
 
@@ -70,6 +68,28 @@ def test_a_row_without_a_guard_fails(bench, brief):
     assert status == 1 and "RECORD=3" in said
 
 
+@pytest.mark.parametrize(
+    "claim, changes, status",
+    (
+        (("row", "ratio", 2), {"at_least": True}, 0),
+        (("row", "ratio", 2), {"at_least": True, "ratio": 1.9}, 1),
+        (("row", "value", 21), {}, 0),
+        (("row", "value", 20), {}, 1),
+        (("renamed", "value", 21), {}, 1),
+    ),
+)
+def test_a_claim_holds_whatever_is_recorded(bench, monkeypatch, claim, changes, status):
+    monkeypatch.setattr(guards, "CLAIMS", {"one": [guards.Claim(*claim)]})
+    bench(record="1", **changes)
+    assert bench(**changes)[0] == status
+
+
+def test_each_claim_is_about_a_benchmark_and_a_row_that_exist():
+    for name, claims in guards.CLAIMS.items():
+        assert Path(f"grading/staff/bench/{name}.c").exists()
+        assert {(claim.row, "free") for claim in claims} <= guards.load().keys()
+
+
 def test_a_failed_run_records_nothing(bench):
     assert bench(record="1", status=3)[0] == 1
     assert ("row", "free") not in guards.load()
@@ -78,7 +98,9 @@ def test_a_failed_run_records_nothing(bench):
 def test_a_whole_run_notices_a_row_that_is_gone(bench, scratch, monkeypatch):
     monkeypatch.chdir(scratch)  # where there is no benchmark script
     sys.argv.pop()
-    assert "not measured: other (same)" in bench()[1]
+    Path(guards.PATH).write_text("other\tsame\t1\t2\nrow\tfree\t2\t2\n")
+    status, said = bench()
+    assert status == 1 and "FAILED not measured: other (same)" in said
     bench(record="1")
     assert list(guards.load()) == [("row", "free")]
 

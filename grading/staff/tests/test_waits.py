@@ -31,7 +31,7 @@ def history(scratch):
     (
         ({}, 0, "0.00 (0.00-0.00)\n"),
         ({"BASE": ""}, 0, "0.00 ms a run\n"),
-        ({"ONLY": "hunt, lab 5"}, 0, "needs lab5-causal\n"),
+        ({"ONLY": "hunt, lab 5"}, 1, "needs lab5-causal\n"),
         ({"BASE": "HEAD~2"}, 2, "failed in build/waits/BASE"),
         ({"BASE": "nowhere"}, 2, "BASE=nowhere"),
         ({"ONLY": "moon"}, 2, "ONLY=moon"),
@@ -69,8 +69,17 @@ def test_a_goal_refers_to_one_release(monkeypatch, capsys, seconds, base, end):
     monkeypatch.setattr(waits, "call", lambda *_: None)
     monkeypatch.setattr(waits, "cost", lambda _, tree: tree)
     row = waits.ROWS[0]._replace(goal=("442a6d0c", 0.5))
-    waits.measure(row, [seconds, 10], base)
+    assert waits.measure(row, [seconds, 10], base) != end.endswith("missed")
     assert capsys.readouterr().out.endswith(end + "\n")
+
+
+def test_a_missed_goal_fails_the_command(history, monkeypatch, capsys):
+    monkeypatch.chdir(history)
+    monkeypatch.setattr(os, "environ", {"PATH": os.defpath, "ONLY": "search"})
+    monkeypatch.setattr(waits, "call", lambda *_: None)
+    monkeypatch.setattr(waits, "measure_all", lambda *_: [True, False])
+    assert waits.main() == 1
+    assert capsys.readouterr().out.endswith("1 passed, 1 failed\n")
 
 
 def test_a_whole_name_selects_one_row(monkeypatch):
@@ -114,5 +123,7 @@ def test_a_run_has_explained_at_its_color(
         (3, [9], "", "goal 10.00"),
     ),
 )
-def test_goals_of_feedback(line, figures, base, end):
-    assert feedback.format_line(feedback.LINES[line], figures, base).endswith(end)
+def test_goals_of_feedback(capsys, line, figures, base, end):
+    is_met = feedback.judge_line(feedback.LINES[line], figures, base)
+    assert capsys.readouterr().out.endswith(end + "\n")
+    assert is_met != end.endswith("missed")
