@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 import pytest
 
+from grading.grader.questions import catalog
 from grading.staff.bugs import tables
 from grading.staff.tests.builders import copy_tree, on_terminal, run
 from grading.support import workbench
@@ -21,18 +22,7 @@ from grading.support import workbench
 pytestmark = pytest.mark.slow
 ROWS, COLUMNS = 40, 80
 IN_FLIGHT_MS = 20  # a reply that is younger may not have reached its caller
-LABS = {
-    "lab1": "1",
-    "lab2": "2",
-    "lab2-open": "2-open",
-    "lab3": "3",
-    "raft": "3-raft",
-    "lab3-open": "3-open",
-    "lab4": "4",
-    "lab4-open": "4-open",
-    "transactions": "4-transactions",
-    "lab5": "5",
-}
+LABS = {table: catalog.assignment_of(table) for table in catalog.table_names()}
 # Whether a reply is a refusal, by its method and its numeric fields.
 REFUSALS = {
     r"KeyValue\.": lambda reply: reply.get(1, 0) > 1,
@@ -123,7 +113,8 @@ def check_link(link, record, story):
     # A call into a partition does not reach the transport.
     cuts = [set(line.replace(",", "").split()) for line in story.splitlines()]
     is_cut = any({"cut", link.caller, link.server} <= words for words in cuts)
-    assert None in replies or is_cut, f"there is no such call: {link}"
+    is_unanswered = any(ms is None or ms > failed_ms for ms in replies)
+    assert is_unanswered or is_cut, f"there is no such call: {link}"
     # The times are rounded down, so one call may be of the instant before.
     early = [ms for ms in replies if ms is not None and ms < failed_ms - IN_FLIGHT_MS]
     assert all(ms < link.sent_ms + 2 for ms in early), f"{link} was accepted: {early}"
@@ -215,6 +206,14 @@ def check_bug(tree, bug):
         block = re.sub(r"(?ms)(\. FAILED [^\n]*\n).*?^\n", r"\1\n", screen, count=1)
         assert rows_of_failure(block) <= ROWS, screen
         return check_links(tree, screen, again)
+
+
+def test_only_a_reply_before_the_failure_refutes_a_report():
+    link, story = Call("s1", "s2", "Forward", 90), "100.0 ms  FAILED"
+    call = link._replace(method="Replica.Forward")
+    check_link(link, {call: 102}, story)
+    with pytest.raises(AssertionError, match="no such call"):
+        check_link(link, {call: 98}, story)
 
 
 def test_a_lasting_refusal_is_in_the_record(tree):
