@@ -49,7 +49,7 @@ LAB: typing.Any = types.SimpleNamespace(
     root=".",
     safety_cap=None,
 )
-ABOUT = types.SimpleNamespace(machine=2.26, seconds=7200, processor=9000)
+ABOUT = report.Effort(machine=2.26, seconds=7200, processor=9000)
 TESTS: list[dict[str, typing.Any]] = [
     {
         "suite": "s",

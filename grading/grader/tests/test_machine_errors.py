@@ -121,6 +121,14 @@ def test_an_older_zone_name_needs_its_package(monkeypatch, has_legacy):
     assert "unknown time zone" in why and ("tzdata-legacy" in why) != has_legacy
 
 
+def test_the_machine_is_measured_once(out, monkeypatch):
+    factors = []
+    for slowness in 1, 2:
+        monkeypatch.setattr(grading_dir, "slowness", mock.Mock(return_value=slowness))
+        factors.append(grading_dir.time_factor(out, None, None))
+    assert factors == [grading_dir.SHARED] * 2
+
+
 def test_an_interrupted_measurement_of_the_machine_is_not_stored(out, monkeypatch):
     dies = ["sh", "-c", ': >"$2"; kill -KILL $$']
     monkeypatch.setattr(suites, "dying_with_us", lambda words: dies + words)
