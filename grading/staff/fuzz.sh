@@ -5,7 +5,7 @@
 #
 # What a target prints goes to PROGRAM.log, an input that breaks it to
 # PROGRAM-crash-*; repeat it by PROGRAM FILE. The corpus in the tree is never
-# written to. Fails if a target breaks, or if there is none.
+# written to. Fails if a target breaks or has no corpus, or if there is none.
 set -eu
 
 seconds=$1
@@ -19,10 +19,14 @@ trap '[ -z "$child" ] || kill "$child"; exit 130' INT TERM
 
 passed=0
 failed=0
-while [ $# -ge 2 ]; do
+while [ $# -gt 0 ]; do
     program=$1
-    corpus=$2
-    shift 2
+    corpus=tests/corpus # for the message
+    shift
+    if [ -d "${1:-}" ]; then
+        corpus=$1
+        shift
+    fi
     name=$(basename "$program")
     mkdir "$copy/$name"
     if ! cp "$corpus"/* "$copy/$name" 2>/dev/null; then
@@ -45,5 +49,5 @@ while [ $# -ge 2 ]; do
 done
 
 [ $((passed + failed)) -gt 0 ] || echo "There is no fuzz target."
-echo "$passed fuzzed, $failed failed"
+echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]

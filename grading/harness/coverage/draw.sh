@@ -151,15 +151,20 @@ sums() {
                 group = $2
                 limit["lines)"] = $3
                 limit["branches)"] = $4
+                unchecked += ($3 > 0) + ($4 > 0)
             }
             $1 == "failed" { status = 1 }
             $6 in limit {
+                unchecked -= limit[$6] > 0
                 low = $2 + 0 < limit[$6]
                 if (low) status = 1
                 printf "%-12s%6s %s %s %s %s%s\n", group, $2, $3, $4, $5, $6,
                     low ? "  TOO LOW: the limit is " limit[$6] : ""
             }
-            END { exit status }'
+            END {
+                if (unchecked) print "coverage: lcov gave no figure for a limit"
+                exit status || unchecked
+            }'
 }
 
 draw() { # STATUS

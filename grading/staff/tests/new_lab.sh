@@ -29,10 +29,18 @@ test_new_labs_pass_their_tests() {
         says '^20 seeds, 0 failed$' make sim LAB=10 N=20
 }
 
-test_the_handout_has_only_what_the_lab_needs() {
+lacks() { # PATH...: each is in the course, but not here
+    local path
+    for path; do
+        [ -e "$top/$path" ] && [ ! -e "$path" ] || return 1
+    done
+}
+
+# The lab links lab 2's session table, so it gets the given code that lab 2 uses.
+test_the_handout_has_no_solution_and_no_unused_clerk() {
     make handout LAB=10 && cd build/handout/lab10 &&
         ls lab10-locks/assignment.md common/kv/sessions.h &&
-        ! ls common/kv/store.h common/clerks/kv.h lab2-pbservice/*.[ch] &&
+        lacks lab2-pbservice/{sessions.c,server.c,server.h} common/clerks/servers.h &&
         says '^points +10 +0 of 100' make test LAB=10 WERROR=-Werror
 }
 
@@ -123,5 +131,5 @@ test_dropped_parts_fail_no_test_program() {
 
 test_a_handout_has_no_unused_checker_and_no_stray_mark() {
     make handout LAB=5 && cd build/handout/lab5 && ls grading/nemesis.h &&
-        ! ls grading/linear && grep -x '// Your code here (5b, 5c).' lab5-causal/server.c
+        lacks grading/linear && grep -x '// Your code here (5b, 5c).' lab5-causal/server.c
 }

@@ -107,6 +107,19 @@ END
         ! "$top/grading/harness/coverage/draw.sh" draw build 3
 }
 
+# The program has no branch, so lcov prints no figure for branches.
+test_coverage_holds_each_limit() {
+    local limits=grading/harness/coverage/limits
+    local draw=("$top/grading/harness/coverage/draw.sh" draw build)
+    cd "$work" && mkdir -p lab1-a build/bin build/raw "${limits%/*}" || return 1
+    printf 'void never(void) {}\nint main(void) { return 0; }\n' >lab1-a/a.c
+    clang -fprofile-instr-generate -fcoverage-mapping -o build/bin/a lab1-a/a.c &&
+        LLVM_PROFILE_FILE=build/raw/a.profraw build/bin/a &&
+        echo 'labs 50 0 lab*' >$limits && "${draw[@]}" &&
+        echo 'labs 51 0 lab*' >$limits && ! "${draw[@]}" &&
+        echo 'labs 50 1 lab*' >$limits && ! "${draw[@]}"
+}
+
 # a.c is given, y.c was added by the student, and z.c was handed out to be written.
 test_coverage_begins_with_the_students_files() {
     mkdir -p "$work/my lab" && cd "$work/my lab" || return 1
@@ -298,7 +311,7 @@ cut_handout() { make -s handout LAB=2; }
 
 enter_handout() {
     once cut_handout && tar -xf build/handout/lab2.tar.gz -C "$work" &&
-        cd "$work/lab2"
+        cd "$work/lab2" || return
 }
 
 test_a_submission_is_not_blamed_for_its_machine() {
