@@ -7,9 +7,10 @@ third; `0`. `few:2.3,2.4` applies to the sum of these sections instead.
 import csv
 import glob
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple, Optional
 
+from grading.staff.samples.solutions import Way
 from grading.support import shares
 
 TESTS_SHOWN = 10
@@ -32,10 +33,11 @@ class Expected(NamedTuple):
     points: list[str]  # words of POINTS, by part
     note: str
     tests: list[str]
+    ways: frozenset[Way] = frozenset({Way.GRADER})
 
 
 class Row(NamedTuple):
-    """The grader's result for one submission."""
+    """The result for one submission."""
 
     name: str
     path: str
@@ -44,6 +46,7 @@ class Row(NamedTuple):
     note: str
     outcomes: dict[str, str]  # title of a test -> pass, fail, ...
     tests: dict[str, tuple[str, float]]  # title -> section, points
+    report: str  # the file that explains it
 
 
 def read_tests(out: str, name: str) -> dict[str, tuple[str, float]]:
@@ -71,6 +74,7 @@ def read_book(out: str) -> list[Row]:
             notes[name],
             about["outcomes"],
             read_tests(out, name),
+            f"{out}/pages/{name}.html",
         )
         for name, about in submissions.items()
     ]
@@ -133,7 +137,7 @@ def differences(row: Row, want: Expected) -> Iterator[str]:
 
 
 def explain(row: Row) -> Iterator[str]:
-    """Lists the failed tests and the submission's report page."""
+    """Lists the failed tests and the submission's report."""
     failed = [
         f"{title}: {word}"
         for title, word in sorted(row.outcomes.items())
@@ -142,11 +146,12 @@ def explain(row: Row) -> Iterator[str]:
     yield from failed[:TESTS_SHOWN]
     if len(failed) > TESTS_SHOWN:
         yield f"and {len(failed) - TESTS_SHOWN} more"
-    yield f"see pages/{row.name}.html"
+    yield f"see {row.report}"
 
 
-def check_sample(row: Optional[Row], want: Expected) -> bool:
-    """Returns whether a sample got its expected result; prints why if not."""
+def check_sample(row: Optional[Row], want: Expected, more: Sequence[str] = ()) -> bool:
+    """Returns whether a sample got its expected result; prints why if not.
+    more: problems that the caller has found."""
     if row is None:
         print(f"FAILED {want.path}: was not graded")
         return False
@@ -155,7 +160,7 @@ def check_sample(row: Optional[Row], want: Expected) -> bool:
         whole, row = share(row), of_sections(row, sections)
         print(f"{row.name}: {share(row)} in sections {sections}; by part: {whole}")
         want = want._replace(points=[word])
-    wrong = list(differences(row, want))
+    wrong = [*differences(row, want), *more[:TESTS_SHOWN]]
     if wrong:
         print(f"FAILED {want.path}: " + "; ".join(wrong))
         for line in explain(row):
