@@ -1,0 +1,86 @@
+"""Tests `make bugs BRIEF=1` in a tiny tree, with a script in place of run-tests."""
+import os
+from pathlib import Path
+
+import pytest
+
+from grading.staff.bugs import tables, trials, witness
+from grading.support import suites
+
+# "wrong" fails with any seed, and "rare" with seed 3. "broken" always fails.
+RUN_TESTS = """#!/bin/sh
+while [ "$1" != -o ]; do shift; done
+verdict=pass
+case "$(cat common/rpc/*.c) $T, $SEED" in
+*wrong* | *rare*', 3' | *broken*) verdict=fail ;;
+esac
+printf '{"suite": "%s", "name": "%s", "verdict": "%s", "machine_factor": 1}' \\
+    "${T%: *}" "${T#*: }" $verdict >"$2"
+"""
+TESTS = [
+    suites.Test("rpc: works", "works", "a_test", False, "safety", 5),
+    suites.Test("rpc sim: works", "works", "a_test-sim", True, "safety", 0),
+    suites.Test("rpc: broken", "broken", "b_test", False, "safety", 5),
+]
+
+
+@pytest.fixture(autouse=True)
+def tree(scratch, monkeypatch, isolated):
+    monkeypatch.chdir(scratch)
+    files = {
+        "common/rpc/a.c": "good\n",
+        "common/rpc/b.c": "good\n",
+        "Makefile": "suite:\n",
+        "build/flags": "",
+        suites.RUN_TESTS: RUN_TESTS,
+    }
+    for top in ".", trials.TREE:
+        for path, text in files.items():
+            Path(top, path).parent.mkdir(parents=True, exist_ok=True)
+            Path(top, path).write_text(text)
+    os.chmod(f"{trials.TREE}/{suites.RUN_TESTS}", 0o755)
+    os.mkdir(trials.ROWS)
+
+
+def bug(text, *fields, test="works", file="a.c"):
+    header = ["==", "Bug: x", "Part: x", "Rule: x", "Realistic: x", f"Tests: {test}"]
+    lines = [*header, *fields, f"File: common/rpc/{file}", "-good", f"+{text}"]
+    return tables.Bug("rpc", "rpc.txt", "R1", list(enumerate(lines, 1)))
+
+
+def missed(bug):
+    (trial,) = witness.judged([bug], TESTS, 2)
+    assert not os.path.exists(trials.WORK)
+    return trial.not_failed
+
+
+def test_the_default_is_the_first_test_in_the_simulation():
+    run = witness.of(bug("wrong"), TESTS)
+    assert (run.test.title, run.seed) == ("rpc sim: works", 1)
+    assert not trials.is_caught(run.test, "timeout"), "as for the graded test"
+    assert missed(bug("wrong")) == {}
+
+
+def test_a_witness_that_misses_fails_and_its_suggested_successor_passes(capsys):
+    assert missed(bug("rare")) == {"rpc sim: works": "pass in run 1"}
+    assert missed(bug("rare", capsys.readouterr().out.split("`")[1])) == {}
+
+
+def test_a_test_that_always_fails_is_not_a_witness():
+    assert missed(bug("wrong", test="broken")) == {
+        "rpc: broken": "fails without the bug as well"
+    }
+
+
+def test_a_witness_is_one_of_the_entrys_tests():
+    with pytest.raises(tables.BadBug, match="expected one of\n    rpc sim: works"):
+        witness.of(bug("wrong", "Witness: 1 in rpc: broken"), TESTS)
+
+
+def test_a_bed_loses_its_last_bug():
+    bed = trials.Bed(trials.WORK)
+    bed.plant(bug("wrong"))
+    bed.plant(bug("other", file="b.c"))
+    texts = [Path(bed.place, "common/rpc", name).read_text() for name in ("a.c", "b.c")]
+    assert texts == ["good\n", "other\n"]
+    assert trials.original("common/rpc/b.c") == "good\n"
