@@ -15,10 +15,8 @@ sums = [round(sum(t[key] for t in found["tests"]), 6) for key in keys]
 assert sums == [int(sys.argv[1]), 100], found' "$@"
 }
 
-# Unpacks the autograder as Gradescope does. Solves the handout as a student might:
-# with the reference's files, two new files, a stray copy and a scratch file. Then
-# both graders grade the archive that `make submission` writes.
-test_both_give_the_same_points() {
+# Unpacks the autograder as Gradescope does.
+set_up() {
     make gradescope "LAB=$lab"
     mkdir -p "$work/source" "$work/submission" "$work/work"
     python3 -m zipfile -e "build/gradescope/$name.zip" "$work/source"
@@ -26,9 +24,19 @@ test_both_give_the_same_points() {
     # Generous limits, so that a busy machine does not change the points.
     export AUTOGRADER_S=3000 LAB_TIME_SCALE=4
     sh "$work/source/setup.sh"
+}
+
+test_an_empty_upload_gets_no_points() {
+    set_up
     sh "$work/source/run_autograder"
     has_points 0 "$work/results/results.json"
+}
 
+# Solves the handout as a student might: with the reference's files, two new files, a
+# stray copy and a scratch file. Then both graders grade the archive that
+# `make submission` writes.
+test_both_give_the_same_points() {
+    set_up
     tar -xzf "build/handout/$name.tar.gz" -C "$work"
     student=$work/$name
     home=$(sed -n 's/^new //p' "$student/MANIFEST")
