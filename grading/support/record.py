@@ -16,7 +16,7 @@ import shutil
 import stat
 import subprocess
 import sys
-from typing import Iterator, Optional
+from typing import Iterator, NamedTuple, Optional
 
 from grading.support import findings
 
@@ -164,6 +164,18 @@ def machine() -> str:
     ).hexdigest()
 
 
+class Pass(NamedTuple):
+    ended: str  # date and time, for people
+    tests: int
+    seconds: float  # 0 if it was not recorded
+    processor_s: float
+
+
+def seconds_in(value: object) -> float:
+    """Returns 0 for a missing or damaged value."""
+    return value if isinstance(value, float) and 0 <= value < 1e9 else 0
+
+
 class Passed:
     """What has passed, with all that it depends on, in a directory; "": none.
     One that another user owns or may write to is not used: what it says may be
@@ -191,10 +203,16 @@ class Passed:
         """Of what can be written as JSON; the machine is always an input."""
         return hashlib.sha256(json.dumps([inputs, machine()]).encode()).hexdigest()
 
-    def find(self, key: str) -> "Optional[tuple[str, int]]":
-        """When it passed, and with how many tests."""
+    def find(self, key: str) -> Optional[Pass]:
         row = self.rows.get(key)
-        return row and (row["ended"][:16].replace("T", " "), row["tests"])
+        if row is None:
+            return None
+        return Pass(
+            row["ended"][:16].replace("T", " "),
+            row["tests"],
+            seconds_in(row.get("seconds")),
+            seconds_in(row.get("processor_s")),
+        )
 
     def last(self, what: str) -> str:
         """When it last passed, with any inputs; "" if it never did."""
@@ -203,11 +221,11 @@ class Passed:
             default="",
         )
 
-    def add(self, key: str, what: str, tests: int) -> None:
+    def add(self, key: str, what: str, tests: int, **cost: float) -> None:
+        """cost: seconds and processor_s."""
         if self.path:
-            append(
-                self.path, {"key": key, "what": what, "tests": tests, "ended": now()}
-            )
+            row = {"key": key, "what": what, "tests": tests, "ended": now()}
+            append(self.path, row | cost)
 
 
 def flock(file, how: int) -> bool:

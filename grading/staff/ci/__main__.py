@@ -1,6 +1,7 @@
-"""Runs the steps of continuous integration or of the nightly checks.
+"""Runs the steps of continuous integration, of a release check, or of a night.
 
     ci change [--all] [REGEX]                            .ci/run
+    ci release [--all]                                   make release-check
     ci night [--all] [--hours H] [--shard I/N] [REGEX]   make nightly
 
 Each step's output is saved in build/ci/ or build/nightly/. A step that has
@@ -19,7 +20,7 @@ import re
 import sys
 
 from grading.grader.base.errors import Fatal
-from grading.staff.ci import change, environment, night, schedule, steps
+from grading.staff.ci import environment, night, schedule, steps, whole
 from grading.staff.ci.running import Runner
 from grading.support import record, suites
 from handout.labs import TOP
@@ -51,7 +52,7 @@ def arguments() -> argparse.Namespace:
         description=__doc__,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    p.add_argument("table", choices=("change", "night"))
+    p.add_argument("table", choices=("change", "release", "night"))
     p.add_argument("--all", action="store_true", help="skip no step")
     p.add_argument("--hours", type=hours, help="end within this time")
     p.add_argument("--shard", type=shard, help="run share I of N")
@@ -59,6 +60,8 @@ def arguments() -> argparse.Namespace:
     args = p.parse_intermixed_args()
     if args.table != "night" and (args.hours or args.shard):
         p.error("--hours and --shard are only for the nightly checks")
+    if args.table == "release" and args.regex:
+        p.error("a release check runs all of its steps")
     try:
         re.compile(args.regex)
     except re.error as error:
@@ -66,16 +69,29 @@ def arguments() -> argparse.Namespace:
     return args
 
 
+def table_of(args: argparse.Namespace) -> list[steps.Step]:
+    if args.table == "change":
+        return steps.CHANGE
+    if args.table == "release":
+        return steps.CHANGE + steps.SLOW
+    if args.regex:  # this is how to run one step of the release check
+        return steps.NIGHT + steps.SLOW
+    return steps.NIGHT
+
+
 def run(args: argparse.Namespace) -> int:
     by_night = args.table == "night"
-    table = steps.NIGHT if by_night else steps.CHANGE
+    table = table_of(args)
     logs = steps.NIGHT_LOGS if by_night else steps.CHANGE_LOGS
     chosen = [step for step in table if re.search(args.regex, step.name)]
     if not chosen:
         print(f"no step has a name that matches '{args.regex}'", file=sys.stderr)
         return 2
     if args.shard:
-        share = schedule.share_of(table, args.shard)
+        share = [
+            *schedule.share_of(steps.NIGHT, args.shard),
+            *schedule.share_of(steps.SLOW, args.shard),
+        ]
         chosen = [step for step in chosen if step in share]
     if not chosen:
         print(f"the steps that match '{args.regex}' are in other shares")
@@ -85,11 +101,11 @@ def run(args: argparse.Namespace) -> int:
         print(f"another run is writing to {logs}", file=sys.stderr)
         return 2
     passes, place = environment.open_cache()
-    environment.set_environment(place, args.all, by_night)
+    environment.set_environment(place, args.all)
     runner = Runner(logs, passes, args.all)
     if by_night:
         return night.run(chosen, runner, 3600 * (args.hours or math.inf))
-    return change.run(chosen, runner)
+    return whole.run(chosen, runner)
 
 
 def main() -> int:

@@ -5,7 +5,7 @@ import subprocess
 from grading.support import record, suites
 
 
-def set_environment(place: str, again: bool, by_night: bool) -> None:
+def set_environment(place: str, again: bool) -> None:
     """Sets the steps' environment, without variables that select tests."""
     path = os.environ.get("PATH", os.defpath)
     settings = {
@@ -27,10 +27,11 @@ def set_environment(place: str, again: bool, by_night: bool) -> None:
         ).split()[0],
         "CCACHE_DIR": os.path.abspath(f"{place or 'build'}/ccache"),
     }
-    if not by_night:
-        settings.update(GRADE_MEMORY="none", GRADE_SEARCH="none")  # slow
     left = suites.environment(**settings)
     for name in "ONLY", "HOURS", "SHARD", "BRIEF", "RECORD", "BASE":
+        left.pop(name, None)
+    # make exports its defaults. Without them, all tables share the record of passes.
+    for name in "ASAN_OPTIONS", "UBSAN_OPTIONS":
         left.pop(name, None)
     os.environ.clear()
     os.environ.update(left)

@@ -6,7 +6,7 @@ from grading.staff.ci import report, running, schedule
 from grading.staff.ci.history import NEVER, History
 from grading.staff.ci.process import Deadline
 from grading.staff.ci.running import Outcome, Result, Runner
-from grading.staff.ci.steps import PACKAGES, Step
+from grading.staff.ci.steps import Step
 from grading.support import suites
 
 LEAST_BUDGET_S = 3600  # estimates are rough, and a slow machine is not a hung one
@@ -27,20 +27,6 @@ def standing(step: Step, history: History) -> str:
         return f"failed {age(history.last_s(step, Outcome.FAILED))}"
     passed_s = history.last_pass_s(step)
     return "never passed" if passed_s == NEVER else f"passed {age(passed_s)}"
-
-
-def oldest_pass(steps: list[Step], history: History) -> str:
-    """A line that says how far behind this machine's nightly checks are."""
-    steps = [step for step in steps if step.name != PACKAGES]
-    passed = [step for step in steps if history.last_pass_s(step) != NEVER]
-    parts = [f"{len(passed)} of {len(steps)} steps have passed on this machine"]
-    if passed:
-        oldest = min(passed, key=history.last_pass_s)
-        when = age(history.last_pass_s(oldest))
-        parts.append(f"the oldest pass was {when} ({oldest.name})")
-    if failing := [step.name for step in steps if history.is_failing(step)]:
-        parts.append(f"failing: {', '.join(failing)}")
-    return f"make nightly: {'; '.join(parts)}"
 
 
 def print_left_out(

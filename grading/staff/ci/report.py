@@ -10,21 +10,21 @@ FAILURE = re.compile(r" FAILED |^E  |NOT SO |(error|warning|Error): ")
 AFTER, LINES, LINES_EACH = 12, 60, 9
 
 
-def excerpts(logs: list[str]) -> Iterator[str]:
+def excerpts(failed: list[Result]) -> Iterator[str]:
     """Summarizes failures for readers of the end of the output: each failure
     line with the lines after it, then the failure lines alone."""
     signs = []
-    for log in logs:
-        with open(log, encoding="utf-8", errors="replace") as file:
+    for result in failed:
+        with open(result.log, encoding="utf-8", errors="replace") as file:
             lines = file.read().splitlines()
         found = [i for i, line in enumerate(lines) if FAILURE.search(line)]
         near = sorted(
             {j for i in found for j in range(i, i + AFTER + 1) if j < len(lines)}
         )
-        yield f"\n== {log}: what failed"
+        yield f"\n== {result.log}: what failed\n$ {result.step.command}"
         yield from ([lines[i] for i in near] or lines[-20:])[:LINES]
         signs += ([lines[i] for i in found] or lines[-3:])[:LINES_EACH]
-    if logs:
+    if failed:
         yield "\n== all failures"
         yield from signs
 
@@ -41,12 +41,12 @@ def row(name: str, *cells: object) -> str:
 
 
 def heading(planned: str) -> str:
-    return row("step", "seconds", planned, "processor")
+    return row("step", "seconds", planned, "processor", "passed")
 
 
 def row_of(result: Result, planned_s: float, mark: str = "") -> str:
     processor = "?" if result.processor_s is None else round(result.processor_s)
-    cells = round(result.seconds), round(planned_s), processor
+    cells = round(result.seconds), round(planned_s), processor, result.passed or "-"
     return f"{row(mark + result.step.name, *cells)}  {result.verdict}"
 
 
@@ -61,23 +61,25 @@ class Summary:
     def changes(self) -> list[str]:
         return sorted(running.git_status() ^ self.status_before)
 
-    def failed_logs(self) -> list[str]:
-        return [r.log for r in self.results if r.outcome is Outcome.FAILED]
+    def failures(self) -> list[Result]:
+        return [r for r in self.results if r.outcome is Outcome.FAILED]
 
     def print_failures(self) -> None:
-        for line in excerpts(self.failed_logs()):
+        for line in excerpts(self.failures()):
             print(line)
         if changes := self.changes():
             print("\nfiles outside build/ have changed:", *changes, sep="\n")
 
     def print_totals(self, budget: str = "") -> None:
         seconds = time.monotonic() - self.begun_s
-        processor_s = sum(r.processor_s or 0 for r in self.results)
-        print(row("all", round(seconds), budget, round(processor_s)))
+        ran = [r for r in self.results if r.outcome is not Outcome.SKIPPED]
+        processor_s = sum(r.processor_s or 0 for r in ran)
+        name = "all" if ran == self.results else "all that ran now"
+        print(row(name, round(seconds), budget, round(processor_s)))
         passed = sum(r.passed for r in self.results)
         failed = sum(r.failed for r in self.results) + bool(self.changes())
         if passed or failed:  # some steps do not count their tests
             print(f"{passed} passed, {failed} failed")
 
     def status(self) -> int:
-        return 1 if self.failed_logs() or self.changes() else 0
+        return 1 if self.failures() or self.changes() else 0

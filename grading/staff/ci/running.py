@@ -107,10 +107,16 @@ class Runner:
     def skipped(self, step: Step, state: object) -> Result | None:
         """Returns None if the step has to run. state: from tree_state()."""
         known = self.passes.find(key_of(step, state))
-        if self.again or not known:
+        if self.again or step.explores or not known:
             return None
-        ended, tests = known
-        return Result(step, Outcome.SKIPPED, f"same as passed on {ended}", passed=tests)
+        return Result(
+            step,
+            Outcome.SKIPPED,
+            f"same as passed on {known.ended}",
+            seconds=known.seconds,
+            processor_s=known.processor_s,
+            passed=known.tests,
+        )
 
     def run(
         self, step: Step, shown: bool, tree: str = ".", end: Deadline = Deadline()
@@ -119,7 +125,13 @@ class Runner:
         result = run(step, log_of(step, self.logs), shown, tree, end)
         if result.outcome is Outcome.PASSED and state == tree_state(tree):
             try:
-                self.passes.add(key_of(step, state), result.log, result.passed)
+                self.passes.add(
+                    key_of(step, state),
+                    result.log,
+                    result.passed,
+                    seconds=result.seconds,
+                    processor_s=result.processor_s or 0,
+                )
             except OSError as error:
                 verdict = f"ok, and not recorded: CI_CACHE: {error.strerror}"
                 return result._replace(verdict=verdict)

@@ -1,4 +1,10 @@
-"""The steps of CI (CHANGE) and of the nightly checks (NIGHT)."""
+"""The steps of CI (CHANGE), of a release check (CHANGE and SLOW), and of a night.
+
+Each command of SLOW and EXPLORING also stands in CHANGE, with one case if need be.
+So a change that breaks the command fails on the same day; test_ci_tables.py holds
+this.
+"""
+import time
 from typing import NamedTuple
 
 from handout import assignments, labs
@@ -13,13 +19,20 @@ class Step(NamedTuple):
     # steps among machines, and stands in until a time is recorded.
     budget_s: int
     command: str
-    tests: bool = False  # the step fails if it runs no test
-    # An earlier step with which it may run in parallel (beside.py). It must then
-    # install no package, and reuse no build but the debug one.
-    beside: str = ""
+    tests: bool = False  # it ends in "N passed, N failed", and fails if N is 0
+    # It leaves a processor idle, so it runs beside its neighbors that do too
+    # (beside.py). It must then install no package.
+    beside: bool = False
+    explores: bool = False  # it uses new seeds, so an earlier pass does not count
+
+
+def two_at_a_time(*steps: Step) -> list[Step]:
+    """The longest steps should come first, so that both processors end together."""
+    return [step._replace(beside=True) for step in steps]
 
 
 SAMPLES = "grading/staff/samples/check"
+GRADED = [name for name in assignments.NAMES if name != "0"]
 
 # For CI's short runs, optimizing sanitized code takes longer than it saves.
 SANITIZERS = (
@@ -28,15 +41,15 @@ SANITIZERS = (
 
 # This build also catches clang's warnings. Recording a full stack for each
 # malloc would cost a fifth of the time; a failure's `again` command does so.
-ASAN = "env ASAN_OPTIONS=malloc_context_size=4 make asan CC=clang SEED=1 J=8"
+SHORT_STACKS = "env ASAN_OPTIONS=malloc_context_size=4"
+ASAN = f"{SHORT_STACKS} make asan CC=clang SEED=1 J=8"
 
 # For the build with -O2, where Ubuntu's gcc fortifies all files. The code is
 # the same without debugging information for variables, and compiles faster.
 UBUNTU = "CC=grading/staff/systems/ubuntu-gcc 'FLAGS.release=-O2 -g1'"
-RELEASE = f"SEED=1 {UBUNTU} VARIANT=release"
+FORTIFIED = f"{UBUNTU} VARIANT=release"
 
-PYTHON = "make test-python"  # uses only one processor
-HANDOUTS = "make handout-check"  # so does this, between its builds
+ONE_TEST = "LAB=0 'T=lab0: a call is answered' SEED=1"
 
 
 def memory_command(lab: int) -> str:
@@ -47,20 +60,21 @@ def memory_command(lab: int) -> str:
     return f"{ASAN} {SANITIZERS} LAB={lab} 'WITHOUT={without}'"
 
 
-def valgrind_command(lab: int) -> str:
-    command = f"make valgrind LAB={lab}"
-    # Lab 4's cluster tests would take hours as processes, so they run only in
-    # simulation.
-    if lab == 4:
-        command += " WITHOUT=%cluster_test"
-    return command
+def one_of(name: str, seconds: int, command: str, test: str) -> Step:
+    """Runs one test of a target that runs pytest."""
+    return Step(name, seconds, f"env PYTEST_ADDOPTS=--text={test} {command}", True)
 
 
-# All steps together must take at most 25 minutes with empty caches. Where a
-# step is a quick form, NIGHT has the full one.
-CHANGE = [
-    Step("pages", 20, "make pages-check"),
-    # A fixed seed, so that a failure is due to the change and not to chance.
+def without_slow_grading(step: Step) -> Step:
+    return step._replace(
+        command=f"env GRADE_MEMORY=none GRADE_SEARCH=none {step.command}"
+    )
+
+
+# --- after a change: at most 25 minutes with empty caches ---
+# Seeds are fixed, so that a failure is due to the change and not to chance.
+
+QUICK = [
     Step("make test", 270, "make test SEED=1 WITHOUT=tools", tests=True),
     *(
         Step(
@@ -74,89 +88,197 @@ CHANGE = [
     # The grader writes no bytecode, so each of its many starts would compile it.
     Step("bytecode", 5, "python3 -m compileall -q grading/grader grading/support"),
     Step("saved traces", 5, "make regressions"),
-    Step("make test-browser", 55, "make test-browser", tests=True),
-    Step(HANDOUTS, 180, f"{HANDOUTS} BRIEF=1", tests=True),
-    Step("lint", 180, "make lint BRIEF=1", beside=HANDOUTS),
-    Step("site", 30, "make site", beside=HANDOUTS),
     Step("make demo", 90, "make demo"),
-    # Old releases and hand-packed archives.
-    Step("graded, lab 1", 50, f"{SAMPLES} 1 --only earlier,mail", tests=True),
-    Step("make update", 25, "make test-updates BRIEF=1", tests=True),
-    Step("files graded, lab 1", 15, f"{SAMPLES} 1 --files", tests=True),
     Step("benches run", 90, f"make bench BRIEF=1 {UBUNTU}", tests=True),
     Step(
-        "simulation, as on Ubuntu", 10, f"make test LAB=2 SIM=1 {RELEASE}", tests=True
+        "simulation, as on Ubuntu",
+        10,
+        f"make test LAB=2 SIM=1 SEED=1 {FORTIFIED}",
+        tests=True,
     ),
-    Step("simulation, twice", 10, f"make sim LAB=2 N=200 TWICE=1 {RELEASE}"),
+    Step("simulation, twice", 10, f"make sim LAB=2 N=200 TWICE=1 SEED=1 {FORTIFIED}"),
+    Step("one hunt", 5, "make hunt LAB=2 T=generated N=1 SEED=1"),
+    Step("small histories", 5, f"make linear-exhaustive DEEP=0 {UBUNTU}", tests=True),
+    Step("one claim", 5, f"make linear-claims N=1 {UBUNTU}", tests=True),
+    Step("one random history", 5, f"make linear-random N=1 {UBUNTU}", tests=True),
     Step("clang", 60, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
     *(
         Step(f"memory errors, lab {lab}", 15, memory_command(lab), tests=True)
         for lab in labs.LABS
     ),
     Step("seeded bugs compile", 60, "make bugs-check"),
-    Step("an oral question", 20, "make questions-check LAB=2 BUG=P43", tests=True),
-    Step(PYTHON, 430, f"{PYTHON} BRIEF=1", tests=True),
-    Step("make test-manual", 200, "make test-manual", tests=True, beside=PYTHON),
-    Step("make test-install", 40, "make test-install", tests=True, beside=PYTHON),
-    Step("other systems", 50, "make test-systems", tests=True, beside=PYTHON),
-    Step(
-        "a new lab", 40, "make test-tools 'T=new labs pass'", tests=True, beside=PYTHON
+    *two_at_a_time(
+        Step("make test-python", 430, "make test-python BRIEF=1", tests=True),
+        Step("make test-manual", 200, "make test-manual", tests=True),
+        Step("make handout-check", 180, "make handout-check BRIEF=1", tests=True),
+        Step("make lint", 180, "make lint BRIEF=1"),
+        Step("make test-browser", 55, "make test-browser", tests=True),
+        Step("other systems", 50, "make test-systems", tests=True),
+        # Old releases and hand-packed archives.
+        Step("graded, lab 1", 50, f"{SAMPLES} 1 --only earlier,mail", tests=True),
+        Step("make test-install", 40, "make test-install", tests=True),
+        one_of("a new lab", 40, "make test-new-lab", "new_labs_pass"),
+        one_of("one upload", 20, "make test-gradescope", "an_empty_upload"),
+        Step("site", 30, "make site"),
+        Step("make update", 25, "make test-updates BRIEF=1", tests=True),
+        Step("fuzz corpora", 25, f"make fuzz FUZZ_S=0 {SANITIZERS}", tests=True),
+        Step("one test, coverage", 25, f"make coverage {ONE_TEST}", tests=True),
+        Step("one test, tsan", 25, f"make tsan {ONE_TEST}", tests=True),
+        Step("one kill", 30, "make grade-resume KILLS=1 SEED=1", tests=True),
+        Step("one timing", 60, "make bench-commands 'ONLY=search, lab 2' N=1", True),
+        Step("pages", 20, "make pages-check"),
+        Step("one question", 20, "make questions-check LAB=2 BUG=P43", tests=True),
+        Step("files graded, lab 1", 15, f"{SAMPLES} 1 --files", tests=True),
+        Step("one dishonest case", 10, "make test-sandbox SOME=1/99", tests=True),
+        Step("one seeded bug", 10, "make bugs LAB=2 BUG=P1 BRIEF=1", tests=True),
+        Step("one mutant", 10, "make mutants N=1 SEED=1"),
+        Step("one soak", 5, "make soak LAB=0 N=1 SIM=1 T=answered", tests=True),
+        Step("one tool", 5, "make test-tools 'T=help fits'", tests=True),
+        Step("one test, valgrind", 5, f"make valgrind {ONE_TEST}", tests=True),
     ),
-    Step("fuzz corpora", 25, f"make fuzz FUZZ_S=0 {SANITIZERS}", beside=PYTHON),
+]
+CHANGE = [without_slow_grading(step) for step in QUICK]
+
+# --- before a release: at most two hours, with the steps above ---
+
+COVERAGE = "SANITIZE=1 SEED=1 J=8"
+# A simulation has one thread, and the tools' own tests start no threads of a lab.
+TSAN = "make tsan SEED=1 'WITHOUT=%-sim build/tsan/tests/grading-%'"
+
+# For valgrind, a test that starts each kind of node as a process.
+PROCESS_TESTS = {
+    "1": "lab1: two workers do the job",
+    "2": "lab2: the backup takes over",
+    "3": "lab3 kv: values are kept",
+    "3-raft": "lab3 kv on raft: each server returns the latest value",
+    "4": "lab4 moves: other shards are served meanwhile",
+    "4-transactions": "lab4 txn: write skew does not happen",
+    "5": "lab5: restarts lose nothing",
+}
+
+SLOW = [
+    Step("seeded bugs", 600, "make bugs BRIEF=1", tests=True),
+    Step("generated faults", 200, f"make sim T=generated N=1000 SEED=1 {FORTIFIED}"),
+    *(
+        Step(f"generated faults, {lab}", 15, f"make sim LAB={lab} T=generated N=100")
+        for lab in assignments.OPEN
+    ),
+    *(
+        Step(f"saved traces, {lab}", 5, f"make regressions LAB={lab}")
+        for lab in assignments.OPEN
+    ),
+    # All tests, with AddressSanitizer and UndefinedBehaviorSanitizer.
+    Step("coverage", 600, f"{SHORT_STACKS} make coverage {COVERAGE}", tests=True),
+    *(
+        Step(
+            f"asan-{lab}",
+            40,
+            f"{SHORT_STACKS} make test VARIANT=coverage {COVERAGE} LAB={lab} SIM=1",
+            tests=True,
+        )
+        for lab in assignments.OPEN
+    ),
+    Step("tsan", 400, TSAN, tests=True),
+    *(
+        Step(f"tsan-{lab}", 40, f"{TSAN} LAB={lab} PART={lab[0]}b", tests=True)
+        for lab in assignments.OPEN
+    ),
+    Step("valgrind", 120, "make valgrind SIM=1 T=generated SEED=1", tests=True),
+    *(
+        Step(
+            f"valgrind-{lab}",
+            10,
+            f"make valgrind LAB={lab} 'T={test}' SEED=1",
+            tests=True,
+        )
+        for lab, test in PROCESS_TESTS.items()
+    ),
+    # SAMPLES-HERE
+    *two_at_a_time(
+        Step("manual", 900, "make test-manual FULL=1", tests=True),
+        Step("handouts", 500, "make handout-check", tests=True),
+        Step(
+            "long tests of the tools",
+            400,
+            "env 'PYTEST_ADDOPTS=-m long' make test-tools FULL=1",
+            tests=True,
+        ),
+        Step("questions", 400, "make questions-check", tests=True),
+        Step("updates", 400, "make test-updates FROM=7.0", tests=True),
+        Step("updates, lab 2", 100, "make test-updates LAB=2", tests=True),
+        Step("new-lab", 200, "make test-new-lab", tests=True),
+        Step("sandbox", 120, "make test-sandbox", tests=True),
+        Step("grade-resume", 200, "make grade-resume KILLS=5 SEED=1", tests=True),
+        Step("exhaustive", 60, f"make linear-exhaustive DEEP=1 {UBUNTU}", tests=True),
+        Step("gradescope", 100, "make test-gradescope LAB=1", tests=True),
+    ),
+    # The README's two claims of speed.
+    Step("bench, etcd", 300, "make bench ONLY=etcd", tests=True),
+    Step("bench, histories", 100, "make bench ONLY=histories", tests=True),
 ]
 
-GRADED = [name for name in assignments.NAMES if name != "0"]
+# --- on a spare machine ---
+
 PACKAGES = "packages"  # the step that other nightly steps need
-SOAK = "make soak N=5 LOAD=2"  # new seeds each night
+NEW_SEED = int(time.time())  # for checks whose default seed is fixed
+SOAK = "make soak N=5 LOAD=2"
+TIMING = "make bench-commands N=1"
 
 # How long the assignments of a lab take, relative to lab 2's.
 WEIGHTS = {"0": 0.2, "1": 0.5, "3": 2, "4": 3, "5": 0.5}
 
 
-def weighted(seconds: int, lab: object) -> int:
+def weighted(seconds: int, lab: str) -> int:
     """Scales lab 2's time, for steps that mostly run the assignment's tests."""
-    return round(seconds * WEIGHTS.get(str(lab).partition("-")[0], 1))
+    return round(seconds * WEIGHTS.get(lab.partition("-")[0], 1))
 
 
-def per_assignment(name: str, seconds: int, command: str) -> list[Step]:
-    """seconds: for lab 2. In the command, {lab} stands for the assignment."""
+def for_each(names: list[str], name: str, seconds: int, command: str) -> list[Step]:
+    """seconds: for lab 2. In the command, {lab} stands for each of the names."""
     return [
         Step(f"{name}-{lab}", weighted(seconds, lab), command.format(lab=lab))
-        for lab in GRADED
+        for lab in names
     ]
 
 
-# Steps that are slow, or use new random seeds each time.
-NIGHT = [
-    Step(
-        PACKAGES,
-        60,
-        "apt-get install -y --no-install-recommends debootstrap"
-        " slurmctld slurmd slurm-client munge gcc-11 lintian"
-        " qemu-system-arm cpio",
+def tools_test(name: str, seconds: int, settings: str, text: str) -> Step:
+    """Runs one of CI's Python tests with more cases."""
+    command = f"env {settings} SEED={NEW_SEED} make test-tools FULL=1 T={text}"
+    return Step(name, seconds, command, tests=True)
+
+
+EXPLORING = [
+    # Target situations are checked only from 30 seeds per test on.
+    Step("sim", 4600, "make sim N=15000 TWICE=1"),
+    *for_each(list(assignments.OPEN), "sim", 30, "make sim LAB={lab} N=3000"),
+    *for_each(GRADED, "generated", 300, "make hunt LAB={lab} T=generated N=2000"),
+    *for_each([*GRADED, "rpc", "linear"], "bugs", 500, "make bugs LAB={lab}"),
+    Step("mutants", 1800, f"make mutants N=100 SEED={NEW_SEED}"),
+    tools_test("true-grades", 2400, "TERMS=1500", "true_or_withheld"),
+    tools_test("disturbed", 2400, "GRADINGS=1000", "a_disturbed_grade"),
+    tools_test("disturbed-real", 1200, "REAL_GRADINGS=20", "with_real_builds"),
+    tools_test("reports", 600, "REPORT_BUGS=10", "seeded_bugs_are_true"),
+    tools_test("page-seeds", 450, "PAGE_SEEDS=30", "simulator_did"),
+    tools_test("states", 200, "ALL_STATES=1", "states_leave"),
+    tools_test("causality", 120, "ALL_HISTORIES=1", "test_causality"),
+    Step("claims", 200, "make linear-claims"),
+    Step("random-histories", 300, "make linear-random"),
+    Step("fuzz-60", 350, "make fuzz FUZZ_S=60"),
+    Step("lint", 600, "make lint"),  # clang-tidy follows more paths than in CI
+    *for_each(
+        list("124"), "no-refused", 45, "env LAB_NO_REFUSED=1 make test LAB={lab}"
     ),
-    # Ignores recorded passes, to find steps that are wrongly skipped.
-    Step("change", 1500, ".ci/run --all"),
-    Step("manual", 3600, "make test-manual FULL=1"),
-    Step("lint", 600, "make lint"),
-    Step("handouts", 900, "make handout-check"),
-    Step("grader", 2400, f"env GRADE_MEMORY=none GRADE_SEARCH=none {PYTHON}"),
-    Step(
-        "true-grades", 2400, "env TERMS=1500 SEED=1 make test-tools T=true_or_withheld"
-    ),
-    Step(
-        "disturbed",
-        2400,
-        "env GRADINGS=1000 make test-tools FULL=1 T=a_disturbed_grade",
-    ),
-    Step(
-        "disturbed-real",
-        1200,
-        "env REAL_GRADINGS=20 make test-tools FULL=1 T=with_real_builds",
-    ),
-    Step("new-lab", 300, "make test-new-lab"),
-    Step("fortified", 200, f"make test SIM=1 {RELEASE}"),
-    Step("fortified-twice", 200, f"make sim N=600 TWICE=1 {RELEASE}"),
+    *for_each(["rpc", *"12345"], "soak", 500, SOAK + " LAB={lab}"),
+    Step("soak-raft", 600, f"{SOAK} LAB=3-raft SAMPLE=by-figure-2"),
+    Step("soak-transactions", 600, f"{SOAK} LAB=4-transactions SAMPLE=different"),
+    *for_each(GRADED, "handout", 130, "make handout-check LAB={lab}"),
+    Step("bench", 1500, "make bench"),
+    *for_each(list("12345"), "feedback", 1200, TIMING + " 'ONLY=feedback, lab {lab}'"),
+]
+
+# These need another system, compiler or cluster, so they have no form in CI.
+# grading/staff/systems/README.md says when each one last ran.
+OTHER_SYSTEMS = [
     Step("debian-12", 3600, "make test-debian SYSTEM=bookworm"),
     Step("debian-13", 3600, "make test-debian SYSTEM=trixie"),
     *(
@@ -171,84 +293,24 @@ NIGHT = [
             ("graded", 1700),
         )
     ),
+    Step("fortified", 200, f"make test SIM=1 {FORTIFIED}"),
+    Step("valgrind-clang", 150, "make valgrind LAB=0 CC=clang"),
     Step(
         "lintian",
         100,
         "sh -c 'make deb && lintian --fail-on error build/release/*.deb'",
     ),
-    # Also the full form of CI's steps "memory errors".
-    Step("coverage", 1200, "make coverage SANITIZE=1 J=8"),
-    *per_assignment("grade", 400, "make test-samples LAB={lab}"),
-    *per_assignment("releases", 150, SAMPLES + " {lab} --only releases"),
-    *per_assignment("updates", 150, "make test-updates LAB={lab}"),
-    *per_assignment("points", 400, SAMPLES + " {lab} --only written --points"),
-    Step("memory-2", 150, f"{SAMPLES} 2 --only memory --memory all"),
-    Step("ordinary-2", 4000, f"{SAMPLES} 2 --only ordinary --points"),
-    Step("search-2", 100, f"{SAMPLES} 2 --only search --search all"),
-    Step("habits-2", 200, f"{SAMPLES} 2 --only habits --memory all --search all"),
-    *(Step(f"files-{lab}", 50, f"{SAMPLES} {lab} --files") for lab in "2345"),
-    *(Step(f"handout-{lab}", 130, f"make handout-check LAB={lab}") for lab in GRADED),
-    Step("grade-resume", 400, "make grade-resume"),
     Step("grade-slurm", 900, "make grade-slurm"),
-    *(
-        Step(f"gradescope-{lab}", 200, f"make test-gradescope LAB={lab}")
-        for lab in GRADED
+]
+
+NIGHT = [
+    Step(
+        PACKAGES,
+        60,
+        "apt-get install -y --no-install-recommends debootstrap"
+        " slurmctld slurmd slurm-client munge gcc-11 lintian"
+        " qemu-system-arm cpio",
     ),
-    Step("bench", 900, "make bench"),
-    Step("bench-commands", 10800, "make bench-commands N=1"),
-    Step("sandbox", 900, "make test-sandbox"),
-    *per_assignment("evading", 350, SAMPLES + " {lab} --only evading"),
-    Step("mutants", 1800, "make mutants N=100"),
-    Step("questions", 900, "make questions-check"),
-    Step("states", 200, "env ALL_STATES=1 make test-tools T=states_leave"),
-    Step("tsan", 2400, "make tsan"),
-    Step("valgrind", 700, "make valgrind WITHOUT=build/debug/tests/lab%"),
-    *(
-        Step(f"valgrind-{lab}", weighted(1000, lab), valgrind_command(lab))
-        for lab in labs.LABS
-    ),
-    Step("valgrind-clang", 150, "make valgrind LAB=0 CC=clang"),
-    Step("exhaustive", 120, "make linear-exhaustive DEEP=1"),
-    Step("reports", 600, "env REPORT_BUGS=10 make test-tools T=seeded_bugs_are_true"),
-    Step("pages", 450, "env PAGE_SEEDS=30 make test-tools T=simulator_did"),
-    Step("causality", 120, "env ALL_HISTORIES=1 make test-tools T=test_causality"),
-    Step("claims", 200, "make linear-claims"),
-    Step("random-histories", 300, "make linear-random"),
-    Step("fuzz-60", 350, "make fuzz FUZZ_S=60"),
-    *per_assignment("bugs", 500, "make bugs LAB={lab}"),
-    *(Step(f"bugs-{lab}", 400, f"make bugs LAB={lab}") for lab in ("rpc", "linear")),
-    # Target situations are checked only from 30 seeds per test on.
-    Step("sim", 4600, "make sim N=15000 TWICE=1"),
-    *per_assignment("generated", 300, "make hunt LAB={lab} T=generated N=2000"),
-    # 2,000 power failures of all servers, and 2,000 of a single server.
-    Step("power", 30, "make sim LAB=3 T='power fails' N=200"),
-    Step("bugs-sim", 900, "make bugs LAB=2 SIM=1"),
-    Step("bugs-search", 700, "make bugs LAB=2 SEARCH=1"),
-    *(
-        Step(f"{name}-{lab}", weighted(seconds, lab), f"make {goal} LAB={lab}")
-        for lab in assignments.OPEN
-        for name, seconds, goal in (
-            ("test", 30, "test"),
-            ("sim", 30, "sim N=3000"),
-            ("regressions", 10, "regressions"),
-            ("asan", 50, "asan SIM=1"),
-            ("guided", 25, "test LAB_SERVER=guided"),
-            ("guided-bugs", 1100, "bugs LAB_SERVER=guided"),
-        )
-    ),
-    Step("three-faults", 60, "make bugs LAB=3 BUG=X91 SEARCH=3"),
-    *(
-        Step(
-            f"no-refused-{lab}",
-            weighted(45, lab),
-            f"env LAB_NO_REFUSED=1 make test LAB={lab}",
-        )
-        for lab in "124"
-    ),
-    *(
-        Step(f"soak-{lab}", weighted(500, lab), f"{SOAK} LAB={lab}")
-        for lab in ("rpc", *"12345")
-    ),
-    Step("soak-raft", 600, f"{SOAK} LAB=3-raft SAMPLE=by-figure-2"),
-    Step("soak-transactions", 600, f"{SOAK} LAB=4-transactions SAMPLE=different"),
+    *(step._replace(explores=True) for step in EXPLORING),
+    *OTHER_SYSTEMS,
 ]

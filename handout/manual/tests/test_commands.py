@@ -23,7 +23,7 @@ IN_BLOCK = re.compile(r"[a-z.][\w./-]*( .*[^,])?")  # not a row of a CSV file
 # `make TARGET` alone only mentions a target. The pages of `make help` run it.
 IN_TEXT = re.compile(r"(\w+=\S+ )*(make \S+|grading/\S+|course-grade|linear) .+")
 RULES = [
-    re.split(r" +=> +|(?<=^\w{5}) +", line)
+    [line.split()[0], *re.split(r" +=> +", line.split(maxsplit=1)[1])]
     for line in re.sub(r"\n +", " ", (HERE / "commands.txt").read_text()).splitlines()
     if line[:1].isalpha()
 ]
@@ -85,7 +85,7 @@ def planned(page):
         (command, rule[2].replace("{}", command))
         for command in PAGES[page]
         for rule in [rule_of(page, command)]
-        if rule[0] == "quick" or rule[0] == "night" and FULL
+        if rule[0] == "quick" or rule[0] == "slow" and FULL
     ]
 
 
@@ -96,7 +96,7 @@ def test_each_rule_is_about_a_command_of_the_manual():
         for rule in RULES
         if rule not in used
         or len(rule) != 3
-        or rule[0] not in ("quick", "night", "never")
+        or rule[0] not in ("quick", "slow", "step", "never")
     ] == []
 
 

@@ -1,20 +1,22 @@
-"""Runs the steps of CI in the table's order, and shows their output."""
+"""Runs all steps of CI or of a release check in order, and shows their output."""
 import functools
 import sys
 
-from grading.staff.ci import beside, night, report, running
-from grading.staff.ci.history import History
+from grading.staff.ci import beside, report, running
 from grading.staff.ci.running import Outcome, Result, Runner
-from grading.staff.ci.steps import NIGHT, Step
+from grading.staff.ci.steps import Step
+from grading.support import record
 
 
 def groups_of(steps: list[Step]) -> list[list[Step]]:
-    """Groups each step with the steps that run beside it."""
-    groups: dict[str, list[Step]] = {}
+    """Consecutive steps that may run beside another form a group."""
+    groups: list[list[Step]] = []
     for step in steps:
-        name = step.beside if step.beside in groups else step.name
-        groups.setdefault(name, []).append(step)
-    return list(groups.values())
+        if groups and step.beside and groups[-1][-1].beside:
+            groups[-1].append(step)
+        else:
+            groups.append([step])
+    return groups
 
 
 def run_step(step: Step, runner: Runner, shown: bool, tree: str) -> Result:
@@ -50,14 +52,15 @@ def budget_of(group: list[Step]) -> int:
 def run(steps: list[Step], runner: Runner) -> int:
     """Returns the exit status."""
     summary = report.Summary()
+    commit = record.this_commit()[0]
     groups = groups_of(steps)
     table = [report.heading("budget")]
     for group in groups:
         for result in run_group(group, runner):
             summary.results.append(result)
-            mark = "" if result.step is group[0] else "| "
+            mark = "| " if len(group) > 1 else ""
             table.append(report.row_of(result, result.step.budget_s, mark))
     summary.print_failures()
-    print("", night.oldest_pass(NIGHT, History(runner.passes)), "", *table, sep="\n")
+    print("", f"commit {commit}", *table, sep="\n")
     summary.print_totals(str(sum(map(budget_of, groups))))
     return summary.status()

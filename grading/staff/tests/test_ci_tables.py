@@ -1,0 +1,37 @@
+"""Tests that the tables of steps leave no check out."""
+import shlex
+
+import pytest
+
+from grading.staff.ci import steps
+from handout.manual.tests import test_commands as manual
+
+
+def entry_point(command):
+    """The make target or the script that a command runs."""
+    words = [w for w in shlex.split(command) if w != "env" and "=" not in w]
+    return " ".join(words[:2]) if words[0] == "make" else words[0]
+
+
+IN_CI = {entry_point(step.command) for step in steps.CHANGE}
+
+
+def test_each_slow_check_has_a_form_in_ci():
+    slow = {entry_point(step.command) for step in steps.SLOW + steps.EXPLORING}
+    assert slow - IN_CI == set()
+
+
+def test_ci_runs_the_commands_that_the_manual_leaves_to_it():
+    left = {
+        entry_point(command)
+        for page, commands in manual.PAGES.items()
+        for command in commands
+        if manual.rule_of(page, command)[0] == "step"
+    }
+    assert left and left - IN_CI == set()
+
+
+@pytest.mark.parametrize("table", [steps.CHANGE, steps.NIGHT], ids=["ci", "night"])
+def test_names_are_unique_since_they_name_logs(table):
+    names = [step.name for step in table + steps.SLOW]
+    assert sorted(names) == sorted(set(names))
