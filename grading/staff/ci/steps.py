@@ -7,6 +7,7 @@ this.
 import time
 from typing import NamedTuple
 
+from grading.support import version
 from handout import assignments, labs
 
 CHANGE_LOGS = "build/ci"
@@ -31,7 +32,8 @@ def two_at_a_time(*steps: Step) -> list[Step]:
     return [step._replace(beside=True) for step in steps]
 
 
-SAMPLES = "grading/staff/samples/check"
+SAMPLES = "make test-samples BRIEF=1"
+FILES = "grading/staff/samples/check {lab} --files"
 GRADED = [name for name in assignments.NAMES if name != "0"]
 
 # For CI's short runs, optimizing sanitized code takes longer than it saves.
@@ -115,7 +117,9 @@ QUICK = [
         Step("make test-browser", 55, "make test-browser", tests=True),
         Step("other systems", 50, "make test-systems", tests=True),
         # Old releases and hand-packed archives.
-        Step("graded, lab 1", 50, f"{SAMPLES} 1 --only earlier,mail", tests=True),
+        Step("graded, lab 1", 50, "make test-samples LAB=1 ONLY=earlier,mail", True),
+        # In the simulation, by the grader, and by `make points`.
+        Step("one sample", 40, f"{SAMPLES} LAB=1 ONLY=written/high-bytes", tests=True),
         Step("make test-install", 40, "make test-install", tests=True),
         one_of("a new lab", 40, "make test-new-lab", "new_labs_pass"),
         one_of("one upload", 20, "make test-gradescope", "an_empty_upload"),
@@ -128,10 +132,10 @@ QUICK = [
         Step("one timing", 60, "make bench-commands 'ONLY=search, lab 2' N=1", True),
         Step("pages", 20, "make pages-check"),
         Step("one question", 20, "make questions-check LAB=2 BUG=P43", tests=True),
-        Step("files graded, lab 1", 15, f"{SAMPLES} 1 --files", tests=True),
+        Step("files graded, lab 1", 15, FILES.format(lab=1), tests=True),
         Step("one dishonest case", 10, "make test-sandbox SOME=1/99", tests=True),
         Step("one seeded bug", 10, "make bugs LAB=2 BUG=P1 BRIEF=1", tests=True),
-        Step("one mutant", 10, "make mutants N=1 SEED=1"),
+        Step("one mutant", 10, "make mutants N=1 SEED=1", tests=True),
         Step("one soak", 5, "make soak LAB=0 N=1 SIM=1 T=answered", tests=True),
         Step("one tool", 5, "make test-tools 'T=help fits'", tests=True),
         Step("one test, valgrind", 5, f"make valgrind {ONE_TEST}", tests=True),
@@ -141,6 +145,7 @@ CHANGE = [without_slow_grading(step) for step in QUICK]
 
 # --- before a release: at most two hours, with the steps above ---
 
+LAST_RELEASE = list(version.releases().values())[-1]
 COVERAGE = "SANITIZE=1 SEED=1 J=8"
 # A simulation has one thread, and the tools' own tests start no threads of a lab.
 TSAN = "make tsan SEED=1 'WITHOUT=%-sim build/tsan/tests/grading-%'"
@@ -156,11 +161,18 @@ PROCESS_TESTS = {
     "5": "lab5: restarts lose nothing",
 }
 
+# Labs 1 and 2 have the samples that test the grader itself.
+SAMPLES_S = dict.fromkeys(GRADED, 200) | {"1": 300, "2": 900}
+
 SLOW = [
     Step("seeded bugs", 600, "make bugs BRIEF=1", tests=True),
     Step("generated faults", 200, f"make sim T=generated N=1000 SEED=1 {FORTIFIED}"),
     *(
-        Step(f"generated faults, {lab}", 15, f"make sim LAB={lab} T=generated N=100")
+        Step(
+            f"generated faults, {lab}",
+            15,
+            f"make sim LAB={lab} T=generated N=100 SEED=1",
+        )
         for lab in assignments.OPEN
     ),
     *(
@@ -193,9 +205,12 @@ SLOW = [
         )
         for lab, test in PROCESS_TESTS.items()
     ),
-    # SAMPLES-HERE
     *two_at_a_time(
         Step("manual", 900, "make test-manual FULL=1", tests=True),
+        *(
+            Step(f"samples-{lab}", seconds, f"{SAMPLES} LAB={lab}", tests=True)
+            for lab, seconds in sorted(SAMPLES_S.items(), key=lambda row: -row[1])
+        ),
         Step("handouts", 500, "make handout-check", tests=True),
         Step(
             "long tests of the tools",
@@ -204,13 +219,14 @@ SLOW = [
             tests=True,
         ),
         Step("questions", 400, "make questions-check", tests=True),
-        Step("updates", 400, "make test-updates FROM=7.0", tests=True),
+        Step("updates", 400, f"make test-updates FROM={LAST_RELEASE}", tests=True),
         Step("updates, lab 2", 100, "make test-updates LAB=2", tests=True),
         Step("new-lab", 200, "make test-new-lab", tests=True),
         Step("sandbox", 120, "make test-sandbox", tests=True),
         Step("grade-resume", 200, "make grade-resume KILLS=5 SEED=1", tests=True),
         Step("exhaustive", 60, f"make linear-exhaustive DEEP=1 {UBUNTU}", tests=True),
         Step("gradescope", 100, "make test-gradescope LAB=1", tests=True),
+        *(Step(f"files-{lab}", 20, FILES.format(lab=lab), True) for lab in "2345"),
     ),
     # The README's two claims of speed.
     Step("bench, etcd", 300, "make bench ONLY=etcd", tests=True),
