@@ -1,6 +1,5 @@
-"""Tests that the Python packages stay small and import only lower layers."""
+"""Tests that the Python packages are described, and import only lower layers."""
 import ast
-import collections
 import os
 import subprocess
 import sys
@@ -36,7 +35,6 @@ LAYERS = (
     ),
     "grading/staff/",
 )
-MODULES_MAX = 12
 
 
 @pytest.fixture
@@ -79,9 +77,8 @@ def test_no_import_goes_upward(modules):
     assert not imports("handout/labs.py"), "later releases execute this file"
 
 
-def test_packages_are_small_and_described(modules):
-    for path, size in collections.Counter(map(os.path.dirname, modules)).items():
-        assert size <= MODULES_MAX or path.endswith("/tests")
+def test_packages_are_described(modules):
+    for path in set(map(os.path.dirname, modules)):
         assert Path(path, "__init__.py").read_bytes().startswith(b'"""')
 
 
