@@ -4,7 +4,7 @@ import shlex
 import pytest
 
 from grading.staff.ci import steps
-from handout.manual.tests import test_commands as manual
+from handout.manual.tests import command_rules as manual
 
 
 def entry_point(command):
