@@ -40,6 +40,7 @@ GRADED = [name for name in assignments.NAMES if name != "0"]
 SANITIZERS = (
     "'FLAGS.asan=-O0 -g1 -fsanitize=address,undefined -fno-sanitize-recover=all'"
 )
+QUICK_TSAN = "'FLAGS.tsan=-O0 -g1 -fsanitize=thread'"
 
 # This build also catches clang's warnings. Recording a full stack for each
 # malloc would cost a fifth of the time; a failure's `again` command does so.
@@ -114,6 +115,8 @@ QUICK = [
         Step("make test-manual", 200, "make test-manual", tests=True),
         Step("make handout-check", 180, "make handout-check BRIEF=1", tests=True),
         Step("make lint", 180, "make lint BRIEF=1"),
+        Step("one timing", 60, "make bench-commands 'ONLY=search, lab 2' N=1", True),
+        one_of("one upload", 60, "make test-gradescope", "an_empty_upload"),
         Step("make test-browser", 55, "make test-browser", tests=True),
         Step("other systems", 50, "make test-systems", tests=True),
         # Old releases and hand-packed archives.
@@ -122,14 +125,12 @@ QUICK = [
         Step("one sample", 40, f"{SAMPLES} LAB=1 ONLY=written/high-bytes", tests=True),
         Step("make test-install", 40, "make test-install", tests=True),
         one_of("a new lab", 40, "make test-new-lab", "new_labs_pass"),
-        one_of("one upload", 20, "make test-gradescope", "an_empty_upload"),
         Step("site", 30, "make site"),
         Step("make update", 25, "make test-updates BRIEF=1", tests=True),
         Step("fuzz corpora", 25, f"make fuzz FUZZ_S=0 {SANITIZERS}", tests=True),
-        Step("one test, coverage", 25, f"make coverage {ONE_TEST}", tests=True),
-        Step("one test, tsan", 25, f"make tsan {ONE_TEST}", tests=True),
+        Step("one test, coverage", 50, f"make coverage {ONE_TEST}", tests=True),
+        Step("one test, tsan", 50, f"make tsan {ONE_TEST} {QUICK_TSAN}", tests=True),
         Step("one kill", 30, "make grade-resume KILLS=1 SEED=1", tests=True),
-        Step("one timing", 60, "make bench-commands 'ONLY=search, lab 2' N=1", True),
         Step("pages", 20, "make pages-check"),
         Step("one question", 20, "make questions-check LAB=2 BUG=P43", tests=True),
         Step("files graded, lab 1", 15, FILES.format(lab=1), tests=True),
@@ -200,7 +201,7 @@ SLOW = [
         Step(
             f"valgrind-{lab}",
             10,
-            f"make valgrind LAB={lab} 'T={test}' SEED=1",
+            f"make valgrind 'T={test}' SEED=1",
             tests=True,
         )
         for lab, test in PROCESS_TESTS.items()
