@@ -102,8 +102,9 @@ QUICK = [
     Step("simulation, twice", 10, f"make sim LAB=2 N=200 TWICE=1 SEED=1 {FORTIFIED}"),
     Step("one hunt", 5, "make hunt LAB=2 T=generated N=1 SEED=1"),
     Step("small histories", 5, f"make linear-exhaustive DEEP=0 {UBUNTU}", tests=True),
-    Step("one claim", 5, f"make linear-claims N=1 {UBUNTU}", tests=True),
-    Step("one random history", 5, f"make linear-random N=1 {UBUNTU}", tests=True),
+    # These two check that their histories vary, so they need more than one.
+    Step("a few claims", 5, f"env SEED=1 make linear-claims N=1000 {UBUNTU}", True),
+    Step("a few histories", 5, f"make linear-random N=1000 SEED=1 {UBUNTU}", True),
     Step("clang", 60, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
     *(
         Step(f"memory errors, lab {lab}", 15, memory_command(lab), tests=True)
