@@ -148,9 +148,13 @@ CHANGE = [without_slow_grading(step) for step in QUICK]
 # --- before a release: at most two hours, with the steps above ---
 
 LAST_RELEASE = list(version.releases().values())[-1]
-COVERAGE = "SANITIZE=1 SEED=1 J=8"
-# A simulation has one thread, and the tools' own tests start no threads of a lab.
-TSAN = "make tsan SEED=1 'WITHOUT=%-sim build/tsan/tests/grading-%'"
+# The tests with generated faults run all kinds of nodes, with concurrent clients.
+# A simulation has only one thread.
+TSAN = "make tsan SEED=1 T=generated WITHOUT=%-sim"
+ONLY_COMMON = "'WITHOUT=%-sim build/tsan/tests/grading-% build/tsan/tests/lab%'"
+
+# A sanitized test needs a processor, so more than three start only if one is idle.
+COVERAGE = "SANITIZE=1 SEED=1 J=3-10"
 
 # For valgrind, a test that starts each kind of node as a process.
 PROCESS_TESTS = {
@@ -168,7 +172,7 @@ SAMPLES_S = dict.fromkeys(GRADED, 200) | {"1": 300, "2": 900}
 
 SLOW = [
     Step("seeded bugs", 600, "make bugs BRIEF=1", tests=True),
-    Step("generated faults", 200, f"make sim T=generated N=1000 SEED=1 {FORTIFIED}"),
+    Step("generated faults", 220, f"make sim T=generated N=1000 SEED=1 {FORTIFIED}"),
     *(
         Step(
             f"generated faults, {lab}",
@@ -192,9 +196,10 @@ SLOW = [
         )
         for lab in assignments.OPEN
     ),
-    Step("tsan", 400, TSAN, tests=True),
+    Step("tsan-common", 100, f"make tsan SEED=1 {ONLY_COMMON}", tests=True),
+    Step("tsan-labs", 150, TSAN, tests=True),
     *(
-        Step(f"tsan-{lab}", 40, f"{TSAN} LAB={lab} PART={lab[0]}b", tests=True)
+        Step(f"tsan-{lab}", 40, f"{TSAN} LAB={lab}", tests=True)
         for lab in assignments.OPEN
     ),
     Step("valgrind", 120, "make valgrind SIM=1 T=generated SEED=1", tests=True),
@@ -281,6 +286,7 @@ EXPLORING = [
     tools_test("causality", 120, "ALL_HISTORIES=1", "test_causality"),
     Step("claims", 200, "make linear-claims"),
     Step("random-histories", 300, "make linear-random"),
+    Step("tsan", 2400, "make tsan"),
     Step("fuzz-60", 350, "make fuzz FUZZ_S=60"),
     Step("lint", 600, "make lint"),  # clang-tidy follows more paths than in CI
     *for_each(
