@@ -62,7 +62,7 @@ def find_another(bug: tables.Bug, tests: list[suites.Test]) -> Planned | None:
     missed = of(bug, tests)
     runs = (trials.run_of(run, trials.WORK) for run in plan if run != missed)
     try:
-        trials.Bed(trials.WORK).plant(bug, (test.program for test in allowed))
+        trials.Bed(trials.WORK, bug.lab).plant(bug, (test.program for test in allowed))
         with contextlib.closing(trials.ended(runs, 1)) as results:
             for run, verdict in results:
                 if trials.is_caught(run.planned.test, verdict):

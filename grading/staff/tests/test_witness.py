@@ -78,7 +78,7 @@ def test_a_witness_is_one_of_the_entrys_tests():
 
 
 def test_a_bed_loses_its_last_bug():
-    bed = trials.Bed(trials.WORK)
+    bed = trials.Bed(trials.WORK, "rpc")
     bed.plant(bug("wrong"))
     bed.plant(bug("other", file="b.c"))
     texts = [Path(bed.place, "common/rpc", name).read_text() for name in ("a.c", "b.c")]
