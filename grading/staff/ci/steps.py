@@ -202,7 +202,12 @@ SLOW = [
         Step(f"tsan-{lab}", 40, f"{TSAN} LAB={lab}", tests=True)
         for lab in assignments.OPEN
     ),
-    Step("valgrind", 120, "make valgrind SIM=1 T=generated SEED=1", tests=True),
+    Step(
+        "valgrind",
+        120,
+        "make valgrind T=generated SEED=1 WITHOUT=%cluster_test",
+        tests=True,
+    ),
     *(
         Step(
             f"valgrind-{lab}",

@@ -1,5 +1,6 @@
 """Tests that the tables of steps leave no check out."""
 import shlex
+import subprocess
 
 import pytest
 
@@ -35,3 +36,15 @@ def test_ci_runs_the_commands_that_the_manual_leaves_to_it():
 def test_names_are_unique_since_they_name_logs(table):
     names = [step.name for step in table + steps.SLOW]
     assert sorted(names) == sorted(set(names))
+
+
+def test_make_accepts_the_variables_of_each_step():
+    calls = set()
+    for step in steps.CHANGE + steps.SLOW + steps.NIGHT:
+        words = shlex.split(step.command)
+        if "make" in words:
+            target, *settings = words[words.index("make") + 1 :]
+            calls.add((target, *(word.partition("=")[0] for word in settings)))
+    assert calls
+    for call in sorted(calls):
+        assert subprocess.check_output(["grading/make/options", *call]) == b""
