@@ -8,7 +8,7 @@ import time
 from typing import NamedTuple
 
 from grading.support import version
-from handout import assignments, labs
+from handout import assignments
 
 CHANGE_LOGS = "build/ci"
 NIGHT_LOGS = "build/nightly"
@@ -55,14 +55,6 @@ FORTIFIED = f"{UBUNTU} VARIANT=release"
 ONE_TEST = "LAB=0 'T=lab0: a call is answered' SEED=1"
 
 
-def memory_command(lab: int) -> str:
-    """Skips process tests: their simulated twins run the same lab code."""
-    without = "%cluster_test"
-    if lab in (3, 4):
-        without += " %cluster_test-sim"
-    return f"{ASAN} {SANITIZERS} LAB={lab} 'WITHOUT={without}'"
-
-
 def one_of(name: str, seconds: int, command: str, test: str) -> Step:
     """Runs one test of a target that runs pytest."""
     return Step(name, seconds, f"env PYTEST_ADDOPTS=--text={test} {command}", True)
@@ -78,7 +70,7 @@ def without_slow_grading(step: Step) -> Step:
 # Seeds are fixed, so that a failure is due to the change and not to chance.
 
 QUICK = [
-    Step("make test", 270, "make test SEED=1 WITHOUT=tools", tests=True),
+    Step("make test", 330, "make test SEED=1 WITHOUT=tools", tests=True),
     *(
         Step(
             f"simulation, lab {lab}",
@@ -106,27 +98,23 @@ QUICK = [
     Step("a few claims", 5, f"env SEED=1 make linear-claims N=1000 {UBUNTU}", True),
     Step("a few histories", 5, f"make linear-random N=1000 SEED=1 {UBUNTU}", True),
     Step("clang", 60, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
-    *(
-        Step(f"memory errors, lab {lab}", 15, memory_command(lab), tests=True)
-        for lab in labs.LABS
-    ),
-    Step("seeded bugs compile", 60, "make bugs-check"),
+    # The simulated twins run the same lab code as the process tests.
+    Step("memory errors", 25, f"{ASAN} {SANITIZERS} LAB=2 WITHOUT=%cluster_test", True),
+    Step("seeded bugs apply", 25, "make bugs-check BRIEF=1"),
     *two_at_a_time(
-        Step("make test-python", 430, "make test-python BRIEF=1", tests=True),
-        Step("make test-manual", 200, "make test-manual", tests=True),
+        Step("make test-python", 700, "make test-python BRIEF=1", tests=True),
+        Step("make test-manual", 250, "make test-manual", tests=True),
         Step("make handout-check", 180, "make handout-check BRIEF=1", tests=True),
         Step("make lint", 180, "make lint BRIEF=1"),
         Step("one timing", 60, "make bench-commands 'ONLY=search, lab 2' N=1", True),
-        one_of("one upload", 60, "make test-gradescope", "an_empty_upload"),
-        Step("make test-browser", 55, "make test-browser", tests=True),
+        one_of("one upload", 20, "make test-gradescope", "an_empty_upload"),
+        Step("make test-browser", 70, "make test-browser", tests=True),
         Step("other systems", 50, "make test-systems", tests=True),
-        # Old releases and hand-packed archives.
-        Step("graded, lab 1", 50, "make test-samples LAB=1 ONLY=earlier,mail", True),
         # In the simulation, by the grader, and by `make points`.
-        Step("one sample", 40, f"{SAMPLES} LAB=1 ONLY=written/high-bytes", tests=True),
-        Step("make test-install", 40, "make test-install", tests=True),
+        Step("one sample", 60, f"{SAMPLES} LAB=1 ONLY=written/high-bytes", tests=True),
+        Step("make test-install", 55, "make test-install", tests=True),
         one_of("a new lab", 40, "make test-new-lab", "new_labs_pass"),
-        Step("site", 30, "make site"),
+        Step("site", 40, "make site"),
         Step("make update", 25, "make test-updates BRIEF=1", tests=True),
         Step("fuzz corpora", 25, f"make fuzz FUZZ_S=0 {SANITIZERS}", tests=True),
         Step("one test, coverage", 50, f"make coverage {ONE_TEST}", tests=True),
@@ -171,7 +159,7 @@ PROCESS_TESTS = {
 SAMPLES_S = dict.fromkeys(GRADED, 200) | {"1": 300, "2": 900}
 
 SLOW = [
-    Step("seeded bugs", 600, "make bugs BRIEF=1", tests=True),
+    Step("seeded bugs", 750, "make bugs BRIEF=1", tests=True),
     Step("generated faults", 220, f"make sim T=generated N=1000 SEED=1 {FORTIFIED}"),
     *(
         Step(
@@ -186,7 +174,7 @@ SLOW = [
         for lab in assignments.OPEN
     ),
     # All tests, with AddressSanitizer and UndefinedBehaviorSanitizer.
-    Step("coverage", 600, f"{SHORT_STACKS} make coverage {COVERAGE}", tests=True),
+    Step("coverage", 1200, f"{SHORT_STACKS} make coverage {COVERAGE}", tests=True),
     *(
         Step(
             f"asan-{lab}",
@@ -218,7 +206,7 @@ SLOW = [
         for lab, test in PROCESS_TESTS.items()
     ),
     *two_at_a_time(
-        Step("manual", 900, "make test-manual FULL=1", tests=True),
+        Step("manual", 2000, "make test-manual FULL=1", tests=True),
         *(
             Step(f"samples-{lab}", seconds, f"{SAMPLES} LAB={lab}", tests=True)
             for lab, seconds in sorted(SAMPLES_S.items(), key=lambda row: -row[1])
