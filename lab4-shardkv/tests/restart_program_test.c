@@ -17,7 +17,7 @@ START_TEST(a_restarted_group_is_refused)
         // Before the first Join, a restart does no harm.
         "$a1 1 & a=$!\n"
         "until [ -S c/sock/a1/s ]; do kill -0 $a || exit; sleep 0.05; done\n"
-        "for k in $(seq 20); do lab4 admin $o query >/dev/null; done\n"
+        "for k in $(seq 20); do lab4 admin $o query >/dev/null || exit; done\n"
         "kill $a; wait $a\n"
         "$a1 1 & a=$!\n"
         "lab4 shardkvd $o --name b1 --peers b1 --gid 2 & b=$!\n"
