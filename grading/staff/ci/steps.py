@@ -83,6 +83,7 @@ QUICK = [
     # The grader writes no bytecode, so each of its many starts would compile it.
     Step("bytecode", 5, "python3 -m compileall -q grading/grader grading/support"),
     Step("saved traces", 5, "make regressions"),
+    Step("one dishonest case", 10, "make test-sandbox SOME=1/99", tests=True),
     Step("make demo", 90, "make demo"),
     Step("benches run", 90, f"make bench BRIEF=1 {UBUNTU}", tests=True),
     Step(
@@ -123,7 +124,6 @@ QUICK = [
         Step("pages", 20, "make pages-check"),
         Step("one question", 20, "make questions-check LAB=2 BUG=P43", tests=True),
         Step("files graded, lab 1", 15, FILES.format(lab=1), tests=True),
-        Step("one dishonest case", 10, "make test-sandbox SOME=1/99", tests=True),
         Step("one seeded bug", 10, "make bugs LAB=2 BUG=P1 BRIEF=1", tests=True),
         Step("one mutant", 10, "make mutants N=1 SEED=1", tests=True),
         Step("one soak", 5, "make soak LAB=0 N=1 SIM=1 T=answered", tests=True),
