@@ -168,6 +168,9 @@ PROCESS_TESTS = {
     "5": "lab5: restarts lose nothing",
 }
 
+# Those of the README. The guards depend on the processor; the night checks them.
+CLAIMS_OF_SPEED = "env BENCH_GUARDS=0 make bench"
+
 # Labs 1 and 2 have the samples that test the grader itself, so they start first.
 OTHER_SAMPLES = [name for name in GRADED if name not in ("1", "2")]
 
@@ -229,9 +232,8 @@ SLOW = [
     Step("generated faults", 150, f"make sim T=generated N=500 SEED=1 {FORTIFIED}"),
     *for_open("faults", 15, "make sim T=generated N=100 SEED=1"),
     *for_open("traces", 5, "make regressions"),
-    # The README's two claims of speed.
-    Step("bench, etcd", 300, "make bench ONLY=etcd", tests=True),
-    Step("bench, histories", 100, "make bench ONLY=histories", tests=True),
+    Step("bench, etcd", 300, f"{CLAIMS_OF_SPEED} ONLY=etcd", tests=True),
+    Step("bench, histories", 100, f"{CLAIMS_OF_SPEED} ONLY=histories", tests=True),
 ]
 
 # --- on a spare machine ---

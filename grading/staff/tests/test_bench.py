@@ -84,6 +84,15 @@ def test_a_claim_holds_whatever_is_recorded(bench, monkeypatch, claim, changes, 
     assert bench(**changes)[0] == status
 
 
+def test_without_guards_the_claims_decide(bench, monkeypatch):
+    monkeypatch.setattr(guards, "CLAIMS", {"one": [guards.Claim("row", "ratio", 4)]})
+    bench(record="1")
+    assert bench(ratio=3)[0] == 1
+    monkeypatch.setenv("BENCH_GUARDS", "0")
+    assert bench(ratio=3)[0] == 0
+    assert bench(ratio=4)[0] == 1
+
+
 def test_each_claim_is_about_a_benchmark_and_a_row_that_exist():
     for name, claims in guards.CLAIMS.items():
         assert Path(f"grading/staff/bench/{name}.c").exists()
