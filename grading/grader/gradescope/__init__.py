@@ -1,1 +1,1 @@
-"""Builds the autograder for Gradescope, and runs inside it."""
+"""Builds the autograder for Gradescope, which runs commands/autograde.py."""

@@ -9,6 +9,7 @@ import time
 import types
 import typing
 
+from grading.commands import report
 from grading.grader.base.errors import Fatal
 from grading.grader.formats.file_tree import File
 from grading.grader.intake.lab_releases import Lab
@@ -16,7 +17,6 @@ from grading.grader.judging import judge, runs
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Ledger
 from grading.grader.records.results import Outcome, Result, Test
-from grading.grader.reports import report
 from grading.grader.tests.archive_builders import Tree
 from handout import labs
 

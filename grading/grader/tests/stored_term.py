@@ -16,14 +16,14 @@ import types
 from pathlib import Path
 from unittest import mock
 
+from grading.commands import grade_class
+from grading.commands.term import actions, editions
 from grading.grader.base.errors import Fatal
-from grading.grader.commands import grade_class
 from grading.grader.formats import datetimes, spreadsheet, term_settings
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
 from grading.grader.lists import people
 from grading.grader.records import grading_dir
-from grading.grader.term import actions, editions
 from grading.support import suites, workbench
 from handout.labs import TOP
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.grader.commands import doctor
+from grading.commands import doctor
 from grading.grader.sandbox import bubblewrap, host_settings
 from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.tests.containers import (

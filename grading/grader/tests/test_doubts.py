@@ -11,12 +11,12 @@ from unittest import mock
 
 import pytest
 
-from grading.grader.commands import replay
+from grading.commands import replay
+from grading.commands.term import correction
 from grading.grader.formats import term_settings
 from grading.grader.intake import intake
 from grading.grader.judging.runs import read_json
 from grading.grader.lists import class_list, worksheet
-from grading.grader.term import correction
 from grading.grader.tests.stored_term import CANVAS, Interruption, StoredTerm, edition
 from grading.support import workbench
 from handout.labs import TOP

@@ -8,7 +8,7 @@ import os
 
 import pytest
 
-from grading.grader.commands import export
+from grading.commands import export
 from grading.grader.exports.export_history import ColumnHistory, Origin
 from grading.grader.records import results
 from grading.grader.tests.builders import a_result, error_of, override, read, write

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.grader.commands import merge
+from grading.commands import merge
 from grading.grader.records import grading_dir
 from grading.support import workbench
 

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from grading.commands.term import editions, website
 from grading.grader.formats import term_settings
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.records import results
 from grading.grader.records.results import Outcome, Test, WrongAnswer
-from grading.grader.term import editions, website
 from grading.grader.tests import stored_term
 from grading.grader.tests.builders import a_handout, a_result, override, write
 from grading.support import record

@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from grading.commands import autograde
 from grading.grader.findings import released
-from grading.grader.gradescope import autograde
 from grading.grader.intake.lab_releases import INSPECT, TOP
 from grading.grader.judging import memory_check, runs
 from grading.grader.records import evidence

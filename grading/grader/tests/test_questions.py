@@ -13,14 +13,14 @@ from unittest import mock
 
 import pytest
 
+from grading.commands import report
+from grading.commands.questions import catalog, command, draw, functions, sheets, work
+from grading.commands.term import editions
 from grading.grader.base.errors import Fatal
 from grading.grader.intake import lab_releases
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.ledger.class_scores import Ledger
-from grading.grader.questions import catalog, command, draw, functions, sheets, work
 from grading.grader.records import results
-from grading.grader.reports import report
-from grading.grader.term import editions
 from grading.grader.tests.builders import CANVAS, a_result, write
 from grading.grader.tests.stored_term import SCRIPT, StoredTerm
 from grading.support import record

@@ -3,10 +3,10 @@ from pathlib import Path
 
 import pytest
 
+from grading.commands.term import scheme
 from grading.grader.formats import term_settings
 from grading.grader.records import renamed_tests
 from grading.grader.records.results import Outcome, Result, Test
-from grading.grader.term import scheme
 from grading.grader.tests.builders import a_book, error_of, write
 
 OLD, NEW = "a Get sees no half", "a Get never sees a partial transaction"

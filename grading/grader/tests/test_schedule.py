@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
+from grading.commands.term import publish, schedule
 from grading.grader.formats import term_settings
-from grading.grader.term import publish, schedule
 from grading.grader.tests.builders import error_of, every_lab, write
 from handout import labs, tree
 

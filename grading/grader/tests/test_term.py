@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
+from grading.commands.term import editions, publish
 from grading.grader.base.errors import Fatal
 from grading.grader.records import results
-from grading.grader.term import editions, publish
 from grading.support import suites, workbench
 from handout.labs import TOP
 

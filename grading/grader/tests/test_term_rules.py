@@ -10,19 +10,18 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from grading.commands import export, report
+from grading.commands.term import actions, editions, grades, scheme
 from grading.grader.base.errors import Fatal
-from grading.grader.commands import export
+from grading.grader.exports.table import Table
 from grading.grader.formats import submission_names, term_settings
 from grading.grader.ledger import point_files
 from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.lists import people
 from grading.grader.records import results
-from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.scoring import overrides, points
-from grading.grader.term import actions, editions, grades, scheme
-from grading.grader.term.table import Table
 from grading.grader.tests.builders import (
     CANVAS,
     MOODLE,

@@ -6,9 +6,9 @@ from unittest import mock
 
 import pytest
 
+from grading.commands.term import editions, publish, website
 from grading.grader.exports import github
 from grading.grader.formats import term_settings
-from grading.grader.term import editions, publish, website
 from grading.grader.tests.builders import a_handout, write
 from grading.grader.tests.stored_term import StoredTerm
 from grading.support import workbench

@@ -7,10 +7,9 @@ from unittest import mock
 from hypothesis import given
 from hypothesis import strategies as st
 
+from grading.commands import progress, report
 from grading.grader.base import terminal
-from grading.grader.commands import progress
 from grading.grader.intake import copies
-from grading.grader.reports import report
 from grading.grader.tests.builders import ABOUT, LAB, a_graded, printed, read
 
 WORDS = st.lists(st.text("a\u00e9\u4e2d", min_size=1, max_size=9), max_size=30).map(

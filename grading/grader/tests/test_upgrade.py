@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from grading.commands.term import upgrade
+from grading.commands.term.editions import Edition
 from grading.grader.intake import lab_releases
 from grading.grader.records import renamed_tests
-from grading.grader.term import upgrade
-from grading.grader.term.editions import Edition
 from grading.support import version, workbench
 
 

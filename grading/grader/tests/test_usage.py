@@ -9,12 +9,12 @@ from unittest import mock
 
 import pytest
 
+from grading.commands import usage
+from grading.commands.term import actions
 from grading.grader.base.errors import Fatal
-from grading.grader.commands import usage
 from grading.grader.formats import term_settings
 from grading.grader.judging import judge
 from grading.grader.sandbox.bubblewrap import LEVELS
-from grading.grader.term import actions
 from grading.support import record
 from handout import assignments
 

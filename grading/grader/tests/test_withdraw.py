@@ -7,7 +7,7 @@ from unittest import mock
 
 import pytest
 
-from grading.grader.commands import withdraw
+from grading.commands import withdraw
 from grading.grader.records import downloads, grading_dir, results
 from grading.grader.tests import stored_term
 from grading.grader.tests.stored_term import CANVAS, StoredTerm

@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from grading.grader.commands import export
+from grading.commands import export
+from grading.commands.term import grades
 from grading.grader.exports import feedback
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Ledger
 from grading.grader.reports import class_page, gradebook, student_page
 from grading.grader.scoring.grades import Doubt
-from grading.grader.term import grades
 from grading.grader.tests import export_validators as readers
 from grading.grader.tests.builders import a_book, a_result, read, write
 from grading.grader.tests.stored_term import StoredTerm

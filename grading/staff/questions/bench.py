@@ -8,9 +8,9 @@ import tempfile
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from grading.commands.questions import catalog
+from grading.commands.questions.catalog import Question, Row
 from grading.grader.base.errors import Fatal
-from grading.grader.questions import catalog
-from grading.grader.questions.catalog import Question, Row
 from grading.staff.bugs import tables
 from grading.support import record, suites, workbench
 from handout import assignments, labs

@@ -14,11 +14,11 @@ import os
 import sys
 import tempfile
 
+from grading.commands.questions import catalog, work
+from grading.commands.questions.catalog import Question, Run
 from grading.grader.base.errors import Fatal
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging.trees import write_changed
-from grading.grader.questions import catalog, work
-from grading.grader.questions.catalog import Question, Run
 from grading.staff.bugs import tables
 from grading.staff.questions import faults
 from grading.staff.questions.bench import Bench, copy_checkout

@@ -27,12 +27,10 @@ LAYERS = (
             "ledger",
             "reports",
             "exports",
-            "commands",
-            "term",
-            "questions",
             "gradescope",
         )
     ),
+    "grading/commands/",
     "grading/staff/",
 )
 

@@ -12,7 +12,7 @@ from unittest import mock
 
 import pytest
 
-from grading.grader.questions import catalog, diagram, functions, sheets, work
+from grading.commands.questions import catalog, diagram, functions, sheets, work
 from grading.staff.questions import faults, record
 from grading.staff.questions.bench import Outcome
 from handout import assignments, labs, leaks, owned, tree

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 import pytest
 
-from grading.grader.questions import catalog
+from grading.commands.questions import catalog
 from grading.staff.bugs import tables
 from grading.staff.tests.builders import copy_tree, on_terminal, run
 from grading.support import workbench

@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
+from grading.commands import report
+from grading.commands.term import scheme
 from grading.grader.formats import term_settings
 from grading.grader.records import results
-from grading.grader.reports import report
-from grading.grader.term import scheme
 from grading.grader.tests.builders import a_result, book_of, write
 from handout.labs import TOP
 

@@ -8,7 +8,9 @@ import dataclasses
 import os
 from collections.abc import Collection, Iterator
 
-from grading.grader.commands import grade_class
+from grading.commands import grade_class
+from grading.commands.term import editions, publish
+from grading.commands.term.editions import Edition
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import UPGRADED, Lab
@@ -19,8 +21,6 @@ from grading.grader.records import evidence, results
 from grading.grader.records.results import Result
 from grading.grader.reports import changes
 from grading.grader.scoring import grades, overrides
-from grading.grader.term import editions, publish
-from grading.grader.term.editions import Edition
 from grading.support import shares, workbench
 
 

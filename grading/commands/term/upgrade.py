@@ -9,12 +9,12 @@ import re
 import tarfile
 from collections.abc import Iterable, Iterator
 
+from grading.commands.term import editions, publish, scheme
+from grading.commands.term.editions import Edition
 from grading.grader.base.text import plural
 from grading.grader.formats.term_settings import Term
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.records import renamed_tests
-from grading.grader.term import editions, publish, scheme
-from grading.grader.term.editions import Edition
 
 Files = dict[str, bytes]  # by their paths in a handout
 Change = tuple[str, list[str]]  # a heading, and its lines

@@ -12,14 +12,14 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from grading.commands.term import editions, scheme
+from grading.commands.term.editions import Edition
 from grading.grader.base import disk_space
 from grading.grader.base.errors import Fatal
 from grading.grader.exports.github import cell
 from grading.grader.formats import datetimes
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
-from grading.grader.term import editions, scheme
-from grading.grader.term.editions import Edition
 from grading.support import record, shares, suites, workbench
 from handout import texts, tree
 

@@ -4,7 +4,7 @@ So a long text wraps, and a page can break between any two rows.
 """
 import string
 
-from grading.grader.questions.catalog import Row
+from grading.commands.questions.catalog import Row
 from grading.grader.reports.markup import escaped
 
 WIDTH = 230  # of all lanes, in pixels, as are the next ones

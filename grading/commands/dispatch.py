@@ -2,20 +2,20 @@
 import argparse
 import os
 
-from grading.grader.base.errors import Fatal
-from grading.grader.commands import (
+from grading.commands import (
     confirm,
     export,
     grade_class,
     merge,
     replay,
+    report,
     withdraw,
 )
+from grading.grader.base.errors import Fatal
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import scheduler
 from grading.grader.ledger.class_scores import Given
 from grading.grader.records import grading_dir
-from grading.grader.reports import report
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
 

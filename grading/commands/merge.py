@@ -15,13 +15,13 @@ import os
 import re
 import shutil
 
+from grading.commands import report
 from grading.grader.base.errors import Fatal
 from grading.grader.formats.file_tree import first
 from grading.grader.judging.trees import write_whole
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.records import downloads, grading_dir, regrade, results
-from grading.grader.reports import report
 from grading.grader.scoring.doubts import WAITING
 
 EXPECTED = "submissions.json"  # the names of a batch's submissions

@@ -3,9 +3,9 @@ import enum
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from grading.commands.questions.catalog import Asked
+from grading.commands.questions.functions import Function, Program
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.questions.catalog import Asked
-from grading.grader.questions.functions import Function, Program
 from grading.grader.records import results
 from grading.grader.records.results import Result
 from handout import regions

@@ -6,9 +6,13 @@ from argparse import Namespace
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from grading.commands.term import correction, editions, grades, publish, scheme
+from grading.commands.term import upgrade as upgrades
+from grading.commands.term import website
+from grading.commands.term.editions import Edition
+from grading.commands.usage import COMMAND
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
-from grading.grader.commands.usage import COMMAND
 from grading.grader.formats import datetimes, term_settings
 from grading.grader.formats.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
@@ -16,10 +20,6 @@ from grading.grader.judging.trees import write_whole
 from grading.grader.ledger import class_scores, lateness, point_files
 from grading.grader.records import grading_dir, results
 from grading.grader.sandbox import solutions
-from grading.grader.term import correction, editions, grades, publish, scheme
-from grading.grader.term import upgrade as upgrades
-from grading.grader.term import website
-from grading.grader.term.editions import Edition
 from grading.support import record
 from handout import assignments
 

@@ -5,6 +5,8 @@ Each exporter takes the class's Book, writes files and returns their paths.
 import functools
 import typing
 
+from grading.commands import report
+from grading.commands.similarity import similar
 from grading.grader.base.errors import Fatal
 from grading.grader.exports import feedback
 from grading.grader.exports.course_systems import TOTAL, fill
@@ -13,12 +15,11 @@ from grading.grader.exports.grade_column import is_ungraded_attempt, sheet_for
 from grading.grader.exports.gradescope import gradescope
 from grading.grader.exports.import_formats import SYSTEMS
 from grading.grader.exports.junit import junit
-from grading.grader.exports.similarity import similar
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.records import grading_dir
-from grading.grader.reports import changes, class_remarks, doubts, report
+from grading.grader.reports import changes, class_remarks, doubts
 
 __all__ = [
     "KINDS",

@@ -14,6 +14,12 @@ from argparse import Namespace
 from pathlib import Path
 from urllib.parse import quote
 
+from grading.commands.questions import catalog, draw, sheets
+from grading.commands.questions.catalog import Asked
+from grading.commands.questions.sheets import Column, Sheet
+from grading.commands.questions.work import Handout, State, Work
+from grading.commands.term import editions
+from grading.commands.term import grades as term_grades
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import plural
@@ -22,16 +28,10 @@ from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import trees
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Ledger
-from grading.grader.questions import catalog, draw, sheets
-from grading.grader.questions.catalog import Asked
-from grading.grader.questions.sheets import Column, Sheet
-from grading.grader.questions.work import Handout, State, Work
 from grading.grader.records import grading_dir, results
 from grading.grader.records.results import Result
 from grading.grader.reports import markup
 from grading.grader.scoring.grades import Attempt, Grade
-from grading.grader.term import editions
-from grading.grader.term import grades as term_grades
 from grading.support import workbench
 from handout import assignments, labs
 

@@ -13,17 +13,17 @@ import glob
 import os
 import tempfile
 
+from grading.commands import merge, report
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import plural
-from grading.grader.commands import merge
 from grading.grader.formats import term_settings
 from grading.grader.ledger import uploads
 from grading.grader.ledger.class_scores import Ledger
 from grading.grader.records import downloads, grading_dir, regrade, results, results_v1
 from grading.grader.records.downloads import Download
 from grading.grader.records.results import Result, Seen
-from grading.grader.reports import changes, report
+from grading.grader.reports import changes
 
 WITHDRAWN = "withdrawn"  # the directory for the files of removed attempts
 # results.json says which lab the reports belong to, so it is deleted last.

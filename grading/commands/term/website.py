@@ -11,14 +11,14 @@ import tarfile
 import zlib
 from pathlib import Path
 
+from grading.commands.term import editions, publish, schedule
+from grading.commands.term.editions import Edition
+from grading.commands.usage import COMMAND
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
-from grading.grader.commands.usage import COMMAND
 from grading.grader.formats.term_settings import Term
 from grading.grader.intake.lab_releases import word_in
-from grading.grader.term import editions, publish, schedule
-from grading.grader.term.editions import Edition
 from grading.support import suites
 from handout import leaks, tree
 from handout.manual import content, home, markdown, website

@@ -5,11 +5,11 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
+from grading.commands.questions import diagram
+from grading.commands.questions.catalog import Asked
+from grading.commands.questions.functions import Function
+from grading.commands.questions.work import Item, State
 from grading.grader.base.text import plural
-from grading.grader.questions import diagram
-from grading.grader.questions.catalog import Asked
-from grading.grader.questions.functions import Function
-from grading.grader.questions.work import Item, State
 from grading.grader.reports import markup
 from grading.grader.reports.markup import escaped
 from handout import leaks

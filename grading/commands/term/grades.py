@@ -3,12 +3,14 @@ import os
 from argparse import Namespace
 from pathlib import Path
 
+from grading.commands import dispatch, doctor, explain, export, replay, report
+from grading.commands.term import correction, editions
+from grading.commands.usage import COMMAND
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean
-from grading.grader.commands import dispatch, doctor, explain, export, replay
-from grading.grader.commands.usage import COMMAND
 from grading.grader.exports import course_systems
+from grading.grader.exports.table import Table
 from grading.grader.formats.term_settings import Deadline, Term
 from grading.grader.judging.trees import write_whole
 from grading.grader.ledger import decisions, point_files
@@ -17,9 +19,7 @@ from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.lists.class_list import ClassList
 from grading.grader.lists.people import Person
 from grading.grader.records import grading_dir, results
-from grading.grader.reports import changes, gradebook, report
-from grading.grader.term import correction, editions
-from grading.grader.term.table import Table
+from grading.grader.reports import changes, gradebook
 
 
 def graded(deadlines: list[Deadline]) -> list[Deadline]:

@@ -8,8 +8,8 @@ import collections
 import hmac
 from collections.abc import Callable
 
-from grading.grader.questions.catalog import Asked
-from grading.grader.questions.work import State
+from grading.commands.questions.catalog import Asked
+from grading.commands.questions.work import State
 
 COUNT = 3  # questions on a sheet
 

@@ -19,6 +19,7 @@ import tempfile
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
+from grading.commands.term import scheme
 from grading.grader.base import disk_space
 from grading.grader.base.errors import Fatal, Rejected
 from grading.grader.formats import spreadsheet
@@ -35,7 +36,6 @@ from grading.grader.intake.lab_releases import (
     word_in,
 )
 from grading.grader.judging import runs, scheduler, trees
-from grading.grader.term import scheme
 from grading.support import record, suites, version, workbench
 from handout import owned
 from handout.labs import OPEN

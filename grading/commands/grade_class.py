@@ -7,10 +7,10 @@ import tempfile
 import time
 import typing
 
+from grading.commands import merge, progress, report
 from grading.grader.base import terminal
 from grading.grader.base.errors import Fatal
 from grading.grader.base.text import clean, plural
-from grading.grader.commands import merge, progress
 from grading.grader.formats import submission_names
 from grading.grader.intake import dry_run as table
 from grading.grader.intake import intake
@@ -28,7 +28,6 @@ from grading.grader.ledger import decisions
 from grading.grader.ledger.book import Book
 from grading.grader.ledger.class_scores import Given, Ledger
 from grading.grader.records import downloads, grading_dir, regrade, results
-from grading.grader.reports import report
 from grading.grader.sandbox.bubblewrap import FALLBACK, Sandbox, reaches
 from handout.labs import OPEN
 

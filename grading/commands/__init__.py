@@ -1,0 +1,1 @@
+"""The commands of grading/grade. Only they use both the grader and the gradebook."""

@@ -1,1 +1,0 @@
-"""The subcommands of grading/grade, one module for each."""
