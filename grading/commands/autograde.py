@@ -11,19 +11,19 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-from grading.grader.exports import gradescope
-from grading.grader.findings import released
-from grading.grader.findings.repeats import Verdict
+from grading.gradebook.exports import gradescope
+from grading.gradebook.scoring import points
+from grading.grader import recording
 from grading.grader.intake import features
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import TOP, Lab
 from grading.grader.judging import judge, symbol_check, trees
 from grading.grader.judging.judge import Graded, Outcome
+from grading.grader.judging.repeats import Verdict
 from grading.grader.judging.runs import Record, Test, finding_of, ruled_out
 from grading.grader.judging.symbol_check import Inspected
-from grading.grader.records import results
-from grading.grader.scoring import points
-from grading.support import findings, record, shares, suites, workbench
+from grading.results import released
+from grading.support import findings, record, shares, storage, suites, workbench
 
 LIMIT_S = "540"  # Gradescope silently kills a run after 10 to 40 minutes
 PROCESSES = "WITHOUT=$(UNGRADED)"  # ungraded tests would only cost time
@@ -115,7 +115,7 @@ def grade(
     if ran < len(tests):
         taken.notes.insert(0, taken.rejected or f"{ran} of {len(tests)} tests ran")
     taken.notes.append(NOT_FINAL)
-    result = results.of_graded(taken.lab, graded)
+    result = recording.of_graded(taken.lab, graded)
     return gradescope.document(result, points.score(result))
 
 
@@ -152,7 +152,7 @@ def main(base: str) -> None:
     rows = record.rows(f"{work}/build/tests-debug.jsonl")
     runs = [run_of(row, work, taken.lab.prices) for row in rows]
     listed = record.rows(f"{base}/source/tests.jsonl")
-    trees.write_whole(
+    storage.write_whole(
         f"{base}/results/results.json",
         grade(taken, listed, runs, said, forgery_in(work)),
     )

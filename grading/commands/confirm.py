@@ -4,14 +4,15 @@ Lines that may be outdated then hold for today's facts, and evidence of an
 upload or an extension that no longer exists is ignored.
 """
 from grading.commands import report
-from grading.grader.base import terminal
-from grading.grader.base.errors import Fatal
-from grading.grader.ledger import decisions, line_memory
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Ledger
-from grading.grader.records import grading_dir, results
-from grading.grader.reports import derivation
-from grading.grader.scoring.grades import Doubt, Grade
+from grading.gradebook.ledger import decisions, line_memory
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.records import grading_dir
+from grading.gradebook.reports import derivation
+from grading.gradebook.scoring.grades import Doubt, Grade
+from grading.results import results
+from grading.support import terminal
+from grading.support.errors import Fatal
 
 EVERYONE = "*"
 

@@ -11,13 +11,14 @@ from grading.commands import (
     report,
     withdraw,
 )
-from grading.grader.base.errors import Fatal
+from grading.gradebook.ledger.class_scores import Given
+from grading.gradebook.records import grading_dir
+from grading.grader import results_v1
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import scheduler
-from grading.grader.ledger.class_scores import Given
-from grading.grader.records import grading_dir
 from grading.grader.sandbox import solutions
 from grading.grader.sandbox.bubblewrap import Sandbox
+from grading.support.errors import Fatal
 
 
 def is_dry_run(args: argparse.Namespace) -> bool:
@@ -43,6 +44,7 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
         out = args.out or replay.default_folder(args.student, args.test)
         solutions.private.append(out)
         with grading_dir.lock(out):
+            results_v1.convert(out)
             return replay.replay(
                 out,
                 args.student,
@@ -56,6 +58,8 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
     solutions.private.append(out)
     if args.action != "grade" and not os.path.exists(out):
         raise Fatal(f"there is no {out}: nothing was graded there")
+    if not dry:
+        results_v1.convert(out)
     if args.action == "withdraw":
         run_withdraw(args, out)
         return 0

@@ -10,13 +10,12 @@ import textwrap
 from collections.abc import Iterator
 from typing import Callable, NamedTuple
 
-from grading.grader.base.errors import Fatal
 from grading.grader.intake.lab_releases import Lab, Releases
-from grading.grader.judging import reference_check, runs, scheduler, trees
+from grading.grader.judging import conditions, reference_check, runs, scheduler, trees
 from grading.grader.judging.checker import CHECKS
-from grading.grader.records import grading_dir
 from grading.grader.sandbox import bubblewrap, build_output
 from grading.grader.sandbox.bubblewrap import Sandbox
+from grading.support.errors import Fatal
 
 LAB = "2"  # the smallest lab with both checks
 SECONDS = 20  # for a probe
@@ -166,7 +165,7 @@ def try_checks(box: Sandbox, lab: Lab, scratch: str) -> int:
     for check in (kind(course, tests) for kind in CHECKS.values()):
         if check.is_there():
             failure = reference_check.run(
-                check, box, scratch, grading_dir.SHARED * grading_dir.SLOWEST, seed=1
+                check, box, scratch, conditions.SHARED * conditions.SLOWEST, seed=1
             )
             why = failure["message"] if failure else ""
             show(f"passes --{check.name}", not why, why)

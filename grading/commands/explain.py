@@ -1,13 +1,15 @@
 """`grade explain`: prints one student's attempts, decisions and arithmetic."""
 import glob
 
-from grading.grader.base import terminal
-from grading.grader.base.errors import Fatal
-from grading.grader.ledger import decisions
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Ledger
-from grading.grader.records import grading_dir, results
-from grading.grader.reports import changes, derivation
+from grading.gradebook.ledger import decisions
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.records import grading_dir
+from grading.gradebook.reports import changes, derivation
+from grading.grader import results_v1
+from grading.results import results
+from grading.support import terminal
+from grading.support.errors import Fatal
 
 
 def say(book: Book, uid: str) -> None:
@@ -33,6 +35,8 @@ def explain(out: str | None, student: str) -> int:
     places = (
         [out] if out else sorted(glob.glob(f"{glob.escape(grading_dir.DEFAULT)}/lab*"))
     )
+    for place in places:
+        results_v1.convert(place)
     books = [
         Ledger(place).book(place, lab)
         for place in places

@@ -7,19 +7,19 @@ import typing
 
 from grading.commands import report
 from grading.commands.similarity import similar
-from grading.grader.base.errors import Fatal
-from grading.grader.exports import feedback
-from grading.grader.exports.course_systems import TOTAL, fill
-from grading.grader.exports.github import annotations, github, summary
-from grading.grader.exports.grade_column import is_ungraded_attempt, sheet_for
-from grading.grader.exports.gradescope import gradescope
-from grading.grader.exports.import_formats import SYSTEMS
-from grading.grader.exports.junit import junit
+from grading.gradebook.exports import feedback
+from grading.gradebook.exports.course_systems import TOTAL, fill
+from grading.gradebook.exports.github import annotations, github, summary
+from grading.gradebook.exports.grade_column import is_ungraded_attempt, sheet_for
+from grading.gradebook.exports.gradescope import gradescope
+from grading.gradebook.exports.import_formats import SYSTEMS
+from grading.gradebook.exports.junit import junit
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.records import grading_dir
+from grading.gradebook.reports import changes, class_remarks, doubts
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Given, Ledger
-from grading.grader.records import grading_dir
-from grading.grader.reports import changes, class_remarks, doubts
+from grading.support.errors import Fatal
 
 __all__ = [
     "KINDS",

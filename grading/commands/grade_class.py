@@ -7,28 +7,24 @@ import tempfile
 import time
 import typing
 
-from grading.commands import merge, progress, report
-from grading.grader.base import terminal
-from grading.grader.base.errors import Fatal
-from grading.grader.base.text import clean, plural
-from grading.grader.formats import submission_names
+from grading.commands import merge, progress, regrade, report
+from grading.formats import submission_names
+from grading.gradebook.ledger import decisions
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.records import downloads, grading_dir
+from grading.grader import recording
 from grading.grader.intake import dry_run as table
 from grading.grader.intake import intake
-from grading.grader.intake.lab_releases import (
-    HERE,
-    INSTALLED,
-    NO_RELEASE,
-    Lab,
-    Releases,
-    commit_of,
-)
-from grading.grader.judging import judge, runs, scheduler, trees
+from grading.grader.intake.lab_releases import NO_RELEASE, Lab, Releases, commit_of
+from grading.grader.judging import conditions, judge, runs, scheduler, trees
 from grading.grader.judging.checker import CHECKS, Checker
-from grading.grader.ledger import decisions
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Given, Ledger
-from grading.grader.records import downloads, grading_dir, regrade, results
 from grading.grader.sandbox.bubblewrap import FALLBACK, Sandbox, reaches
+from grading.results import results
+from grading.results.results import HERE, INSTALLED
+from grading.support import terminal
+from grading.support.errors import Fatal
+from grading.support.text import clean, plural
 from handout.labs import OPEN
 
 
@@ -340,7 +336,7 @@ class Grading:
         book = report.check(Ledger(self.out, self.given), self.out, here, graded)
         if not self.args.batch:
             return book
-        return self.book_at_home([results.of_graded(here, one) for one in graded])
+        return self.book_at_home([recording.of_graded(here, one) for one in graded])
 
     def add_earlier(self) -> list[intake.Submission]:
         """Adds the download's earlier attempts that may count, and returns the
@@ -389,11 +385,11 @@ class Grading:
                 here,
                 [judge.Graded(s, self.tests(s.lab)) for s in self.submissions],
             )
-            key = grading_dir.read_key(out, self.args.key)
+            key = conditions.read_key(out, self.args.key)
             report.keep(ledger, checked)
         self.keep_options()
         first = self.submissions[0].lab
-        factor = grading_dir.time_factor(out, self.course(first), self.tests(first)[0])
+        factor = conditions.time_factor(out, self.course(first), self.tests(first)[0])
         display = progress.Progress(factor, bool(self.checked))
         kept = runs.Runs(out, key, box, factor)
         bench = judge.Bench(
@@ -437,7 +433,7 @@ class Grading:
         )
         if not self.args.dry_run:
             print(f"{out}/index.html")
-        return int(any(regrade.unjudged(results.of_graded(here, g)) for g in graded))
+        return int(any(regrade.unjudged(recording.of_graded(here, g)) for g in graded))
 
 
 def grade(args: argparse.Namespace, out: str, releases: Releases | None = None) -> int:

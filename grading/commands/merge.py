@@ -15,14 +15,16 @@ import os
 import re
 import shutil
 
-from grading.commands import report
-from grading.grader.base.errors import Fatal
-from grading.grader.formats.file_tree import first
-from grading.grader.judging.trees import write_whole
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Given, Ledger
-from grading.grader.records import downloads, grading_dir, regrade, results
-from grading.grader.scoring.doubts import WAITING
+from grading.commands import regrade, report
+from grading.formats.file_tree import first
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.records import downloads, grading_dir
+from grading.gradebook.scoring.doubts import WAITING
+from grading.grader.judging import conditions
+from grading.results import results
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
 
 EXPECTED = "submissions.json"  # the names of a batch's submissions
 BATCHES = "part-*-of-*"  # the directories of batches
@@ -43,7 +45,7 @@ def directory(out: str, batch: int, of: int, key_file: str | None = None) -> str
     os.makedirs(out, exist_ok=True)
     place = os.path.join(out, f"part-{batch}-of-{of}")
     os.makedirs(place, exist_ok=True)
-    grading_dir.share_key(out, place, key_file)
+    conditions.share_key(out, place, key_file)
     return place
 
 

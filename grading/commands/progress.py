@@ -4,10 +4,10 @@ import sys
 import time
 from typing import Sequence
 
-from grading.grader.base import terminal
-from grading.grader.base.text import clean, plural
-from grading.grader.formats.file_tree import first
+from grading.formats.file_tree import first
 from grading.grader.judging.judge import Work
+from grading.support import terminal
+from grading.support.text import clean, plural
 
 EVERY_S = 1  # on a terminal
 IN_LOG_S = 60  # when the output is not a terminal

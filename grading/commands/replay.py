@@ -3,21 +3,22 @@ import glob
 import os
 import shutil
 
-from grading.grader.base.errors import Fatal
-from grading.grader.base.text import clean
-from grading.grader.formats import submission_names
+from grading.formats import submission_names
+from grading.gradebook.ledger import decisions
+from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.records import grading_dir
+from grading.gradebook.scoring.overrides import close
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import sim_checks, trees
 from grading.grader.judging.checker import CHECKS
-from grading.grader.judging.runs import Record, list_tests, read_json, run_once
-from grading.grader.ledger import decisions
-from grading.grader.ledger.class_scores import Ledger
-from grading.grader.records import grading_dir
-from grading.grader.records.results import load_one
+from grading.grader.judging.runs import Record, list_tests, run_once
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.grader.scoring.overrides import close
+from grading.results.results import load_one
 from grading.support import findings
+from grading.support.errors import Fatal
+from grading.support.storage import read_json
+from grading.support.text import clean
 
 
 def names_of(out: str, results: Record, who: str) -> list[str]:

@@ -14,19 +14,23 @@ import json
 import os
 import typing
 
-from grading.grader.base import terminal
-from grading.grader.base.errors import Bad
-from grading.grader.base.text import clean
+from grading.support import terminal
+from grading.support.errors import Bad
+from grading.support.text import clean
+from grading.grader import recording, results_v1
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.judging import failure_pages as drawn, judge
-from grading.grader.judging.trees import write_changed, write_whole
-from grading.grader.records import grading_dir, regrade, results
-from grading.grader.reports import (
+from grading.results import failure_pages as drawn
+from grading.grader.judging import judge
+from grading.support.storage import write_changed, write_whole
+from grading.gradebook.records import grading_dir
+from grading.commands import regrade
+from grading.results import results
+from grading.gradebook.reports import (
     changes, class_page as index, gradebook, student_page as pages)
-from grading.grader.ledger import point_files
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Given, Ledger
+from grading.gradebook.ledger import point_files
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Given, Ledger
 from grading.support import record, version
 
 
@@ -36,6 +40,7 @@ def check(ledger: Ledger, out: str, lab: Lab,
     matches nothing, for example. Call it before the first run, with a
     judge.Graded for each submission. While the tests are not known, give it
     submissions without tests."""
+    results_v1.convert(out)
     others = [n for n in results.labs(out) if n != lab.number]
     late, lines = f"{out}/late.csv", point_files.read_overrides(out)
     for path in [lines.path] * bool(lines.lines) + \
@@ -45,7 +50,7 @@ def check(ledger: Ledger, out: str, lab: Lab,
                       "graded into this directory, too: name another with "
                       "--out")
     return ledger.book(out, lab.number,
-                       [results.of_graded(lab, g) for g in graded]).checked()
+                       [recording.of_graded(lab, g) for g in graded]).checked()
 
 
 def show(whole: Book, graded: typing.Iterable[judge.Graded] | None = None) \
@@ -67,7 +72,7 @@ def people(out: str, lab: Lab, submissions: typing.Iterable[Submission],
     that were not graded yet, beside those that were, and what is wrong with
     these files. The submissions get the dates that the list has."""
     found = {result.label: (one, result) for one in submissions
-             for result in [results.of_graded(lab, judge.Graded(one, []))]}
+             for result in [recording.of_graded(lab, judge.Graded(one, []))]}
     new, ledger = [result for _, result in found.values()], Ledger(out, given)
     whole = ledger.book(out, lab.number, new) if results.are_in(out) else \
         ledger.book_of(out, lab.number, new)
@@ -96,10 +101,10 @@ def write(out: str, lab: Lab, graded: typing.Iterable[judge.Graded],
     now = record.now()
     os.makedirs(out, exist_ok=True)
     with grading_dir.writing(out):
-        results.adopt_released(out)
+        results_v1.convert(out)
         for one in graded:
             regrade.keep(out, dataclasses.replace(
-                results.of_graded(lab, one), graded=now,
+                recording.of_graded(lab, one), graded=now,
                 machine=about.machine, seconds=about.seconds,
                 processor=about.processor))
         regrade.finish(out, lab.number)
@@ -111,6 +116,7 @@ def again(out: str, lab: str, given: Given = Given(),
           reveal: str | None = None) -> Book:
     """Writes all reports again, after one of the instructor's files has
     changed."""
+    results_v1.convert(out)
     graded = results.labs(out)
     if lab not in graded and (
             graded or not os.path.exists(os.path.join(out, "index.html"))):

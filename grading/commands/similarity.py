@@ -10,15 +10,16 @@ import csv
 import io
 import os
 
-from grading.grader.base.errors import Fatal
-from grading.grader.formats import submission_names
+from grading.formats import submission_names
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.reports import gradebook
 from grading.grader.intake import intake
 from grading.grader.intake.lab_releases import Lab, Releases
-from grading.grader.judging.trees import place_for_trees, write_whole
-from grading.grader.ledger.book import Book
-from grading.grader.records.results import Result, complete
-from grading.grader.reports import gradebook
+from grading.grader.judging.trees import place_for_trees
+from grading.results.results import Result, complete
 from grading.support import workbench
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
 
 
 def files_of(result: Result, lab: Lab) -> dict[str, bytes]:

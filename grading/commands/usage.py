@@ -7,11 +7,11 @@ import textwrap
 from collections.abc import Iterator
 from typing import Any, NamedTuple, NoReturn
 
-from grading.grader.base.errors import Fatal
-from grading.grader.formats import term_settings
+from grading.gradebook.settings import term_settings
 from grading.grader.judging import judge
-from grading.grader.sandbox.bubblewrap import LEVELS
+from grading.results.results import LEVELS
 from grading.support import version
+from grading.support.errors import Fatal
 from handout import assignments
 
 COMMAND = os.environ.get("GRADE_COMMAND", "grading/grade")  # as the user types it

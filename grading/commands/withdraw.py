@@ -13,17 +13,19 @@ import glob
 import os
 import tempfile
 
-from grading.commands import merge, report
-from grading.grader.base import terminal
-from grading.grader.base.errors import Fatal
-from grading.grader.base.text import plural
-from grading.grader.formats import term_settings
-from grading.grader.ledger import uploads
-from grading.grader.ledger.class_scores import Ledger
-from grading.grader.records import downloads, grading_dir, regrade, results, results_v1
-from grading.grader.records.downloads import Download
-from grading.grader.records.results import Result, Seen
-from grading.grader.reports import changes
+from grading.commands import merge, regrade, report
+from grading.gradebook.ledger import uploads
+from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.records import downloads, grading_dir
+from grading.gradebook.records.downloads import Download
+from grading.gradebook.reports import changes
+from grading.gradebook.settings import term_settings
+from grading.grader import results_v1
+from grading.results import results
+from grading.results.results import Result, Seen
+from grading.support import terminal
+from grading.support.errors import Fatal
+from grading.support.text import plural
 
 WITHDRAWN = "withdrawn"  # the directory for the files of removed attempts
 # results.json says which lab the reports belong to, so it is deleted last.

@@ -1,6 +1,5 @@
-"""Grades a class: the code behind grading/grade.
+"""Turns a submission into a result file. It knows no roster and no due date.
 
-In the order of the work: base, formats, intake, sandbox, judging, records,
-scoring, ledger, reports, exports, commands, term, gradescope. Each imports only
-earlier ones.
+In the order of the work: intake, sandbox, judging, recording.py. The names and
+times in a download are copied into the result, for the gradebook.
 """

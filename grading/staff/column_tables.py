@@ -2,7 +2,7 @@
 import collections
 from collections.abc import Mapping
 
-from grading.grader.lists.columns import FORMATS, Use, Word
+from grading.formats.columns import FORMATS, Use, Word
 
 
 def table(title: str, entries: Mapping[str, Use | Word | str]) -> str:

@@ -1,1 +1,1 @@
-"""Code shared by all tools: result records, test runs and work trees."""
+"""Code shared by all tools: errors, text, files, test runs and work trees."""

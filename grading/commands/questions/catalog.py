@@ -12,8 +12,8 @@ import sys
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from grading.grader.base import libraries
-from grading.grader.base.errors import Fatal
+from grading.support import libraries
+from grading.support.errors import Fatal
 from handout import assignments, labs, leaks, owned
 
 PLACE = Path(labs.TOP, leaks.QUESTIONS)

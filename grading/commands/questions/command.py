@@ -20,19 +20,20 @@ from grading.commands.questions.sheets import Column, Sheet
 from grading.commands.questions.work import Handout, State, Work
 from grading.commands.term import editions
 from grading.commands.term import grades as term_grades
-from grading.grader.base import terminal
-from grading.grader.base.errors import Fatal
-from grading.grader.base.text import plural
-from grading.grader.formats.term_settings import Term, nearest
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.records import grading_dir
+from grading.gradebook.reports import markup
+from grading.gradebook.scoring.grades import Attempt, Grade
+from grading.gradebook.settings.term_settings import Term, nearest
+from grading.grader import results_v1
 from grading.grader.intake.lab_releases import Lab, Releases
-from grading.grader.judging import trees
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Ledger
-from grading.grader.records import grading_dir, results
-from grading.grader.records.results import Result
-from grading.grader.reports import markup
-from grading.grader.scoring.grades import Attempt, Grade
-from grading.support import workbench
+from grading.grader.judging import conditions, trees
+from grading.results import results
+from grading.results.results import Result
+from grading.support import terminal, workbench
+from grading.support.errors import Fatal
+from grading.support.text import plural
 from handout import assignments, labs
 
 ROUNDS_MAX = 9
@@ -252,6 +253,7 @@ def directory_of(term: Term | None, args: Namespace) -> tuple[str, str]:
     else:
         number = Lab(args.lab).number
         out = args.out or grading_dir.default(number)
+        results_v1.convert(out)
     if not os.path.isdir(out) or number not in results.labs(out):
         raise Fatal(f"lab {args.name} was not graded into {out}: grade it first")
     return out, number
@@ -265,7 +267,7 @@ def run(term: Term | None, args: Namespace) -> int:
     with grading_dir.writing(out):
         book = Ledger(out).book(out, number).checked()
         column = column_of(book, args.column)
-        key = grading_dir.read_key(out, None)
+        key = conditions.read_key(out, None)
         made = [
             sheet
             for team in teams_of(book)

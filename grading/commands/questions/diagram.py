@@ -5,7 +5,7 @@ So a long text wraps, and a page can break between any two rows.
 import string
 
 from grading.commands.questions.catalog import Row
-from grading.grader.reports.markup import escaped
+from grading.gradebook.reports.markup import escaped
 
 WIDTH = 230  # of all lanes, in pixels, as are the next ones
 LANE_MAX = 70

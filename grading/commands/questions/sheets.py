@@ -9,9 +9,9 @@ from grading.commands.questions import diagram
 from grading.commands.questions.catalog import Asked
 from grading.commands.questions.functions import Function
 from grading.commands.questions.work import Item, State
-from grading.grader.base.text import plural
-from grading.grader.reports import markup
-from grading.grader.reports.markup import escaped
+from grading.gradebook.reports import markup
+from grading.gradebook.reports.markup import escaped
+from grading.support.text import plural
 from handout import leaks
 
 STYLE = Path(__file__).with_suffix(".css").read_text("utf-8")

@@ -6,8 +6,8 @@ from typing import NamedTuple
 from grading.commands.questions.catalog import Asked
 from grading.commands.questions.functions import Function, Program
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.records import results
-from grading.grader.records.results import Result
+from grading.results import results
+from grading.results.results import Result
 from handout import regions
 
 # Enough to make a stub compile without its placeholder.

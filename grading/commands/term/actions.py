@@ -11,16 +11,17 @@ from grading.commands.term import upgrade as upgrades
 from grading.commands.term import website
 from grading.commands.term.editions import Edition
 from grading.commands.usage import COMMAND
-from grading.grader.base import terminal
-from grading.grader.base.errors import Fatal
-from grading.grader.formats import datetimes, term_settings
-from grading.grader.formats.term_settings import FILE, Term, nearest
+from grading.formats import datetimes
+from grading.gradebook.ledger import class_scores, lateness, point_files
+from grading.gradebook.records import grading_dir
+from grading.gradebook.settings import term_settings
+from grading.gradebook.settings.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
-from grading.grader.judging.trees import write_whole
-from grading.grader.ledger import class_scores, lateness, point_files
-from grading.grader.records import grading_dir, results
 from grading.grader.sandbox import solutions
-from grading.support import record
+from grading.results import results
+from grading.support import record, terminal
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
 from handout import assignments
 
 

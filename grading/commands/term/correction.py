@@ -11,16 +11,16 @@ from collections.abc import Collection, Iterator
 from grading.commands import grade_class
 from grading.commands.term import editions, publish
 from grading.commands.term.editions import Edition
-from grading.grader.formats.term_settings import Deadline, Term
+from grading.gradebook.ledger import class_scores
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.reports import changes
+from grading.gradebook.scoring import grades, overrides
+from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
-from grading.grader.intake.lab_releases import UPGRADED, Lab
+from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging.checker import CHECKS
-from grading.grader.ledger import class_scores
-from grading.grader.ledger.book import Book
-from grading.grader.records import evidence, results
-from grading.grader.records.results import Result
-from grading.grader.reports import changes
-from grading.grader.scoring import grades, overrides
+from grading.results import evidence, results
+from grading.results.results import UPGRADED, Result
 from grading.support import shares, workbench
 
 

@@ -20,15 +20,12 @@ from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from grading.commands.term import scheme
-from grading.grader.base import disk_space
-from grading.grader.base.errors import Fatal, Rejected
-from grading.grader.formats import spreadsheet
-from grading.grader.formats.file_tree import File
-from grading.grader.formats.term_settings import Assignment, Section, Term, nearest
+from grading.formats import spreadsheet
+from grading.formats.file_tree import File
+from grading.gradebook.settings.term_settings import Assignment, Section, Term, nearest
 from grading.grader.intake.lab_releases import (
     OF_TERM,
     TOP,
-    UPGRADED,
     Choice,
     Lab,
     Releases,
@@ -36,7 +33,9 @@ from grading.grader.intake.lab_releases import (
     word_in,
 )
 from grading.grader.judging import runs, scheduler, trees
-from grading.support import record, suites, version, workbench
+from grading.results.results import UPGRADED
+from grading.support import disk_space, record, storage, suites, version, workbench
+from grading.support.errors import Fatal, Rejected
 from handout import owned
 from handout.labs import OPEN
 
@@ -165,12 +164,14 @@ def save(term: Term, edition: Edition) -> None:
         with tarfile.open(fileobj=packed, mode="w:gz", compresslevel=6) as tar:
             for path in record.sources(root):
                 tar.add(f"{root}/{path}", path)
-        trees.write_whole(str(archive), packed.getvalue(), 0o660)
+        storage.write_whole(str(archive), packed.getvalue(), 0o660)
     known = history(term, edition.name)
     if known and known[-1] == edition:
         return
     text = json.dumps([vars(entry) for entry in (*known, edition)], indent=1)
-    trees.write_whole(f"{term.top}/record/lab{edition.name}.json", text.encode(), 0o660)
+    storage.write_whole(
+        f"{term.top}/record/lab{edition.name}.json", text.encode(), 0o660
+    )
 
 
 def own_paths(top: Path) -> list[Path]:

@@ -6,20 +6,21 @@ from pathlib import Path
 from grading.commands import dispatch, doctor, explain, export, replay, report
 from grading.commands.term import correction, editions
 from grading.commands.usage import COMMAND
-from grading.grader.base import terminal
-from grading.grader.base.errors import Fatal
-from grading.grader.base.text import clean
-from grading.grader.exports import course_systems
-from grading.grader.exports.table import Table
-from grading.grader.formats.term_settings import Deadline, Term
-from grading.grader.judging.trees import write_whole
-from grading.grader.ledger import decisions, point_files
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Given, Ledger
-from grading.grader.lists.class_list import ClassList
-from grading.grader.lists.people import Person
-from grading.grader.records import grading_dir, results
-from grading.grader.reports import changes, gradebook
+from grading.formats.people import Person
+from grading.gradebook.exports import course_systems
+from grading.gradebook.exports.table import Table
+from grading.gradebook.ledger import decisions, point_files
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.lists.class_list import ClassList
+from grading.gradebook.records import grading_dir
+from grading.gradebook.reports import changes, gradebook
+from grading.gradebook.settings.term_settings import Deadline, Term
+from grading.results import results
+from grading.support import terminal
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
+from grading.support.text import clean
 
 
 def graded(deadlines: list[Deadline]) -> list[Deadline]:

@@ -14,13 +14,12 @@ from typing import NamedTuple
 
 from grading.commands.term import editions, scheme
 from grading.commands.term.editions import Edition
-from grading.grader.base import disk_space
-from grading.grader.base.errors import Fatal
-from grading.grader.exports.github import cell
-from grading.grader.formats import datetimes
-from grading.grader.formats.term_settings import Deadline, Term
-from grading.grader.judging.trees import write_whole
-from grading.support import record, shares, suites, workbench
+from grading.formats import datetimes
+from grading.gradebook.exports.github import cell
+from grading.gradebook.settings.term_settings import Deadline, Term
+from grading.support import disk_space, record, shares, suites, workbench
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
 from handout import texts, tree
 
 CHANGES = "grading/harness/check/term.def"

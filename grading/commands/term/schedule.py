@@ -6,7 +6,7 @@ the weeks before the week of the first deadline with one of those parts.
 import collections
 import datetime
 
-from grading.grader.formats.term_settings import WEEKS_MAX, Deadline, Term
+from grading.gradebook.settings.term_settings import WEEKS_MAX, Deadline, Term
 from handout import assignments, labs, tree
 from handout.manual.home import Due, Topic, Week
 

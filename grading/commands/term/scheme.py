@@ -2,15 +2,15 @@
 from collections.abc import Set
 from typing import Any
 
-from grading.grader.formats.term_settings import (
+from grading.gradebook.scoring import overrides
+from grading.gradebook.settings.term_settings import (
     Assignment,
     Deadline,
     Section,
     Term,
     nearest,
 )
-from grading.grader.records import renamed_tests
-from grading.grader.scoring import overrides
+from grading.results import renamed_tests
 from grading.support import shares
 
 Row = dict[str, Any]  # the fields of a runs.Test

@@ -11,10 +11,10 @@ from collections.abc import Iterable, Iterator
 
 from grading.commands.term import editions, publish, scheme
 from grading.commands.term.editions import Edition
-from grading.grader.base.text import plural
-from grading.grader.formats.term_settings import Term
+from grading.gradebook.settings.term_settings import Term
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.records import renamed_tests
+from grading.results import renamed_tests
+from grading.support.text import plural
 
 Files = dict[str, bytes]  # by their paths in a handout
 Change = tuple[str, list[str]]  # a heading, and its lines

@@ -14,12 +14,11 @@ from pathlib import Path
 from grading.commands.term import editions, publish, schedule
 from grading.commands.term.editions import Edition
 from grading.commands.usage import COMMAND
-from grading.grader.base import terminal
-from grading.grader.base.errors import Fatal
-from grading.grader.base.text import clean
-from grading.grader.formats.term_settings import Term
+from grading.gradebook.settings.term_settings import Term
 from grading.grader.intake.lab_releases import word_in
-from grading.support import suites
+from grading.support import suites, terminal
+from grading.support.errors import Fatal
+from grading.support.text import clean
 from handout import leaks, tree
 from handout.manual import content, home, markdown, website
 from handout.manual.markdown import Files

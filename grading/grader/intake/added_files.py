@@ -7,9 +7,9 @@ import subprocess
 import tempfile
 from collections.abc import Mapping
 
-from grading.grader.base.errors import Rejected
 from grading.grader.intake.lab_releases import RULE, Lab
 from grading.support import workbench
+from grading.support.errors import Rejected
 
 
 def left_out(lab: Lab, files: Mapping[str, bytes]) -> dict[str, str]:

@@ -3,30 +3,14 @@ or as one another."""
 from __future__ import annotations
 
 import collections
-from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
-from grading.grader.formats.file_tree import first
+from grading.results.identical import HANDOUT, REFERENCE, notes
 from handout import regions
 
 if TYPE_CHECKING:
     from grading.grader.intake.intake import Submission
-
-HANDOUT, REFERENCE = "the handout", "the reference"
-NOTES = {
-    HANDOUT: "identical to the handout: nothing is solved",
-    REFERENCE: "identical to the reference solution",
-}
-
-
-class Work(Protocol):
-    """A submission, or its result."""
-
-    hash: str
-    identical: list[str]
-
-
-W = TypeVar("W", bound=Work)
 
 
 def is_reference(submission: Submission) -> bool:
@@ -49,29 +33,6 @@ def compare(submissions: Sequence[Submission]) -> None:
         else:
             submission.identical = others
         submission.notes += notes(submission)
-
-
-def notes(work: Work) -> list[str]:
-    """Returns notes for a gradebook row; other tables use groups()."""
-    others = [name for name in work.identical if name not in NOTES]
-    remarks = [note for what, note in NOTES.items() if what in work.identical]
-    if others:
-        remarks.append(f"identical to {first(others)}")
-    return remarks
-
-
-def groups(works: Iterable[W]) -> list[tuple[str, list[W]]]:
-    """Returns (title, members) for each group of identical, nonempty work."""
-    found: dict[str, list[W]] = {what: [] for what in NOTES}
-    for work in works:
-        found.setdefault(
-            next((what for what in NOTES if what in work.identical), work.hash), []
-        ).append(work)
-    return [
-        (f"identical to {key}" if key in NOTES else "the same files", group)
-        for key, group in found.items()
-        if len(group) >= (1 if key in NOTES else 2)
-    ]
 
 
 def is_copy(files: dict[str, bytes], of: dict[str, bytes]) -> bool:

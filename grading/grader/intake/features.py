@@ -8,7 +8,7 @@ import json
 from pathlib import Path
 from typing import NamedTuple
 
-from grading.grader.base.errors import Fatal
+from grading.support.errors import Fatal
 
 FILE = "grading/features.json"
 

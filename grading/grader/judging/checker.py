@@ -6,7 +6,6 @@ tally.py says which runs a submission needs, and prices them.
 import threading
 from collections.abc import Container, Mapping
 
-from grading.grader.base.errors import Fatal
 from grading.grader.judging import (
     memory_check,
     reference_check,
@@ -20,6 +19,7 @@ from grading.grader.judging.runs import Record, Runs, Test
 from grading.grader.judging.sim_checks import Check, Probe, Tree
 from grading.grader.judging.tally import Tally
 from grading.support import findings
+from grading.support.errors import Fatal
 from grading.support.findings import Price
 
 # In the order in which the checks run.

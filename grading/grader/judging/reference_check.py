@@ -10,13 +10,12 @@ import hashlib
 import os
 import resource
 
-from grading.grader.base import disk_space
-from grading.grader.base.errors import Fatal
-from grading.grader.base.text import clean
-from grading.grader.judging import runs, sim_checks, trees
+from grading.grader.judging import runs, sim_checks
 from grading.grader.judging.runs import Record
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.support import findings
+from grading.support import disk_space, findings, storage
+from grading.support.errors import Fatal
+from grading.support.text import clean
 
 BOOT = "/proc/sys/kernel/random/boot_id"
 LIMITS = (resource.RLIMIT_AS, resource.RLIMIT_STACK, resource.RLIMIT_NOFILE)
@@ -81,7 +80,7 @@ def run_once(
     )
     failure = run(check, box, place, factor, seed)
     if failure is None:
-        trees.write_whole(passed, b"")
+        storage.write_whole(passed, b"")
     else:
         print(failure["message"], flush=True)
     return failure

@@ -4,12 +4,11 @@ A check runs for a part only while the part has points to lose there. Each step 
 is left out is recorded, so that records/evidence.py can tell whether a grade is
 final. grading/harness/runner/grade.c has the same steps.
 """
-from grading.grader.findings import repeats
-from grading.grader.findings.account import Account, Entry
-from grading.grader.judging import runs
+from grading.grader.judging import repeats, runs
 from grading.grader.judging.judge import Outcome, Work
 from grading.grader.judging.runs import Record
 from grading.grader.judging.sim_checks import Check, Probe
+from grading.results.account import Account, Entry
 from grading.support import findings
 from grading.support.findings import Price, Step
 

@@ -10,14 +10,14 @@ import types
 import typing
 
 from grading.commands import report
-from grading.grader.base.errors import Fatal
-from grading.grader.formats.file_tree import File
+from grading.formats.file_tree import File
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Ledger
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
-from grading.grader.ledger.book import Book
-from grading.grader.ledger.class_scores import Ledger
-from grading.grader.records.results import Outcome, Result, Test
 from grading.grader.tests.archive_builders import Tree
+from grading.results.results import Outcome, Result, Test
+from grading.support.errors import Fatal
 from handout import labs
 
 JOB, OLD, MASTER = b"int job;\n", b"int last_week;\n", b"int master;\n"

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from grading.commands import merge
-from grading.grader.records import grading_dir
+from grading.grader.judging import conditions
 from grading.support import workbench
 
 BATCHES = 8
@@ -70,7 +70,7 @@ def test_batches_that_start_at_once_agree_on_a_key(out, monkeypatch):
 
 def test_the_key_of_a_batch_that_was_killed_holds(out):
     os.mkdir(out)
-    grading_dir.first_key(out, b"k" * 32)
+    conditions.first_key(out, b"k" * 32)
     assert keys_in(merge.directory(out, 2, 2), out) == {b"k" * 32}
 
 

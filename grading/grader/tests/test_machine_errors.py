@@ -8,15 +8,14 @@ from unittest import mock
 
 import pytest
 
-from grading.grader.base import disk_space
-from grading.grader.formats import datetimes
+from grading.formats import datetimes
+from grading.gradebook.records import grading_dir
 from grading.grader.intake import intake, lab_releases
-from grading.grader.judging import runs, symbol_check, trees
-from grading.grader.records import grading_dir
+from grading.grader.judging import conditions, runs, symbol_check, trees
 from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.tests import archive_builders
 from grading.grader.tests.builders import ONE, error_of
-from grading.support import findings, record, suites
+from grading.support import disk_space, findings, record, storage, suites
 
 
 def failing(number: int):
@@ -75,7 +74,7 @@ def test_a_full_quota_is_a_full_disk(place, monkeypatch):
 
 def test_a_killed_git_does_not_deny_a_release(place, monkeypatch):
     os.mkdir(f"{place}/.git")
-    trees.write_whole(f"{place}/git", b"#!/bin/sh\nkill $$\n", 0o755)
+    storage.write_whole(f"{place}/git", b"#!/bin/sh\nkill $$\n", 0o755)
     monkeypatch.setattr(lab_releases, "TOP", place)
     monkeypatch.setenv("PATH", place)
     with pytest.raises(findings.Killed, match="git was ended from outside"):
@@ -124,9 +123,9 @@ def test_an_older_zone_name_needs_its_package(monkeypatch, has_legacy):
 def test_the_machine_is_measured_once(out, monkeypatch):
     factors = []
     for slowness in 1, 2:
-        monkeypatch.setattr(grading_dir, "slowness", mock.Mock(return_value=slowness))
-        factors.append(grading_dir.time_factor(out, None, None))
-    assert factors == [grading_dir.SHARED] * 2
+        monkeypatch.setattr(conditions, "slowness", mock.Mock(return_value=slowness))
+        factors.append(conditions.time_factor(out, None, None))
+    assert factors == [conditions.SHARED] * 2
 
 
 def test_an_interrupted_measurement_of_the_machine_is_not_stored(out, monkeypatch):
@@ -135,5 +134,5 @@ def test_an_interrupted_measurement_of_the_machine_is_not_stored(out, monkeypatc
     os.makedirs(out, exist_ok=True)
     test = mock.Mock(program="a_test", title="a test", repetitions=1)
     with pytest.raises(findings.Killed):
-        grading_dir.time_factor(out, mock.Mock(reference=out), test)
+        conditions.time_factor(out, mock.Mock(reference=out), test)
     assert not os.path.exists(f"{out}/machine")

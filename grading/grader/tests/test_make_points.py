@@ -13,11 +13,10 @@ from pathlib import Path
 import pytest
 
 from grading.commands import autograde
-from grading.grader.findings import released
 from grading.grader.intake.lab_releases import INSPECT, TOP
 from grading.grader.judging import memory_check, runs
-from grading.grader.records import evidence
 from grading.grader.tests.standin import course
+from grading.results import evidence, released
 from grading.support import findings, record, shares, suites, workbench
 from grading.support.findings import Price, Step, Whose
 

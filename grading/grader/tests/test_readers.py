@@ -10,14 +10,13 @@ import yaml
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from grading.grader.base import libraries
-from grading.grader.base.errors import Fatal
-from grading.grader.formats import spreadsheet
-from grading.grader.formats.file_tree import Directory
+from grading.formats import people, spreadsheet
+from grading.formats.file_tree import Directory
 from grading.grader.intake import export_metadata
 from grading.grader.intake.uploads import Entry
-from grading.grader.lists import people
 from grading.grader.tests.builders import file_of
+from grading.support import libraries
+from grading.support.errors import Fatal
 
 WORDS = st.text(
     st.characters(whitelist_categories=("L", "N", "P")) | st.sampled_from("'\"\\,;:#"),

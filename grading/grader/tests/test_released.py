@@ -4,10 +4,9 @@ import json
 
 import pytest
 
-from grading.grader.findings import released
-from grading.grader.records import evidence, results
-from grading.grader.scoring import points
+from grading.gradebook.scoring import points
 from grading.grader.tests.builders import a_result
+from grading.results import evidence, released, results
 
 VIOLATION = "violated, with 1 fault: crash s1 #1: "
 KILLED = "the test ended with status -15 and reported nothing"

@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from grading.grader.base.errors import Fatal
+from grading.gradebook.scoring import points
 from grading.grader.intake import features, lab_releases
 from grading.grader.intake.lab_releases import Lab, Releases
-from grading.grader.records import evidence
-from grading.grader.scoring import points
 from grading.grader.tests.builders import a_book, a_result, file_of
+from grading.results import evidence, results
 from grading.support import record, version, workbench
+from grading.support.errors import Fatal
 from handout import owned
 
 # Not read from grading/staff/releases, so that a line lost there is noticed.
@@ -73,7 +73,7 @@ def test_files_that_came_later_are_declared(place):
                 old = {Path(p).name for p in owned.owned_files(root, number, form)}
                 now = owned.owned_files(".", number, form)
                 later |= {path for path in now if Path(path).name not in old}
-    assert later == {*lab_releases.LATER, *lab_releases.OPTIONAL}
+    assert later == {*results.LATER, *lab_releases.OPTIONAL}
 
 
 @pytest.mark.parametrize("manifest", ("lab 4\nlog transactions\nrelease 2b7ffd8", None))

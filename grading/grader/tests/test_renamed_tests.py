@@ -4,10 +4,10 @@ from pathlib import Path
 import pytest
 
 from grading.commands.term import scheme
-from grading.grader.formats import term_settings
-from grading.grader.records import renamed_tests
-from grading.grader.records.results import Outcome, Result, Test
+from grading.gradebook.settings import term_settings
 from grading.grader.tests.builders import a_book, error_of, write
+from grading.results import renamed_tests
+from grading.results.results import Outcome, Result, Test
 
 OLD, NEW = "a Get sees no half", "a Get never sees a partial transaction"
 EITHER = pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 // hundredths.
 //
 // The prices are in check/findings.def. The grader applies them in the same way
-// (grading/grader/findings/), and test_make_points.py holds the two equal.
+// (grading/results/), and test_make_points.py holds the two equal.
 #ifndef GRADING_RUNNER_POINTS_H
 #define GRADING_RUNNER_POINTS_H
 

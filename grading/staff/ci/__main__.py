@@ -19,10 +19,10 @@ import os
 import re
 import sys
 
-from grading.grader.base.errors import Fatal
 from grading.staff.ci import environment, night, schedule, steps, whole
 from grading.staff.ci.running import Runner
 from grading.support import record, suites
+from grading.support.errors import Fatal
 from handout.labs import TOP
 
 HOURS_MAX = 10000

@@ -7,11 +7,10 @@ import time
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from grading.grader.base import disk_space
 from grading.staff.ci import process
 from grading.staff.ci.process import Deadline
 from grading.staff.ci.steps import Step
-from grading.support import record
+from grading.support import disk_space, record
 
 BUILD_S = 600  # a step that runs alone must build everything first
 

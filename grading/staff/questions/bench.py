@@ -10,9 +10,9 @@ from typing import Any, NamedTuple
 
 from grading.commands.questions import catalog
 from grading.commands.questions.catalog import Question, Row
-from grading.grader.base.errors import Fatal
 from grading.staff.bugs import tables
 from grading.support import record, suites, workbench
+from grading.support.errors import Fatal
 from handout import assignments, labs
 
 SUITE = "oral"  # scenario.h

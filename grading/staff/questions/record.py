@@ -16,13 +16,13 @@ import tempfile
 
 from grading.commands.questions import catalog, work
 from grading.commands.questions.catalog import Question, Run
-from grading.grader.base.errors import Fatal
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.judging.trees import write_changed
 from grading.staff.bugs import tables
 from grading.staff.questions import faults
 from grading.staff.questions.bench import Bench, copy_checkout
 from grading.support import suites
+from grading.support.errors import Fatal
+from grading.support.storage import write_changed
 from handout import assignments
 
 FAULTS_MAX = 2

@@ -7,12 +7,11 @@ import shlex
 import subprocess
 import sys
 
-from grading.grader.base import disk_space, terminal
-from grading.grader.base.errors import Bad
-from grading.grader.records import results
 from grading.grader.sandbox.bubblewrap import Sandbox
+from grading.results import results
 from grading.staff.samples import expected, sample_class, solutions
-from grading.support import record, suites, workbench
+from grading.support import disk_space, record, suites, terminal, workbench
+from grading.support.errors import Bad
 
 PLACE = "build/demo"
 OUT = f"{PLACE}/grades"

@@ -24,7 +24,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from grading.grader.intake.lab_releases import LATER
+from grading.results.results import LATER
 from grading.staff.samples import solutions
 from grading.staff.samples.solutions import BadSample
 from grading.support import processors, record, suites, version, workbench

@@ -102,10 +102,10 @@ def test_a_line_of_89_columns_fails(repository):
 @pytest.mark.parametrize(
     "path, limit",
     [
-        ("grading/grader/scoring/new.py", 10),
-        ("grading/grader/lists/people.py", 10),
-        ("grading/grader/formats/new.py", 15),
-        ("grading/grader/scoring/tests/test_new.py", 15),
+        ("grading/gradebook/scoring/new.py", 10),
+        ("grading/formats/people.py", 10),
+        ("grading/formats/new.py", 15),
+        ("grading/gradebook/scoring/tests/test_new.py", 15),
     ],
 )
 def test_complexity_is_limited(repository, path, limit):

@@ -9,26 +9,17 @@ import pytest
 
 from grading.support import record
 
+GRADER, GRADEBOOK = "grading/grader/", "grading/gradebook/"
 LAYERS = (
     "grading/support/",
     "handout/",
+    "grading/formats/",
+    "grading/results/",
+    *(f"{GRADER}{name}/" for name in ("intake", "sandbox", "judging")),
+    GRADER,
     *(
-        f"grading/grader/{name}/"
-        for name in (
-            "base",
-            "findings",
-            "formats",
-            "lists",
-            "intake",
-            "sandbox",
-            "judging",
-            "records",
-            "scoring",
-            "ledger",
-            "reports",
-            "exports",
-            "gradescope",
-        )
+        f"{GRADEBOOK}{name}/"
+        for name in "settings records lists scoring ledger reports exports".split()
     ),
     "grading/commands/",
     "grading/staff/",
@@ -73,6 +64,14 @@ def test_no_import_goes_upward(modules):
             if "/tests/" not in path:
                 assert "/tests/" not in name and layer(name) <= layer(path)
     assert not imports("handout/labs.py"), "later releases execute this file"
+
+
+def test_the_gradebook_does_not_import_the_grader(modules):
+    """The order of the layers rules out the opposite."""
+    own = [one for one in modules if one.startswith(GRADEBOOK) and "/tests/" not in one]
+    assert own
+    for path in own:
+        assert not [name for name in imports(path) if name.startswith(GRADER)], path
 
 
 def test_packages_are_described(modules):

@@ -4,9 +4,9 @@ import subprocess
 
 import pytest
 
-from grading.grader.base.errors import Rejected
 from grading.grader.intake.lab_releases import Releases
 from grading.staff.tests.builders import copy_tree, run
+from grading.support.errors import Rejected
 from handout import assignments, tree
 
 

@@ -109,7 +109,7 @@ SOURCES = {
 
 def test_t_builds_each_program_that_may_have_the_test(scratch):
     """The tree has only lab 0, with the programs of SOURCES as its tests."""
-    unused = re.compile(r"lab[1-9]|docs/|grading/(staff|grader)/|.*/tests/")
+    unused = re.compile(r"lab[1-9]|docs/|grading/(staff|grader|gradebook)/|.*/tests/")
     workbench.copy(".", scratch, [p for p in record.sources() if not unused.match(p)])
     tests = Path(scratch, "lab0-echo/tests")
     tests.mkdir()

@@ -2,7 +2,7 @@
 import re
 from pathlib import Path
 
-from grading.grader.records import renamed_tests
+from grading.results import renamed_tests
 
 RELEASED = Path(__file__).parent / "data/released-tests.txt"
 GONE = "gone: "

@@ -6,9 +6,9 @@ import pytest
 
 from grading.commands import report
 from grading.commands.term import scheme
-from grading.grader.formats import term_settings
-from grading.grader.records import results
+from grading.gradebook.settings import term_settings
 from grading.grader.tests.builders import a_result, book_of, write
+from grading.results import results
 from handout.labs import TOP
 
 HEAD = 'format = 1\nname = "fall"\nzone = "UTC"\n'

@@ -1,0 +1,1 @@
+"""Tests of the commands that handle terms, questions and clusters."""

@@ -1,0 +1,433 @@
+"""Enters points in the class list, for a course system to import.
+
+Grades entered by hand are never lost. An importer may treat an empty cell as
+"delete", and any other cell overwrites the stored grade. So the file has rows
+only for students whose points change. If a student has a different grade, it is
+kept, unless export_history.py is sure that an earlier export wrote it.
+
+Read next: import_formats.py, grade_column.py, export_history.py.
+"""
+import collections
+import csv
+import html
+import io
+import os
+
+from grading.formats import people, submission_names
+from grading.formats.columns import Use, titles
+from grading.gradebook.exports.export_history import ZERO, History, Origin, fingerprints
+from grading.gradebook.exports.feedback import comment, say
+from grading.gradebook.exports.grade_column import (
+    Sheet,
+    grade_in,
+    is_ungraded_attempt,
+    normalized,
+    parse_number,
+    sheet_for,
+)
+from grading.gradebook.exports.import_formats import POSSIBLE, SYSTEMS, System
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.scoring.grades import Grade
+from grading.gradebook.scoring.points import Score, number
+from grading.support import terminal
+from grading.support.storage import write_whole
+from grading.support.text import plural
+
+TOTAL = "total"  # a pseudo-lab for the term's total percentages
+
+# Messages that precede a list of students.
+KEPT = (
+    "these students keep the different points shown in the roster "
+    "until you empty their cells"
+)
+UNDECIDED = (
+    "an earlier export had the points shown in the roster, but the last one "
+    "did not; in case they were typed back by hand, these students keep them "
+    "until you empty their cells"
+)
+STANDING = (
+    "these students get no points now, but the points of an earlier export stay "
+    "in the LMS if they were imported, and may be wrong"
+)
+UNGRADED_WORK = (
+    "the roster shows an attempt that is not graded here: grade a new download"
+)
+ZEROS = "points replace the 0 that these students had for missing work"
+DEDUCTED = (
+    "these late students get new points; a lower grade in the roster was taken for "
+    "Canvas's deduction"
+)
+IGNORED = (
+    "Canvas ignores an import that equals its score after the deduction: delete "
+    "these grades in Canvas, and export again with a new gradebook"
+)
+LOCKED = "the gradebook locks or overrides these grades, so they get no row"
+FLATTENED = (
+    "the import removes the formatting of the comments that were typed for these "
+    "students; to keep it, delete their rows and type the points in"
+)
+NO_ROW = "the roster has no row for these students: pass a newer roster with --roster"
+
+
+class ImportFile:
+    """The rows of the students who get points, and remarks about the others."""
+
+    def __init__(
+        self, system: System, sheet: Sheet, book: Book, history: History
+    ) -> None:
+        assert book.people.sheet is not None
+        self.system = system
+        self.sheet = sheet
+        self.book = book
+        self.history = history
+        self.exports = history.column(sheet.title)
+        self.is_new_download = True
+        self.listed = book.people.sheet.rows  # by uid
+        self.key_column = sheet.table.column(*system.keys)
+        self.without_work = {person.uid for person in book.missing}
+        self.values: dict[str, str] = {}  # what each student's cell stands for
+        self.rows: list[list[str]] = []
+        self.unchanged = 0  # students who need no row
+        # By uid: the points that the course system has after the import.
+        self.final: dict[str, str] = {}
+        # The students that each message is about.
+        self.remarks: dict[str, list[str]] = collections.defaultdict(list)
+        # Pairs of the lab's maximum and the column's.
+        self.scales: set[tuple[float, float]] = set()
+
+    def _student(self, row: list[str]) -> str:
+        return people.whole_number(row[self.key_column])
+
+    def _row(self, uid: str) -> list[str]:
+        row = list(self.sheet.rows[self.listed[uid].row])
+        row[self.key_column] = self._student(row)
+        return row
+
+    def _cell(self, row: list[str]) -> str:
+        return normalized(grade_in(row[self.sheet.column]))
+
+    def _may_be_charged(self, grade: Grade | None) -> bool:
+        """Whether the course system may deduct from the student's points."""
+        if not self.system.has_late_policy or self.book.rules.charge:
+            return False
+        if grade is None or not grade.attempts:
+            return False
+        last = grade.attempts[-1].upload.result
+        return bool(last.late) and submission_names.system_of(last.path) == "Canvas"
+
+    def _was_missing(self, grade: Grade | None, student: str) -> bool:
+        """Whether a 0 may be for missing work. Canvas can enter it by itself."""
+        if student in self.exports.with_points:
+            return False
+        if student in self.exports.without_work:
+            return True
+        return bool(grade and grade.attempts and grade.attempts[0].is_late)
+
+    def _value(self, grade: Grade | None, row: list[str]) -> str:
+        """Returns what a cell stands for. A course system may round exported points,
+        or deduct from them; and a 0 for missing work is like an empty cell."""
+        student, cell = self._student(row), self._cell(row)
+        last = self.exports.last_exported(student)
+        if self.sheet.rounds(row, last, cell):
+            return last
+        if cell == ZERO and not last and self._was_missing(grade, student):
+            return ""
+        before, value = self.exports.shown.get(student, (None, ""))
+        if cell == before:
+            return value
+        points = parse_number(cell)
+        is_lower = bool(last) and points is not None and points < float(last)
+        was_empty = self.exports.origin(student) is Origin.EMPTY
+        is_new = was_empty or cell != self.exports.last_listed.get(student)
+        return last if is_lower and is_new and self._may_be_charged(grade) else cell
+
+    def read_download(self, download: list[str]) -> None:
+        """Compares the class list with earlier exports. download: its
+        fingerprints."""
+        shown = {}
+        for uid in self.listed:
+            row = self._row(uid)
+            student, value = self._student(row), self._value(
+                self.book.grades.get(uid), row
+            )
+            self.values[student] = value
+            if value != self._cell(row):
+                shown[student] = [self._cell(row), value]
+        self.exports.shown = shown
+        self.is_new_download = self.exports.read_download(self.values, download)
+
+    def add_class(self) -> None:
+        """Adds the students in the order of the class list."""
+        for uid in sorted(self.book.grades, key=self._position):
+            self._add_student(self.book.grades[uid])
+        self._warn_of_teams()
+        students = {uid: self._student(self._row(uid)) for uid in self.listed}
+        self.exports.add_file({students[uid]: one for uid, one in self.final.items()})
+        missing = {students[uid] for uid in self.without_work & students.keys()}
+        self.exports.without_work = sorted({*self.exports.without_work, *missing})
+
+    def _warn_of_teams(self) -> None:
+        for uid, points in self.final.items() if self.system.team_warning else ():
+            grade = self.book.grades[uid]
+            assert grade.counted is not None
+            team = [self.book.grades.get(one) for one in grade.counted.attempt.members]
+            others = [one.person.uid for one in team if one and not one.excused]
+            is_sent = points != self.values[self._student(self._row(uid))]
+            if is_sent and any(self.final.get(one) != points for one in others):
+                self._remark(self.system.team_warning, grade)
+
+    def _position(self, uid: str) -> int:
+        return self.listed[uid].row if uid in self.listed else 0
+
+    def _remark(self, message: str, grade: Grade, detail: str = "") -> None:
+        name = self.book.people.shown(grade.person)
+        self.remarks[message].append(f"{name} ({detail})" if detail else name)
+
+    def _add_student(self, grade: Grade) -> None:
+        uid = grade.person.uid
+        if uid not in self.listed:
+            self._name_without_row(grade)
+            return
+        row = self._row(uid)
+        if not grade.score or grade.doubt or grade.excused:
+            self._leave_out(grade, row)
+        elif self.listed[uid].status.is_locked:
+            self._remark(LOCKED, grade)
+        else:
+            self._add_points(grade, grade.score, row)
+
+    def _remark_doubts(self, grade: Grade) -> None:
+        for doubt in grade.doubts:
+            self._remark(f"left out ({doubt.text})", grade)
+
+    def _name_without_row(self, grade: Grade) -> None:
+        """Names a current student who has or may have work, but whom the
+        deadline's own list lacks."""
+        if grade.excused or grade.person.uid not in self.book.people.listed:
+            return
+        if grade.result:
+            self._remark(NO_ROW, grade)
+        elif grade.person.uid not in self.without_work:
+            self._remark_doubts(grade)
+
+    def _leave_out(self, grade: Grade, row: list[str]) -> None:
+        if grade.person.uid in self.without_work:
+            self._check_cell_without_work(grade, row[self.sheet.column])
+        elif not grade.excused:
+            self._remark_doubts(grade)
+        exported = self._standing_points(row)
+        if exported:
+            self._remark(STANDING, grade, exported)
+
+    def _check_cell_without_work(self, grade: Grade, cell: str) -> None:
+        """Notes a cell that contradicts the 0 of a student without work."""
+        if is_ungraded_attempt(cell):
+            self._remark(UNGRADED_WORK, grade)
+        if cell not in ("", "-") and parse_number(cell) != 0:
+            self.book.entered[grade.person.uid] = cell
+
+    def _standing_points(self, row: list[str]) -> str:
+        """Returns the exported points that the course system has, if any. An old
+        download cannot show the last export, which was probably imported."""
+        student = self._student(row)
+        if self.exports.origin(student) is Origin.BY_HAND:
+            return ""
+        points = self.values[student]
+        if not self.is_new_download:
+            points = self.exports.last_exported(student)
+        return number(parse_number(points))
+
+    def _note_charge(
+        self, grade: Grade, score: Score, row: list[str], is_there: bool
+    ) -> None:
+        """Notes the share of the maximum that the course system's late policy has left
+        of these points."""
+        if self._may_be_charged(grade):
+            shown = parse_number(self._cell(row)) or 0
+            share = shown / (self.sheet.maximum(row) or score.most)
+            self.book.charged[grade.person.uid] = share if is_there else None
+
+    def _add_points(self, grade: Grade, score: Score, row: list[str]) -> None:
+        student, uid = self._student(row), grade.person.uid
+        cell, points = grade_in(row[self.sheet.column]), self.sheet.points(row, score)
+        origin = self.exports.origin(student)
+        looks_there = self._cell(row) == normalized(points)
+        is_zero = looks_there and normalized(points) == ZERO  # nothing to deduct from
+        is_there = is_zero or self.values[student] == normalized(points)
+        self._note_charge(grade, score, row, is_there)
+        if looks_there and self.values[student] and not is_there:
+            self._remark(IGNORED, grade, points)
+        elif is_there or origin in (Origin.EMPTY, Origin.EXPORTED):
+            self._add_row(grade, score, row, is_there)
+        else:
+            message = KEPT if origin is Origin.BY_HAND else UNDECIDED
+            self._remark(message, grade, f"{cell}, not {points}")
+            self.book.entered[uid] = cell
+            return
+        self.final[uid] = normalized(points)
+
+    def _add_row(
+        self, grade: Grade, score: Score, row: list[str], is_there: bool
+    ) -> None:
+        """Adds the row, unless it would change nothing. is_there: the class list has
+        these points; an old one may lack what was imported since."""
+        student, points = self._student(row), self.sheet.points(row, score)
+        is_current = self.is_new_download or self.exports.has_only(
+            student, normalized(points)
+        )
+        is_graded = not is_ungraded_attempt(row[self.sheet.column])
+        is_unchanged = is_there and is_current and is_graded
+        if not self._set_comment(grade, score, row, is_unchanged) and is_unchanged:
+            self.unchanged += 1
+            return
+        self._warn_of_change(grade, row, points)
+        row[self.sheet.column] = points
+        self.rows.append(row)
+        self.scales.add((score.most, self.sheet.maximum(row) or score.most))
+
+    def _warn_of_change(self, grade: Grade, row: list[str], points: str) -> None:
+        cell, value = self._cell(row), self.values[self._student(row)]
+        if cell != value and not value:
+            self._remark(ZEROS, grade)
+        elif cell != value and self._may_be_charged(grade):
+            self._remark(DEDUCTED, grade, number(parse_number(cell)))
+        if self.system.update_warning and cell:
+            self._remark(self.system.update_warning, grade)
+        if self.system.zero_warning and not parse_number(points):
+            self._remark(self.system.zero_warning, grade)
+
+    def _set_comment(
+        self, grade: Grade, score: Score, row: list[str], is_unchanged: bool
+    ) -> bool:
+        """Returns whether the comment changes. A typed one stays, but the class list
+        has only its plain text."""
+        column = self.sheet.table.column(*titles(Use.COMMENT))
+        if column < 0 or grade.result is None:
+            return False
+        old, new = row[column], comment(self.book, grade.result, score)
+        if self.history.enter_comment(self._student(row), old, new):
+            row[column] = new
+            return normalized(old) != normalized(new)
+        row[column] = html.escape(old, quote=False)
+        if not is_unchanged:
+            self._remark(FLATTENED, grade)
+        return False
+
+    def messages(self) -> list[str]:
+        """Returns what the instructor must know before importing the file."""
+        title = self.sheet.title
+        messages = [
+            f"points out of {number(lab_maximum)} are scaled to "
+            f'{number(column_maximum)}, the maximum of "{title}"'
+            for lab_maximum, column_maximum in sorted(self.scales)
+            if lab_maximum != column_maximum
+        ]
+        messages += self._missing_rows()
+        for message, names in self.remarks.items():
+            messages.append(f"{message}: {terminal.listing(names)}")
+        if any(self.sheet.maximum(row) == 0 for row in self.rows):
+            messages.append(
+                f'"{title}" has a maximum of 0 points in the roster, '
+                "so points are not scaled"
+            )
+        return messages
+
+    def _missing_rows(self) -> list[str]:
+        messages = []
+        need_zero = sorted(self.without_work - self.book.entered.keys())
+        doubts = collections.Counter(self.book.grades[uid].doubt for uid in need_zero)
+        for doubt, count in doubts.items():
+            message = (
+                f"the file has no row for students without work ({count}): "
+                "give them 0 in the LMS"
+            )
+            messages.append(
+                f"{message} once this is settled: {doubt}" if doubt else message
+            )
+        if any(grade.excused for grade in self.book.grades.values()):
+            messages.append(
+                "the file has no row for excused students: excuse them in the " "LMS"
+            )
+        if not self.rows and not self.unchanged:
+            messages.append("the file gives no student any points")
+        elif self.unchanged:
+            messages.append(
+                f"the file has {plural(len(self.rows), 'row')}; the LMS "
+                f"already has the points of {plural(self.unchanged, 'other student')}"
+            )
+        if self.book.charged:
+            messages.append(
+                f"late students ({len(self.book.charged)}) get their full points: "
+                "Canvas deducts if its late policy is on"
+            )
+        return messages
+
+    def _maximum_row(self) -> list[str]:
+        """Returns Canvas's Points Possible row, defaulting to the lab's points."""
+        sheet = self.sheet
+        row = [""] * len(sheet.table.header)
+        if sheet.maximum_row:
+            row = list(sheet.maximum_row)
+        row[0] = POSSIBLE
+        if not row[sheet.column]:
+            maximum = max((score.most for _, score in self.book.scored), default=100)
+            row[sheet.column] = number(maximum)
+        return row
+
+    def contents(self) -> bytes:
+        table = self.sheet.table
+        columns = [
+            column
+            for column, title in enumerate(table.titles)
+            if column == self.sheet.column or self.system.keeps(title)
+        ]
+        rows = [table.header]
+        if self.system.has_maximum_row:
+            rows.append(self._maximum_row())
+        rows += self.rows
+        delimiter = table.delimiter
+        if delimiter not in self.system.delimiters:
+            delimiter = ","
+        return as_csv([[row[column] for column in columns] for row in rows], delimiter)
+
+
+def as_csv(rows: list[list[str]], delimiter: str) -> bytes:
+    """Quotes every cell, since importers guess the delimiter. Blackboard
+    expects tab-separated files in UTF-16."""
+    text = io.StringIO()
+    csv.writer(
+        text, delimiter=delimiter, quoting=csv.QUOTE_ALL, lineterminator="\r\n"
+    ).writerows(rows)
+    return text.getvalue().encode("utf-16" if delimiter == "\t" else "utf-8")
+
+
+def is_older(path: str, than: str) -> bool:
+    return os.path.exists(than) and os.path.getmtime(path) < os.path.getmtime(than)
+
+
+def fill(
+    name: str, out: str, book: Book, wanted: str = "", roster: str | None = None
+) -> list[str]:
+    """Writes the import file. wanted, roster: the values of --column and --roster."""
+    system, class_list = SYSTEMS[name], book.people.sheet
+    sheet = sheet_for(system, book, wanted)
+    assert class_list is not None  # sheet_for() has checked it
+    path = f"{out}/export/{name}.csv"
+    history = History(out, name, system.keys)
+    import_file = ImportFile(system, sheet, book, history)
+    import_file.read_download(fingerprints(class_list, roster))
+    import_file.add_class()
+
+    say(sheet.remark or f'lab {book.name}: the points go to the column "{sheet.title}"')
+    if not import_file.is_new_download or is_older(class_list.path, path):
+        say(
+            "the roster is older than the last export: pass a newer one "
+            "with --roster, or points entered by hand since then will be "
+            "overwritten"
+        )
+    for message in import_file.messages():
+        say(message)
+    # The history comes first, so that it knows every file that can be imported.
+    history.save()
+    write_whole(path, import_file.contents())
+    return [path]

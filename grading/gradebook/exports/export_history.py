@@ -1,0 +1,293 @@
+"""Tells the points of earlier exports from grades that were typed by hand.
+
+DIR/export/SYSTEM.json records the import files that were written. The grader
+does not see them being imported; it only sees class lists. Each new download of
+the class list gives each cell an origin:
+
+H1. A value that no file has for the student was typed by hand.
+H2. The value of the student's last file was exported.
+H3. The value of an earlier file was exported if the later files were not
+    imported, and typed back by hand if one of them was. Other students' cells
+    may show which; otherwise the origin is undecided. It also is if the value
+    has arrived only after a list that lacked it, since its file was outdated by
+    then; or if that file was not imported either.
+H4. A value is forgotten once a list shows that another one replaced it.
+
+A cell may stand for another value than it shows: see ImportFile.
+
+An export with the same download as the last export keeps the origins. A new
+download can have the same bytes as an old one, so its file's time identifies it.
+"""
+import dataclasses
+import enum
+import hashlib
+import json
+import os
+import typing
+from pathlib import Path
+
+from grading.formats import spreadsheet
+from grading.gradebook.exports.grade_column import CANVAS_ID, normalized
+from grading.gradebook.lists.class_list import ClassList
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
+
+FORMAT = 2  # earlier releases stored a list of [column, student, value]
+UNKNOWN = "?"  # a value that no normalized cell has
+ZERO = normalized("0")
+
+Cells = dict[str, str]  # normalized values, by the student's key in the class list
+
+
+class Origin(str, enum.Enum):
+    """Where the value in a cell of the class list came from."""
+
+    EMPTY = "empty"
+    EXPORTED = "exported"
+    BY_HAND = "by hand"
+    UNDECIDED = "undecided"
+
+
+@dataclasses.dataclass
+class ColumnHistory:
+    """The exports for one column of the class list."""
+
+    # The import files, oldest first, without forgotten values.
+    files: list[Cells] = dataclasses.field(default_factory=list)
+    # Each student's last value in any list; absent if the cell was always empty.
+    last_listed: Cells = dataclasses.field(default_factory=dict)
+    # The fingerprints of the download that the last export used.
+    download: list[str] = dataclasses.field(default_factory=list)
+    # The origins of that download's cells.
+    origins: dict[str, Origin] = dataclasses.field(default_factory=dict)
+    # By student: the files' values that a later download did not have.
+    missed: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # By student: the last list's cell and the value that it stood for, if they differ.
+    shown: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # The students whom an export has asked to be given 0, since they had no work.
+    without_work: list[str] = dataclasses.field(default_factory=list)
+    # The students whom a file has given points, even if these are forgotten.
+    with_points: list[str] = dataclasses.field(default_factory=list)
+
+    def origin(self, student: str) -> Origin:
+        return self.origins.get(student, Origin.BY_HAND)
+
+    def last_exported(self, student: str) -> str:
+        """Returns the student's value in the last file that has one, or ""."""
+        for file in reversed(self.files):
+            if file.get(student, UNKNOWN) != UNKNOWN:
+                return file[student]
+        return ""
+
+    def has_only(self, student: str, value: str) -> bool:
+        """Whether no file that may still be imported has another value."""
+        return all(file.get(student, value) == value for file in self.files)
+
+    def read_download(self, cells: Cells, fingerprints: list[str]) -> bool:
+        """Finds the origins of a class list's cells. Returns False if the last
+        export used the same download, which then shows nothing new."""
+        if fingerprints and fingerprints[0] in self.download:
+            self.download = sorted({*self.download, *fingerprints})
+            return False
+        self.download = fingerprints
+        imported = self._imported_files(cells)
+        not_imported = self._files_not_imported(cells)
+        self.origins = {
+            student: self._origin(student, cell, imported, not_imported)
+            for student, cell in cells.items()
+        }
+        for student, cell in cells.items():
+            self._note_missed(student, cell)
+            if cell:
+                self._forget_replaced(student, cell)
+                self.last_listed[student] = cell
+        return True
+
+    def _note_missed(self, student: str, cell: str) -> None:
+        values = {file[student] for file in self.files if student in file}
+        missed = {*self.missed.pop(student, ()), *(values - {cell})} & values
+        if self.origins[student] is Origin.EXPORTED:
+            missed.discard(cell)
+        if missed:
+            self.missed[student] = sorted(missed)
+
+    def _files_with(self, student: str, value: str) -> list[int]:
+        return [
+            index for index, file in enumerate(self.files) if file.get(student) == value
+        ]
+
+    def _imported_files(self, cells: Cells) -> set[int]:
+        """Returns the files whose new values have arrived since the last list."""
+        imported = set()
+        for student, cell in cells.items():
+            sources = self._files_with(student, cell)
+            if sources and cell != self.last_listed.get(student):
+                imported.add(sources[0])
+        return imported
+
+    def _files_not_imported(self, cells: Cells) -> set[int]:
+        """Returns the files with points for a cell that has always been empty.
+        Moodle may skip 0 points, so these are no evidence. Neither is a cell that
+        had a value: it may have been emptied or typed back by hand."""
+        always_empty = [
+            student
+            for student, cell in cells.items()
+            if not cell and student not in self.last_listed
+        ]
+        return {
+            index
+            for index, file in enumerate(self.files)
+            if any(file.get(student, ZERO) != ZERO for student in always_empty)
+        }
+
+    def _origin(
+        self, student: str, cell: str, imported: set[int], not_imported: set[int]
+    ) -> Origin:
+        if not cell:
+            return Origin.EMPTY
+        sources = self._files_with(student, cell)
+        if not sources:
+            return Origin.BY_HAND  # H1
+        later_files = {
+            index
+            for index in range(sources[-1] + 1, len(self.files))
+            if student in self.files[index]
+        }
+        if not later_files:
+            return Origin.EXPORTED  # H2
+        if later_files & imported:
+            return Origin.BY_HAND  # H3
+        is_missed = cell in self.missed.get(student, ()) or not_imported >= set(sources)
+        if later_files <= not_imported and not is_missed:
+            return Origin.EXPORTED  # H3
+        return Origin.UNDECIDED
+
+    def _forget_replaced(self, student: str, cell: str) -> None:
+        """H4. Later files stay, since they may still be imported."""
+        replaced = self.files
+        if self.origins[student] is not Origin.BY_HAND:
+            oldest_source = self._files_with(student, cell)[0]
+            replaced = self.files[:oldest_source]
+        for file in replaced:
+            file.pop(student, None)
+
+    def add_file(self, file: Cells) -> None:
+        for student, value in file.items():
+            if self.origin(student) is not Origin.EMPTY:
+                if value == self.last_listed.get(student):
+                    # The grader agrees with the cell, and takes it over.
+                    self.origins[student] = Origin.EXPORTED
+        self.with_points = sorted({*self.with_points, *file})
+        self.files = [earlier for earlier in self.files if earlier]
+        if file and self.files[-1:] != [file]:
+            self.files.append(file)
+
+
+def fingerprints(class_list: ClassList, given: str | None) -> list[str]:
+    """Identifies a download by its content and the time of its file: first the
+    file that was given with --roster, and then the grader's copy."""
+    content = hashlib.sha256(class_list.data).hexdigest()
+    paths = [given, class_list.path] if given else [class_list.path]
+    return [
+        f"{content} {os.stat(path).st_mtime_ns}"
+        for path in paths
+        if os.path.isfile(path) and Path(path).read_bytes() == class_list.data
+    ]
+
+
+class History:
+    """The exports for one course system, from one directory."""
+
+    def __init__(self, out: str, system: str, keys: tuple[str, ...]) -> None:
+        """keys: the titles of the columns that may identify a student."""
+        self.path = f"{out}/export/{system}.json"
+        self.last_file = f"{out}/export/{system}.csv"
+        self.keys = keys
+        self.columns: dict[str, ColumnHistory] = {}  # by title
+        self.comments: dict[str, list[str]] = {}  # all that a student was sent
+        if not os.path.exists(self.path):
+            return
+        try:
+            self._load(json.loads(Path(self.path).read_bytes()))
+        except (ValueError, KeyError, TypeError, AttributeError):
+            raise Fatal(
+                f"{self.path} is damaged: delete it; only the points in "
+                f"{self.last_file} will then count as exported"
+            ) from None
+
+    def _load(self, stored: typing.Any) -> None:
+        if isinstance(stored, list):
+            self._load_unordered(stored)
+            return
+        self.comments = stored["comments"]
+        for title, fields in stored["columns"].items():
+            column = ColumnHistory(**fields)
+            column.origins = {
+                student: Origin(origin) for student, origin in column.origins.items()
+            }
+            self.columns[title] = column
+
+    def _load_unordered(self, cells: list[list[str]]) -> None:
+        """Earlier releases stored all values, without their order."""
+        columns: dict[str, dict[str, list[str]]] = {}
+        for title, student, value in cells:
+            columns.setdefault(title, {}).setdefault(student, []).append(value)
+        self.comments = columns.pop("comment", {})
+        for title, values in columns.items():
+            files = files_from_values(values, self._cells_of_last_file(title))
+            self.columns[title] = ColumnHistory(files)
+
+    def _cells_of_last_file(self, title: str) -> Cells:
+        if not os.path.exists(self.last_file):
+            return {}
+        table = spreadsheet.read_table(self.last_file, set(self.keys))
+        if title not in table.header:
+            return {}
+        key, column = table.column(*self.keys), table.header.index(title)
+        return {row[key]: normalized(row[column]) for _, row in table.rows}
+
+    def column(self, title: str) -> ColumnHistory:
+        """Returns a column's history, starting one if necessary."""
+        if not self.columns:  # the first releases stored only the import file
+            self.columns[title] = ColumnHistory([self._cells_of_last_file(title)])
+        # Canvas adds an id to the title of an assignment that an import created.
+        created_as = CANVAS_ID.sub("", title)
+        if title not in self.columns:
+            self.columns[title] = self.columns.pop(created_as, ColumnHistory())
+        return self.columns[title]
+
+    def enter_comment(self, student: str, cell: str, comment: str) -> bool:
+        """Returns False if the cell has a comment that a person has written."""
+        old, new = normalized(cell), normalized(comment)
+        exported = self.comments.setdefault(student, [])
+        if old not in ("", new, *exported):
+            return False
+        if new not in exported:
+            exported.append(new)
+        return True
+
+    def save(self) -> None:
+        stored = {
+            "format": FORMAT,
+            "columns": {
+                title: dataclasses.asdict(column)
+                for title, column in self.columns.items()
+            },
+            "comments": self.comments,
+        }
+        write_whole(self.path, json.dumps(stored, indent=1).encode())
+
+
+def files_from_values(values: dict[str, list[str]], last_file: Cells) -> list[Cells]:
+    """Invents files for each student's unordered values, such that a value is
+    the last one only if it is the only one or is in the last file."""
+    files: list[Cells] = []
+    last_values: Cells = {}
+    for student, exported in values.items():
+        if len(exported) == 1:
+            last_values[student] = exported[0]
+            continue
+        last_values[student] = last_file.get(student, UNKNOWN)
+        earlier = [value for value in exported if value != last_values[student]]
+        files += [{student: value} for value in earlier]
+    return files + [{student: value} for student, value in last_values.items()]

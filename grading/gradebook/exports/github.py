@@ -1,0 +1,122 @@
+"""Writes results for a GitHub workflow: annotations on standard output, and a
+summary in the file that GITHUB_STEP_SUMMARY names.
+
+GitHub shows ten errors per step. A line of a submission's output could be a
+workflow command, so all such text is escaped and never starts a line.
+"""
+import os
+import re
+
+from grading.gradebook.ledger.book import Book, Scored
+from grading.gradebook.reports import doubts
+from grading.gradebook.scoring.points import number
+from grading.results.results import Result, Test
+from grading.support import disk_space
+from grading.support.text import clean
+
+ERRORS_MAX = 9
+TEXT_MAX = 1000
+SUMMARY_MAX = 1 << 20  # bytes; GitHub's limit
+COMPILER = re.compile(r"(?m)^([\w./+-]+):(\d+):\d+: (?:fatal )?error: (.+)$")
+MARKDOWN = {ord(c): f"&#{ord(c)};" for c in "&<>|`[]*_@#~\\"}
+
+
+def data(text: str) -> str:
+    return clean(text).replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
+
+
+def value(text: str) -> str:
+    """Escapes the value of a property, such as the title."""
+    return data(text).replace(":", "%3A").replace(",", "%2C")
+
+
+def cell(text: str) -> str:
+    """Escapes text for a cell of a Markdown table."""
+    return " ".join(clean(text).split()).translate(MARKDOWN)
+
+
+def failure_message(result: Result, test: Test) -> str:
+    outcome, run = result.outcomes[test.title], result.run_of(test)
+    if outcome.why:
+        return outcome.why
+    return run["message"] if run else outcome.word
+
+
+def failures(result: Result) -> list[tuple[str, str]]:
+    """Returns (name, message) for each test that did not pass."""
+    return [
+        (test.name, failure_message(result, test))
+        for test in result.tests
+        if result.outcomes[test.title].word != "pass"
+    ]
+
+
+def compiler_errors(result: Result) -> list[str]:
+    """Returns annotations that GitHub shows at the source lines."""
+    distinct_errors = list(dict.fromkeys(COMPILER.findall(result.build_log)))
+    return [
+        f"::error file={value(path)},line={line}::{data(message)}"
+        for path, line, message in distinct_errors[:ERRORS_MAX]
+    ]
+
+
+def annotations(scored: Scored) -> list[str]:
+    result, _ = scored
+    if not result.built:
+        errors = compiler_errors(result)
+        if errors:
+            return errors
+    failed = failures(result)
+    lines = [
+        f"::error title={value(name)}::{data(message[:TEXT_MAX] or name)}"
+        for name, message in failed[:ERRORS_MAX]
+    ]
+    more = len(failed) - ERRORS_MAX
+    if more > 0:
+        lines.append(
+            f"::error title={more} more tests failed::see the summary of this step"
+        )
+    return lines
+
+
+def summary(scored: Scored) -> str:
+    result, score = scored
+    total = f"{number(score.total, '?')} of {number(score.most)} points"
+    if score.doubt:
+        total += " (not final yet)"
+    rows = [
+        f"### {cell(result.title)}: {total}",
+        "",
+        "| part | test | points |",
+        "|---|---|--:|",
+    ]
+    messages = dict(failures(result))
+    for test in result.tests:
+        why = f"<br>{cell(messages[test.name])}" if test.name in messages else ""
+        rows.append(
+            f"| {cell(test.part)} | {cell(test.name)}{why} | "
+            f"{number(score.tests[test.title], '?')} of "
+            f"{number(test.points)} |"
+        )
+    if result.version:
+        rows += ["", f"Tests of {cell(result.release_name)}."]
+    return "\n".join(rows) + "\n\n"
+
+
+def github(out: str, book: Book) -> list[str]:
+    """Prints the annotations; returns the summary's path, if there is one."""
+    del out
+    submissions = [
+        (book.for_student(result), doubts.for_student(book, result, score))
+        for result, score in book.scored
+    ]
+    for scored in submissions:
+        for line in annotations(scored):
+            print(line)
+    path = os.environ.get("GITHUB_STEP_SUMMARY", "")
+    if not path:
+        return []
+    text = "".join(map(summary, submissions)).encode()[:SUMMARY_MAX]
+    with disk_space.writing(path), open(path, "ab") as file:
+        file.write(text)
+    return [path]

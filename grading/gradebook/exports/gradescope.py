@@ -1,0 +1,97 @@
+"""Writes Gradescope's results.json for each student. Our own autograder
+(../gradescope) uses this module too.
+
+Gradescope adds up the tests' scores; `score` replaces that sum after an
+override or a late penalty. If the grade is in doubt, the file has no scores,
+and Gradescope shows the submission to the instructor as a failed run.
+"""
+import json
+import typing
+
+from grading.formats.file_tree import first
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.reports import compiler_errors, doubts
+from grading.gradebook.reports.student_page import LISTED_MAX
+from grading.gradebook.scoring.points import Score, notes, number
+from grading.results.results import Result, Test
+from grading.support.text import clean
+
+OUTPUT_MAX = 10_000  # bytes per test; Gradescope truncates at 100,000
+
+
+def failure_text(result: Result, test: Test) -> str:
+    outcome, run = result.outcomes[test.title], result.run_of(test)
+    if outcome.why:
+        return outcome.why
+    if not run:
+        return outcome.word
+    return run["block"].strip("\n") or run["message"]
+
+
+def test_row(result: Result, score: Score, test: Test) -> dict[str, typing.Any]:
+    tests_of_part = [other for other in result.tests if other.part == test.part]
+    order = tests_of_part.index(test) + 1
+    outcome = result.outcomes[test.title]
+    output = test.claim
+    if test.section:
+        output += f" (section {test.section})"
+    if outcome.word != "pass":
+        output += "\n\n" + failure_text(result, test)
+    return {
+        "name": clean(test.name),
+        "number": f"{test.part}.{order}",
+        "score": score.tests[test.title],
+        "max_score": test.points,
+        "status": "passed" if outcome.word == "pass" else "failed",
+        "output": clean(output)[:OUTPUT_MAX],
+        "tags": [test.part],
+    }
+
+
+def manual_row(score: Score, item: str) -> dict[str, typing.Any]:
+    return {
+        "name": clean(item),
+        "score": score.parts[item],
+        "max_score": score.most_parts[item],
+    }
+
+
+def overview(result: Result, score: Score) -> str:
+    """Returns the text that Gradescope shows above the tests."""
+    lines = [
+        f"{result.title}, graded {result.graded}",
+        *dict.fromkeys(notes(result, score) + result.not_checked),
+        f"graded: {first(result.taken, LISTED_MAX) or 'nothing'}",
+    ]
+    if result.ignored:
+        lines.append(f"not used: {first(result.ignored, LISTED_MAX)}")
+    if result.taken and not result.built:
+        lines += ["", compiler_errors.summary(result.build_log)[:OUTPUT_MAX]]
+    return clean("\n".join(lines))
+
+
+def document(result: Result, score: Score) -> bytes:
+    fields: dict[str, typing.Any] = {
+        "output": overview(result, score),
+        "output_format": "text",
+        "extra_data": {
+            "release": result.release,
+            "version": result.version,
+            "hash": result.hash,
+        },
+    }
+    if score.total is None or score.doubt:
+        fields["output"] += "\nThis submission has no final points yet"
+    else:
+        fields["tests"] = [test_row(result, score, test) for test in result.tests]
+        fields["tests"] += [manual_row(score, item) for item in score.manual]
+        if score.changes or score.remarks:
+            fields["score"] = float(number(score.total))
+    return json.dumps(fields, indent=1).encode()
+
+
+def gradescope(out: str, book: Book) -> list[str]:
+    def with_doubt(result: Result, score: Score) -> bytes:
+        return document(result, doubts.for_student(book, result, score))
+
+    return book.export(f"{out}/export/gradescope", ".json", with_doubt)

@@ -1,0 +1,86 @@
+"""Describes the file that each course system imports points from."""
+import re
+import typing
+
+from grading.formats import columns
+
+POSSIBLE = "    Points Possible"  # begins Canvas's row of maximum points
+UNGRADED = re.compile(rf"(?i)(?:{'|'.join(columns.BLACKBOARD.words)}) *(?:\((.*)\))?")
+
+
+class System(typing.NamedTuple):
+    """A course system's import format. Titles are English and lower case."""
+
+    source: str  # how to get the class list
+    keys: tuple[str, ...]  # students are found by one of these columns
+    needed: tuple[str, ...] = ()  # other columns that the importer requires
+    kept: tuple[str, ...] | None = ()  # further columns to keep; None: all
+    delimiters: str = ","  # those that the importer accepts
+    has_maximum_row: bool = False  # the POSSIBLE row
+    creates_assignments: bool = False  # for columns that it does not know
+    is_worksheet: bool = False  # a list is for one assignment: its "grade" column
+    ignored_titles: str = ""  # a pattern for titles that the importer ignores
+    has_late_policy: bool = False  # it may deduct from the points that it imports
+    team_warning: str = ""  # about teammates with different points
+    zero_warning: str = ""  # about students with 0 points
+    update_warning: str = ""  # about students who already had points
+
+    def ignores(self, title: str) -> bool:
+        if not self.ignored_titles:
+            return False
+        return re.search(self.ignored_titles, title) is not None
+
+    def keeps(self, title: str) -> bool:
+        """Whether a column of the class list belongs in the import file."""
+        if self.kept is None:
+            return True
+        return title in self.keys + self.needed + self.kept
+
+
+SYSTEMS = {
+    "canvas": System(
+        source="export the gradebook from Canvas (Grades, Export)",
+        keys=("id",),
+        needed=("section",),
+        kept=(
+            "student",
+            "lastname",
+            "firstname",
+            "sis user id",
+            "sis login id",
+            "integration id",
+            "root account",
+        ),
+        delimiters=",;",
+        has_maximum_row=True,
+        creates_assignments=True,
+        ignored_titles="(Current|Final|Override) (Score|Points|Grade)",
+        has_late_policy=True,
+        team_warning="in a group assignment, Canvas copies these students' points to "
+        'their teammates, who have other points or none, unless you tick "Assign '
+        'Grades to Each Student Individually"',
+    ),
+    "moodle": System(
+        source="download the grading worksheet from Moodle",
+        keys=("identifier",),
+        needed=("grade", "last modified (grade)"),
+        kept=None,
+        is_worksheet=True,
+        zero_warning="the newest versions of Moodle do not import 0 points: enter "
+        "them by hand if they are missing there",
+        update_warning="these students have points in Moodle, which may skip them "
+        'unless you tick "Allow updating records that have been modified '
+        'more recently in Moodle than in the spreadsheet"',
+    ),
+    "brightspace": System(
+        source="export the grades from Brightspace",
+        keys=("username", "orgdefinedid"),
+        needed=("end-of-line indicator",),
+    ),
+    "blackboard": System(
+        source="download the full grade center from Blackboard",
+        keys=("username",),
+        kept=("last name", "first name"),
+        delimiters=",\t",
+    ),
+}

@@ -1,0 +1,89 @@
+"""Writes JUnit XML for each student, as Jenkins and others read it.
+
+A failed test is a `failure`, one that was not judged an `error`, and one that
+was not run `skipped`. A test that passed when it was repeated has a
+`flakyFailure`. If the grade is in doubt, the suite's output says so.
+"""
+import xml.etree.ElementTree as ET
+
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.reports import doubts
+from grading.gradebook.scoring.points import Score
+from grading.results.results import Result, Test
+from grading.support.text import clean
+
+TEXT_MAX = 4000
+ELEMENTS = {"fail": "failure", "infrastructure": "error", "not run": "skipped"}
+
+
+def text(words: str) -> str:
+    """XML 1.0 forbids most control characters, even escaped."""
+    return clean(words)[:TEXT_MAX]
+
+
+def ending_of(result: Result, test: Test) -> str:
+    """Returns the element that says how a test ended; "" for a plain pass."""
+    outcome, run = result.outcomes[test.title], result.run_of(test)
+    if outcome.word in ELEMENTS:
+        return ELEMENTS[outcome.word]
+    if run is None or run["verdict"] == "pass":
+        return ""
+    return "flakyFailure"
+
+
+def add_ending(case: ET.Element, result: Result, test: Test) -> None:
+    kind = ending_of(result, test)
+    if not kind:
+        return
+    outcome, run = result.outcomes[test.title], result.run_of(test)
+    why = outcome.why
+    if run and not why:
+        why = run["message"]
+    ending = ET.SubElement(case, kind, message=text(why))
+    if kind == "skipped":
+        return
+    ending.set("type", run["verdict"] if run else outcome.word)
+    ending.text = text(run["block"]) if run else ""
+
+
+def document(result: Result, score: Score) -> bytes:
+    cases = []
+    for test in result.tests:
+        seconds = sum(run["seconds"] for run in result.runs_of(test))
+        case = ET.Element(
+            "testcase",
+            name=text(test.name),
+            classname=text(test.suite),
+            time=f"{seconds:.3f}",
+        )
+        add_ending(case, result, test)
+        cases.append(case)
+
+    def count(kind: str) -> str:
+        return str(sum(case.find(kind) is not None for case in cases))
+
+    suite = ET.Element(
+        "testsuite",
+        name=text(f"lab{result.lab}"),
+        tests=str(len(cases)),
+        failures=count("failure"),
+        errors=count("error"),
+        skipped=count("skipped"),
+    )
+    if result.version:
+        properties = ET.SubElement(suite, "properties")
+        ET.SubElement(properties, "property", name="version", value=result.version)
+    suite.extend(cases)
+    if score.doubt:
+        ET.SubElement(suite, "system-out").text = text(score.doubt)
+    root = ET.Element("testsuites")
+    root.append(suite)
+    ET.indent(root)
+    return ET.tostring(root, encoding="utf-8", xml_declaration=True)
+
+
+def junit(out: str, book: Book) -> list[str]:
+    def with_doubt(result: Result, score: Score) -> bytes:
+        return document(result, doubts.for_student(book, result, score))
+
+    return book.export(f"{out}/export/junit", ".xml", with_doubt)

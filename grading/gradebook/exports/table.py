@@ -1,0 +1,316 @@
+"""Joins all deadlines into the term's table: TERM/index.html and term.csv.
+
+The total is the weighted mean of the percentages, over the deadlines that have
+been graded and that the student is not excused from. Work that was not handed
+in counts as 0. If work is there and has no points yet, the total is unknown.
+"""
+import dataclasses
+
+from grading.formats import datetimes
+from grading.formats.people import Person
+from grading.gradebook.exports.course_systems import TOTAL, UNGRADED_WORK
+from grading.gradebook.exports.grade_column import is_ungraded_attempt
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.roster import Kept, Roster
+from grading.gradebook.reports import changes, class_page, gradebook, markup
+from grading.gradebook.reports.markup import escaped
+from grading.gradebook.scoring.grades import Attempt, Doubt, Grade, Rated
+from grading.gradebook.scoring.points import Score, number
+from grading.gradebook.settings.late_rules import Rules
+from grading.gradebook.settings.term_settings import Deadline, Term
+from grading.results.results import Result
+from grading.support import terminal
+from grading.support.storage import write_whole
+
+NOT_CHARGED = (
+    "Canvas may deduct for late work: import the lab's points, and export again with a "
+    "new gradebook; if it has deducted all, set the total to 0"
+)
+
+
+@dataclasses.dataclass
+class Row:
+    """One student's row."""
+
+    person: Person
+    grades: dict[str, Grade]  # by the name of the deadline
+    weights: dict[str, float]  # of the deadlines that count for this student
+    notes: list[str]
+    free_days: int  # left
+    total: float | None  # percent; None: unknown
+
+
+def note_on(grade: Grade) -> str:
+    if grade.excused:
+        return "excused"
+    if grade.doubt:
+        return grade.doubt
+    if grade.counted is None:
+        return "handed in nothing"
+    if grade.counted.days is None:
+        return grade.counted.words
+    return ""
+
+
+def doubt_of_grades(row: Row) -> str:
+    """Returns the first doubt about a grade that counts for the total, or ""."""
+    for name in row.weights:
+        if row.grades[name].doubt:
+            return f"lab {name}: {row.grades[name].doubt}"
+    return ""
+
+
+class Table:
+    def __init__(self, term: Term, ledger: Ledger, books: dict[str, Book]) -> None:
+        """books: the graded deadlines, by name."""
+        self.term, self.ledger, self.books = term, ledger, books
+        class_list = ledger.lists.get(ledger.home)
+        self.roster = Roster(
+            ledger.home, ledger.register, Kept(), class_list, None, ledger.listed
+        )
+        self.most = {
+            name: max(score.most for _, score in book.scored)
+            for name, book in books.items()
+        }
+        self.rows = {uid: self._row(person) for uid, person in self._people().items()}
+
+    # --- computing the rows ---
+
+    def _people(self) -> dict[str, Person]:
+        """Returns the listed students, and then all others who have a grade."""
+        people = {
+            uid: person
+            for uid, person in self.roster.people.items()
+            if uid in self.ledger.listed
+        }
+        for book in self.books.values():
+            for uid, grade in book.grades.items():
+                people.setdefault(uid, grade.person)
+        return people
+
+    def _row(self, person: Person) -> Row:
+        grades = {
+            name: book.grades.get(person.uid, Grade(person))
+            for name, book in self.books.items()
+        }
+        weights = self._weights(grades)
+        spent = sum(grade.spent for grade in grades.values())
+        return Row(
+            person,
+            grades,
+            weights,
+            notes=self._notes(person, grades),
+            free_days=max(0, self.term.late.free_days - spent),
+            total=self._total(person, grades, weights),
+        )
+
+    def _weights(self, grades: dict[str, Grade]) -> dict[str, float]:
+        """A deadline counts if it is graded and weighted, and not excused."""
+        weights = {}
+        for deadline in self.term.deadlines:
+            grade = grades.get(deadline.name)
+            if grade is not None and deadline.weight and not grade.excused:
+                weights[deadline.name] = deadline.weight
+        return weights
+
+    def _total(
+        self, person: Person, grades: dict[str, Grade], weights: dict[str, float]
+    ) -> float | None:
+        """Rule 8: the weighted mean of the percentages. Missing work counts as 0.
+        After an export, what Canvas has deducted counts too."""
+        if not weights or (person.is_anonymous and len(self.books) > 1):
+            return None
+        weighted_sum = 0.0
+        for name, weight in weights.items():
+            points = grades[name].final_points
+            if points is None:
+                return None
+            charged = self.books[name].charged.get(person.uid)
+            share = points / self.most[name] if charged is None else charged
+            weighted_sum += weight * share
+        return 100 * weighted_sum / sum(weights.values())
+
+    def _notes(self, person: Person, grades: dict[str, Grade]) -> list[str]:
+        notes = []
+        if self.roster.sheet and person.uid not in self.ledger.listed:
+            if person.uid in self.roster.people:
+                notes.append("no longer on the roster")
+            else:
+                notes.append("not on the roster")
+        for name, grade in grades.items():
+            note = note_on(grade)
+            if note:
+                notes.append(f"lab {name}: {note}")
+        return notes
+
+    @property
+    def open(self) -> list[str]:
+        """The weighted deadlines that have not been graded yet."""
+        return [
+            deadline.name
+            for deadline in self.term.deadlines
+            if deadline.weight and deadline.name not in self.books
+        ]
+
+    # --- showing the rows ---
+
+    def terms(self, row: Row) -> dict[str, str]:
+        """Returns the terms of the total's sum, such as "2 x 30/40"."""
+        terms = {}
+        for name, weight in row.weights.items():
+            points = number(row.grades[name].final_points, "?")
+            most = number(self.most[name])
+            terms[f"lab {name}"] = f"{number(weight)} x {points}/{most}"
+        return terms
+
+    def arithmetic(self, row: Row) -> str:
+        label = "total so far" if self.open else "total"
+        weighted_sum = " + ".join(self.terms(row).values())
+        weights = number(sum(row.weights.values()))
+        total = f"{number(row.total, '?')} %"
+        return f"{row.person.name}, {label}: ({weighted_sum}) / {weights} = {total}"
+
+    def titles(self) -> list[str]:
+        labs = [
+            gradebook.column(f"lab {deadline.name}", self.most.get(deadline.name))
+            for deadline in self.term.deadlines
+        ]
+        total = "percent so far" if self.open else "percent"
+        return [*labs, total, "free days left"]
+
+    def values(self, row: Row) -> list[float | None]:
+        points = []
+        for deadline in self.term.deadlines:
+            grade = row.grades.get(deadline.name)
+            points.append(grade.final_points if grade else None)
+        return [*points, row.total, row.free_days]
+
+    def text(self) -> str:
+        weights = [number(deadline.weight) for deadline in self.term.deadlines]
+        rows = [terminal.Row("weight", [*weights, "", ""])]
+        for row in self.rows.values():
+            cells = [number(value) for value in self.values(row)]
+            rows.append(terminal.Row(row.person.name, cells, "; ".join(row.notes)))
+        if terminal.is_too_long(len(rows)):
+            totals = sum(row.total is not None for row in self.rows.values())
+            return f"{len(self.rows)} students, {totals} of them with a total"
+        return "\n".join(terminal.table(terminal.Row("", self.titles()), rows))
+
+    def _html_row(self, row: Row) -> str:
+        cells = [class_page.number_cell(value) for value in self.values(row)]
+        for column, deadline in enumerate(self.term.deadlines):
+            grade = row.grades.get(deadline.name)
+            if grade and grade.result and not grade.excused:
+                page = f"grades/lab{deadline.name}/pages/{grade.result.name}.html"
+                cells[column] = class_page.number_cell(grade.final_points, href=page)
+        notes = "".join(
+            f'<br><span class="dim">{escaped(note)}</span>' for note in row.notes
+        )
+        return (
+            f'<tr><td data-key="{escaped(row.person.name)}">'
+            f'{markup.name(row.person.name)} <span class="dim">'
+            f"{escaped(row.person.id)}</span>{notes}</td>"
+            f"{''.join(cells)}</tr>"
+        )
+
+    def _html_deadline(self, deadline: Deadline) -> str:
+        name = deadline.name
+        if name in self.books:
+            title = f'<a href="grades/lab{name}/index.html">lab {name}</a>'
+        else:
+            title = f"lab {name}: not graded yet"
+        return (
+            f"<tr><td>{title}</td><td>{datetimes.said(deadline.due)}</td>"
+            f"{class_page.number_cell(deadline.weight)}</tr>"
+        )
+
+    def page(self) -> bytes:
+        deadlines = "".join(map(self._html_deadline, self.term.deadlines))
+        head = "".join(f'<th class="n">{title}</th>' for title in self.titles())
+        return markup.page(
+            self.term.name,
+            [
+                markup.header(["All grades"], self.term.name),
+                "<h2>Deadlines</h2>",
+                '<table><tr><th>assignment</th><th>due</th><th class="n">weight'
+                f"</th></tr>{deadlines}</table><h2>Students</h2>",
+                '<div style="overflow-x:auto"><table class="sortable"><thead><tr>'
+                f"<th>student</th>{head}</tr></thead><tbody>",
+                *map(self._html_row, self.rows.values()),
+                "</tbody></table></div>",
+                class_page.written_by(),
+            ],
+            class_page.STYLE,
+            class_page.SCRIPT,
+        )
+
+    def _csv(self) -> bytes:
+        lines = [["student", "id", *self.titles(), "note"]]
+        for row in self.rows.values():
+            lines.append(
+                [
+                    gradebook.cell(row.person.name),
+                    gradebook.cell(row.person.id),
+                    *map(number, self.values(row)),
+                    "; ".join(row.notes),
+                ]
+            )
+        return gradebook.as_csv(lines)
+
+    def _shown(self, row: Row) -> changes.Shown:
+        facts = {f"lab {deadline.name}": "" for deadline in self.term.deadlines}
+        facts |= self.terms(row)
+        facts[changes.DOUBT] = doubt_of_grades(row)
+        name = self.roster.shown(row.person)
+        return changes.Shown(name, number(row.total, "unknown"), "100", facts)
+
+    def publish(self, exporting: str = "") -> None:
+        """Writes the table, and announces the totals that have changed."""
+        write_whole(f"{self.term.top}/index.html", self.page())
+        write_whole(f"{self.term.top}/term.csv", self._csv())
+        totals = {uid: self._shown(row) for uid, row in self.rows.items()}
+        changes.announce(str(self.term.top), totals, "total: ", exporting)
+
+    # --- exporting the totals ---
+
+    def _doubt(self, row: Row) -> str:
+        """Says why a total must not be exported; "" if it may be."""
+        if not row.weights:
+            return "no deadline counts"
+        if doubt := doubt_of_grades(row):
+            return doubt
+        for name in row.weights:
+            cell = self.books[name].entered.get(row.person.uid, "")
+            if is_ungraded_attempt(cell):
+                return f"lab {name}: {UNGRADED_WORK}"
+            if not cell and self.books[name].charged.get(row.person.uid, 0) is None:
+                return f"lab {name}: {NOT_CHARGED}"
+            if cell:
+                return (
+                    f'lab {name}: the roster has "{cell}": enter '
+                    'that total or "excused" in overrides.csv, or empty '
+                    "the cell"
+                )
+        return ""
+
+    def totals(self) -> Book:
+        """Presents the totals as a lab of 100 points, for an export."""
+        book = Book(TOTAL, self.roster, Rules(), None, str(self.term.top))
+        for uid, row in self.rows.items():
+            doubt = self._doubt(row)
+            total = Grade(row.person, doubts=[Doubt(doubt)] if doubt else [])
+            book.grades[uid] = total
+            has_work = any(grade.counted for grade in row.grades.values())
+            if not has_work and not total.doubt:
+                continue
+            result = Result(uid, row.person.name, title="Lab total")
+            attempt = Attempt(result, label=uid, owners=[uid], members=[uid])
+            total.counted = Rated(attempt, due=None, days=0, left=0)
+            percent = self._total(row.person, row.grades, row.weights)
+            total.score = Score(
+                tests={}, parts={}, total=percent, most_parts={}, most=100, changes=[]
+            )
+            book.scored.append((result, total.score))
+            book.members[uid] = [total]
+        return book

@@ -1,0 +1,299 @@
+"""Matches the authors that a submission names with the people of the class.
+
+An author is matched by id, else by Moodle's participant number, else by name.
+A name is not enough in two cases:
+
+- The listed namesake has another id of the same kind. The author is then a
+  stranger. Ids of different kinds prove nothing: a list of student numbers
+  still matches Canvas's files by name.
+- Two authors with different ids or numbers match one person. If neither match
+  is certain, who.csv must decide.
+"""
+import collections
+import dataclasses
+import re
+
+from grading.formats import people, submission_names
+from grading.formats.people import Person
+from grading.gradebook.lists.people_index import Index
+from grading.results.results import Result
+
+# The kind of id that a course system writes into its file names.
+KIND_IN_FILE_NAMES = {
+    "Canvas": people.CANVAS_ID,
+    "Blackboard": people.LOGIN,
+    "Brightspace": people.LOGIN,
+}
+
+# Kinds of ids that the school assigns.
+STUDENT_NUMBERS = {"sid", "student id", "id number", "sis user id", "orgdefinedid"}
+
+
+@dataclasses.dataclass
+class Author:
+    """A person or team, as a submission names it."""
+
+    result: Result
+    name: str
+    ids: list[str]  # from the course system; may hold an empty one
+
+    @property
+    def keys(self) -> list[str]:
+        """The ids, and the submission's name, which may be an id too."""
+        return [*self.ids, self.result.name]
+
+    @property
+    def is_alone(self) -> bool:
+        return len(self.result.named) == 1
+
+    @property
+    def system(self) -> str:
+        """The course system's name, the --names pattern, or "" if unknown."""
+        if self.result.names:
+            return self.result.names
+        return submission_names.system_of(self.result.path)
+
+    @property
+    def team_name(self) -> str:
+        """Moodle writes the group R&D as "Ramp;D"."""
+        if self.system != "Moodle":
+            return self.name
+        return re.sub("(amp|lt|gt);", "", self.name)
+
+    @property
+    def marks(self) -> set[str]:
+        """The ids, or else the submission's number."""
+        return people.keys_of(self.ids if self.ids else [self.result.id])
+
+    def differs_from(self, other: "Author") -> bool:
+        """Whether one course system gave the two different ids or numbers."""
+        if self.system != other.system or self.marks & other.marks:
+            return False
+        shapes = {people.shape_of(mark) for mark in self.marks}
+        return any(people.shape_of(mark) in shapes for mark in other.marks)
+
+
+@dataclasses.dataclass
+class Match:
+    """The listed people whom an author may be."""
+
+    author: Author
+    candidates: list[Person]
+    is_by_name: bool = False  # no id or number confirms the candidates
+    is_contested: bool = False  # a different author has the same candidate
+    ruled_out: list[Person] = dataclasses.field(default_factory=list)  # namesakes
+
+    @property
+    def is_ambiguous(self) -> bool:
+        return self.is_contested or len(self.candidates) > 1
+
+    @property
+    def person(self) -> Person | None:
+        """The only candidate, unless the match is ambiguous."""
+        if self.is_ambiguous or not self.candidates:
+            return None
+        return self.candidates[0]
+
+
+@dataclasses.dataclass
+class Claim:
+    """An author who would count as a listed person."""
+
+    author: Author
+    is_certain: bool  # by id, number or who.csv
+
+
+def authors_of(result: Result) -> list[Author]:
+    return [Author(result, name, ids) for name, *ids, _ in result.named]
+
+
+class Matcher:
+    """Matches all submissions of one deadline."""
+
+    def __init__(
+        self,
+        index: Index,
+        listed: Index,  # the list's rows, whose teams the deadline may not have
+        owners: dict[str, str],
+        declared: dict[str, list[Person]],
+        is_list_new: bool,  # it is at least as recent as all submissions
+    ) -> None:
+        self.is_list_new = is_list_new
+        self.index = index
+        self.listed = listed
+        self.owners = owners  # Kept.owners, which match() updates
+        self.declared = declared  # the authors in who.csv, by submission
+        # By course system and shape of an id: the kinds that such ids match.
+        self.kinds: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
+
+    def match(self, results: list[Result]) -> list[list[Match]]:
+        """Returns, for each result, a match for each of its authors."""
+        for result in results:
+            for author in authors_of(result):
+                self._learn_kinds(author)
+        by_result = [list(map(self._match, authors_of(result))) for result in results]
+        matches = [match for matches in by_result for match in matches]
+        claims = self._claims(matches)
+        for match in matches:
+            self._weigh_rivals(match, claims)
+            self._store(match)
+        return by_result
+
+    # --- one author ---
+
+    def _match(self, author: Author) -> Match:
+        stored = self._stored_owner(author)
+        identified = self._identified(author)
+        if stored in identified:
+            return Match(author, [stored])
+        if identified:
+            return Match(author, identified)
+        if stored is not None and not self._has_other_id(author, stored):
+            return Match(author, [stored], is_by_name=True)
+        return self._by_name(author)
+
+    def _identified(self, author: Author) -> list[Person]:
+        """Returns the people with the author's id, or else number."""
+        matches = [
+            person
+            for person in self.index.find("", author.keys)
+            if not is_coincidence(author, person)
+        ]
+        if not matches:
+            matches = self._by_number(author)
+        if not matches:
+            matches = self._by_leading_login(author)
+        return matches
+
+    def _by_number(self, author: Author) -> list[Person]:
+        """A group's number may equal a participant's, whose name may be hidden."""
+        number = author.result.id
+        matches = people.with_number(self.index.having([number]), author.name, number)
+        if any(one.teams_called(author.team_name) for one in (self.index, self.listed)):
+            return [person for person in matches if not person.is_anonymous]
+        return matches
+
+    def _by_leading_login(self, author: Author) -> list[Person]:
+        """Brightspace may write the login before the name."""
+        login, _, rest = author.name.partition(" ")
+        if not rest:
+            return []
+        return [
+            person
+            for person in self.index.find("", [login])
+            if person.names and person.fits(author.name)
+        ]
+
+    def _by_name(self, author: Author) -> Match:
+        match = Match(author, [], is_by_name=True)
+        for person in self.index.find(author.name, []):
+            if self._has_other_id(author, person):
+                match.ruled_out.append(person)
+            else:
+                match.candidates.append(person)
+        return match
+
+    # --- ids that differ ---
+
+    def _learn_kinds(self, author: Author) -> None:
+        """Notes in which columns of the list this course system's ids are. The
+        name must fit too: one number may be in two unrelated columns."""
+        for key in people.keys_of(author.ids):
+            for person in self.index.find("", [key]):
+                if author.name in author.ids or person.fits(author.name):
+                    shape = people.shape_of(key)
+                    self.kinds[author.system, shape] |= person.kinds_of(key)
+
+    def _has_other_id(self, author: Author, person: Person) -> bool:
+        """Whether the list would have identified the author as this person."""
+        if author.system == "Moodle" and author.result.id and person.number:
+            return author.result.id != person.number
+        return any(
+            not self._possible_kinds(author, key).isdisjoint(person.ids)
+            for key in people.keys_of(author.ids)
+        )
+
+    def _possible_kinds(self, author: Author, key: str) -> set[str]:
+        """Returns the kinds of ids that an author's id is comparable with."""
+        shape = people.shape_of(key)
+        kinds = set(self.kinds[author.system, shape])
+        if shape == people.EMAIL:
+            kinds.add(people.EMAIL)
+        elif author.system in KIND_IN_FILE_NAMES:
+            kinds.add(KIND_IN_FILE_NAMES[author.system])
+        return kinds
+
+    # --- two authors, one person ---
+
+    def _claims(self, matches: list[Match]) -> dict[str, list[Claim]]:
+        """Returns the claims to each person, by uid."""
+        claims = collections.defaultdict(list)
+        for match in matches:
+            declared = self.declared.get(match.author.result.name, [])
+            if declared and match.author.is_alone:
+                for person in declared:
+                    claims[person.uid].append(Claim(match.author, is_certain=True))
+            elif match.person is not None:
+                is_certain = not match.is_by_name or match.person in declared
+                claims[match.person.uid].append(Claim(match.author, is_certain))
+        return claims
+
+    def _weigh_rivals(self, match: Match, claims: dict[str, list[Claim]]) -> None:
+        """Retracts a match by name if a different author claims the person."""
+        person, author = match.person, match.author
+        if person is None or not match.is_by_name:
+            return
+        rivals = [
+            claim for claim in claims[person.uid] if claim.author.differs_from(author)
+        ]
+        if not rivals:
+            return
+        namesakes = self._by_name(author).candidates
+        if len(namesakes) > 1:  # the match was stored before the others joined
+            match.candidates = namesakes
+        elif any(claim.is_certain for claim in rivals):
+            match.candidates = []
+            match.ruled_out.append(person)
+        else:
+            match.is_contested = True
+
+    # --- earlier matches ---
+
+    def _stored_owner(self, author: Author) -> Person | None:
+        """An attempt keeps its author when a namesake joins the class."""
+        uid = self.owners.get(author.result.label)
+        if uid is None or not author.is_alone:
+            return None
+        return self.index.by_uid.get(uid)
+
+    def _store(self, match: Match) -> None:
+        """A match by name is kept only once a new list has confirmed it. An older
+        list may lack a namesake who has joined, and who is the author."""
+        result = match.author.result
+        if not match.author.is_alone or not result.hash:
+            return
+        if match.person is None:
+            if self._stored_owner(match.author) is not None:
+                del self.owners[result.label]
+        elif self.is_list_new or not match.is_by_name:
+            self.owners[result.label] = match.person.uid
+
+
+def is_coincidence(author: Author, person: Person) -> bool:
+    """Whether a Canvas id merely equals another kind of number of this person."""
+    if author.system != "Canvas":
+        return False
+    kinds = {
+        kind for key in people.keys_of(author.ids) for kind in person.kinds_of(key)
+    }
+    if not kinds or people.CANVAS_ID in kinds:
+        return False
+    if people.CANVAS_ID in person.ids:
+        return True
+    return kinds <= STUDENT_NUMBERS and not person.fits(author.name)
+
+
+def may_be_group(author: Author, person: Person) -> bool:
+    """Canvas gives a group's work the group's name and one member's id."""
+    has_other_name = author.keys[0] != author.name and not person.fits(author.name)
+    return has_other_name and " " not in author.name and not person.team

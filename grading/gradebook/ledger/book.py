@@ -1,0 +1,292 @@
+"""One deadline's grades, arranged as reports and exports need them."""
+import collections
+import dataclasses
+import typing
+
+from grading.formats import datetimes
+from grading.formats.people import Person
+from grading.gradebook.ledger.line_memory import Memory
+from grading.gradebook.ledger.roster import Roster
+from grading.gradebook.ledger.uploads import Uploads
+from grading.gradebook.records import grading_dir
+from grading.gradebook.scoring import points
+from grading.gradebook.scoring.doubts import GROUPS, STRANGERS, UNCLEAR, WAITING
+from grading.gradebook.scoring.grades import Attempt, Decision, Grade, Rated
+from grading.gradebook.scoring.points import Score
+from grading.gradebook.settings import term_settings
+from grading.gradebook.settings.late_rules import Rules
+from grading.results import hidden_tests
+from grading.results.results import LEVELS, Result, complete
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
+
+Scored = tuple[Result, Score]
+
+
+class Remark(typing.NamedTuple):
+    """A remark for the instructor about some submissions."""
+
+    what: str
+    whose: list[Result]
+    times: bool = False  # also show their upload times, unparsed
+
+
+@dataclasses.dataclass
+class Book:
+    lab: str
+    people: Roster
+    rules: Rules
+    deadline: term_settings.Deadline | None
+    out: str  # the grading directory
+    uploads: Uploads = dataclasses.field(default_factory=Uploads)
+    memory: Memory = dataclasses.field(default_factory=Memory)
+    is_trial: bool = False  # it has attempts that are about to be graded
+    # Work that is not graded yet, and may count.
+    waiting: list[Result] = dataclasses.field(default_factory=list)
+    # An error for each line of the instructor's files that matches nothing.
+    wrong: list[str] = dataclasses.field(default_factory=list)
+    remarks: list[str] = dataclasses.field(default_factory=list)
+    manual: dict[str, float] = dataclasses.field(default_factory=dict)  # maximums
+    grades: dict[str, Grade] = dataclasses.field(default_factory=dict)  # by uid
+    # The attempts that count, and by their names the grades that they give.
+    scored: list[Scored] = dataclasses.field(default_factory=list)
+    members: dict[str, list[Grade]] = dataclasses.field(default_factory=dict)
+    # All attempts, and those that count for no student.
+    attempts: list[Attempt] = dataclasses.field(default_factory=list)
+    replaced: list[Attempt] = dataclasses.field(default_factory=list)
+    # Submissions that match no student of the class list, or several.
+    strangers: list[Result] = dataclasses.field(default_factory=list)
+    unclear: list[Result] = dataclasses.field(default_factory=list)
+    # By uid, conflicting grades that an export found in the course system.
+    entered: dict[str, str] = dataclasses.field(default_factory=dict)
+    # By uid, late work in a term that leaves the penalty to Canvas: the share of the
+    # maximum that an export found there. None: the points have not arrived yet.
+    charged: dict[str, float | None] = dataclasses.field(default_factory=dict)
+    fits: bool = True  # some submission matches the class list
+    reveal: str = term_settings.REVEAL[0]
+
+    # --- filling the book ---
+
+    def note_unmatched(self, attempts: list[Attempt]) -> None:
+        """Finds the submissions that match no listed student, or several."""
+        people = self.people
+        for attempt in attempts:
+            if attempt.result.name in people.unclear:
+                self.unclear.append(attempt.result)
+            elif people.sheet and attempt.owners[0] not in people.people:
+                self.strangers.append(attempt.result)
+        self.fits = not attempts or len(self.strangers) < len(attempts)
+
+    def unknown_work(self, attempts: list[Attempt]) -> dict[str, str]:
+        """Says, by uid, why a submission may be a student's although it does not
+        count for them, or why theirs may have further authors."""
+        working = {uid for attempt in attempts for uid in attempt.members}
+        reasons = {}
+        if self.people.groups or self.strangers:
+            reason = GROUPS if self.people.groups else STRANGERS
+            reasons = dict.fromkeys(self.people.listed - working, reason)
+        # A further member's attempts, lines and free days would count, too.
+        for uploaders in self._uploaders_by_group(attempts):
+            if len(uploaders) > 1 or self.people.listed - working:
+                reasons |= dict.fromkeys(uploaders, GROUPS)
+        candidates = [self.people.people[uid] for uid in self.people.maybe]
+        teams = {member.uid for member in self.people.members(candidates)}
+        reasons |= dict.fromkeys(teams & self.people.listed, UNCLEAR)
+        return reasons
+
+    def _uploaders_by_group(self, attempts: list[Attempt]) -> list[set[str]]:
+        """Returns who has handed in under the name of each possible group."""
+        uploaders: dict[str, set[str]] = collections.defaultdict(set)
+        for attempt in attempts:
+            for name, *_ids in attempt.result.named:
+                if name in self.people.groups:
+                    uploaders[name].update(attempt.owners)
+        return list(uploaders.values())
+
+    def is_pending(self, person: Person, doubt: str) -> bool:
+        """Whether this doubt means that a student without an attempt probably has
+        work, or will have. A deadline's list that lacks the student lacks their
+        team and number too, by which their work would be found."""
+        if doubt != STRANGERS:
+            return bool(doubt)
+        own = self.people.own_list
+        return not self.fits or (own is not None and person.uid not in own.rows)
+
+    def remember(self, grades: dict[str, Grade], decisions: list[Decision]) -> None:
+        """Notes the facts that the lines were made for, and today's."""
+        local = self.people.local
+        self.memory.shown = {
+            local.get(uid, uid): grade.facts for uid, grade in grades.items()
+        }
+        self.memory.lines = {}
+        for line in decisions:
+            if line.basis and line.people:
+                people = tuple(local.get(uid, uid) for uid in line.people)
+                self.memory.lines[line.key] = line.basis._replace(people=people)
+
+    def fill(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
+        """Stores the grades, omitting dropped students who have no work."""
+        self.grades = {
+            uid: grade for uid, grade in grades.items() if self._is_shown(grade)
+        }
+        teams: dict[Attempt, list[Grade]] = collections.defaultdict(list)
+        for grade in self.grades.values():
+            if grade.counted:
+                teams[grade.counted.attempt].append(grade)
+        self.attempts = attempts
+        students = {attempt.label: attempt.result.student for attempt in teams}
+        self.replaced = [one for one in attempts if one.label not in students]
+
+        names = collections.Counter(students.values())
+        for attempt, team in teams.items():
+            attempt.result.shared = names[attempt.result.student] > 1
+            self._add_scored(team)
+        counted = {id(attempt.result) for attempt in teams}
+        self.strangers = [result for result in self.strangers if id(result) in counted]
+        self.unclear = [result for result in self.unclear if id(result) in counted]
+        self.reveal = self._configured_reveal()
+
+    def _is_shown(self, grade: Grade) -> bool:
+        if grade.counted or grade.excused or grade.doubt == WAITING:
+            return True
+        uid, sheet = grade.person.uid, self.people.sheet
+        if grade.person.is_anonymous and sheet and uid not in sheet.rows:
+            return False  # a participant of another deadline
+        return uid in self.people.listed
+
+    def _add_scored(self, team: list[Grade]) -> None:
+        rated, score = team[0].counted, team[0].score
+        assert rated is not None and score is not None
+        result = rated.attempt.result
+        if result.name in self.members:  # another student's attempt has it
+            result.name = rated.attempt.label
+        if rated.like:
+            like = rated.like.result
+            result.date, result.uploaded = like.date, like.uploaded
+            result.late = like.late
+        if self.deadline:
+            subject = result.title.split(": ", 1)[-1]
+            result.title = f"Lab {self.name}: {subject}"
+        self.members[result.name] = team
+        self.scored.append((result, score))
+
+    def _configured_reveal(self) -> str:
+        if self.deadline:
+            return self.deadline.lab.reveal
+        return grading_dir.options(self.out).get("reveal", self.reveal)
+
+    # --- reading it ---
+
+    def checked(self) -> "Book":
+        if self.wrong:
+            raise Fatal("\n".join(self.wrong))
+        return self
+
+    @property
+    def name(self) -> str:
+        return self.deadline.name if self.deadline else self.lab
+
+    @property
+    def course(self) -> str:
+        """The term's name; "" outside of a term."""
+        return self.deadline.term.name if self.deadline else ""
+
+    @property
+    def due(self) -> str:
+        return f"due {datetimes.said(self.rules.due)}" if self.rules.due else ""
+
+    @property
+    def missing(self) -> list[Person]:
+        """The students who have handed in nothing."""
+        return [
+            grade.person
+            for grade in self.grades.values()
+            if not (grade.counted or grade.excused)
+            and not self.is_pending(grade.person, grade.doubt)
+        ]
+
+    def rated(self, result: Result) -> Rated:
+        counted = self.members[result.name][0].counted
+        assert counted is not None
+        return counted
+
+    def for_student(self, result: Result) -> Result:
+        """Returns the full result, masked for the student to see."""
+        return hidden_tests.masked(complete(result), self.reveal)
+
+    def export(
+        self, place: str, suffix: str, document: typing.Callable[[Result, Score], bytes]
+    ) -> list[str]:
+        """Writes a file for each student, and returns the paths."""
+        paths = []
+        for result, score in self.scored:
+            path = f"{place}/{result.name}{suffix}"
+            exported = dataclasses.replace(score, total=points.exported(result, score))
+            write_whole(path, document(self.for_student(result), exported))
+            paths.append(path)
+        return paths
+
+    @property
+    def untimed(self) -> list[str]:
+        """The labels of the attempts whose upload times the instructor must enter."""
+        grades = self.grades.values()
+        doubts = [one for g in grades for one in (*g.doubts, g.free_days_doubt) if one]
+        return sorted({doubt.untimed for doubt in doubts if doubt.untimed})
+
+    @property
+    def unknown(self) -> list[Remark]:
+        """Lists the submissions whose lateness is unknown, if that matters."""
+        if not self.rules.charge:
+            return []
+        marked = Remark(
+            "late by an unknown number of days: enter the times in late.csv", []
+        )
+        unparsed = Remark(
+            "the upload time is not understood: enter it in late.csv",
+            [],
+            times=True,
+        )
+        unmarked = Remark(
+            "no upload time, so no late penalty: pass --roster a file with times, "
+            "such as Moodle's grading worksheet, or add late.csv entries such as "
+            "uploaded,2026-10-14 09:05,NAME",
+            [],
+        )
+        for result, _ in self.scored:
+            if self.rated(result).days is not None:
+                continue
+            if result.uploaded:
+                unparsed.whose.append(result)
+            elif result.late:
+                marked.whose.append(result)
+            else:
+                unmarked.whose.append(result)
+        return [remark for remark in (marked, unparsed, unmarked) if remark.whose]
+
+    @property
+    def unchecked(self) -> dict[str, list[Result]]:
+        """Maps each reason for a skipped check to its submissions."""
+        by_reason: dict[str, list[Result]] = {}
+        for result, _ in self.scored:
+            for reason in result.unchecked:
+                by_reason.setdefault(reason, []).append(result)
+        return by_reason
+
+    @property
+    def not_checked(self) -> dict[str, list[Result]]:
+        """Maps each sentence about checks that were left out to its submissions."""
+        by_sentence: dict[str, list[Result]] = {}
+        for result in {result.label: result for result, _ in self.scored}.values():
+            for sentence in result.not_checked:
+                by_sentence.setdefault(sentence, []).append(result)
+        return by_sentence
+
+    @property
+    def isolation(self) -> dict[str, list[Result]]:
+        """Maps each sandbox level, weakest first, to its submissions."""
+        by_level = {}
+        for level in LEVELS.values():
+            results = [result for result, _ in self.scored if result.sandbox == level]
+            if results:
+                by_level[level] = results
+        return by_level

@@ -1,0 +1,326 @@
+"""Finds the people whom each line of the instructor's files is about.
+
+A line may name a person, a team, or a submission of theirs, and applies to the
+whole team. A label such as ann@3fa2c1 also says which attempt the line is for.
+"""
+import collections
+import dataclasses
+import datetime
+import functools
+import os
+import re
+
+from grading.formats.file_tree import stem_of
+from grading.formats.people import Person, spellings
+from grading.formats.submission_names import name_of
+from grading.gradebook.ledger import lateness, point_files
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.line_memory import LineMemory
+from grading.gradebook.records import earlier
+from grading.gradebook.scoring import overrides
+from grading.gradebook.scoring.grades import Attempt, Decision, Grade, ManualEntry
+from grading.gradebook.scoring.overrides import close, plain
+from grading.results.results import Outcome, Result
+from grading.support.errors import Fatal
+
+ONLY = re.compile(r"only\s+(.+)", re.IGNORECASE | re.DOTALL)
+LABEL = re.compile(r".+@[0-9a-f]{6}")
+PASS_A_LIST = "; pass a roster that has this student with --roster"
+
+
+class Reader:
+    """waiting: the attempts that are not graded yet; lines may name them too."""
+
+    def __init__(
+        self, book: Book, attempts: list[Attempt], waiting: list[Attempt]
+    ) -> None:
+        self.book = book
+        self.people = book.people
+        self.attempts = attempts
+        self.known = attempts + waiting
+        self.decisions: list[Decision] = []
+        self.with_own_row: set[str] = set()  # in manual.csv; by uid
+        self.memory = LineMemory(book.memory, self.people.local)
+        self.by_label: dict[str, list[Attempt]] = collections.defaultdict(list)
+        for attempt in self.known:
+            for word in {attempt.label, attempt.result.name}:
+                self.by_label[word].append(attempt)
+
+    # --- names ---
+
+    @functools.cached_property
+    def by_spelling(self) -> dict[str, list[Attempt]]:
+        attempts = collections.defaultdict(list)
+        for attempt in self.known:
+            result = attempt.result
+            words = {plain(name) for name in names_of_student(result)}
+            for word in words | spellings(result.student) | spellings(result.called):
+                attempts[word].append(attempt)
+        return attempts
+
+    def attempts_called(self, text: str) -> list[Attempt]:
+        similar: dict[Attempt, None] = {}
+        for word in plain(text), *spellings(text):
+            similar |= dict.fromkeys(self.by_spelling.get(word, ()))
+        named = overrides.find(
+            text, list(similar), lambda attempt: names_of_student(attempt.result)
+        )
+        return named if named else list(similar)
+
+    def labeled(self, text: str) -> Attempt | None:
+        """Returns the attempt that has this label."""
+        attempts = self.by_label.get(text, ())
+        return next((attempt for attempt in attempts if attempt.label == text), None)
+
+    def whom(
+        self, where: str, text: str, what: str, remedy: str = ""
+    ) -> tuple[str, ...]:
+        """Resolves the name of a person, team or attempt to uids."""
+        if attempt := self.labeled(text):
+            return tuple(sorted(attempt.owners))
+        by_owners = {
+            tuple(sorted(attempt.owners)): attempt
+            for attempt in self.attempts_called(text)
+        }
+        person = self.people.named(text)
+        if person and not self.is_submission_of_others(text, person):
+            return (person.uid,)
+        if team := self.people.index.of_team(text):
+            return tuple(member.uid for member in team)
+        has_namesakes = len(self.people.index.find(text, [text])) > 1
+        is_submission = text.removesuffix(".html") in self.by_label
+        if len(by_owners) == 1 and (is_submission or not has_namesakes):
+            return next(iter(by_owners))
+        problem = self.why_unknown(text, list(by_owners.values()), what, remedy)
+        raise Fatal(f"{where}: {problem}")
+
+    def is_submission_of_others(self, text: str, person: Person) -> bool:
+        """A submission's exact name comes before a person's, since who.csv may
+        have given it to someone else."""
+        attempts = self.by_label.get(text.removesuffix(".html"), ())
+        return bool(attempts) and all(person.uid not in a.owners for a in attempts)
+
+    def why_unknown(
+        self, text: str, matches: list[Attempt], what: str, remedy: str
+    ) -> str:
+        if LABEL.fullmatch(text):
+            return f'there is no attempt "{text}", or it is withdrawn: remove the entry'
+        namesakes = self.people.index.find(text, [text])
+        if len(matches) > 1 and len(matches) >= len(namesakes):
+            pages = sorted(f"{attempt.result.name}.html" for attempt in matches)
+            return f'"{text}" may be {" or ".join(pages)}: write one of these'
+        if namesakes:
+            return f'several students are called "{text}": write an id'
+        names = [person.name for person in self.people.people.values()]
+        for attempt in self.known:
+            names += names_of_student(attempt.result)[:-1]
+        hint = close(text, names) or remedy
+        return f'there is no student "{text}" (for {what}){hint}'
+
+    def label(self, line: lateness.Line, people: tuple[str, ...]) -> str:
+        """Returns the label of the attempt that an `attempt` line picks."""
+        labels = [
+            attempt.label
+            for attempt in self.by_label.get(str(line.value), ())
+            if not set(people).isdisjoint(attempt.members)
+        ]
+        if len(labels) != 1:
+            raise Fatal(
+                f'{line.where}: "{line.value}" must name one attempt of '
+                f"{line.student}: see `grading/grade explain`"
+            )
+        return labels[0]
+
+    # --- files ---
+
+    def all(self, late: list[lateness.Line]) -> dict[str, float]:
+        """Reads the decisions; returns the maximum of each manual item."""
+        out = self.book.out
+        file = point_files.read_overrides(out)
+        if file.remark:
+            self.book.remarks.append(file.remark)
+        for line in file.lines:
+            self.add_override(line)
+        for late_line in late:
+            self.add_late(late_line)
+        maximums, entries = point_files.read_manual(out, self.book.deadline)
+        for entry in entries:
+            self.add_manual(entry)
+        self.memory.recall()
+        return maximums
+
+    def add_override(self, line: overrides.Line) -> None:
+        if line.reason.isdigit():
+            self.book.remarks.append(
+                f"{line.where}: the reason is only a number: write decimals as 1.5"
+            )
+        kind = "excuse" if line.sign == overrides.EXCUSED else "override"
+        if line.student == "*":
+            self.decisions.append(Decision(kind, None, line.where, line))
+            return
+        try:
+            decision = Decision(kind, self.people_of(line), line.where, line)
+        except Fatal as error:
+            if kind == "excuse" or not self.was_graded_in_format_1(line.student):
+                self.book.wrong.append(str(error))
+            return
+        decision.is_personal = bool(self.single_member(line.student))
+        self.add(decision, line.student, f"{plain(line.test)} {line.points}")
+
+    def people_of(self, line: overrides.Line) -> tuple[str, ...]:
+        what = f'"{line.test}"' if line.test else "the whole submission"
+        member = self.single_member(line.student)
+        people = self.whom(line.where, member or line.student, what, PASS_A_LIST)
+        if member:
+            self.check_personal(line, member)
+        return people
+
+    def single_member(self, student: str) -> str:
+        """Returns the NAME in "only NAME", or ""."""
+        match = ONLY.fullmatch(student)
+        if match is None or self.people.named(student):
+            return ""
+        return match[1]
+
+    def check_personal(self, line: overrides.Line, member: str) -> None:
+        if line.test:
+            raise Fatal(
+                f'{line.where}: "{line.student}" can change only the total: leave '
+                "the test empty"
+            )
+        if not self.people.named(member):
+            raise Fatal(f'{line.where}: "{line.student}" must name one student')
+
+    def add(self, decision: Decision, student: str, value: str) -> None:
+        self.decisions.append(decision)
+        self.memory.add(decision, student, value, self.labeled(student))
+
+    def was_graded_in_format_1(self, student: str) -> bool:
+        """Format version 1 has only the last invocation's results. Overrides
+        for students who were graded earlier are valid, too."""
+        if self.book.deadline or student in self.by_label:
+            return False
+        return student in earlier.names_in_runs(self.book.out)
+
+    def add_late(self, line: lateness.Line) -> None:
+        try:
+            people = self.whom(line.where, line.student, line.rule, PASS_A_LIST)
+            value = self.label(line, people) if line.rule == "attempt" else line.value
+        except Fatal as error:
+            self.book.wrong.append(str(error))
+            return
+        decision = Decision(line.rule, people, line.where, value)
+        is_time = isinstance(value, datetime.datetime)
+        self.add(decision, line.student, f"{value:%F %R}" if is_time else str(value))
+        if decision.kind == "due" and decision.value < self.book.rules.due:
+            self.book.remarks.append(
+                f"{line.where}: this extension ends before the class's deadline, "
+                "so it has no effect"
+            )
+
+    def add_manual(self, entry: ManualEntry) -> None:
+        try:
+            people = self.whom(entry.where, entry.student, "manual points", PASS_A_LIST)
+        except Fatal as error:
+            if entry.points or entry.comment:
+                self.book.wrong.append(str(error))
+            return
+        if len(people) == 1:
+            self.with_own_row.update(people)
+        # Each item is a decision, since its cell is filled in at its own time.
+        comment = entry.comment
+        for item, amount in entry.points.items():
+            part = dataclasses.replace(entry, points={item: amount}, comment=comment)
+            decision = Decision("manual", people, entry.where, part)
+            self.add(decision, entry.student, f"{item} {amount:g}")
+            comment = ""
+        if comment:
+            self.add(Decision("manual", people, entry.where, entry), entry.student, "")
+
+    # --- points without work ---
+
+    def absent(self, unknown: dict[str, str]) -> list[Attempt]:
+        """Creates an empty attempt for each student or team that handed in
+        nothing, but has manual points or an overridden total. Removes them from
+        `unknown`, which says why a person's work may be missing."""
+        working: set[str] = set()
+        for attempt in self.known:
+            working.update(attempt.members, attempt.owners)
+        by_team: dict[str, Attempt] = {}
+        for decision in self.decisions:
+            for uid in sorted(set(decision.people or ()) - working):
+                new = self.empty_for(decision, self.people.people[uid], unknown)
+                if new:
+                    by_team.setdefault(min(new.members), new)
+        return list(by_team.values())
+
+    def empty_for(
+        self, decision: Decision, person: Person, unknown: dict[str, str]
+    ) -> Attempt | None:
+        gives_points = decision.gives_points_without_work
+        may_have_work = self.book.is_pending(person, unknown.get(person.uid, ""))
+        if gives_points and self.attempts and not may_have_work:
+            team = [member.uid for member in self.people.members([person])]
+            for uid in team:
+                unknown.pop(uid, None)
+            return empty(person, team, self.attempts[0].result)
+        if decision.kind == "override":
+            self.book.remarks.append(
+                f"{decision.where}: {person.name} has handed in nothing, so "
+                "this entry has no effect yet"
+            )
+        return None
+
+
+def uids_of(books: list[Book], command: str, student: str) -> tuple[str, ...]:
+    """Resolves a command's argument as the instructor's files resolve their lines, in
+    the first deadline that knows it."""
+    errors = []
+    for book in books:
+        what = f"lab {book.name}" if len(books) == 1 else "any deadline"
+        try:
+            return Reader(book, book.attempts, []).whom(command, student, what)
+        except Fatal as error:
+            errors.append(error)
+    raise errors[0] if errors else Fatal("nothing has been graded yet")
+
+
+def grades_of(books: list[Book], command: str, student: str) -> list[Grade]:
+    uids = uids_of(books, command, student)
+    return [book.grades[uid] for book in books for uid in uids if uid in book.grades]
+
+
+def names_of_student(result: Result) -> list[str]:
+    """Lists a student's names; the last is unique. Format 1 used the path."""
+    names = (
+        result.student,
+        result.called,
+        result.id,
+        f"{result.student} ({result.id or result.name})",
+        stem_of(os.path.basename(result.path)),
+        result.name,
+        f"{result.name}.html",
+    )
+    return [name for name in names if name]
+
+
+def empty(person: Person, team: list[str], like: Result) -> Attempt:
+    """like: any result of the deadline, for its tests."""
+    name = name_of(f"nothing-{person.name}-{person.id}".replace("/", "-"))
+    not_run = Outcome("not run", "nothing was handed in")
+    result = Result(
+        name,
+        person.name,
+        person.id,
+        late=False,
+        lab=like.lab,
+        title=like.title,
+        release=like.release,
+        version=like.version,
+        graded=like.graded,
+        parts=like.parts,
+        tests=like.tests,
+        keys=sorted(person.keys),
+        outcomes={test.title: not_run for test in like.tests},
+    )
+    return Attempt(result, name, [person.uid], team, is_empty=True)

@@ -1,0 +1,209 @@
+"""Reads DIR/late.csv: extensions, lateness, and the attempts that count.
+
+    rule,value,student
+    due,2026-10-15 23:59,ann
+    uploaded,2026-10-14 09:05,cy@81d0e4
+    days,2,"Doe, Jane"
+    attempt,bob@3fa2c1,bob
+
+prefill() adds `uploaded` lines without a value, which mean nothing until they get one.
+
+Outside a term, lines without a student set class-wide rules: `due`, `zone` and
+those in late_rules.py.
+"""
+import codecs
+import dataclasses
+import datetime
+import os
+import typing
+from pathlib import Path
+
+from grading.formats import datetimes, spreadsheet
+from grading.gradebook.settings import term_settings
+from grading.gradebook.settings.late_rules import SETTINGS, Rules, Setting
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
+
+COLUMNS = ["rule", "value", "student"]
+FOR_ALL = ("due", "zone", *SETTINGS)  # fields of Rules
+FOR_ONE = ("due", "uploaded", "days", "attempt")
+
+
+class Line(typing.NamedTuple):
+    where: str
+    student: str
+    rule: str  # one of FOR_ONE
+    value: object
+
+
+def read(
+    path: str, deadline: term_settings.Deadline | None = None
+) -> tuple[Rules, list[Line]]:
+    """Returns the class-wide rules, and the per-student lines."""
+    file = LateFile(path, deadline)
+    if os.path.exists(path):
+        file.read()
+    return file.rules, file.lines
+
+
+def prefill(path: str, labels: list[str]) -> None:
+    """Appends a line for each attempt that has none, in the file's own format."""
+    if not labels:
+        return
+    data = (",".join(COLUMNS) + "\r\n").encode()
+    if os.path.exists(path):
+        data = Path(path).read_bytes()
+    table = spreadsheet.table_in(path, data, {"rule"})
+    rows = [dict(zip(table.titles, cells)) for _, cells in table.rows]
+    asked = {row["student"] for row in rows if row["rule"].lower() == "uploaded"}
+    new = [{"rule": "uploaded", "student": one} for one in labels if one not in asked]
+    text = "".join(
+        table.delimiter.join(row.get(title, "") for title in table.titles) + "\r\n"
+        for row in new
+    )
+    encoding = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}.get(
+        data[:2], "ascii"
+    )
+    if not data.endswith("\n".encode(encoding)):
+        text = "\r\n" + text
+    if new:
+        write_whole(path, data + text.encode(encoding))
+
+
+class LateFile:
+    def __init__(self, path: str, deadline: term_settings.Deadline | None) -> None:
+        self.path = path
+        self.deadline = deadline
+        self.rules = Rules()
+        self.lines: list[Line] = []
+        self.set_at: dict[str, str] = {}  # where each class-wide rule was set
+        self.day_first: bool | None = None  # in a date such as 10/12/2026
+        if deadline:
+            self.rules = dataclasses.replace(deadline.term.late, due=deadline.due)
+            keys = {rule: f"late.{rule}" for rule in SETTINGS}
+            keys |= {"due": f"{deadline.key}.due", "zone": "zone"}
+            for rule, key in keys.items():
+                self.set_at[rule] = f"{key} in {deadline.term.path}"
+
+    def read(self) -> None:
+        rows, _ = spreadsheet.read(self.path, COLUMNS)
+        self.day_first = datetimes.day_is_first(row.cells["value"] for row in rows)
+        # Dates are read in the zone, and in the year of the class's due date.
+        rows.sort(key=lambda row: bool(row.cells["student"]))
+        rows.sort(key=lambda row: row.cells["rule"].casefold() != "zone")
+        for number, cells in rows:
+            where = f"{self.path}:{number}"
+            rule = "_".join(cells["rule"].lower().split())
+            check_rule(where, rule, cells)
+            if rule == "uploaded" and not cells["value"]:
+                continue
+            value = self.value_of(where, rule, cells)
+            if cells["student"]:
+                self.lines.append(Line(where, cells["student"], rule, value))
+            else:
+                self.set_for_all(number, rule, value, cells)
+        if self.rules.due is None and self.needs_due_date():
+            raise Fatal(f'{self.path}: add a class-wide entry with "due"')
+
+    def needs_due_date(self) -> bool:
+        if self.rules != Rules(attempt=self.rules.attempt):
+            return True
+        return any(line.rule in ("due", "days") for line in self.lines)
+
+    def set_for_all(
+        self, number: int, rule: str, value: object, cells: dict[str, str]
+    ) -> None:
+        if rule in self.set_at and value != getattr(self.rules, rule):
+            message = (
+                f'{self.path}:{number}: {cells["rule"]} "{cells["value"]}" '
+                f"contradicts {self.set_at[rule]}: remove one of them"
+            )
+            if rule == "due" and not self.deadline:
+                message += "; for parts with their own dates, see --parts"
+            raise Fatal(message)
+        setattr(self.rules, rule, value)
+        self.set_at.setdefault(rule, f"line {number}")
+
+    def value_of(self, where: str, rule: str, cells: dict[str, str]) -> object:
+        text = cells["value"]
+        if rule == "due":
+            return self.due_of(where, datetimes.with_year(text, self.rules.due))
+        if rule == "uploaded":
+            return self.upload_time(where, datetimes.with_year(text, self.rules.due))
+        if rule == "zone":
+            return zone_of(where, text)
+        if rule == "attempt" and cells["student"]:
+            return text
+        return setting_of(where, cells["rule"], text, SETTINGS.get(rule, Setting()))
+
+    def upload_time(self, where: str, text: str) -> datetime.datetime:
+        zone = self.rules.zone
+        time = datetimes.moment(text, zone, self.day_first)
+        is_bare_date = datetimes.moment(f"{text} 23:59", zone, True) is not None
+        if time is not None and not is_bare_date and 1970 < time.year < 3000:
+            return time
+        example = "" if is_bare_date else self.readings(text)
+        raise Fatal(
+            f'{where}: uploaded "{text}": write the date and time of the upload as '
+            + (example or "2026-10-14 09:05")
+        )
+
+    def readings(self, text: str) -> str:
+        """Returns both meanings of an ambiguous date such as 10/12/2026, or ""."""
+        if end_of(text, self.rules.zone, self.day_first):
+            return ""
+        times = [end_of(text, self.rules.zone, first) for first in (True, False)]
+        return " or ".join(f"{time:%Y-%m-%d %H:%M}" for time in times if time)
+
+    def due_of(self, where: str, text: str) -> datetime.datetime:
+        due = end_of(text, self.rules.zone, self.day_first)
+        if due is not None and 1970 < due.year < 3000:
+            return due
+        example = self.readings(text) or "2026-10-12 23:59"
+        raise Fatal(f'{where}: due "{text}": write it as {example}')
+
+
+def check_rule(where: str, rule: str, cells: dict[str, str]) -> None:
+    scope, known = "class-wide", list(FOR_ALL)
+    if cells["student"]:
+        scope, known = "per-student", list(FOR_ONE)
+    if rule not in known:
+        expected = ", ".join(known).replace("_", " ")
+        raise Fatal(
+            f'{where}: unknown {scope} rule "{cells["rule"]}"; expected {expected}'
+        )
+
+
+def end_of(
+    text: str, zone: datetime.tzinfo | None, day_first: bool | None
+) -> datetime.datetime | None:
+    """Parses a due date. A bare date means 23:59."""
+    end_of_day = datetimes.moment(f"{text} 23:59", zone, day_first)
+    return end_of_day or datetimes.moment(text, zone, day_first)
+
+
+def zone_of(where: str, text: str) -> datetime.tzinfo:
+    try:
+        return datetimes.zone_of(text)
+    except Fatal as error:
+        raise Fatal(f"{where}: {error}") from None
+
+
+def setting_of(where: str, rule: str, text: str, setting: Setting) -> object:
+    if text.casefold() in setting.words:
+        return text.casefold()
+    if setting.words:
+        raise Fatal(f'{where}: {rule} "{text}": {" or ".join(setting.words)} is needed')
+    try:
+        value = float(text.replace(",", ".").rstrip("% "))
+    except ValueError:
+        value = -1
+    is_in_range = 0 <= value <= setting.most
+    if is_in_range and not setting.whole:
+        return value
+    if is_in_range and value.is_integer():
+        return int(value)
+    kind = "whole number" if setting.whole else "number"
+    raise Fatal(
+        f'{where}: {rule} "{text}": a {kind} from 0 to {setting.most} is needed'
+    )

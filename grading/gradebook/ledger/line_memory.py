@@ -1,0 +1,148 @@
+"""Recognizes each line of the instructor's files, and finds what it was made for.
+
+These files have no dates. So a line is taken to be about the facts that the grader
+had last shown when the line first appeared. DIR/decided.json remembers those facts,
+and scoring/outdated.py compares them with today's.
+
+A line stays the same if it moves, or if its reason, the spelling of its student
+or the format of its value changes. A line with another value is a new decision.
+"""
+import collections
+import dataclasses
+import json
+import os
+import typing
+
+from grading.gradebook.scoring.grades import Attempt, Decision, Facts
+from grading.gradebook.scoring.overrides import plain
+from grading.support.errors import Fatal
+from grading.support.storage import read_json, write_changed
+
+FILE = "decided.json"
+SEPARATOR = "\t"  # of a key's content, student and number
+
+
+@dataclasses.dataclass
+class Memory:
+    """The contents of decided.json."""
+
+    lines: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by key
+    shown: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by person
+    # Evidence that `grade confirm` has declared void, by its id.
+    dismissed: list[str] = dataclasses.field(default_factory=list)
+    # An earlier release graded here, and did not record what lines were for.
+    is_of_earlier_release: bool = False
+
+
+def load(out: str) -> Memory:
+    path = f"{out}/{FILE}"
+    try:
+        stored = read_json(path)
+        if stored is None:
+            return Memory(is_of_earlier_release=os.path.exists(f"{out}/results.json"))
+        return Memory(
+            {key: facts_of(row) for key, row in stored["lines"].items()},
+            {person: facts_of(row) for person, row in stored["shown"].items()},
+            stored["dismissed"],
+        )
+    except (ValueError, TypeError, KeyError, AttributeError):
+        raise Fatal(
+            f"{path} is damaged: restore it from a backup, or delete it and confirm "
+            "the entries that are then in doubt"
+        ) from None
+
+
+def facts_of(row: dict[str, typing.Any]) -> Facts:
+    facts = Facts(**row)
+    return facts._replace(
+        attempts=tuple(facts.attempts),
+        marked_late=tuple(facts.marked_late),
+        dated=tuple(facts.dated),
+        people=tuple(facts.people),
+    )
+
+
+def save(out: str, memory: Memory) -> None:
+    stored = {
+        "lines": {key: facts._asdict() for key, facts in memory.lines.items()},
+        "shown": {person: facts._asdict() for person, facts in memory.shown.items()},
+        "dismissed": memory.dismissed,
+    }
+    write_changed(f"{out}/{FILE}", json.dumps(stored, indent=1).encode())
+
+
+class LineMemory:
+    """local: the name under which the memory knows a stranger, by uid."""
+
+    def __init__(self, memory: Memory, local: dict[str, str]) -> None:
+        self.memory = memory
+        self.local = local
+        self.occurrences: collections.Counter[str] = collections.Counter()
+        self.named: dict[Decision, Attempt | None] = {}  # the lines, in order
+
+    def add(
+        self, line: Decision, student: str, value: str, named: Attempt | None
+    ) -> None:
+        """named: the attempt whose label the line has as its student."""
+        key = SEPARATOR.join([plain(f"{line.kind} {value}"), plain(student)])
+        self.occurrences[key] += 1
+        line.key = f"{key}{SEPARATOR}{self.occurrences[key]}"
+        line.names_an_attempt = named is not None
+        if line.depends_on_attempt:
+            self.named[line] = named
+
+    def recall(self) -> None:
+        """Gives each line its basis, after all have been added."""
+        keys = {line.key for line in self.named}
+        gone = {k: facts for k, facts in self.memory.lines.items() if k not in keys}
+        for line, named in self.named.items():
+            line.basis = self.memory.lines.get(line.key)
+            if line.basis is None and named is None:
+                line.basis = self._before_edit(line, gone)
+            if line.basis:
+                line.dated = line.basis.dated
+            else:
+                line.basis = self._of_new_line(line, named, gone)
+            if named and line.dates_an_attempt:
+                line.dated = (named.label,)
+
+    def people_of(self, line: Decision) -> tuple[str, ...]:
+        return tuple(self.local.get(uid, uid) for uid in line.people or ())
+
+    def _is_about(self, line: Decision, facts: Facts) -> bool:
+        return not set(facts.people).isdisjoint(self.people_of(line))
+
+    def _before_edit(self, line: Decision, gone: dict[str, Facts]) -> Facts | None:
+        """Returns the basis of the line as it was with another spelling of its
+        student, and removes that from `gone`."""
+        content, _, _ = line.key.partition(SEPARATOR)
+        for key, facts in gone.items():
+            if key.startswith(content + SEPARATOR) and self._is_about(line, facts):
+                return gone.pop(key)
+        return None
+
+    def _of_new_line(
+        self, line: Decision, named: Attempt | None, gone: dict[str, Facts]
+    ) -> Facts | None:
+        """Returns the facts that were last shown; None for today's."""
+        if not self.memory.shown:
+            return None
+        shown = self.memory.shown.get(self.people_of(line)[0], Facts())
+        if line.kind == "attempt" and line.value not in shown.attempts:
+            return None
+        if named:
+            attempts = (*shown.attempts, named.label)
+            return shown._replace(attempts=attempts, files=named.files)
+        if line.dates_an_attempt and self._replaces_older_time(line, shown, gone):
+            return shown._replace(is_unclear=True)
+        return shown
+
+    def _replaces_older_time(
+        self, line: Decision, shown: Facts, gone: dict[str, Facts]
+    ) -> bool:
+        """Whether the line may correct the time of an older attempt, as well as
+        give that of the last one."""
+        return any(
+            self._is_about(line, facts) and facts.dated not in ((), shown.dated)
+            for facts in gone.values()
+        )

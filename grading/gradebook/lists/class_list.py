@@ -1,0 +1,316 @@
+"""Reads class lists, and recognizes the same person across lists.
+
+A list is what a course system exports: Canvas's gradebook, Moodle's grading
+worksheet or participants, the roster of Gradescope, Blackboard, Brightspace or
+Classroom 50, or any table whose header names one of people.KNOWN.
+
+people.json keeps everyone ever listed, with all their ids and names. So no
+grade changes its owner when a new list has other columns or omits a student.
+"""
+import collections
+import dataclasses
+import json
+import os
+from collections.abc import Callable, Container
+from pathlib import Path
+from typing import Any
+
+from grading.formats import people, spreadsheet
+from grading.formats.people import Person
+from grading.gradebook.lists.people_index import Index
+from grading.support.errors import Fatal
+
+FILE, REGISTER, WHO = "roster.csv", "people.json", "who.csv"
+LOST = "?"  # what Excel writes for a letter that the file's encoding lacks
+# Other tables that name students, and their sorted titles if these are fixed.
+NOT_LISTS = {
+    "late.csv": "rule,student,value",
+    "overrides.csv": "by,date,points,reason,student,test",
+    "manual.csv": "",
+    WHO: "student,submission",
+}
+
+
+@dataclasses.dataclass
+class ClassList:
+    path: str
+    data: bytes
+    table: spreadsheet.Table
+    # By uid; filled in by Register.merge().
+    rows: dict[str, Person] = dataclasses.field(default_factory=dict)
+    remarks: list[str] = dataclasses.field(default_factory=list)
+
+    @property
+    def has_teams(self) -> bool:
+        return self.table.column(*people.TEAMS) >= 0
+
+    @property
+    def is_worksheet(self) -> bool:
+        """Whether the list is a Moodle worksheet, for one assignment only."""
+        return self.table.column(*people.NUMBER) >= 0
+
+    @property
+    def is_anonymous(self) -> bool:
+        return all(row.is_anonymous for row in self.rows.values())
+
+
+def read(path: str, given: bool = False) -> ClassList | None:
+    """Returns None for a missing file, unless it was `given` by --roster."""
+    if not given and not os.path.exists(path):
+        return None
+    data = Path(path).read_bytes()
+    table = spreadsheet.table_in(path, data, people.KNOWN)
+    if given:
+        refuse_other_tables(path, table)
+    remarks = [table.remark] if table.remark else []
+    return ClassList(path, data, table, remarks=remarks)
+
+
+def refuse_other_tables(path: str, table: spreadsheet.Table) -> None:
+    titles = ",".join(sorted(filter(None, table.titles)))
+    for name, fixed_titles in NOT_LISTS.items():
+        if os.path.basename(path) == name or titles == fixed_titles:
+            raise Fatal(
+                f"--roster {path} is not a roster: {name} is "
+                "read from the grading directory, without an option"
+            )
+
+
+def signature(row: Person) -> str:
+    return "|".join([row.name, row.number, *sorted(row.keys)])
+
+
+def match_rows(
+    rows: list[Person],
+    matched: dict[int, Person],
+    candidates_of: Callable[[Person], list[Person]],
+) -> None:
+    """Adds to `matched`, which is by row, each remaining row that has a single
+    candidate, if no other row has that candidate."""
+    taken = {person.uid for person in matched.values()}
+    wanted = {
+        row.row: [person for person in candidates_of(row) if person.uid not in taken]
+        for row in rows
+        if row.row not in matched
+    }
+    claims = collections.Counter(
+        person.uid for candidates in wanted.values() for person in candidates
+    )
+    for index, candidates in wanted.items():
+        if len(candidates) == 1 and claims[candidates[0].uid] == 1:
+            matched[index] = candidates[0]
+
+
+def stored_ids(fields: dict[str, Any]) -> dict[str, set[str]]:
+    """Returns a stored person's keys by kind. Earlier releases did not store
+    the kinds, so a key's shape stands in for its kind."""
+    if "ids" in fields:
+        return {kind: set(keys) for kind, keys in fields["ids"].items()}
+    ids: dict[str, set[str]] = {}
+    for key in fields["keys"]:
+        ids.setdefault(people.shape_of(key), set()).add(key)
+    return ids
+
+
+class Register:
+    """Everyone in a term, or in a grading directory outside a term. Also
+    tracks strangers (authors on no class list), but does not store them."""
+
+    def __init__(self, path: str = os.devnull) -> None:
+        self.people: dict[str, Person] = {}  # by uid
+        self.index = Index([])
+        self.strangers = Index([])
+        self.known: dict[str, str] = {}  # a row's signature -> uid
+        self.enrolled: set[str] = set()  # were in the main list at some time
+        self.count = 0  # of people and strangers
+        # The uids of anonymous participants, and of those whom they turned out to be.
+        self.revealed: dict[str, str] = {}
+        if not os.path.isfile(path):
+            return
+        try:
+            self._load(Path(path).read_bytes())
+        except (ValueError, KeyError, TypeError, AttributeError):
+            raise Fatal(f"{path} is damaged: restore it from a backup") from None
+
+    def _load(self, data: bytes) -> None:
+        stored = json.loads(data)
+        for uid, fields in stored["people"].items():
+            keys, names = set(fields["keys"]), set(fields["names"])
+            person = self._add(
+                uid, Person(0, fields["name"], fields["id"], keys, names)
+            )
+            person.ids = stored_ids(fields)
+        for row, uid in stored["rows"].items():
+            self.known[row] = self.people[uid].uid  # fails if the uid is unknown
+        self.enrolled = set(stored["enrolled"])
+
+    def stored(self) -> bytes:
+        everyone = {
+            uid: {
+                "name": person.name,
+                "id": person.id,
+                "keys": sorted(person.keys),
+                "names": sorted(person.names),
+                "ids": {kind: sorted(keys) for kind, keys in person.ids.items()},
+            }
+            for uid, person in self.people.items()
+        }
+        document = {
+            "format": 1,
+            "people": everyone,
+            "rows": self.known,
+            "enrolled": sorted(self.enrolled),
+        }
+        return json.dumps(document, indent=1).encode()
+
+    def _add(self, uid: str, row: Person) -> Person:
+        self.count += 1
+        person = Person(
+            self.count, row.name, row.id, set(row.keys), set(row.names), uid=uid
+        )
+        self.people[uid] = person
+        self.index.add(person)
+        return person
+
+    # --- class lists ---
+
+    def merge(self, listed: ClassList) -> None:
+        """Matches each row to a person, or adds a person for it."""
+        rows = people.people_of(listed.table)
+        if not rows:
+            raise Fatal(f"{listed.path} lists no students")
+        matched = self._match(rows)
+        for row in rows:
+            if row.row not in matched and not row.keys and len(self._by_name(row)) > 1:
+                listed.remarks.append(
+                    f"{listed.path}: {row.name} counts as a new student, since "
+                    "earlier rosters have several students of that name: add ids"
+                )
+        learned = [(self._learn(row, matched.get(row.row)), row) for row in rows]
+        listed.rows = {person.uid: row for person, row in learned}
+        if listed.is_worksheet and not listed.is_anonymous:
+            self._reveal({row.number: uid for uid, row in listed.rows.items()})
+
+    def _reveal(self, uids: dict[str, str]) -> None:
+        """A participant number belongs to one person on a whole Moodle site. uids:
+        by number."""
+        self.known |= {f"#{number}": uid for number, uid in uids.items()}
+        revealed = {
+            uid: uids[person.id]
+            for uid, person in self.people.items()
+            if person.is_anonymous and uids.get(person.id, uid) != uid
+        }
+        if not revealed:
+            return
+        self.revealed |= revealed
+        self.known = {row: revealed.get(uid, uid) for row, uid in self.known.items()}
+        self.enrolled = {revealed.get(uid, uid) for uid in self.enrolled}
+        self.people = {u: one for u, one in self.people.items() if u not in revealed}
+        self.index = Index(list(self.people.values()))
+
+    def _match(self, rows: list[Person]) -> dict[int, Person]:
+        """Returns the known people by row. Matches by an identical earlier row,
+        by id and name, by id, and then by name."""
+        matched: dict[int, Person] = {}
+        match_rows(rows, matched, self._by_signature)
+        match_rows(rows, matched, self._by_key_and_name)
+        match_rows(rows, matched, self._by_key)
+        shares_ids = any(
+            row.keys & matched[row.row].keys for row in rows if row.row in matched
+        )
+        match_rows(rows, matched, lambda row: self._by_name_alone(row, shares_ids))
+        return matched
+
+    def _by_signature(self, row: Person) -> list[Person]:
+        uid = self.known.get(signature(row))
+        if row.is_anonymous:
+            uid = self.known.get(f"#{row.number}", uid)
+        return [self.people[uid]] if uid else []
+
+    def _by_key_and_name(self, row: Person) -> list[Person]:
+        return [person for person in self._by_key(row) if person.names & row.names]
+
+    def _by_key(self, row: Person) -> list[Person]:
+        near = self.index.having(row.keys)
+        return [person for person in near if person.keys & row.keys]
+
+    def _by_name(self, row: Person) -> list[Person]:
+        near = self.index.having(row.names)
+        return [person for person in near if person.names & row.names]
+
+    def _by_name_alone(self, row: Person, shares_ids: bool) -> list[Person]:
+        """A namesake with another id of the same kind is a different person. If
+        the list shares ids with earlier lists, so is one with any other id."""
+        namesakes = [
+            person
+            for person in self._by_name(row)
+            if person.ids.keys().isdisjoint(row.ids) or person.keys & row.keys
+        ]
+        if shares_ids and row.keys:
+            return [person for person in namesakes if not person.keys]
+        return namesakes
+
+    def _learn(self, row: Person, person: Person | None) -> Person:
+        """Adds a row's ids and names to its person; None is a new person."""
+        if person is None:
+            person = self._add(self._new_uid(row), row)
+        elif signature(row) not in self.known:
+            person.keys |= row.keys
+            person.names |= row.names
+            if (row.names or not person.names) and LOST not in row.name:
+                person.name = row.name
+            self.index.add(person)
+        elif row.names and LOST in person.name:
+            person.name = row.name
+        for kind, keys in row.ids.items():
+            person.ids.setdefault(kind, set()).update(keys)
+        self.known[signature(row)] = person.uid
+        return person
+
+    def _new_uid(self, row: Person) -> str:
+        uid = min(row.keys, default=row.name)
+        if uid in self.people:
+            return f"{uid} ({self.count + 1})"
+        return uid
+
+    # --- strangers ---
+
+    def stranger(
+        self, name: str, keys: list[str], submission: str, present: Container[str]
+    ) -> Person:
+        """Finds or creates the author of a submission that matches no list.
+        present: the uids of strangers who already have a submission for this
+        deadline."""
+        ids = people.keys_of(keys)
+        matches = [
+            person
+            for person in self.strangers.find(name, sorted(ids) if ids else [name])
+            if is_same_stranger(person, name, ids, person.uid in present)
+        ]
+        if len(matches) == 1:
+            person = matches[0]
+            person.keys |= ids
+        else:
+            self.count += 1
+            person = Person(
+                row=self.count,
+                name=name,
+                id=people.first_of(keys),
+                keys=ids,
+                names=people.spellings(name),
+                uid=f"?{name} {min(ids, default=submission)}",
+            )
+        self.strangers.add(person)
+        return person
+
+
+def is_same_stranger(person: Person, name: str, ids: set[str], has_work: bool) -> bool:
+    """Whether a stranger with this name or id wrote another submission too. A
+    name alone links two deadlines, but not two submissions for one deadline.
+    has_work: the stranger already has a submission for this deadline."""
+    shares_id = bool(person.keys & ids)
+    if not has_work:
+        return shares_id or not ids or not person.keys
+    if not ids:
+        return people.key_of(name) in person.keys
+    return shares_id and bool(person.names & people.spellings(name))

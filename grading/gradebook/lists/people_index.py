@@ -1,0 +1,76 @@
+"""Looks up people and teams without scanning the whole class."""
+import collections
+import re
+from collections.abc import Iterable, Sequence
+
+from grading.formats import people
+from grading.formats.people import Person
+from grading.gradebook.lists import team_names
+
+# What may separate the members' names in a file's name, in the order tried.
+BETWEEN_MEMBERS = (r"[+&;,]| and ", "_", "-")
+
+
+class Index:
+    def __init__(self, everyone: Sequence[Person]) -> None:
+        self.by_uid: dict[str, Person] = {}
+        # By each name, spelling, key and participant number.
+        self.by_word: dict[str, list[Person]] = collections.defaultdict(list)
+        # The members, by team_names.key_of().
+        self.teams: dict[str, list[Person]] = collections.defaultdict(list)
+        for person in everyone:
+            self.add(person)
+
+    def add(self, person: Person) -> None:
+        self.by_uid[person.uid] = person
+        for word in {person.name, person.number, *person.keys, *person.names} - {""}:
+            self.by_word[word].append(person)
+        team = team_names.key_of(person.team)
+        if team:
+            self.teams[team].append(person)
+
+    def having(self, words: Iterable[str]) -> list[Person]:
+        """Returns everyone with one of these words, in the list's order."""
+        by_row = {
+            person.row: person
+            for word in words
+            for person in self.by_word.get(word, ())
+        }
+        return [by_row[row] for row in sorted(by_row)]
+
+    def find(self, called: str, keys: Sequence[str], number: str = "") -> list[Person]:
+        """Like people.find()."""
+        words = [*map(people.key_of, keys), number, *people.spellings(called)]
+        return people.find(self.having(words), called, keys, number)
+
+    def of_team(self, name: str) -> list[Person]:
+        """Returns the members of the only team that this name may mean."""
+        teams = self.teams_called(name)
+        return teams[0] if len(teams) == 1 else []
+
+    def teams_called(self, name: str) -> list[list[Person]]:
+        """Returns the team with this name, or else those with its letters."""
+        key = team_names.key_of(name)
+        if not key:
+            return []
+        if key in self.teams:
+            return [self.teams[key]]
+        return self.teams_with_letters(name)
+
+    def teams_with_letters(self, name: str) -> list[list[Person]]:
+        letters = team_names.letters_of(name)
+        if not letters:
+            return []
+        return [
+            members
+            for key, members in self.teams.items()
+            if team_names.letters_of(key) == letters
+        ]
+
+    def named_together(self, called: str) -> list[Person]:
+        """Returns the people in a name such as ann+bob, if all are certain."""
+        for separator in BETWEEN_MEMBERS:
+            matches = [self.find(word, [word]) for word in re.split(separator, called)]
+            if all(len(candidates) == 1 for candidates in matches):
+                return list({person.row: person for (person,) in matches}.values())
+        return []

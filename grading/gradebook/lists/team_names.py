@@ -1,0 +1,68 @@
+"""Decides which cells of a class list's team column name the same team.
+
+Case, spacing and accents do not matter, but signs do: "C", "C++" and "C#" are
+three teams. A placeholder such as "N/A" means that the student works alone.
+"""
+import functools
+import re
+import unicodedata
+
+from grading.formats import people
+
+# Compared by their letters, so "N/A", "#N/A" and "n.a." are all "na". Moodle's
+# "Default group" is not here: its members share one submission.
+PLACEHOLDERS = {
+    "alone",
+    "individual",
+    "individually",
+    "na",
+    "nan",
+    "no",
+    "nogroup",
+    "nogroups",
+    "none",
+    "noteam",
+    "notapplicable",
+    "notassigned",
+    "null",
+    "solo",
+    "tba",
+    "tbd",
+    "unassigned",
+    "ungrouped",
+}
+SPREADSHEET_ERROR = re.compile(r"#(REF!|VALUE!|NAME\?|NUM!|DIV/0!|ERROR!)")
+# Earlier releases took placeholders for teams, and may have renamed them with
+# former_name().
+FORMER_SUFFIX = re.compile(r" before( that)*$")
+
+
+def letters_of(name: str) -> str:
+    """Returns what is left of a name when a course system strips its signs."""
+    return "".join(people.letters(name))
+
+
+def is_placeholder(name: str) -> bool:
+    name = FORMER_SUFFIX.sub("", name)
+    if letters_of(name) in PLACEHOLDERS or SPREADSHEET_ERROR.fullmatch(name):
+        return True
+    # Only punctuation and spaces, such as "-" or "?".
+    return all(unicodedata.category(sign)[0] in "PZ" for sign in name)
+
+
+@functools.lru_cache(maxsize=None)
+def key_of(name: str) -> str:
+    """Returns the same key for all spellings of a team, and "" for no team."""
+    if is_placeholder(name):
+        return ""
+    plain = people.OPTIONAL.sub("", unicodedata.normalize("NFKD", name))
+    return "".join(plain.casefold().split())
+
+
+def former_name(team: str, taken: set[str]) -> str:
+    """Returns a name for those who are left of an earlier team. taken: the keys
+    of the names in use."""
+    name = f"{team} before"
+    while key_of(name) in taken:
+        name += " that"
+    return name

@@ -1,0 +1,113 @@
+"""Reads the dates in Moodle's grading worksheet.
+
+An extension is part of the status. If the assignment has user or group overrides,
+three columns follow the status: each student's first day, due date and cut-off date.
+
+Times are in the zone of the downloader's profile, which the file does not name. But
+a status says how late an upload is, so each late row shows Moodle's due date.
+"""
+import collections
+import datetime
+import re
+
+from grading.formats import datetimes
+from grading.formats.columns import Use, titles
+from grading.formats.people import Person
+from grading.formats.spreadsheet import Table
+from grading.formats.status import YEAR
+from grading.gradebook.lists.class_list import ClassList
+from grading.gradebook.settings.late_rules import DAY, Rules
+
+WORD = re.compile(r"[^\s:\uff1a]+")
+MINUTE_S = 60  # times have no seconds
+
+
+def extensions(worksheet: ClassList) -> dict[str, str]:
+    """Returns the text of each student's extension, by uid."""
+    dates = due_dates(worksheet)
+    usual = most_common(dates)
+    own = {uid: date for uid, date in dates.items() if date != usual}
+    granted = {uid: row.status.extension for uid, row in worksheet.rows.items()}
+    texts = [*own.items(), *granted.items()]
+    return {uid: text for uid, text in texts if YEAR.search(text)}
+
+
+def due_dates(worksheet: ClassList) -> dict[str, str]:
+    column, rows = due_date_column(worksheet.table), worksheet.table.rows
+    if column < 0:
+        return {}
+    return {uid: rows[row.row][1][column] for uid, row in worksheet.rows.items()}
+
+
+def due_date_column(table: Table) -> int:
+    """Finds the column by its position if its title is unknown; or -1."""
+    column = table.column(*titles(Use.DUE))
+    status, following = table.column("status"), table.column("group", "grade")
+    if column < 0 <= status and following == status + 4:
+        return status + 2
+    return column
+
+
+def most_common(dates: dict[str, str]) -> str:
+    """Returns the class's due date. Of equally common dates, that is the earliest."""
+    counts = collections.Counter(dates.values())
+    return min(counts, key=lambda t: (-counts[t], datetimes.seconds(t)), default="")
+
+
+def end_of(text: str, zone: datetime.tzinfo | None) -> datetime.datetime | None:
+    """Parses the date that ends an extension's text; None if it is not understood."""
+    for word in WORD.finditer(text):
+        if end := datetimes.moment(text[word.start() :], zone):
+            return end
+    return None
+
+
+# --- Moodle's due date and ours ----------------------------------------------
+
+
+def may_be_due(earliest: float, latest: float, rules: Rules) -> bool:
+    """Whether Moodle may have its due date between these times. It may include the
+    grace period, or lack a postponement by whole days."""
+    assert rules.due is not None
+    due = rules.due.astimezone(rules.zone).replace(second=0, tzinfo=None)
+    days = max(0, round((rules.due.timestamp() - latest) / DAY.total_seconds()))
+    postponed = datetimes.local(due - days * DAY, rules.zone).timestamp()
+    with_grace = postponed + rules.grace_minutes * MINUTE_S
+    return earliest <= with_grace and postponed <= latest
+
+
+def fits_due_date(row: Person, rules: Rules) -> bool:
+    uploaded = datetimes.moment(row.time, rules.zone)
+    if uploaded is None or row.status.state is None or row.status.unknown:
+        return True
+    time, late_s = uploaded.timestamp(), row.status.late_s
+    assert rules.due is not None
+    if not row.status.is_late:
+        return rules.days_late(rules.due, uploaded - datetime.timedelta(minutes=1)) == 0
+    if late_s is None:
+        return may_be_due(0, time + MINUTE_S, rules) and uploaded >= rules.due
+    return may_be_due(time - late_s.stop, time + MINUTE_S - late_s.start, rules)
+
+
+def contradictions(worksheet: ClassList, rules: Rules) -> list[str]:
+    """Describes each cell that shows another time zone or due date than ours."""
+    if not worksheet.is_worksheet or rules.due is None or not rules.charge:
+        return []
+    extended = extensions(worksheet)
+    found = [
+        f'it calls an upload of "{row.time}" {lateness(row)}'
+        for uid, row in worksheet.rows.items()
+        if uid not in extended and not fits_due_date(row, rules)
+    ]
+    usual = most_common(due_dates(worksheet))
+    due = datetimes.moment(usual, rules.zone)
+    if due and not may_be_due(due.timestamp(), due.timestamp(), rules):
+        found.insert(0, f'its due date is "{usual}"')
+    return found
+
+
+def lateness(row: Person) -> str:
+    if row.status.late_s is None:
+        return "late" if row.status.is_late else "on time"
+    hours, minutes = divmod(row.status.late_s.start // MINUTE_S, 60)
+    return f"{hours}:{minutes:02} hours late"

@@ -1,0 +1,1 @@
+"""Keeps the inputs of a grading directory. Start with journal.py."""

@@ -1,0 +1,102 @@
+"""Finds and locks a grading directory, and keeps its options.
+
+    options   --release, --parts and --reveal, kept for later invocations
+    lock      held while grading
+    .lock     held while reports are written; in a term, at its top
+"""
+import contextlib
+import json
+import os
+import shutil
+from collections.abc import Iterator
+from typing import IO
+
+from grading.gradebook.settings import term_settings
+from grading.support import record
+from grading.support.errors import Fatal
+from grading.support.storage import read_json, write_whole
+from handout.labs import TOP
+
+DEFAULT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
+# The files that the first release wrote directly into DEFAULT.
+RELEASED = (
+    "runs",
+    "key",
+    "overrides.csv",
+    "results.json",
+    "gradebook.csv",
+    "index.html",
+    "pages",
+)
+
+
+def default(lab: str, move: bool = True) -> str:
+    """Returns a lab's default grading directory. If `move`, the first
+    release's results for this lab are moved into it."""
+    out = os.path.join(DEFAULT, "lab" + lab)
+    old = read_json(os.path.join(DEFAULT, "results.json"))
+    if old is None or old["lab"] != lab or os.path.exists(out):
+        return out
+    if not move:
+        return DEFAULT
+    os.makedirs(out + ".half", exist_ok=True)  # exists after an interruption
+    for name in RELEASED[::-1]:  # results.json names the lab: move it last
+        if name != "results.json" and os.path.exists(os.path.join(DEFAULT, name)):
+            shutil.move(os.path.join(DEFAULT, name), out + ".half")
+    shutil.move(os.path.join(DEFAULT, "results.json"), out + ".half")
+    os.rename(out + ".half", out)
+    return out
+
+
+def lock(out: str) -> IO[bytes]:
+    try:
+        os.makedirs(out, exist_ok=True)
+        held: IO[bytes] | None = record.lock(f"{out}/lock")
+    except (FileExistsError, NotADirectoryError):
+        raise Fatal(f"--out {out} is not a directory") from None
+    except PermissionError as error:
+        raise Fatal(
+            f"{error.filename}: permission denied: name another directory with --out"
+        ) from None
+    if held is None:
+        remedy = "wait for it"
+        if not term_settings.around(out):
+            remedy += ", or name another directory with --out"
+        raise Fatal(f"another grader is using {out}: {remedy}")
+    return held
+
+
+writers: list[str] = []  # not empty while this process holds writing()
+
+
+@contextlib.contextmanager
+def writing(place: str) -> Iterator[None]:
+    """Holds the lock for class lists and reports in this term or directory.
+    Any wait is short: the lock is never held while tests run."""
+    if writers:
+        yield
+        return
+    term = term_settings.around(place)
+    with record.waiting_lock(f"{term.top if term else place}/.lock"):
+        writers.append(place)
+        try:
+            yield
+        finally:
+            writers.pop()
+
+
+def options(out: str) -> dict[str, str]:
+    try:
+        return read_json(os.path.join(out, "options")) or {}
+    except ValueError:
+        raise Fatal(
+            f"{out}/options is damaged: delete it, and pass "
+            "--release, --parts and --reveal again"
+        ) from None
+
+
+def keep_options(out: str, **given: str | None) -> None:
+    old = options(out)
+    new = old | {name: value for name, value in given.items() if value is not None}
+    if new != old:
+        write_whole(os.path.join(out, "options"), json.dumps(new).encode())

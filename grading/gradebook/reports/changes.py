@@ -1,0 +1,437 @@
+"""Announces each grade that differs from the last one shown, with the cause,
+and each doubt that arises or ends.
+
+    DIR/shown.json    the last grades shown, their inputs, and the exports
+                      that are out of date
+        changes.log   a line for each grade and each change
+
+The log is written first and shown.json last. An interrupted command may
+announce a change twice, but cannot lose it.
+"""
+import dataclasses
+import json
+import os
+import typing
+from pathlib import Path
+
+from grading.formats import datetimes
+from grading.formats.people import number_of
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.records import grading_dir
+from grading.gradebook.scoring.grades import Grade, Rated
+from grading.gradebook.scoring.points import Score, number, total_of
+from grading.results import results
+from grading.support import disk_space, record, terminal
+from grading.support.errors import Fatal
+from grading.support.storage import write_changed
+from grading.support.text import clean
+
+FILE, LOG = "shown.json", "changes.log"
+NONE = "no grade"
+LISTED_MAX = 2  # changes with one cause; a terminal gets the number of more
+DOUBT = "open"  # the fact that holds a grade's doubt
+# The doubt while manual points are being entered, which is not worth announcing.
+NOT_ENTERED = "manual.csv lacks"
+UPGRADED = "rule corrections in this release, or edits since the last report"
+
+
+@dataclasses.dataclass
+class Shown:
+    """A grade as last shown."""
+
+    name: str
+    points: str  # a number, or words such as "excused"
+    most: str = ""
+    # The grade's inputs, as text; empty for grades from earlier releases.
+    facts: dict[str, str] = dataclasses.field(default_factory=dict)
+
+    @property
+    def doubt(self) -> str:
+        return self.facts.get(DOUBT, "")
+
+    def __str__(self) -> str:
+        if self.most and self.points[-1].isdigit():
+            return f"{self.points} of {self.most}"
+        return self.points
+
+
+@dataclasses.dataclass
+class State:
+    grades: dict[str, Shown] = dataclasses.field(default_factory=dict)  # by uid
+    # The names in DIR/export/ that were written before a grade changed.
+    stale: list[str] = dataclasses.field(default_factory=list)
+    # For each name in DIR/export/, the uids whose grades were in doubt when it
+    # was written. Earlier releases did not store them.
+    withheld: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+
+
+# --- shown.json --------------------------------------------------------------
+
+
+def load(out: str) -> State:
+    path = Path(out, FILE)
+    try:
+        stored = json.loads(path.read_bytes())
+        return State(
+            {uid: Shown(**fields) for uid, fields in stored["grades"].items()},
+            stored["stale"],
+            stored.get("withheld", {}),
+        )
+    except FileNotFoundError:
+        return State()
+    except (ValueError, KeyError, TypeError, AttributeError):
+        raise Fatal(
+            f"{path} is damaged: delete it; grades will then be "
+            "compared with the last reports"
+        ) from None
+
+
+def save(out: str, state: State) -> None:
+    text = json.dumps(state, indent=1, default=vars)
+    write_changed(f"{out}/{FILE}", text.encode())
+
+
+# --- a grade as text ---------------------------------------------------------
+
+
+def test_points(parts: dict[str, float | None], manual: list[str]) -> float | None:
+    return total_of([points for part, points in parts.items() if part not in manual])
+
+
+def in_words(
+    parts: dict[str, float | None], manual: list[str], total: float | None
+) -> str:
+    """Formats the total, or the test points if manual points are missing."""
+    tests = test_points(parts, manual)
+    if total is None and tests is not None and None in parts.values():
+        return f"{number(tests)} without manual points"
+    return number(total, "unknown")
+
+
+def teammates(book: Book, grade: Grade, rated: Rated) -> str:
+    names = [
+        book.grades[uid].person.name
+        for uid in rated.attempt.members
+        if uid != grade.person.uid and uid in book.grades
+    ]
+    return " and ".join(sorted(names))
+
+
+def lateness(rated: Rated) -> str:
+    if rated.percent:
+        return f"{rated.words} (-{rated.percent:g}%)"
+    return rated.words
+
+
+def tests_fact(score: Score) -> str:
+    return number(test_points(score.parts, score.manual), "unknown")
+
+
+def facts_of(book: Book, grade: Grade) -> dict[str, str]:
+    """Returns the inputs of a grade, in the order in which causes are named."""
+    rated = grade.counted
+    manual = [
+        f"{item} {number(points)}" for item, points in grade.applied.manual.items()
+    ]
+    overrides = [
+        f"{decision.value.test} {decision.value.points}".strip()
+        for decision in grade.decisions
+        if decision.kind in ("override", "excuse")
+    ]
+    return {
+        "attempt": rated.attempt.label if rated else "",
+        "team": teammates(book, grade, rated) if rated else "",
+        "tests": tests_fact(grade.score) if grade.score else "",
+        "due": datetimes.said(grade.due) if grade.due else "",
+        "lateness": lateness(rated) if rated else "",
+        "free days before": str(rated.left) if rated and book.rules.free_days else "",
+        "manual points": ", ".join(manual),
+        "overrides": ", ".join(overrides),
+        DOUBT: grade.doubt,
+    }
+
+
+def shown(book: Book, grade: Grade) -> Shown:
+    name, facts = book.people.shown(grade.person), facts_of(book, grade)
+    score = grade.score
+    if grade.excused:
+        return Shown(name, "excused", "", facts)
+    if score is None:
+        return Shown(name, number(grade.points, "unknown"), "", facts)
+    points = in_words(score.parts, score.manual, grade.points)
+    return Shown(name, points, number(score.most), facts)
+
+
+def of_book(book: Book) -> dict[str, Shown]:
+    return {
+        book.people.local.get(uid, uid): shown(book, grade)
+        for uid, grade in book.grades.items()
+    }
+
+
+# --- grades of earlier releases ----------------------------------------------
+
+Summary = dict[str, typing.Any]  # of one submission, in results.json
+
+
+def submissions_by_key(summaries: dict[str, Summary]) -> dict[str, list[str]]:
+    by_key: dict[str, list[str]] = {}
+    for name, summary in summaries.items():
+        for key in summary.get("keys", ()):
+            by_key.setdefault(key, []).append(name)
+    return by_key
+
+
+def latest_summary(
+    grade: Grade, summaries: dict[str, Summary], by_key: dict[str, list[str]]
+) -> Summary | None:
+    """Earlier releases counted the most recent submission of a student's team."""
+    names = [rated.attempt.result.name for rated in grade.attempts]
+    for key in grade.person.keys:
+        names += by_key.get(key, [])
+    graded = [name for name in names if "points" in summaries.get(name, {})]
+    if not graded:
+        return None
+    latest = max(graded, key=lambda name: (summaries[name].get("date", ""), name))
+    return summaries[latest]
+
+
+def shown_by_earlier_release(book: Book) -> dict[str, Shown]:
+    """Earlier releases stored the grades only in results.json."""
+    try:
+        summaries = results.summary(book.out).get("submissions", {})
+    except ValueError:
+        return {}  # it is about to be written again
+    by_key = submissions_by_key(summaries)
+    grades = {}
+    for uid, grade in book.grades.items():
+        summary = latest_summary(grade, summaries, by_key)
+        if summary is None:
+            continue
+        parts = {
+            name: part["points"] for name, part in summary.get("parts", {}).items()
+        }
+        grades[book.people.local.get(uid, uid)] = Shown(
+            book.people.shown(grade.person),
+            in_words(parts, list(book.manual), summary["points"]),
+            number(summary.get("of")),
+        )
+    return grades
+
+
+def last_shown(book: Book) -> State:
+    if os.path.exists(f"{book.out}/{FILE}"):
+        return load(book.out)
+    return State(shown_by_earlier_release(book))
+
+
+# --- comparing ---------------------------------------------------------------
+
+
+def cause(fact: str, old: str, new: str) -> str:
+    if fact == DOUBT:
+        return new or "no longer open"
+    return f"{fact}: {new or 'none'}, was {old or 'none'}"
+
+
+def causes(old: Shown, new: Shown) -> list[str]:
+    if not new.facts:
+        return ["not on the roster, and no work counts"]
+    if not old.facts:
+        facts = [f"{fact}: {value}" for fact, value in new.facts.items() if value]
+        return [UPGRADED, *facts]
+    changed = [
+        cause(fact, old.facts[fact], value)
+        for fact, value in new.facts.items()
+        if fact in old.facts and old.facts[fact] != value
+    ]
+    if not changed:
+        return ["changed points or weights"]
+    return changed
+
+
+def sentence(old: Shown, new: Shown) -> str:
+    """Describes a grade's change and its causes; "" if it is unchanged."""
+    if old.most and new.most and old.most != new.most:
+        change = f"{old} to {new}"
+    elif old.points != new.points:
+        change = f"{old.points} to {new.points}"
+    else:
+        return ""
+    return f"{new.name} {change} ({'; '.join(causes(old, new))})"
+
+
+def kind_of(old: Shown, new: Shown) -> str:
+    """Names the first fact that has changed."""
+    changed = (fact for fact in new.facts if old.facts.get(fact) != new.facts[fact])
+    return next(changed, "other causes")
+
+
+def change_of_doubt(old: Shown, new: Shown) -> str:
+    """Describes a doubt that has arisen or ended; "" if there is no such doubt."""
+    if new.doubt == old.doubt or NOT_ENTERED in new.doubt:
+        return ""
+    if new.doubt:
+        return f"now in doubt ({new.doubt})"
+    return "no longer in doubt"
+
+
+class Pair(typing.NamedTuple):
+    """One person's grade, as last shown and as it is now."""
+
+    old: Shown | None  # None: this is the person's first grade
+    new: Shown
+
+
+def is_anonymous(uid: str, grade: Shown) -> bool:
+    """Such a uid is Moodle's "Participant 12", in any language."""
+    return uid == grade.name and number_of(uid).isdecimal()
+
+
+def strangers_by_attempt(grades: dict[str, Shown]) -> dict[str, list[str]]:
+    """Groups the uids of submitters who were on no class list, or anonymous."""
+    strangers: dict[str, list[str]] = {}
+    for uid, grade in grades.items():
+        attempt = grade.facts.get("attempt")
+        if attempt and (uid.startswith("?") or is_anonymous(uid, grade)):
+            strangers.setdefault(attempt, []).append(uid)
+    return strangers
+
+
+def pairs(old: dict[str, Shown], new: dict[str, Shown]) -> list[Pair]:
+    """Matches grades by uid. A submitter who has since been added to the class
+    list has another uid, and is matched by attempt label."""
+    gone = {uid: grade for uid, grade in old.items() if uid not in new}
+    strangers = strangers_by_attempt(gone)
+    matched = []
+    for uid, grade in new.items():
+        candidates = strangers.get(grade.facts.get("attempt", ""))
+        as_stranger = gone.pop(candidates.pop()) if candidates else None
+        matched.append(Pair(old.get(uid, as_stranger), grade))
+    return matched + [
+        Pair(grade, Shown(grade.name, NONE))
+        for uid, grade in gone.items()
+        if grade.facts.get("attempt") or not is_anonymous(uid, grade)
+    ]
+
+
+@dataclasses.dataclass
+class Changes:
+    """Descriptions of what differs from the grades last shown."""
+
+    first_grades: list[str] = dataclasses.field(default_factory=list)
+    # By the facts that have caused them.
+    points: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # The names of the people whose points are unchanged, by what became of their
+    # doubt.
+    doubts: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+
+    def add(self, old: Shown | None, new: Shown) -> None:
+        if old is None:
+            self.first_grades.append(f"{new.name} {new}")
+        elif change := sentence(old, new):
+            self.points.setdefault(kind_of(old, new), []).append(change)
+        elif change := change_of_doubt(old, new):
+            self.doubts.setdefault(change, []).append(new.name)
+
+    def log_lines(self) -> list[str]:
+        lines = [f"first grade: {line}" for line in self.first_grades]
+        for changes in self.points.values():
+            lines += [f"changed: {line}" for line in changes]
+        for change, names in self.doubts.items():
+            lines += [f"{change}: {name}" for name in names]
+        return lines
+
+    def announcements(self) -> list[str]:
+        """First grades are not announced, since the table has just shown them."""
+        lines = []
+        for kind, changes in self.points.items():
+            if terminal.is_too_long(len(changes), LISTED_MAX):
+                changes = [f"{len(changes)} grades ({kind}); {LOG} lists them"]
+            lines += [f"points changed: {line}" for line in changes]
+        for change, names in self.doubts.items():
+            lines.append(f"{change}: {terminal.listing(names)}")
+        return lines
+
+
+def compare(old: dict[str, Shown], new: dict[str, Shown]) -> Changes:
+    changes = Changes()
+    for pair in pairs(old, new):
+        changes.add(pair.old, pair.new)
+    return changes
+
+
+# --- announcing --------------------------------------------------------------
+
+
+def log(out: str, lines: list[str]) -> None:
+    now, path = record.now(), f"{out}/{LOG}"
+    with disk_space.writing(path), open(
+        path, "a", encoding="utf-8", errors="replace"
+    ) as file:
+        file.writelines(f"{now} {' '.join(clean(line).split())}\n" for line in lines)
+        file.flush()
+        os.fsync(file.fileno())
+
+
+def exports_in(out: str) -> list[str]:
+    """Returns the names in DIR/export/ that hold grades."""
+    return sorted(
+        path.name
+        for path in Path(out).glob("export/*")
+        if path.suffix != ".json" and path.name != "similar"
+    )
+
+
+def in_doubt(grades: dict[str, Shown]) -> list[str]:
+    return sorted(uid for uid, grade in grades.items() if grade.doubt)
+
+
+def next_state(
+    out: str, old: State, grades: dict[str, Shown], changes: Changes, exporting: str
+) -> State:
+    """Records which exports the changes have made stale."""
+    state = State(grades)
+    for name in exports_in(out):
+        if exporting and name.startswith(exporting):
+            state.withheld[name] = in_doubt(grades)
+            continue
+        state.withheld[name] = old.withheld.get(name, in_doubt(old.grades))
+        if changes.points or changes.first_grades or name in old.stale:
+            state.stale.append(name)
+    return state
+
+
+def outdated_exports(state: State) -> list[str]:
+    """Returns the exports that have old points, lack a grade that is final now,
+    or have one that is in doubt now."""
+    return [
+        name
+        for name, withheld in state.withheld.items()
+        if name in state.stale or withheld != in_doubt(state.grades)
+    ]
+
+
+def announce(
+    out: str, grades: dict[str, Shown], prefix: str, exporting: str = ""
+) -> None:
+    """exporting: the kind of export being written from these grades."""
+    with grading_dir.writing(out):
+        old = load(out)
+        changes = compare(old.grades, grades)
+        state = next_state(out, old, grades, changes, exporting)
+        if changes.log_lines():
+            log(out, changes.log_lines())
+            lines = changes.announcements()
+            paths = [f"{out}/export/{name}" for name in outdated_exports(state)]
+            if paths:
+                lines.append(
+                    f"export again; these files have old grades: {', '.join(paths)}"
+                )
+            terminal.say(*(prefix + line for line in lines))
+        save(out, state)
+
+
+def of_deadline(book: Book, exporting: str = "") -> None:
+    prefix = f"lab {book.name}: " if book.deadline else ""
+    announce(book.out, of_book(book), prefix, exporting)

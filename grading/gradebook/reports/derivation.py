@@ -1,0 +1,94 @@
+"""Says how a grade came about, for `grade explain` and the student's page."""
+import datetime
+
+from grading.formats import datetimes
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.scoring import points
+from grading.gradebook.scoring.grades import Decision, Grade, Rated
+from grading.gradebook.scoring.points import number
+
+
+def facts(book: Book, rated: Rated) -> list[str]:
+    phrases = []
+    if rated.like:
+        phrases.append(f"graded by hand, with the time of {rated.like.label}")
+    if time := rated.upload.time:
+        local = time.astimezone(book.rules.zone)
+        phrases.append(f"handed in {local:%Y-%m-%d %H:%M:%S %Z}")
+    if rated.due:
+        phrases.append(rated.words)
+    if not rated.attempt.result.rejected:
+        score = points.score(rated.attempt.result)
+        phrases.append(
+            f"tests {number(score.total, 'unknown')} of {number(score.most)}"
+        )
+    return phrases
+
+
+def verdict(grade: Grade, rated: Rated) -> str:
+    if len(grade.attempts) == 1:
+        return rated.barred
+    if rated is grade.counted:
+        return f"counts, since {grade.why}"
+    if rated.barred:
+        return f"does not count, since {rated.barred}"
+    return "does not count"
+
+
+def attempt(book: Book, grade: Grade, rated: Rated) -> str:
+    parts = ", ".join(facts(book, rated)), verdict(grade, rated)
+    return f"attempt {rated.attempt.label}: " + "; ".join(filter(None, parts))
+
+
+def arithmetic(book: Book, grade: Grade) -> list[str]:
+    score = grade.score
+    if score is None:
+        return [grade.doubt or "handed in nothing"]
+    terms = [
+        f"{number(got, '?')} ({score.label(part)})" for part, got in score.parts.items()
+    ]
+    subtotal = points.total_of(list(score.parts.values()))
+    steps = [f"{' + '.join(terms)} = {number(subtotal, '?')}", *score.remarks]
+    for line, total in score.changes:
+        if line.amount or not line.sign:
+            steps.append(points.sentence(line, total))
+    if not book.rules.charge and grade.counted and grade.counted.is_late:
+        steps.append("any penalty for late work is left to the LMS")
+    if book.rules.free_days and grade.counted:
+        counted = grade.counted
+        steps.append(f"late days: {counted.left} before, {counted.free} spent")
+    steps.append(f"grade: {number(score.total, '?')} of {number(score.most)}")
+    return steps
+
+
+def lines(book: Book, grade: Grade, team: list[Grade]) -> list[str]:
+    """team: the readers, who see only the attempts that they all share."""
+    text = []
+    if grade.due:
+        extended = " (extended)" if grade.due != book.rules.due else ""
+        text.append(f"due {datetimes.said(grade.due)}{extended}")
+    for rated in grade.attempts:
+        if all(reader.person.uid in rated.attempt.members for reader in team):
+            text.append(attempt(book, grade, rated))
+    text += arithmetic(book, grade)
+    if grade.excused and len(team) == 1:
+        reason = grade.excused.reason
+        text.append(f"excused, so this deadline is not in the total: {reason}")
+    return text
+
+
+def decision(line: Decision) -> str:
+    """Formats a decision for the instructor; it may name a hidden test."""
+    value = line.value
+    if line.kind == "manual":
+        items = [f"{item} {number(got)}" for item, got in value.points.items()]
+        content = ", ".join([*items, value.comment])
+    elif line.kind in ("override", "excuse"):
+        content = f"{value.test} {value.points}: {value.reason}"
+    elif isinstance(value, datetime.datetime):
+        content = f"{line.kind} {datetimes.said(value)}"
+    else:
+        content = f"{line.kind} {value}"
+    if line.dated:
+        content += f", for {' and '.join(line.dated)}"
+    return f"{line.where}: {content.strip(', ')}"

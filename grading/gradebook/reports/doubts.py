@@ -1,0 +1,40 @@
+"""Carries the doubts about people's grades over to their submission's score.
+
+A Score belongs to a submission, and a Grade to a person. Some doubts are only
+in the Grade, such as a newer upload that is not graded yet. Whatever shows a
+submission's points takes its Score from here.
+"""
+import dataclasses
+
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.scoring import points
+from grading.gradebook.scoring.points import Score
+from grading.results.results import Result
+
+NOT_FINAL = "these points are not final yet"  # all that a student is told
+
+
+def texts(book: Book, result: Result, score: Score) -> list[str]:
+    found = [doubt.text for one in book.members[result.name] for doubt in one.doubts]
+    return list(dict.fromkeys(filter(None, [*found, score.doubt])))
+
+
+def of_submission(book: Book, result: Result, score: Score) -> str:
+    """Says why a submission's points are not final; "" if they are."""
+    return "; ".join(texts(book, result, score))
+
+
+def for_student(book: Book, result: Result, score: Score) -> Score:
+    """Returns the score with NOT_FINAL as its doubt, if it has any: a doubt's
+    own text names the instructor's files and remedies."""
+    if of_submission(book, result, score):
+        return dataclasses.replace(score, doubt=NOT_FINAL)
+    return score
+
+
+def for_instructor(book: Book, result: Result, score: Score) -> Score:
+    """Returns the score with its doubt, unless the submission's other notes
+    already say why it has no total."""
+    said = points.why_blank(result, score)
+    doubts = [t for t in texts(book, result, score) if t != said or t == score.doubt]
+    return dataclasses.replace(score, doubt="; ".join(doubts))

@@ -1,0 +1,259 @@
+"""Writes DIR/gradebook.csv and the table for the terminal."""
+import csv
+import io
+
+from grading.gradebook.ledger.book import Book, Scored
+from grading.gradebook.reports import class_remarks, doubts
+from grading.gradebook.scoring import points
+from grading.gradebook.scoring.doubts import WAITING
+from grading.gradebook.scoring.grades import Grade
+from grading.gradebook.scoring.points import Score, number
+from grading.results import identical
+from grading.results.results import Result
+from grading.support import terminal
+from grading.support.text import clean
+
+# Characters that start a formula or number in a spreadsheet. Excel for Asian
+# languages also accepts their full-width forms.
+RISKY = tuple("=+-@\t\uff1d\uff0b\uff0d\uff20")
+BOM = "\ufeff"
+LATE = {True: "yes", False: "no", None: ""}
+
+# The remarks that other modules print below the table.
+said = class_remarks.about_class
+listing = class_remarks.listing
+
+
+def cell(text: object) -> str:
+    """Escapes text so that a spreadsheet does not evaluate it."""
+    line = clean(text).replace("\n", " ")
+    return "'" + line if line.lstrip(" ").startswith(RISKY) else line
+
+
+def parts_of(scored: list[Scored]) -> dict[str, str]:
+    """Maps the parts and manual items to their column titles."""
+    return {part: score.label(part) for _, score in scored for part in score.parts}
+
+
+def submissions(scored: list[Scored]) -> list[Result]:
+    """Returns each submission once. A member with a score of their own has a
+    second Result for the team's files."""
+    shared = [result for result, score in scored if not score.is_personal]
+    uploads = {(result.path, result.hash) for result in shared}
+    for result, _ in scored:
+        if (result.path, result.hash) not in uploads:
+            uploads.add((result.path, result.hash))
+            shared.append(result)
+    return shared
+
+
+def most_of(scored: list[Scored], part: str | None = None) -> float | None:
+    """Returns the maximum for a part, or for the lab; None if it differs
+    between submissions."""
+    if part is None:
+        maxima = {score.most for _, score in scored}
+    else:
+        maxima = {score.most_parts.get(part, 0) for _, score in scored}
+    return maxima.pop() if len(maxima) == 1 else None
+
+
+def column(title: str, most: float | None) -> str:
+    return title if most is None else f"{title} ({number(most)})"
+
+
+def header(scored: list[Scored], parts: dict[str, str]) -> list[str]:
+    return [
+        "submission",
+        *(cell(column(title, most_of(scored, part))) for part, title in parts.items()),
+        column("all", most_of(scored)),
+        "of",
+        "percent",
+        "student",
+        "id",
+        "late",
+        "date",
+        "note",
+    ]
+
+
+def member_notes(grade: Grade, result: Result, score: Score) -> list[str]:
+    """Returns the notes for a member who did not hand in the submission."""
+    notes = [f"handed in by {result.student}"]
+    if score.is_personal:
+        notes += [points.sentence(line, total) for line, total in score.changes]
+    if grade.doubt:
+        notes.append(grade.doubt)
+    return notes
+
+
+def rows_of_submission(
+    book: Book, result: Result, score: Score, parts: dict[str, str]
+) -> list[list[str]]:
+    """Returns a row for the submitters, and one for each other team member."""
+
+    def row(student: str, student_id: str, notes: list[str]) -> list[str]:
+        return [
+            cell(result.name),
+            *(number(score.parts.get(part)) for part in parts),
+            number(score.total),
+            number(score.most),
+            number(score.percent),
+            cell(student),
+            cell(student_id),
+            LATE[result.late],
+            cell(result.date),
+            cell("; ".join(notes)),
+        ]
+
+    rows = []
+    team = [grade for grade in book.members[result.name] if not grade.excused]
+    attempt = book.rated(result).attempt
+    notes = points.notes(result, doubts.for_instructor(book, result, score))
+    if attempt.copied_for:  # its notes say who handed it in
+        return [row(grade.person.name, grade.person.id, notes) for grade in team]
+    submitters = set(attempt.owners)
+    # If a submitter has another grade, the submitters cannot share a row.
+    if submitters <= {grade.person.uid for grade in team}:
+        rows.append(row(result.student, result.id, notes))
+        team = [grade for grade in team if grade.person.uid not in submitters]
+    for grade in team:
+        notes = member_notes(grade, result, score)
+        rows.append(row(grade.person.name, grade.person.id, notes))
+    return rows
+
+
+def needs_blank_row(book: Book, grade: Grade) -> bool:
+    """Whether a student gets a row without points. A class list that matches
+    no submission may be for another class, so its students get no rows."""
+    if grade.excused:
+        return True
+    if grade.counted or not book.people.sheet:
+        return False
+    return book.fits or grade.doubt == WAITING
+
+
+def blank_rows(book: Book, parts: dict[str, str]) -> list[list[str]]:
+    without_work = {person.uid for person in book.missing}
+    no_points = [""] * (len(parts) + 4)  # and submission, all, of, percent
+    rows = []
+    for uid, grade in book.grades.items():
+        if not needs_blank_row(book, grade):
+            continue
+        if grade.excused:
+            note = f"excused: {grade.excused.reason}"
+        elif uid in without_work:
+            note = "handed in nothing"
+        else:
+            note = grade.doubt
+        name, student_id = cell(grade.person.name), cell(grade.person.id)
+        rows.append([*no_points, name, student_id, "", "", cell(note)])
+    return rows
+
+
+def gradebook(book: Book) -> bytes:
+    """Returns the CSV file. Column names are stable across releases, and the
+    note is last. Each team member has a row; students without work come last."""
+    parts = parts_of(book.scored)
+    rows = [header(book.scored, parts)]
+    for result, score in book.scored:
+        rows += rows_of_submission(book, result, score, parts)
+    return as_csv(rows + blank_rows(book, parts))
+
+
+def as_csv(rows: list[list[str]]) -> bytes:
+    """Excel needs a byte order mark to read accents. An ASCII file gets none,
+    since many programs would read it as part of the first title."""
+    out = io.StringIO()
+    csv.writer(out, quoting=csv.QUOTE_ALL, lineterminator="\r\n").writerows(rows)
+    text = out.getvalue()
+    return (text if text.isascii() else BOM + text).encode()
+
+
+# --- terminal ----------------------------------------------------------------
+
+
+def own_notes(result: Result, score: Score) -> list[str]:
+    """Omits the notes on identical work, which the table shows as groups."""
+    return [
+        note
+        for note in points.notes(result, score)
+        if note not in identical.notes(result)
+    ]
+
+
+def table_row(
+    result: Result, score: Score, parts: list[str], most: float | None
+) -> terminal.Row:
+    """most: the lab's maximum, if all submissions share it."""
+    values = [score.parts.get(part) for part in parts] + [score.total]
+    if has_percent_column(most):
+        values.append(score.percent)
+    notes = own_notes(result, score)
+    if most is None:
+        notes.insert(0, f"of {number(score.most)}")
+    cells = [number(value) for value in values]
+    return terminal.Row(result.shown, cells, "; ".join(notes))
+
+
+def has_percent_column(most: float | None) -> bool:
+    """With a maximum of 100, the column would repeat the total."""
+    return most != 100
+
+
+def footnotes(results: list[Result]) -> list[str]:
+    """Lists identical submissions, and the tests that could not be judged."""
+    lines = []
+    for title, group in identical.groups(result for result in results if result.taken):
+        lines.append(f"{title}: {terminal.listing([one.shown for one in group])}")
+    for result in results:
+        for title, outcome in result.outcomes.items():
+            if outcome.word == "infrastructure":
+                lines.append(f"infrastructure: {result.shown}: {title}")
+    if terminal.is_too_long(len(lines), terminal.NAMES_MAX):
+        return [lines[0], f"index.html has {len(lines) - 1} more such remarks"]
+    return lines
+
+
+def summary_rows(
+    scored: list[Scored], parts: list[str], most: float | None
+) -> list[terminal.Row]:
+    """Returns the rows of the best, the median and the worst submission."""
+    known = [
+        (score.total, result, score)
+        for result, score in scored
+        if score.total is not None
+    ]
+    known.sort(key=lambda one: one[0])
+    places = {"highest": -1, "median": len(known) // 2, "lowest": 0} if known else {}
+    rows = [
+        table_row(*known[at][1:], parts, most)._replace(name=name, note="")
+        for name, at in places.items()
+    ]
+    note = f"{len(scored)} submissions"
+    if len(known) < len(scored):
+        note += f", {len(scored) - len(known)} without a total"
+    blank = [""] * (len(parts) + 1 + has_percent_column(most))
+    return [terminal.Row("", blank, note), *rows]
+
+
+def table(scored: list[Scored], remarks: list[str]) -> str:
+    """remarks: about the class, printed below the table."""
+    parts, most = list(parts_of(scored)), most_of(scored)
+    titles = [*parts, "all"]
+    maxima = [number(most_of(scored, part)) for part in parts] + [number(most)]
+    if has_percent_column(most):
+        titles.append("%")
+        maxima.append("")
+    rows = [table_row(result, score, parts, most) for result, score in scored]
+    if terminal.is_too_long(len(rows)):
+        rows = summary_rows(scored, parts, most)
+    if most is not None:
+        rows.append(terminal.Row("of", maxima))
+    below = footnotes(submissions(scored)) + remarks
+    return "\n".join(
+        [
+            "",
+            *terminal.table(terminal.Row("", titles), rows),
+            *terminal.wrap("\n".join(below)),
+        ]
+    )

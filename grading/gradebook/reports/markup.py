@@ -1,0 +1,105 @@
+"""Provides the style, frame and HTML escaping that all pages share.
+
+All text from a submission goes through escaped(). Pages load no resources, and
+run only scripts whose hashes they list.
+
+Jinja2 templates of these pages are no shorter, and would be a dependency.
+"""
+import datetime
+import html
+import re
+from collections.abc import Sequence
+from pathlib import Path
+
+from grading import support
+from grading.support.text import clean, digest
+
+LOOK = Path(support.__file__).with_name("look.css").read_text("utf-8")
+STYLE = LOOK + Path(__file__).with_suffix(".css").read_text("utf-8")
+PAGE = """<!doctype html>
+<html lang="en"><head><meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; \
+style-src 'unsafe-inline'{scripts}">
+<meta name="viewport" content="width=device-width">
+<title>{title}</title><style>{style}</style></head>
+<body>{body}</body></html>
+"""
+
+
+def escaped(text: object) -> str:
+    return html.escape(clean(text))
+
+
+def name(text: object) -> str:
+    """Marks up a name, which may be written from right to left."""
+    return f"<bdi>{escaped(text)}</bdi>"
+
+
+def capital(sentence: str) -> str:
+    """Capitalizes a sentence, unless it begins with a file name."""
+    if re.match(r"[a-z]+[ ,:]", sentence):
+        return sentence[:1].upper() + sentence[1:]
+    return sentence
+
+
+def tag(text: str, tone: str = "") -> str:
+    """tone: "bad", "warn", or "" for good and neutral news."""
+    return f'<span class="tag {tone}">{escaped(text)}</span>'
+
+
+def header(above: Sequence[str], title: str, below: Sequence[str] = ()) -> str:
+    """Renders the band at the top of a page, without the empty phrases."""
+
+    def line(phrases: Sequence[str]) -> str:
+        return " · ".join(name(phrase) for phrase in phrases if phrase)
+
+    return (
+        f'<header><p class="course">{line(above)}</p><h1>{name(title)}</h1>'
+        f"<p>{line(below)}</p></header>"
+    )
+
+
+def page(
+    title: str,
+    body: list[str],
+    style: str = "",
+    script: str = "",
+    others: Sequence[str] = (),
+) -> bytes:
+    """others: hashes of scripts that may run in frames of the page."""
+    scripts = ""
+    if script:
+        all_ = [digest(script.encode()), *others]
+        allowed = " ".join(f"'{each}'" for each in all_)
+        scripts = f"; script-src {allowed}"
+        body = body + [f"<script>{script}</script>"]
+    return PAGE.format(
+        title=escaped(title), scripts=scripts, style=STYLE + style, body="\n".join(body)
+    ).encode()
+
+
+def bar(part: float | None, whole: float) -> str:
+    share = 100 * part / whole if part and whole else 0
+    return f'<span class="bar"><span style="width:{share:.0f}%"></span></span>'
+
+
+def moment(text: str) -> str:
+    """Formats an ISO time in this machine's time zone."""
+    try:
+        when = datetime.datetime.fromisoformat(text.replace("Z", "+00:00"))
+    except ValueError:
+        return text
+    return (
+        text
+        if len(text) <= len("2026-01-09")
+        else when.astimezone().strftime("%Y-%m-%d %H:%M %Z")
+    )
+
+
+def span(seconds: float) -> str:
+    """Formats a duration."""
+    if seconds < 100:
+        return f"{seconds:.0f} s"
+    if seconds < 6000:
+        return f"{seconds / 60:.0f} min"
+    return f"{seconds / 3600:.1f} h"

@@ -1,0 +1,232 @@
+"""Renders the tests in a student's report: the failures, and all by section."""
+import collections
+import enum
+import itertools
+import re
+import textwrap
+from collections.abc import Iterator
+
+from grading.gradebook.reports import compiler_errors
+from grading.gradebook.reports.markup import capital, escaped, tag
+from grading.gradebook.scoring import points
+from grading.gradebook.scoring.overrides import Applied, Line
+from grading.gradebook.scoring.points import Score, number
+from grading.results import failure_pages
+from grading.results.results import Result, Test, WrongAnswer
+from grading.support.text import plural
+
+GIST_MAX = 160  # characters of a message, in a folded failure
+# This advice is for students' machines; the grader retries when idle.
+OVERLOADED = re.compile(r"\n *the machine is overloaded:[^()]*\(try\s+J=1\)")
+
+
+class State(enum.Enum):
+    PASSED = "passed"
+    FAILED = "failed"
+    UNWRITTEN = "not written yet"
+    NOT_RUN = "not run"
+    NOT_JUDGED = "not judged"
+
+    @property
+    def tone(self) -> str:
+        return {State.PASSED: "", State.FAILED: "bad"}.get(self, "warn")
+
+
+STATES = {
+    "pass": State.PASSED,
+    "fail": State.FAILED,
+    "not run": State.NOT_RUN,
+    "infrastructure": State.NOT_JUDGED,
+}
+
+
+def state_of(result: Result, test: Test) -> State:
+    state, run = STATES[result.outcomes[test.title].word], result.run_of(test)
+    if state is State.FAILED and run is not None and run["verdict"] == "unsolved":
+        return State.UNWRITTEN
+    return state
+
+
+def in_order(result: Result) -> list[Test]:
+    """Sorts the tests as the assignment does: by part, and 2.9 before 2.10."""
+    parts = [*result.parts, *(test.part for test in result.tests)]
+
+    def place(test: Test) -> tuple[int, bool, list[int], str]:
+        numbers = [int(digits) for digits in re.findall(r"\d+", test.section)]
+        return parts.index(test.part), not numbers, numbers, test.section
+
+    return sorted(result.tests, key=place)
+
+
+def has_output(result: Result, test: Test) -> bool:
+    is_failure = state_of(result, test) in (State.FAILED, State.NOT_JUDGED)
+    return is_failure and result.run_of(test) is not None
+
+
+def explained(result: Result) -> list[Test]:
+    """Returns the tests whose output is shown. Wrong answers cost most, and lead."""
+    capping = {wrong.test for wrong in result.wrong_answers}
+    tests = [test for test in in_order(result) if has_output(result, test)]
+    return sorted(tests, key=lambda test: test.title not in capping)
+
+
+def other_caps(result: Result) -> list[WrongAnswer]:
+    """Returns the caps that are not due to a test with points."""
+    if result.wrong_answer_cap == 100:
+        return []
+    return [wrong for wrong in result.wrong_answers if wrong.message or wrong.again]
+
+
+# --- phrases -----------------------------------------------------------------
+
+
+def reached(got: float | None, most: float) -> str:
+    return f"{number(got, '?')} of {number(most)}"
+
+
+def signed(line: Line) -> str:
+    signature = ", ".join(filter(None, [line.by, line.date]))
+    return escaped(signature or "by hand")
+
+
+def override_of(line: Line) -> str:
+    unit = "point" if line.amount == 1 else "points"
+    return f"set to {line.points} {unit}: {escaped(line.reason)} ({signed(line)})"
+
+
+def anchor(result: Result, test: Test) -> str:
+    return f"t{result.tests.index(test) + 1}"
+
+
+def link(result: Result, test: Test) -> str:
+    if not has_output(result, test):
+        return escaped(test.name)
+    return f'<a href="#{anchor(result, test)}">{escaped(test.name)}</a>'
+
+
+def section_name(result: Result, section: str) -> str:
+    title = result.sections.get(section)
+    return escaped(f"{section}, “{title}”" if title else section)
+
+
+def verdict(result: Result, test: Test) -> str:
+    state, run = state_of(result, test), result.run_of(test)
+    if state is State.FAILED and run is not None and run["verdict"] == "timeout":
+        return tag("timed out", state.tone)
+    return tag(state.value, state.tone)
+
+
+def details(result: Result, test: Test, applied: Applied) -> str:
+    """Renders the test's claim, what is unusual about its runs, and its override."""
+    lines = [escaped(test.claim)]
+    run = result.run_of(test)
+    if result.built and run is None:
+        lines.append(escaped(capital(result.outcomes[test.title].why)))
+    if run and state_of(result, test) is State.UNWRITTEN:
+        lines.append(escaped(run["message"]))
+    verdicts = [
+        repetition["verdict"]
+        for repetition in result.runs_of(test)
+        if repetition["attempt"].startswith(("graded", "again"))  # not the checks
+    ]
+    passed = verdicts.count("pass")
+    if len(verdicts) > 1 and passed < len(verdicts):
+        lines.append(f"{passed} of {len(verdicts)} runs passed.")
+    if test.title in applied.tests:
+        lines.append(capital(override_of(applied.tests[test.title])))
+    return "<br>".join(filter(None, lines))
+
+
+# --- failures ----------------------------------------------------------------
+
+
+def card(name: str, summary: str, body: str, is_open: bool) -> str:
+    """A link to `name` unfolds the card, since its target is inside."""
+    return (
+        f'<details class="card failure printed"{" open" if is_open else ""}>'
+        f'<summary>{summary}</summary><div id="{name}">{body}</div></details>'
+    )
+
+
+def cap_card(position: int, wrong: WrongAnswer) -> str:
+    body = f"<pre>{escaped(compiler_errors.without_host(wrong.message))}</pre>"
+    if wrong.again:
+        body += "<p>This command repeats the run, and explains it:</p>"
+        body += f"<pre>{escaped(wrong.again)}</pre>"
+    summary = f"<strong>Part {escaped(wrong.part)}: {escaped(wrong.why)}</strong>"
+    return card(f"cap{position}", summary, body, is_open=True)
+
+
+def failure_card(result: Result, test: Test, applied: Applied, is_open: bool) -> str:
+    run = result.run_of(test)
+    assert run is not None
+    place = f"Part {escaped(test.part)}"
+    if test.section:
+        place += f", section {section_name(result, test.section)}"
+    body = f'<p class="dim">{place}</p><p>{details(result, test, applied)}</p>'
+    if state_of(result, test) is State.NOT_JUDGED:
+        body += (
+            "<p>This test says nothing about the submission, since "
+            f"{escaped(result.outcomes[test.title].why)}. No points are given or taken "
+            "until it is graded again.</p>"
+        )
+    output = run["block"].strip("\n") or run["message"]
+    output = compiler_errors.without_host(OVERLOADED.sub("", output))
+    body += f"<pre>{escaped(textwrap.dedent(output))}</pre>{failure_pages.show(run)}"
+    summary = f'<span class="n">{verdict(result, test)}</span>'
+    summary += f"<strong>{escaped(test.name)}</strong>"
+    gist = compiler_errors.without_host(run["message"].partition("\n")[0])
+    gist = textwrap.shorten(gist, GIST_MAX, placeholder=" …")
+    summary += f'<span class="gist">{escaped(gist)}</span>'
+    return card(anchor(result, test), summary, body, is_open)
+
+
+def failures(result: Result, applied: Applied) -> list[str]:
+    cards = [cap_card(at, wrong) for at, wrong in enumerate(other_caps(result), 1)]
+    for at, test in enumerate(explained(result)):
+        cards.append(failure_card(result, test, applied, is_open=at == 0))
+    return ["<h2>What went wrong</h2>", *cards] if cards else []
+
+
+# --- all tests ---------------------------------------------------------------
+
+
+def points_of(tests: list[Test], score: Score) -> str:
+    """States the maximum only if it was not reached."""
+    earned = points.total_of([score.tests[test.title] for test in tests])
+    most = sum(test.points for test in tests)
+    return number(most) if number(earned) == number(most) else reached(earned, most)
+
+
+def section(result: Result, tests: list[Test], applied: Applied, score: Score) -> str:
+    name = tests[0].section
+    title = f"Section {name}" if name else "Other tests"
+    if name in result.sections:
+        title = f"{name} {result.sections[name]}"
+    counts = collections.Counter(state_of(result, test) for test in tests)
+    tags = [tag(f"{counts[s]} {s.value}", s.tone) for s in State if counts[s]]
+    rows = "".join(
+        f"<tr><td>{link(result, test)}<br>"
+        f'<span class="dim">{details(result, test, applied)}</span></td>'
+        f'<td class="n">{verdict(result, test)}</td>'
+        f'<td class="n">{points_of([test], score)}</td></tr>'
+        for test in tests
+    )
+    return (
+        f'<details class="section"><summary><span class="n">{points_of(tests, score)}'
+        f"</span>{escaped(title)} {' '.join(tags)}</summary>"
+        f"<table>{rows}</table></details>"
+    )
+
+
+def by_section(result: Result, applied: Applied, score: Score) -> Iterator[str]:
+    if result.tests:
+        yield '<h2 id="tests">All tests</h2>'
+    for part, group in itertools.groupby(in_order(result), lambda test: test.part):
+        tests = list(group)
+        yield (
+            f'<h3><span class="n dim">points</span>Part {escaped(part)}: '
+            f"{plural(len(tests), 'test')}</h3>"
+        )
+        for _, same in itertools.groupby(tests, lambda test: test.section):
+            yield section(result, list(same), applied, score)

@@ -1,0 +1,187 @@
+"""Writes the report for one student: DIR/pages/NAME.html.
+
+A page can be sent to the student as it is: it names no one outside the team, and
+links to no other page.
+"""
+import dataclasses
+import re
+import typing
+from pathlib import Path
+
+from grading.formats import datetimes
+from grading.formats.file_tree import first
+from grading.formats.people import letters
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.reports import (
+    compiler_errors,
+    derivation,
+    doubts,
+    outcomes,
+    student_summary,
+)
+from grading.gradebook.reports.markup import capital, escaped, header, moment, page
+from grading.gradebook.scoring.points import Score
+from grading.results import failure_pages
+from grading.results.results import Result
+from grading.support import findings
+from grading.support.findings import Step
+
+LISTED_MAX = 20  # ignored files
+CODE_MAX = 200_000  # characters shown per file
+# Only the instructor is told which submissions have the same files.
+PRIVATE = re.compile(r"identical to (?!the handout)")
+STYLE = Path(__file__).with_suffix(".css").read_text("utf-8")
+
+
+def handed_in(book: Book, result: Result) -> str:
+    """Says when the work was handed in; "" if nothing is known about that."""
+    if not result.date:
+        return "handed in late" if result.late else ""
+    late = ", late" if result.late else ""
+    if time := book.rated(result).upload.time:
+        return f"handed in {datetimes.said(time.astimezone(book.rules.zone))}{late}"
+    event = "handed in" if result.uploaded else "files of"
+    return f"{event} {moment(result.date)}{late}"
+
+
+def authors(book: Book, result: Result) -> str:
+    """Names everyone whose grade the page shows."""
+    team = book.members[result.name]
+    if len(team) == 1 and team[0].person.uid in book.rated(result).attempt.shown_owners:
+        return result.student
+    return " · ".join(sorted((grade.person.name for grade in team), key=letters))
+
+
+def heading(book: Book, result: Result) -> str:
+    rated = book.rated(result)
+    facts = []
+    if rated.due:
+        extended = " (extended)" if rated.due != book.rules.due else ""
+        facts.append(f"due {datetimes.said(rated.due)}{extended}")
+    facts.append(handed_in(book, result))
+    if book.rules.free_days:
+        facts.append(f"late days left: {rated.left - rated.free}")
+    return header([book.course, result.title], authors(book, result), facts)
+
+
+def not_checked(result: Result) -> list[str]:
+    """Names all checks that were left out, unless the notes do."""
+    needless = [
+        f"{Step[omission.step].value} of part {omission.part}"
+        for omission in result.omitted
+        if omission.finding == findings.NOT_RUN
+    ]
+    sentences = [text for text in result.not_checked if text not in result.notes]
+    if needless:
+        sentences.append(f"not needed for these points: {', '.join(needless)}")
+    return sentences
+
+
+def failure(result: Result) -> list[str]:
+    """Explains why no test ran, if none did."""
+    if result.rejected is not None:
+        return [
+            "<h2>The submission could not be graded</h2>",
+            f"<p>{escaped(result.rejected)}</p>",
+        ]
+    if result.built or not result.outcomes:
+        return []
+    why = next(iter(result.outcomes.values())).why or "it was not run"
+    return [
+        f"<h2>{escaped(capital(why))}</h2>",
+        '<pre class="source">'
+        f"{escaped(compiler_errors.summary(result.build_log))}</pre>",
+    ]
+
+
+# --- files -------------------------------------------------------------------
+
+
+def code(paths: typing.Iterable[str]) -> str:
+    return ", ".join(f"<code>{escaped(path)}</code>" for path in paths)
+
+
+def files(result: Result) -> list[str]:
+    notes = " ".join(result.notes)  # the page shows them already
+    missing = [path for path in result.missing if path not in notes]
+    items = [
+        f"{code([old])} was graded as {code([new])}"
+        for old, new in result.renamed.items()
+        if old not in notes
+    ]
+    if missing:
+        items.append(f"Missing, so the handout's are used: {code(missing)}")
+    items.append(f"Graded: {code(result.taken) or 'nothing'}")
+    if result.given:
+        items.append(
+            f"{result.given} files come with the handout; their "
+            "original versions were used"
+        )
+    if result.ignored:
+        items.append(
+            "Not used: " + first([code([path]) for path in result.ignored], LISTED_MAX)
+        )
+    return [
+        "<h2>Files</h2>",
+        "<ul>" + "".join(f"<li>{item}</li>" for item in items) + "</ul>",
+    ]
+
+
+def listings(result: Result) -> typing.Iterator[str]:
+    """Renders the graded code, with the line numbers that failures cite."""
+    for path, text in result.code.items():
+        lines = re.split(r"\r?\n", text[:CODE_MAX].rstrip())
+        shown = "\n".join(f"{at:4}  {line}" for at, line in enumerate(lines, 1))
+        rest = "\n(the rest is not shown)" if len(text) > CODE_MAX else ""
+        yield (
+            f'<details class="listing"><summary>{code([path])}</summary>'
+            f'<pre class="source">{escaped(shown)}{rest}</pre></details>'
+        )
+
+
+def footer(result: Result) -> str:
+    graded = f"graded {moment(result.graded)}"
+    if result.release:
+        graded += f", with the tests of {result.release_name}"
+    sentences = [graded, *not_checked(result)]
+    if result.machine is not None and result.machine >= 1.05:
+        sentences.append(
+            f"all time limits were {result.machine:.2g} times as long as usual, "
+            "since the grading machine runs many tests at the same time"
+        )
+    text = "".join(f"<p>{escaped(capital(sentence))}.</p>" for sentence in sentences)
+    return f"<footer>{text}</footer>"
+
+
+def notes(result: Result) -> list[str]:
+    shown = [note for note in result.notes if not PRIVATE.search(note)]
+    if not shown:
+        return []
+    return ["<h2>Notes</h2>", *(f"<p>{escaped(capital(note))}</p>" for note in shown)]
+
+
+def of_class(book: Book, result: Result, score: Score) -> bytes:
+    """Renders the page with the class's deadline and `reveal` setting."""
+    team, rated = book.members[result.name], book.rated(result)
+    applied, derived = team[0].applied, derivation.lines(book, team[0], team)
+    score = doubts.for_student(book, result, score)
+    result = dataclasses.replace(book.for_student(result), late=rated.is_late)
+    body = [
+        heading(book, result),
+        student_summary.overview(result, applied, score, derived),
+        *failure(result),
+        *notes(result),
+        *outcomes.failures(result, applied),
+        *outcomes.by_section(result, applied, score),
+        *files(result),
+        *listings(result),
+        footer(result),
+    ]
+    scripts = {run["page_script"] for run in result.runs if run.get("page")}
+    return page(
+        f"{authors(book, result)}: {result.title}",
+        body,
+        STYLE + failure_pages.STYLE,
+        failure_pages.OPEN if scripts else "",
+        sorted(scripts),
+    )

@@ -1,0 +1,220 @@
+"""Renders the top of a student's report: the points, why not more, and what to do."""
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from grading.gradebook.reports import doubts, outcomes
+from grading.gradebook.reports.markup import bar, capital, escaped, tag
+from grading.gradebook.reports.outcomes import State, reached, signed
+from grading.gradebook.scoring import points
+from grading.gradebook.scoring.overrides import Applied
+from grading.gradebook.scoring.points import Score, number
+from grading.results.results import Result, Test
+from grading.support.text import plural
+
+SECTIONS_MAX = 4  # that a reason names
+CAUSES = {
+    State.FAILED: "failed",
+    State.UNWRITTEN: "reached code that is not written yet",
+    State.NOT_RUN: "could not be run",
+    State.NOT_JUDGED: "could not be judged",
+    State.PASSED: "passed, but must be graded again",
+}
+
+
+class Reason(NamedTuple):
+    """A step from the maximum to the student's total."""
+
+    html: str
+    change: float | None  # None: not known yet
+
+
+def difference(after: float | None, before: float | None) -> float | None:
+    if after is None or before is None:
+        return None
+    return round(after - before, 2)
+
+
+def earned_by(tests: list[Test], score: Score) -> float | None:
+    return points.total_of([score.tests[test.title] for test in tests])
+
+
+def lost_by(tests: list[Test], score: Score) -> float | None:
+    return difference(earned_by(tests, score), sum(test.points for test in tests))
+
+
+def label(score: Score, part: str) -> str:
+    # The blank makes capital() take a single word for a sentence.
+    return escaped(capital(score.label(part) + " ").strip())
+
+
+# --- why not more ------------------------------------------------------------
+
+
+def place_of(tests: list[Test]) -> str:
+    """Names the tests' sections or, if that is not short and exact, their parts."""
+    noun, names = "section", list(dict.fromkeys(test.section for test in tests))
+    if len(names) > SECTIONS_MAX or "" in names:
+        noun, names = "part", list(dict.fromkeys(test.part for test in tests))
+    if len(names) > 1:
+        noun += "s"
+    return escaped(f"{noun} {', '.join(names)}")
+
+
+def of_tests(result: Result, applied: Applied, score: Score) -> Iterator[Reason]:
+    by_state: dict[State, list[Test]] = {state: [] for state in CAUSES}
+    for test in outcomes.in_order(result):
+        if test.title not in applied.tests and score.tests[test.title] != test.points:
+            by_state[outcomes.state_of(result, test)].append(test)
+    for state, tests in by_state.items():
+        if tests:
+            text = f"{plural(len(tests), 'test')} {CAUSES[state]}, in {place_of(tests)}"
+            causes = {result.outcomes[test.title].why for test in tests}
+            if len(causes) == 1 and "" not in causes:
+                text += f": {escaped(causes.pop())}"
+            yield Reason(text, lost_by(tests, score))
+    for test in result.tests:
+        if test.title in applied.tests:
+            decision = outcomes.override_of(applied.tests[test.title])
+            yield Reason(f"“{escaped(test.name)}” {decision}", lost_by([test], score))
+
+
+def of_parts(result: Result, score: Score) -> Iterator[Reason]:
+    for part, earned in score.parts.items():
+        remark = escaped(capital(score.part_remarks.get(part, "")))
+        most = score.most_parts[part]
+        tested = earned_by([test for test in result.tests if test.part == part], score)
+        if remark:
+            yield Reason(remark, difference(earned, tested))
+        elif part in score.manual and earned != most:
+            text = f"{label(score, part)}, graded by the staff"
+            yield Reason(text, difference(earned, most))
+        elif earned is None and tested is not None:
+            yield Reason(f"{label(score, part)} is not fully checked yet", None)
+
+
+def of_total(score: Score) -> Iterator[Reason]:
+    before = points.total_of(list(score.parts.values()))
+    for line, total in score.changes:
+        text = escaped(capital(points.sentence(line, total)))
+        text += f' <span class="dim">({signed(line)})</span>'
+        is_comment = bool(line.sign) and not line.amount
+        yield Reason(text, 0 if is_comment else difference(total, before))
+        before = total
+
+
+def amount(change: float | None) -> str:
+    if change is None:
+        return "?"
+    if change == 0:
+        return ""
+    return f"+{number(change)}" if change > 0 else f"−{number(-change)}"
+
+
+def why(result: Result, applied: Applied, score: Score) -> str:
+    reasons = [
+        *of_tests(result, applied, score),
+        *of_parts(result, score),
+        *of_total(score),
+    ]
+    rows = "".join(
+        f'<tr><td>{reason.html}</td><td class="n">{amount(reason.change)}</td></tr>'
+        for reason in reasons
+    )
+    is_full = result.built and score.total == score.most
+    title = "Full points" if is_full else "Why not more"
+    if not rows:
+        text = "Every test passed." if result.built else "No test could be run."
+        return f"<h2>{title}</h2><p>{text}</p>"
+    return f"<h2>{title}</h2><table>{rows}</table>"
+
+
+# --- what to do --------------------------------------------------------------
+
+
+def about_failure(result: Result, test: Test) -> str:
+    text = f"Start with {outcomes.link(result, test)}."
+    if test.section:
+        text += f" Reread section {outcomes.section_name(result, test.section)}."
+    if test.hidden:
+        return text + " Your handout lacks this test, so try cases of your own."
+    return text + " Then repeat the failure with the command in the test's output."
+
+
+def about_code(result: Result) -> Iterator[str]:
+    if result.rejected is not None:
+        yield "Read below why your upload was not graded, and contact the staff."
+        return
+    states = {test.title: outcomes.state_of(result, test) for test in result.tests}
+    if not result.built:
+        yield (
+            "Fix the first error below. Before you hand in again, check that "
+            "<code>make test</code> builds your code."
+        )
+    elif State.NOT_RUN in states.values():
+        yield 'See under <a href="#tests">All tests</a> why some could not be run.'
+    failed = [t for t in outcomes.explained(result) if states[t.title] is State.FAILED]
+    if failed:
+        yield about_failure(result, min(failed, key=lambda test: test.hidden))
+    elif State.FAILED in states.values():
+        yield 'See under <a href="#tests">All tests</a> why tests failed.'
+    if outcomes.other_caps(result):
+        yield 'Read about <a href="#cap1">the run that limits your points</a>.'
+    stubs = [t for t in outcomes.in_order(result) if states[t.title] is State.UNWRITTEN]
+    if stubs:
+        yield f"Write the missing code, starting with {place_of(stubs[:1])}."
+
+
+def advice(result: Result, score: Score) -> str:
+    steps = list(about_code(result))
+    if score.doubt or score.total is None:
+        steps.append("Wait for the final report: the staff has not finished grading.")
+    elif not steps and score.total != score.most:
+        steps.append("The tests found nothing to fix. Ask the staff about deductions.")
+    elif not steps:
+        steps.append("There is nothing to fix.")
+    return "<h2>What to do</h2>" + "".join(f"<p>{step}</p>" for step in steps)
+
+
+# --- the points --------------------------------------------------------------
+
+
+def total(score: Score) -> str:
+    text = f'<p class="total">{reached(score.total, score.most)} points</p>'
+    if score.doubt:
+        text += tag(capital(doubts.NOT_FINAL), "warn")
+    known = [part for part, earned in score.parts.items() if earned is not None]
+    if score.total is None and known:
+        earned = points.total_of([score.parts[part] for part in known])
+        most = sum(score.most_parts[part] for part in known)
+        text += f"<p>The parts graded so far have {reached(earned, most)}.</p>"
+    return text
+
+
+def parts(score: Score, derived: Sequence[str]) -> str:
+    rows = "".join(
+        f"<tr><td>{label(score, part)}</td><td>{bar(score.parts[part], most)}</td>"
+        f'<td class="n">{reached(score.parts[part], most)}</td></tr>'
+        for part, most in score.most_parts.items()
+    )
+    steps = "".join(f"<li>{escaped(capital(line))}</li>" for line in derived)
+    return (
+        f"<table>{rows}</table><details><summary>How the grade was computed</summary>"
+        f"<ul>{steps}</ul></details>"
+    )
+
+
+def overview(
+    result: Result, applied: Applied, score: Score, derived: Sequence[str]
+) -> str:
+    """derived: the steps of the grade's computation."""
+    cards = {
+        "points": total(score),
+        "why": why(result, applied, score),
+        "advice": advice(result, score),
+        "parts": parts(score, derived),
+    }
+    sections = "\n".join(
+        f'<section class="card" id="{name}">{html}</section>'
+        for name, html in cards.items()
+    )
+    return f'<div class="overview">{sections}</div>'

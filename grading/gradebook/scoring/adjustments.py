@@ -1,0 +1,100 @@
+"""Applies the late penalty, overrides and manual points to one attempt."""
+import dataclasses
+
+from grading.gradebook.scoring import overrides, points, rules
+from grading.gradebook.scoring.grades import Deadline, Decision, Rated
+from grading.gradebook.scoring.overrides import Applied, Line
+from grading.gradebook.scoring.points import Score
+from grading.support.errors import Fatal
+
+LATE_POLICY = "late policy"  # signs the penalty on a student's page
+
+
+@dataclasses.dataclass
+class Adjusted:
+    score: Score
+    applied: Applied
+    free_days: int  # that the attempt spends
+    decided_total: float | None  # None: unknown, or the attempt is unreadable
+    errors: list[str]  # about lines that do not fit the attempt's tests
+
+
+def score(rated: Rated, lines: list[Decision], deadline: Deadline) -> Adjusted:
+    """lines: the team's overrides and manual points."""
+    collected = Collector(rated, deadline)
+    collected.add_all(lines)
+    applied, result = collected.applied, rated.attempt.result
+    of_total = applied.total
+
+    applied.total = penalty(rated, deadline.source) + of_total
+    total = points.score(result, applied, deadline.manual)
+    free_days = rules.free_days_spent(rated, total.total)
+    if free_days != rated.free:  # the penalty's text names the free days
+        without_free_days = dataclasses.replace(rated, free=free_days)
+        applied.total = penalty(without_free_days, deadline.source) + of_total
+        total = points.score(result, applied, deadline.manual)
+    decided_total = total.total if points.is_decided(result, total) else None
+    return Adjusted(total, applied, free_days, decided_total, collected.errors)
+
+
+def penalty(rated: Rated, source: str) -> list[Line]:
+    """Rule 6: returns the penalty as an override of the total, if there is one."""
+    if not rated.days:
+        return []
+    line = Line(where=source, reason=rated.words, by=LATE_POLICY)
+    if rated.is_too_late:
+        return [line]  # sets the total to 0
+    return [line._replace(sign="-", amount=rated.percent, percent=True)]
+
+
+class Collector:
+    """Collects a team's lines. A line that repeats a teammate's counts once."""
+
+    def __init__(self, rated: Rated, deadline: Deadline) -> None:
+        self.attempt = rated.attempt
+        self.manual_max = sum(deadline.manual.values())
+        self.applied = Applied()
+        self.errors: list[str] = []
+        # The people whom the first line with this content, or item, is about.
+        self._first_about: dict[object, tuple[str, ...] | None] = {}
+
+    def add_all(self, decisions: list[Decision]) -> None:
+        for decision in decisions:
+            if decision.kind == "override":
+                self._add_line(decision.value, decision)
+        manual = [decision for decision in decisions if decision.kind == "manual"]
+        for decision in sorted(manual, key=self._is_about_a_partner):
+            comment = Line(decision.where, sign="+", reason=decision.value.comment)
+            if comment.reason:
+                self._add_line(comment, decision)
+            for item, amount in decision.value.points.items():
+                self._add_manual(item, amount, decision)
+
+    def _is_about_a_partner(self, decision: Decision) -> bool:
+        return not decision.is_about(self.attempt.owners)
+
+    def _is_first(self, content: object, decision: Decision) -> bool:
+        """Whether no earlier line about other people had this content."""
+        people = decision.people
+        return self._first_about.setdefault(content, people) == people
+
+    def _add_line(self, line: Line, decision: Decision) -> None:
+        content = line.test, line.points, line.reason, decision.is_personal
+        if decision.people and not self._is_first(content, decision):
+            return
+        try:
+            result = self.attempt.result
+            overrides.apply_line(line, result, self.applied, self.manual_max)
+        except Fatal as error:
+            self.errors.append(str(error))
+
+    def _add_manual(self, item: str, amount: float, decision: Decision) -> None:
+        is_about_same_people = self._is_first(item, decision)
+        if self.applied.manual.setdefault(item, amount) == amount:
+            return
+        self.applied.manual_differs = True
+        if is_about_same_people:
+            self.errors.append(
+                f"{decision.where}: an earlier entry gives "
+                f"{self.attempt.result.student} a different score for {item}"
+            )

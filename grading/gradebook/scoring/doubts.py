@@ -1,0 +1,442 @@
+"""Finds the reason why a grade may be wrong, and must not be exported yet.
+
+docs/reference/doubts.md has tables of these doubts and their remedies.
+"""
+import collections
+import datetime
+from os.path import basename
+
+from grading.gradebook.scoring import outdated, points, rules
+from grading.gradebook.scoring.dating import Dating
+from grading.gradebook.scoring.grades import (
+    DRAFT,
+    Attempt,
+    Deadline,
+    Doubt,
+    Grade,
+    ListedExtension,
+    Rated,
+    Ungraded,
+)
+
+# Work that may have no grade yet.
+WITHDRAWING = "`withdraw` was interrupted: run it again for download {number}"
+WAITING = "not graded yet"
+LISTED = (
+    "a roster shows an upload that is not graded: grade a new download, or use "
+    "`confirm` if the upload is gone"
+)
+HISTORY = (
+    "Gradescope's history shows an upload that may count: activate it and grade a "
+    "new download, or use `confirm`"
+)
+CAME_AGAIN = (
+    "the files of an earlier attempt came again: grade a new download with a "
+    "fresh --roster"
+)
+UNCLEAR = "may own a submission: see who.csv"
+GROUPS = "may be in a group: pass the list of groups with --roster"
+STRANGERS = "a submission matches no student: see who.csv"
+ONLY_DRAFT = (
+    "the work is a draft that was never submitted: accept it with `confirm`, or set "
+    "its total to 0"
+)
+EXTENDED = "the extension has not ended"
+
+# Lateness.
+EXTENSION_SHORTENED = (
+    "an earlier roster showed a longer extension: add it to late.csv, or use "
+    "`confirm` if it was revoked"
+)
+EXTENSION_IMPLIED = (
+    "the roster shows less lateness than the due date gives: add the extension to "
+    "late.csv, or use `confirm` if there is none"
+)
+EXTENSION_UNKNOWN = "the roster's extension is not understood: add it to late.csv"
+ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
+DAYS_UNKNOWN = "days late are unknown: enter the upload's time in late.csv"
+WHICH_UPLOAD = ", for {attempt}, whose files were uploaded before {limit:%F %R}"
+TIME_IS_LATE = "{line} has a time after the download: correct it, or use `confirm`"
+TIME_IS_EARLY = (
+    "{line} has a time before the due date, but the upload is marked late: correct "
+    "it, or use `confirm`"
+)
+FREE_UNKNOWN = "its late days depend on {earlier}"
+
+# Decisions.
+OUTDATED = "{lines} may be outdated, since {changes}: correct it, or use `confirm`"
+MANUAL_DIFFERS = "manual.csv has different points for the team, and no row for a member"
+LOCKED = (
+    "Moodle's gradebook locks or overrides the grade: if it has other points, set "
+    "them as the total; then use `confirm`"
+)
+
+
+class Doubts:
+    """Checks the grades of one deadline."""
+
+    def __init__(self, deadline: Deadline, dating: Dating) -> None:
+        self.deadline = deadline
+        self.rules = deadline.rules
+        self.dating = dating
+        self.ungraded_of: dict[str, list[Ungraded]] = collections.defaultdict(list)
+        for upload in deadline.ungraded:
+            for uid in upload.members:
+                self.ungraded_of[uid].append(upload)
+
+    def check(self, grade: Grade) -> None:
+        """Sets the grade's doubts. A doubt about which work there is stands alone,
+        since its remedy may change all the others."""
+        grade.ungraded = [
+            upload
+            for upload in self.ungraded_of[grade.person.uid]
+            if self.may_count(upload, grade)
+        ]
+        work = self.about_work(grade)
+        if work:
+            doubts, free_days = [work], [work]
+        elif grade.counted is None:
+            doubts = free_days = all_of(self.about_waiting_for(grade))
+        else:
+            doubts, free_days = self.about_counted(grade)
+        grade.doubts = doubts if work else doubts + all_of(self.about_lock(grade))
+        # Work within an extension spends no free day.
+        grade.free_days_doubt = next((d for d in free_days if d.text != EXTENDED), None)
+
+    def about_counted(self, grade: Grade) -> tuple[list[Doubt], list[Doubt]]:
+        """Returns the doubts about a grade that has an attempt, and those about the
+        free days that it spends."""
+        checker = outdated.Checker(grade, self.deadline, self.dating)
+        extension = self.about_due_date(grade, checker.rivals)
+        time = self.about_time(grade, is_picked=checker.pick is not None)
+        lines = of_lines(checker.lines())
+        free_days = self.about_free_days(checker.counted, checker.rivals)
+        blank = about_blank(grade)
+        if total_is_final(grade, checker):
+            doubts, draft = all_of(extension, lines), None
+        else:
+            draft = about_draft(checker)
+            doubts = all_of(draft, extension, time, lines, free_days, blank)
+            doubts += all_of(about_manual(grade))
+
+        if not may_be_late(grade.attempts):
+            return doubts, all_of(time, lines if checker.dating_lines() else None)
+        if not self.total_decides_free_days(grade):
+            blank = None
+        return doubts, all_of(draft, extension, time, lines, free_days, blank)
+
+    def about_lock(self, grade: Grade) -> Doubt | None:
+        """If all grades are locked, the cause is the same: the assignment is."""
+        uid = grade.person.uid
+        if uid not in self.deadline.locked:
+            return None
+        evidence = f"{uid} locked at {points.number(grade.points)}"
+        if self.deadline.are_all_locked:
+            evidence = "all locked"
+        if evidence in self.deadline.dismissed:
+            return None
+        return Doubt(LOCKED, evidence=(evidence,))
+
+    def total_decides_free_days(self, grade: Grade) -> bool:
+        """Late work spends free days only if it earns something (rule 5). And the
+        best attempt may turn out to be a late one, once this one is judged."""
+        assert grade.counted is not None and grade.score is not None
+        is_judged = points.score(grade.counted.attempt.result).total is not None
+        may_lose = self.rules.attempt == "best" and not is_judged
+        if any(grade.score.parts.values()):
+            return may_lose and len(grade.attempts) > 1
+        return may_lose or bool(grade.counted.days)
+
+    # --- work that has no grade ---
+
+    def about_work(self, grade: Grade) -> Doubt | None:
+        if self.deadline.withdrawing:
+            return Doubt(WITHDRAWING.format(number=self.deadline.withdrawing[0]))
+        if dispute := self.deadline.disputes.get(grade.person.uid):
+            return dispute
+        for text in WAITING, LISTED, HISTORY:
+            uploads = [upload for upload in grade.ungraded if upload.doubt == text]
+            if uploads:
+                return Doubt(text, evidence=tuple(upload.id for upload in uploads))
+        if reason := self.deadline.unknown.get(grade.person.uid):
+            return Doubt(reason)
+        return about_repeated_files(grade, self.deadline.dismissed)
+
+    def may_count(self, upload: Ungraded, grade: Grade) -> bool:
+        """Whether an upload that is not graded could change the grade."""
+        attempts = [rated.attempt for rated in grade.attempts]
+        if upload.time and any(is_at(one.time, upload.time) for one in attempts):
+            return upload.doubt == WAITING  # or an `uploaded` line has claimed it
+        if upload.doubt == HISTORY and not is_behind_barred(upload, grade):
+            return False
+        if grade.counted is None or grade.counted.attempt.is_empty:
+            return True
+        if upload.is_draft and not grade.counted.barred:
+            return False
+        return self.may_replace(upload, grade)
+
+    def may_replace(self, upload: Ungraded, grade: Grade) -> bool:
+        """Whether the upload could count instead of the attempt that does."""
+        assert grade.counted is not None
+        if self.is_too_late(upload, grade.due):
+            return matters_although_too_late(upload, grade)
+        if self.dating.picked([rated.attempt for rated in grade.attempts]):
+            return not upload.is_before(grade.attempts[-1].upload)
+        if self.rules.attempt == "best" or grade.counted.barred:
+            return True
+        return not upload.is_before(grade.counted.upload)
+
+    def is_too_late(self, upload: Ungraded, due: datetime.datetime | None) -> bool:
+        """Whether it is so even with all free days, and any listed extension."""
+        if due is None or upload.time is None or self.listed_for(upload.members):
+            return False
+        days = self.rules.days_late(due, upload.time)
+        return rules.penalty_percent(self.rules, days, self.rules.free_days) == 100
+
+    def about_waiting_for(self, grade: Grade) -> Doubt | None:
+        """A student without work may still hand in during an extension."""
+        due, now = grade.due, self.deadline.now
+        if due is None:
+            return None
+        if due != self.rules.due and self.rules.days_late(due, now) == 0:
+            return Doubt(EXTENDED)
+        return self.about_extension(grade, now)
+
+    # --- lateness ---
+
+    def about_due_date(self, grade: Grade, rivals: list[Rated]) -> Doubt | None:
+        assert grade.counted is not None
+        if grade.counted.attempt.is_empty and (doubt := self.about_waiting_for(grade)):
+            return doubt
+        return self.about_extension(grade, None) if may_be_late(rivals) else None
+
+    def about_time(self, grade: Grade, is_picked: bool) -> Doubt | None:
+        assert grade.counted is not None
+        if not is_picked and self.is_tied(grade):
+            return Doubt(ORDER_UNKNOWN)
+        for rated in grade.attempts:
+            if self.follows_its_download(rated, grade):
+                return self.days_unknown(rated.attempt)
+        if self.lacks_time(grade.counted, grade):
+            return self.days_unknown(grade.counted.upload)
+        impossible = (self.about_late_time(rated.attempt) for rated in grade.attempts)
+        return first_of(*impossible, self.about_early_time(grade.counted.upload))
+
+    def days_unknown(self, upload: Attempt) -> Doubt:
+        """If there is a later upload, the course system shows the time of that one."""
+        text = DAYS_UNKNOWN
+        if upload.downloaded and (upload.not_after or self.has_later_upload(upload)):
+            limit = upload.downloaded.astimezone(self.rules.zone)
+            text += WHICH_UPLOAD.format(attempt=upload.label, limit=limit)
+        return Doubt(text, untimed=upload.label)
+
+    def has_later_upload(self, upload: Attempt) -> bool:
+        """Whether an upload that is not graded followed this one's first download."""
+        assert upload.downloaded is not None
+        others = (other for uid in upload.members for other in self.ungraded_of[uid])
+        return any(other.time and other.time > upload.downloaded for other in others)
+
+    def follows_its_download(self, rated: Rated, grade: Grade) -> bool:
+        """Whether a line puts an upload after the download that had it. The line is
+        then about the second upload of the same files."""
+        attempt = rated.attempt
+        if attempt.not_after is None:
+            return False
+        if attempt.time is not None and attempt.time > attempt.not_after:
+            return True
+        if grade.due is None or rated.days is None:
+            return False
+        return rated.days > self.rules.days_late(grade.due, attempt.not_after)
+
+    def about_late_time(self, upload: Attempt) -> Doubt | None:
+        """Finds a typo in an `uploaded` line: no upload follows its own grading."""
+        line = self.dating.line_for(upload)
+        if line is None or line.kind != "uploaded" or upload.is_empty:
+            return None
+        evidence = f"{upload.label} at {line.value:%F %R}"
+        if evidence in self.deadline.dismissed:
+            return None
+        if not 0 < upload.result.seen.last < line.value.timestamp():
+            return None
+        text = TIME_IS_LATE.format(line=basename(line.where))
+        return Doubt(text, evidence=(evidence,))
+
+    def about_early_time(self, upload: Attempt) -> Doubt | None:
+        """Finds a typo in an `uploaded` line."""
+        line, due = self.dating.line_for(upload), self.rules.due
+        if line is None or line.kind != "uploaded" or not upload.result.late:
+            return None
+        evidence = f"{upload.label} at {line.value:%F %R}"
+        if due is None or line.value >= due or evidence in self.deadline.dismissed:
+            return None
+        if line.basis and line.basis.due and line.value.timestamp() > line.basis.due:
+            return None  # the due date has moved since
+        text = TIME_IS_EARLY.format(line=basename(line.where))
+        return Doubt(text, evidence=(evidence,))
+
+    def listed_for(self, team: list[str]) -> list[ListedExtension]:
+        return [one for one in self.deadline.other_extensions if one.uid in team]
+
+    def is_within_grace(self, listed: ListedExtension, due: datetime.datetime) -> bool:
+        """Such evidence of an extension matters only for a late upload."""
+        if listed.doubt != EXTENSION_IMPLIED or listed.end is None:
+            return False
+        return not self.rules.days_late(due, listed.end)
+
+    def about_extension(
+        self, grade: Grade, now: datetime.datetime | None
+    ) -> Doubt | None:
+        """now: if given, an extension that ended before it does not matter."""
+        team = self.deadline.team_of(grade)
+        listed = self.listed_for(team)
+        if grade.due is None or not listed:
+            return None
+        lines = self.deadline.decisions.about(team, "due")
+        has_own_line = any(line.key for line in lines)
+        if any(one.end is None for one in listed) and not has_own_line:
+            return Doubt(EXTENSION_UNKNOWN)
+        limit = max(grade.due, now) if now else grade.due
+        longer = [one for one in listed if one.end and one.end > limit]
+        if not any(rated.days for rated in grade.attempts):
+            longer = [one for one in longer if not self.is_within_grace(one, grade.due)]
+        if not longer:
+            return None
+        return Doubt(longer[0].doubt, evidence=tuple(one.id for one in longer))
+
+    def is_tied(self, grade: Grade) -> bool:
+        """Whether the latest attempt shares its position with other files."""
+        assert grade.counted is not None
+        if self.rules.attempt != "latest":
+            return False
+        counted = grade.counted.attempt
+        position = rules.positions([rated.attempt for rated in grade.attempts])
+        return any(
+            position[rated.attempt] == position[counted]
+            and not rules.has_same_files(rated.attempt, counted)
+            for rated in rules.candidates(grade.attempts)
+        )
+
+    def lacks_time(self, counted: Rated, grade: Grade) -> bool:
+        """Whether the attempt's time is unknown, although it matters. Work is
+        taken to be on time only if nothing says anything about lateness."""
+        upload = counted.upload
+        attempts = [rated.attempt for rated in grade.attempts]
+        if is_unplaced(upload, attempts) and not self.dating.picked(attempts):
+            return True  # a `days` line does not say whether it is the latest
+        if self.dating.line_for(upload) or self.dating.line_for(counted.attempt):
+            return False
+        if counted.days is not None or not self.rules.charge:
+            return False
+        if upload.result.late or upload.result.uploaded:
+            return True
+        if any(self.dating.line_for(attempt) for attempt in attempts):
+            return True
+        return self.deadline.has_listed_times and not upload.by_hand
+
+    def about_free_days(self, counted: Rated, rivals: list[Rated]) -> Doubt | None:
+        """Only days that are known to be late cost free days. If unknown ones
+        matter, about_time() has the doubt."""
+        if not self.rules.percent_a_day or not any(rated.days for rated in rivals):
+            return None
+        for uid in counted.attempt.members:
+            if earlier := self.deadline.unsure.get(uid):
+                return Doubt(FREE_UNKNOWN.format(earlier=earlier), cause=earlier)
+        return None
+
+
+def is_behind_barred(upload: Ungraded, grade: Grade) -> bool:
+    """On Gradescope a student chooses the active upload. The others matter only
+    if a later one can earn no points."""
+    return any(one.barred and upload.is_before(one.attempt) for one in grade.attempts)
+
+
+def matters_although_too_late(upload: Ungraded, grade: Grade) -> bool:
+    """Its history may name an upload that is in time. And if all attempts are
+    too late, the latest counts (rule 1), even if an earlier one was given points."""
+    assert grade.counted is not None
+    if upload.has_history:
+        return True
+    if not grade.counted.is_too_late or not grade.points:
+        return False
+    return not upload.is_before(grade.counted.upload)
+
+
+def is_unplaced(upload: Attempt, attempts: list[Attempt]) -> bool:
+    """Whether an upload has no position among attempts that have times."""
+    if upload.time or upload.not_after or upload.result.upload or upload.by_hand:
+        return False
+    return any(attempt.time for attempt in attempts)
+
+
+def may_be_late(attempts: list[Rated]) -> bool:
+    return any(rated.days != 0 for rated in attempts)
+
+
+def first_of(*doubts: Doubt | None) -> Doubt | None:
+    return next((doubt for doubt in doubts if doubt), None)
+
+
+def all_of(*doubts: Doubt | None) -> list[Doubt]:
+    return [doubt for doubt in doubts if doubt]
+
+
+def about_draft(checker: outdated.Checker) -> Doubt | None:
+    if checker.counted.barred != DRAFT or checker.pick is not None:
+        return None
+    if any(line.sets_total for line in checker.grade.decisions):
+        return None  # if it was set for other files, the line is in doubt
+    return Doubt(ONLY_DRAFT, evidence=(rules.acceptance(checker.counted.attempt),))
+
+
+def is_at(time: datetime.datetime | None, other: datetime.datetime) -> bool:
+    """Lists may leave out the seconds."""
+    return time is not None and time.timestamp() // 60 == other.timestamp() // 60
+
+
+def about_repeated_files(grade: Grade, dismissed: list[str]) -> Doubt | None:
+    """A download without its list has the files of an attempt that is not the
+    latest. It may be an old download, or the student uploaded them again."""
+    uploads = [rated.attempt for rated in grade.attempts if not rated.like]
+    for attempt in uploads:
+        evidence = f"{attempt.label} again at {attempt.result.seen.last}"
+        if not attempt.came_again or evidence in dismissed:
+            continue
+        is_in_last_download = all(
+            other.result.seen.last <= attempt.result.seen.last
+            for other in uploads
+            if other.owners == attempt.owners
+        )
+        if is_in_last_download and not rules.has_same_files(attempt, uploads[-1]):
+            return Doubt(CAME_AGAIN, evidence=(evidence,))
+    return None
+
+
+def of_lines(lines: outdated.Lines) -> Doubt | None:
+    if not lines:
+        return None
+    places = dict.fromkeys(basename(line.where) for line in lines)
+    changes = dict.fromkeys(change.text for change in lines.values())
+    text = OUTDATED.format(lines=", ".join(places), changes=", and ".join(changes))
+    return Doubt(text, lines={line.key: change.facts for line, change in lines.items()})
+
+
+def about_blank(grade: Grade) -> Doubt | None:
+    assert grade.result is not None and grade.score is not None
+    text = points.why_blank(grade.result, grade.score)
+    return Doubt(text) if text else None
+
+
+def about_manual(grade: Grade) -> Doubt | None:
+    has_total = any(line.sets_total for line in grade.decisions)
+    if grade.applied.manual_differs and not has_total:
+        return Doubt(MANUAL_DIFFERS)
+    return None
+
+
+def total_is_final(grade: Grade, lines: outdated.Checker) -> bool:
+    """Whether the instructor has set the total of the only attempt that can
+    count. Then its upload time and free days do not matter."""
+    if len(lines.rivals) > 1:
+        return False
+    totals = [line for line in grade.decisions if line.sets_total]
+    return bool(totals) and not lines.change_of_work(totals[-1])

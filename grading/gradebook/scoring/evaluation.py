@@ -1,0 +1,252 @@
+"""Computes each person's grade for one deadline, and how it came about.
+
+grade() is a function of the Deadline alone: the people, their attempts, the
+instructor's decisions and the late rules. It applies the rules of rules.py in
+order, and then looks for doubts. Reports only print its output.
+"""
+import collections
+import dataclasses
+import datetime
+from collections.abc import Iterable
+
+from grading.formats.submission_names import name_of
+from grading.gradebook.scoring import adjustments, outdated, rules
+from grading.gradebook.scoring.dating import Dating
+from grading.gradebook.scoring.doubts import Doubts
+from grading.gradebook.scoring.grades import (
+    DRAFT,
+    TOO_LATE,
+    UNREADABLE,
+    Attempt,
+    Deadline,
+    Decision,
+    Grade,
+    Rated,
+)
+
+
+def grade(deadline: Deadline) -> tuple[dict[str, Grade], list[str]]:
+    """Returns grades by uid, and errors for decisions that fit no test. Each
+    decision that depends on an attempt has its basis afterwards."""
+    evaluation = Evaluation(deadline)
+    grades = {uid: Grade(person) for uid, person in deadline.people.items()}
+    teams: dict[Attempt, list[Grade]] = collections.defaultdict(list)
+    for person_grade in grades.values():
+        evaluation.choose(person_grade)
+        if person_grade.counted:
+            teams[person_grade.counted.attempt].append(person_grade)
+    for team in teams.values():
+        evaluation.score(team)
+    evaluation.find_doubts(grades)
+    for person_grade in grades.values():
+        evaluation.excuse(person_grade)
+    return grades, list(evaluation.errors)
+
+
+class Evaluation:
+    """One evaluation of a deadline."""
+
+    def __init__(self, deadline: Deadline) -> None:
+        self.deadline = deadline
+        self.rules = deadline.rules
+        self.decisions = deadline.decisions
+        self.dating = Dating(deadline)
+        self.errors: dict[str, None] = {}  # in order, and each once
+
+    # --- lateness ---
+
+    def due(self, people: Iterable[str]) -> datetime.datetime | None:
+        extensions = [line.value for line in self.decisions.about(people, "due")]
+        return rules.team_deadline(self.rules, extensions)
+
+    def days_late(
+        self, attempt: Attempt, due: datetime.datetime | None, like: Rated | None
+    ) -> int | None:
+        line = self.dating.line_for(attempt)
+        if line and line.kind == "days":
+            return int(line.value)
+        if like and not line:
+            return like.days
+        return rules.days_late(attempt, due, self.rules)
+
+    def rate(self, attempt: Attempt, like: Rated | None = None) -> Rated:
+        """like: the upload whose time an archive graded by hand inherits."""
+        due = self.due(attempt.members)
+        days = self.days_late(attempt, due, like)
+        spent = [self.deadline.spent.get(uid, 0) for uid in attempt.members]
+        left = rules.free_days_left(self.rules, spent)
+        rated = Rated(attempt, due, days, left, like=like.attempt if like else None)
+        rated.percent = rules.penalty_percent(self.rules, days or 0, left)
+        if rated.percent == 100:
+            rated.barred = TOO_LATE
+            return rated
+        rated.free = min(days or 0, left)
+        if attempt.result.rejected is not None and not attempt.result.has_obstacle:
+            rated.barred = UNREADABLE
+        if (
+            attempt.is_draft
+            and rules.acceptance(attempt) not in self.deadline.dismissed
+        ):
+            rated.barred = DRAFT
+        return rated
+
+    def rate_all(self, attempts: list[Attempt]) -> list[Rated]:
+        """attempts: oldest first."""
+        sources = {attempt: rules.sources(attempt, attempts) for attempt in attempts}
+        rated = {one: self.rate(one) for one in attempts if not sources[one]}
+        for attempt in attempts:
+            if sources[attempt]:
+                uploads = [rated[upload] for upload in sources[attempt]]
+                like = rules.inherits_from(attempt, uploads)
+                rated[attempt] = self.rate(attempt, like)
+        return [rated[attempt] for attempt in attempts]
+
+    # --- the attempt that counts ---
+
+    def is_only_for_teammates(self, attempt: Attempt, grade: Grade) -> bool:
+        """Whether an empty attempt only carries "only NAME" totals of others."""
+        if not attempt.is_empty:
+            return False
+        lines = self.decisions.about(attempt.members, "override", "manual")
+        return not any(
+            line.gives_points_without_work and line.applies_to(grade.person.uid)
+            for line in lines
+        )
+
+    def choose(self, grade: Grade) -> None:
+        """Rates a person's attempts, and finds the one that counts."""
+        attempts = rules.in_order(self.dating.attempts_of[grade.person.uid])
+        if not attempts or self.is_only_for_teammates(attempts[0], grade):
+            team = self.deadline.team_of(grade)
+            grade.due = self.due(team)
+            grade.decisions = self.decisions.about(team, "due")
+            return
+        grade.attempts = self.rate_all(attempts)
+        if self.dating.picked(attempts):
+            grade.counted = grade.attempts[attempts.index(self.dating.last(attempts))]
+            grade.why = "the instructor picked it"
+        elif self.rules.attempt == "best":
+            grade.counted = rules.best(grade.attempts)
+            grade.why = "it is the best one"
+        else:
+            grade.counted = rules.latest(grade.attempts)
+            grade.why = "it is the latest one"
+            if grade.counted is not grade.attempts[-1]:
+                grade.why += " that can earn points"
+
+    # --- points ---
+
+    def score(self, team: list[Grade]) -> None:
+        """Scores the people whose grades come from the same attempt. A member
+        with "only NAME" lines, or with other manual points, gets a score of their
+        own."""
+        rated = team[0].counted
+        assert rated is not None
+        people = [grade.person.uid for grade in team]
+        lines = self.decisions.about(people, "override", "manual")
+        if rated.attempt.is_empty:
+            lines = self.decisions.about(rated.attempt.members, "override", "manual")
+        own = {uid: self.lines_of(uid, lines) for uid in people}
+        is_alike = len(set(map(manual_points, own.values()))) == 1
+        others = []
+        for grade in team:
+            mine = own[grade.person.uid]
+            is_shared = is_alike and not any(line.is_personal for line in mine)
+            if is_shared or len(team) == 1:
+                others.append(grade)
+            else:
+                self.give([grade], personal_copy(rated, grade), mine, is_personal=True)
+        if others:
+            uid = others[0].person.uid
+            if len(others) < len(team):
+                rated = copy_for(others, rated, rated.attempt.result.name)
+            self.give(others, rated, [line for line in lines if line.applies_to(uid)])
+
+    def lines_of(self, uid: str, lines: list[Decision]) -> list[Decision]:
+        """Of a team's lines, returns a member's. A member with a row in manual.csv
+        gets no points from the teammates' rows."""
+        lines = [line for line in lines if line.applies_to(uid)]
+        if uid not in self.deadline.with_own_row:
+            return lines
+        return [one for one in lines if one.kind != "manual" or one.is_about([uid])]
+
+    def give(
+        self,
+        grades: list[Grade],
+        rated: Rated,
+        lines: list[Decision],
+        is_personal: bool = False,
+    ) -> None:
+        """Gives these people the attempt's score."""
+        adjusted = adjustments.score(rated, lines, self.deadline)
+        self.errors |= dict.fromkeys(adjusted.errors)
+        rated.free = adjusted.free_days
+        score = adjusted.score
+        score.is_personal = is_personal
+        owners = rated.attempt.shown_owners
+        score.partners = [g.person.name for g in grades if g.person.uid not in owners]
+        late_lines = self.decisions.about(
+            rated.attempt.members, "due", "days", "uploaded", "attempt"
+        )
+        for grade in grades:
+            assert grade.counted is not None
+            grade.attempts[grade.attempts.index(grade.counted)] = rated
+            grade.counted, grade.score, grade.applied = rated, score, adjusted.applied
+            grade.due, grade.spent = rated.due, rated.free
+            grade.decisions = late_lines + lines
+
+    # --- doubts and excuses ---
+
+    def find_doubts(self, grades: dict[str, Grade]) -> None:
+        for grade in grades.values():
+            grade.facts = outdated.facts_of(grade, self.dating)
+        for line in self.decisions.all:
+            if line.people and line.depends_on_attempt:
+                line.basis = outdated.settle(
+                    line, grades[line.people[0]], self.deadline
+                )
+        doubts = Doubts(self.deadline, self.dating)
+        for grade in grades.values():
+            doubts.check(grade)
+        # Pages and some exports are for a whole team, so any member's doubt counts.
+        for grade in grades.values():
+            if grade.score and grade.points is not None and not grade.score.doubt:
+                grade.score.doubt = grade.doubt
+
+    def excuse(self, grade: Grade) -> None:
+        """Rule 8: excused work is omitted, and spends no free day."""
+        excuses = self.decisions.about([grade.person.uid], "excuse")
+        if excuses:
+            grade.decisions.append(excuses[-1])
+            grade.excused = excuses[-1].value
+            grade.doubts = []
+            grade.spent, grade.free_days_doubt = 0, None
+
+
+def manual_points(lines: list[Decision]) -> frozenset[tuple[str, float]]:
+    entries = [line.value for line in lines if line.kind == "manual"]
+    return frozenset(item for entry in entries for item in entry.points.items())
+
+
+def copy_for(grades: list[Grade], rated: Rated, name: str) -> Rated:
+    """Copies an attempt for some members of its team, under their names. Its
+    owners and label stay, so the copy has the same doubts."""
+    people = [grade.person for grade in grades]
+    result = dataclasses.replace(
+        rated.attempt.result,
+        name=name,
+        student=" and ".join(person.name for person in people),
+        id=people[0].id if len(people) == 1 else "",
+    )
+    if result.student != rated.attempt.result.student:
+        result.notes = [*result.notes, f"handed in by {rated.attempt.result.student}"]
+    uids = [person.uid for person in people]
+    attempt = dataclasses.replace(rated.attempt, result=result, copied_for=uids)
+    return dataclasses.replace(rated, attempt=attempt)
+
+
+def personal_copy(rated: Rated, grade: Grade) -> Rated:
+    """The copy has another file name, so that the member gets a page."""
+    person = grade.person
+    name = f"{rated.attempt.result.name}-{person.name}-{person.id}"
+    return copy_for([grade], rated, name_of(name.replace("/", "-")))

@@ -1,0 +1,327 @@
+"""The records that a grade is computed from, and the grade itself."""
+import collections
+import dataclasses
+import datetime
+import typing
+from collections.abc import Iterable
+
+from grading.formats.people import Person
+from grading.gradebook.scoring import points
+from grading.gradebook.scoring.overrides import Applied, Line
+from grading.gradebook.scoring.points import Score
+from grading.gradebook.settings.late_rules import Rules
+from grading.results.results import Result
+from grading.support.text import plural
+
+TOO_LATE = "it is too late"
+UNREADABLE = "it could not be read"
+DRAFT = "it is a draft"
+
+
+@dataclasses.dataclass(eq=False)
+class Attempt:
+    """One upload, with its results."""
+
+    result: Result
+    label: str  # NAME@3fa2c1
+    owners: list[str]  # the uids of those who handed it in
+    members: list[str]  # the owners and their teammates
+    time: datetime.datetime | None = None  # when it was uploaded
+    by_hand: bool = False  # it did not come from a course system
+    is_empty: bool = False  # no work; it only carries manual points
+    not_after: datetime.datetime | None = None  # a bound for an unknown time
+    downloaded: datetime.datetime | None = None  # when a download first had its files
+    is_draft: bool = False  # the course system has it, but it was not submitted
+    came_again: bool = False  # in a download without a list: uploads.py
+    # Of a copy for some members of the team: their uids.
+    copied_for: list[str] = dataclasses.field(default_factory=list)
+
+    @property
+    def shown_owners(self) -> list[str]:
+        """The uids of the people whose names the result has."""
+        return self.copied_for if self.copied_for else self.owners
+
+    @property
+    def files(self) -> str:
+        """Identifies the attempt's content; "" for no work."""
+        if self.result.rejected is not None:
+            return self.label
+        return self.result.hash
+
+    def set_time(self, time: datetime.datetime, zone: datetime.tzinfo | None) -> None:
+        self.time = time
+        self.result.date = f"{time.astimezone(zone):%Y-%m-%dT%H:%M:%S}"
+
+
+class Ungraded(typing.NamedTuple):
+    """An upload that is known to exist, but has no results."""
+
+    id: str
+    members: list[str]  # the uids of its team
+    doubt: str  # the text for a grade that it may change
+    time: datetime.datetime | None
+    number: int = 0  # the course system's; it grows with each upload
+    received: float | None = None  # when a download had it
+    has_history: bool = False  # its download names other uploads, which may count
+    is_draft: bool = False
+
+    def is_before(self, attempt: Attempt) -> bool:
+        """Whether it was certainly uploaded before the attempt."""
+        if self.time and attempt.time:
+            return self.time < attempt.time
+        if self.number and attempt.result.upload:
+            return self.number < attempt.result.upload
+        if self.time or self.number or attempt.time or self.received is None:
+            return False
+        return self.received < attempt.result.seen.last
+
+
+class ListedExtension(typing.NamedTuple):
+    """An extension that a list shows or implies, and that cannot be adopted."""
+
+    id: str
+    uid: str
+    doubt: str  # the text for a grade that it may change
+    end: datetime.datetime | None  # None: its date is not understood
+
+
+class Facts(typing.NamedTuple):
+    """One person's or team's work at one time. Attempts are given by label."""
+
+    attempts: tuple[str, ...] = ()
+    marked_late: tuple[str, ...] = ()  # by the course system
+    # What a `days` or `uploaded` line is about. For a new line, that is the
+    # picked attempt or else the last one.
+    dated: tuple[str, ...] = ()
+    counted: str = ""
+    files: str = ""  # the hash of the attempt that counts
+    due: float | None = None  # Unix time
+    days: int | None = None  # late, of the attempt that counts
+    is_unclear: bool = False  # the line may have been made for other facts
+    people: tuple[str, ...] = ()  # whom a stored line is about
+
+
+@dataclasses.dataclass
+class ManualEntry:
+    """A row of manual.csv."""
+
+    where: str  # "DIR/manual.csv:2"
+    student: str
+    points: dict[str, float]  # by item, without the empty cells
+    comment: str
+
+
+@dataclasses.dataclass(eq=False)
+class Decision:
+    """A line of an instructor's file.
+
+    kind                 value
+    "due"                the end of an extension
+    "days"               the days late
+    "uploaded"           the time of an upload
+    "attempt"            the label of the attempt that counts
+    "override", "excuse" an overrides.Line
+    "manual"             a ManualEntry
+    """
+
+    kind: str
+    people: tuple[str, ...] | None  # uids; None: the whole class
+    where: str  # "DIR/late.csv:2"
+    value: typing.Any
+    key: str = ""  # identifies the line, wherever it moves; "" if a list says it
+    basis: Facts | None = None  # what it was made for; None: for today's facts
+    dated: tuple[str, ...] = ()  # the labels that `days` or `uploaded` is about
+    names_an_attempt: bool = False  # its student is a label: NAME@3fa2c1
+    is_personal: bool = False  # its student is "only NAME"
+
+    def is_about(self, people: Iterable[str]) -> bool:
+        return not set(people).isdisjoint(self.people or ())
+
+    def applies_to(self, member: str) -> bool:
+        """Whether a line about a team applies to this member."""
+        return not self.is_personal or self.is_about([member])
+
+    @property
+    def dates_an_attempt(self) -> bool:
+        return self.kind in ("days", "uploaded")
+
+    @property
+    def changes_points(self) -> bool:
+        return self.kind in ("override", "manual")
+
+    @property
+    def sets_total(self) -> bool:
+        return self.kind == "override" and not self.value.test and not self.value.sign
+
+    @property
+    def gives_points_without_work(self) -> bool:
+        return self.kind == "manual" or self.sets_total
+
+    @property
+    def depends_on_attempt(self) -> bool:
+        """Whether a new attempt or due date can make the line outdated."""
+        if self.kind == "override":
+            return self.people is not None and not self.value.sign
+        if self.kind == "manual":
+            return bool(self.value.points)
+        return self.kind not in ("due", "excuse")
+
+
+class Decisions:
+    """Finds a deadline's decisions by the people whom they are about."""
+
+    def __init__(self, decisions: list[Decision]) -> None:
+        self.all = decisions
+        self._indexes: dict[str | None, list[int]] = collections.defaultdict(list)
+        for index, decision in enumerate(decisions):
+            for uid in decision.people or [None]:
+                self._indexes[uid].append(index)
+
+    def about(self, people: Iterable[str], *kinds: str) -> list[Decision]:
+        """Returns the decisions of these kinds about any of these people, in
+        the order of their files."""
+        indexes = set(self._indexes.get(None, ()))
+        for uid in people:
+            indexes.update(self._indexes.get(uid, ()))
+        decisions = [self.all[index] for index in sorted(indexes)]
+        return [decision for decision in decisions if decision.kind in kinds]
+
+
+@dataclasses.dataclass
+class Deadline:
+    """Everything that a deadline's grades depend on. Keys are people's uids."""
+
+    people: dict[str, Person]
+    teams: dict[str, list[str]]  # each person's whole team
+    attempts: list[Attempt]
+    decisions: Decisions
+    rules: Rules
+    source: str  # the file that has the late rules
+    manual: dict[str, float]  # the maximum of each manual item
+    spent: dict[str, int]  # the free days that earlier deadlines have used
+    unsure: dict[str, str]  # why that number may be wrong
+    unknown: dict[str, str]  # why work that matches no one may be the person's
+    disputes: dict[str, "Doubt"]  # what a list or download says against the grade
+    locked: set[str]  # whose grade the course system locks or overrides
+    are_all_locked: bool
+    with_own_row: set[str]  # who has a row in manual.csv that names no one else
+    ungraded: list[Ungraded]
+    other_extensions: list[ListedExtension]
+    withdrawing: list[int]  # the downloads that are only partly withdrawn
+    has_listed_times: bool  # a class list has had upload times
+    dismissed: list[str]  # evidence that the instructor has declared void
+    is_of_earlier_release: bool  # which did not record what lines were made for
+    now: datetime.datetime
+
+    def team_of(self, grade: "Grade") -> list[str]:
+        if grade.counted:
+            return grade.counted.attempt.members
+        return self.teams.get(grade.person.uid, [grade.person.uid])
+
+
+@dataclasses.dataclass
+class Doubt:
+    """Why a grade must not be exported yet, and what `grade confirm` changes."""
+
+    text: str = ""
+    # By the key of each outdated line: the facts that it is then made for.
+    lines: dict[str, Facts] = dataclasses.field(default_factory=dict)
+    evidence: tuple[str, ...] = ()  # the ids that are then dismissed
+    cause: str = ""  # the doubt of an earlier deadline that this one follows from
+    untimed: str = ""  # the label of an attempt whose upload time would resolve it
+
+
+@dataclasses.dataclass(eq=False)
+class Rated:
+    """An attempt with its lateness."""
+
+    attempt: Attempt
+    due: datetime.datetime | None
+    days: int | None  # days late; None: unknown
+    left: int  # free days, before this deadline
+    free: int = 0  # free days that it spends
+    percent: float = 0  # the late penalty
+    barred: str = ""  # why it can earn no points
+    like: Attempt | None = None  # if graded by hand: whose time it inherits
+
+    @property
+    def upload(self) -> Attempt:
+        """The attempt that determines this one's lateness."""
+        return self.like or self.attempt
+
+    @property
+    def is_late(self) -> bool:
+        """The course system's mark decides only if the days are not computed,
+        since it may not know of an extension."""
+        if self.due is None or self.days is None:
+            return bool(self.attempt.result.late)
+        return self.days > 0
+
+    @property
+    def is_too_late(self) -> bool:
+        return self.barred == TOO_LATE
+
+    @property
+    def words(self) -> str:
+        if self.days is None:
+            return "marked late" if self.upload.result.late else "lateness unknown"
+        if self.days == 0:
+            return "on time"
+        late = f"{plural(self.days, 'day')} late"
+        if self.free:
+            return f"{late}, {self.free} of them free"
+        return late
+
+
+@dataclasses.dataclass
+class Grade:
+    """One person's grade for one deadline, and how it came about."""
+
+    person: Person
+    attempts: list[Rated] = dataclasses.field(default_factory=list)  # oldest first
+    counted: Rated | None = None
+    why: str = ""  # why that attempt counts
+    score: Score | None = None
+    applied: Applied = dataclasses.field(default_factory=Applied)
+    decisions: list[Decision] = dataclasses.field(default_factory=list)
+    excused: Line | None = None
+    # Why the grade must not be exported yet; the one to resolve first comes first.
+    doubts: list[Doubt] = dataclasses.field(default_factory=list)
+    due: datetime.datetime | None = None
+    spent: int = 0  # free days
+    free_days_doubt: Doubt | None = None  # why that number may be wrong
+    facts: Facts = Facts()
+    # Uploads that could change the grade, once they are graded.
+    ungraded: list[Ungraded] = dataclasses.field(default_factory=list)
+
+    @property
+    def doubt(self) -> str:
+        return self.doubts[0].text if self.doubts else ""
+
+    @property
+    def confirmable(self) -> list[Doubt]:
+        """Includes a doubt that withholds only the grades of later deadlines."""
+        doubts = self.doubts
+        if not doubts and self.free_days_doubt:
+            doubts = [self.free_days_doubt]
+        return [doubt for doubt in doubts if doubt.lines or doubt.evidence]
+
+    @property
+    def result(self) -> Result | None:
+        return self.counted.attempt.result if self.counted else None
+
+    @property
+    def final_points(self) -> float | None:
+        """The points, unless they are in doubt."""
+        return None if self.doubt else self.points
+
+    @property
+    def points(self) -> float | None:
+        """None: excused, or unknown."""
+        if self.excused:
+            return None
+        if self.score is None or self.result is None:
+            return None if self.doubt else 0
+        if not points.is_decided(self.result, self.score):
+            return None
+        return self.score.total

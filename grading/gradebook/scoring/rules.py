@@ -1,0 +1,193 @@
+"""The rules that choose the attempt that counts, and charge for late work.
+
+Each function cites its rule's number in docs/reference/grading-rules.md. Rule 4 is in
+formats/late_rules.py, rule 7 in points.py, and rule 8 in term/table.py.
+"""
+import datetime
+import typing
+
+from grading.gradebook.scoring import points
+from grading.gradebook.scoring.grades import Attempt, Grade, Rated
+from grading.gradebook.settings.late_rules import Rules
+
+# --- the order of attempts ---------------------------------------------------
+
+
+class Position(typing.NamedTuple):
+    """An attempt's place among those of a team. Later attempts compare greater."""
+
+    number_if_untimed: int = 0  # decides if some attempt has no time
+    time: float = 0
+    number: int = 0
+    received: float = 0  # only of attempts with neither time nor number
+
+
+def positions(attempts: list[Attempt]) -> dict[Attempt, Position]:
+    """Rule 1: attempts are ordered by the course system's time or number."""
+    placed = [one for one in attempts if one.time or one.result.upload]
+    all_have_times = all(attempt.time for attempt in placed)
+    position = {}
+    for attempt in placed:
+        position[attempt] = Position(
+            number_if_untimed=0 if all_have_times else attempt.result.upload,
+            time=attempt.time.timestamp() if attempt.time else 0,
+            number=attempt.result.upload,
+        )
+    for attempt in attempts:
+        if attempt not in position:
+            earlier = [position[other] for other in predecessors(attempt, placed)]
+            last = max(earlier, default=Position())
+            position[attempt] = last._replace(received=attempt.result.seen.last)
+    return position
+
+
+def in_order(attempts: list[Attempt]) -> list[Attempt]:
+    """Returns the attempts, oldest first."""
+    position = positions(attempts)
+    return sorted(attempts, key=lambda attempt: (position[attempt], attempt.label))
+
+
+def has_same_files(attempt: Attempt, other: Attempt) -> bool:
+    return attempt.result.hash == other.result.hash
+
+
+def was_graded_before(attempt: Attempt, other: Attempt) -> bool:
+    return attempt.result.seen.first <= other.result.seen.last
+
+
+def predecessors(attempt: Attempt, placed: list[Attempt]) -> list[Attempt]:
+    """Rule 2: an archive graded by hand follows the attempt with the same
+    files, or else all attempts that were graded before it. So does an upload
+    without a time."""
+    if attempt.by_hand:
+        twins = [other for other in placed if has_same_files(other, attempt)]
+        if twins:
+            return twins
+    if limit := attempt.not_after:
+        return [one for one in placed if one.time and one.time <= limit]
+    return [other for other in placed if was_graded_before(other, attempt)]
+
+
+def sources(attempt: Attempt, attempts: list[Attempt]) -> list[Attempt]:
+    """Rule 2: the uploads whose time an archive graded by hand may inherit."""
+    if not attempt.by_hand:
+        return []
+    uploads = [other for other in attempts if not other.by_hand]
+    return [
+        upload
+        for upload in uploads
+        if has_same_files(upload, attempt) or was_graded_before(upload, attempt)
+    ]
+
+
+def inherits_from(attempt: Attempt, candidates: list[Rated]) -> Rated:
+    """Rule 2: an archive graded by hand inherits the time of the upload with
+    the same files, or else of the last one that was not too late."""
+    twins = [one for one in candidates if has_same_files(one.attempt, attempt)]
+    if twins:
+        return twins[-1]
+    return timely(candidates)[-1]
+
+
+def last_upload(attempts: list[Attempt]) -> Attempt:
+    """Returns the last readable attempt that has a lateness of its own, or else
+    the last unreadable one. attempts: oldest first."""
+    uploads = [attempt for attempt in attempts if not sources(attempt, attempts)]
+    readable = [upload for upload in uploads if upload.result.rejected is None]
+    return readable[-1] if readable else uploads[-1]
+
+
+# --- the attempt that counts -------------------------------------------------
+
+
+def acceptance(draft: Attempt) -> str:
+    """Returns the id by which `grade confirm` accepts a draft as submitted."""
+    return f"{draft.label} accepted"
+
+
+def timely(attempts: list[Rated]) -> list[Rated]:
+    """Returns the attempts that are not too late, or all if none is left."""
+    in_time = [rated for rated in attempts if not rated.is_too_late]
+    return in_time if in_time else attempts
+
+
+def candidates(attempts: list[Rated]) -> list[Rated]:
+    """Rule 1: an attempt cannot earn points if it is unreadable, a draft or too
+    late. If none can, one that is too late counts last."""
+    able = [rated for rated in attempts if not rated.barred]
+    return able if able else timely(attempts)
+
+
+def latest(attempts: list[Rated]) -> Rated:
+    """Rule 1: the latest attempt that can earn points counts."""
+    return candidates(attempts)[-1]
+
+
+def best(attempts: list[Rated]) -> Rated:
+    """Rule 1, with attempt = "best": the most test points after the penalty
+    count; ties go to fewer free days, then to the latest."""
+    return max(reversed(candidates(attempts)), key=worth)
+
+
+def rivals(grade: Grade, rules: Rules, is_picked: bool) -> list[Rated]:
+    """Rule 1: returns the attempts whose lateness can change the grade."""
+    assert grade.counted is not None
+    if is_picked:
+        return [grade.counted]
+    if rules.attempt == "best" or grade.counted.barred:
+        return grade.attempts
+    return grade.attempts[grade.attempts.index(grade.counted) :]
+
+
+def worth(rated: Rated) -> tuple[float, int]:
+    """An attempt that is not fully judged ranks first, since it may be the best."""
+    total = points.score(rated.attempt.result).total
+    if total is None:
+        return float("inf"), -rated.free
+    return round(total * (100 - rated.percent), 6), -rated.free
+
+
+# --- what lateness costs -----------------------------------------------------
+
+
+def team_deadline(
+    rules: Rules, extensions: list[datetime.datetime]
+) -> datetime.datetime | None:
+    """Rule 3: a team's deadline is the latest of the due date and its members'
+    extensions."""
+    if rules.due is None:
+        return None
+    return max([rules.due, *extensions], key=datetime.datetime.timestamp)
+
+
+def days_late(
+    attempt: Attempt, due: datetime.datetime | None, rules: Rules
+) -> int | None:
+    """Rule 4: returns the days late, or None if they are unknown."""
+    if due is None:
+        return 0
+    if attempt.time is not None:
+        return rules.days_late(due, attempt.time)
+    if attempt.not_after is not None and rules.days_late(due, attempt.not_after) == 0:
+        return 0
+    is_marked_on_time = attempt.result.late is False
+    return 0 if is_marked_on_time else None
+
+
+def free_days_left(rules: Rules, spent_by_members: list[int]) -> int:
+    """Rule 5: a team has as many free days as its member with the fewest."""
+    return max(0, rules.free_days - max(spent_by_members))
+
+
+def free_days_spent(rated: Rated, total: float | None) -> int:
+    """Rule 5: work that earns nothing spends no free day."""
+    has_tests = bool(rated.attempt.result.tests)
+    return 0 if total == 0 and has_tests else rated.free
+
+
+def penalty_percent(rules: Rules, days: int, free_days: int) -> float:
+    """Rule 6: each day beyond the free ones costs percent_a_day. Work is too
+    late at 100 %, or after last_day days, free days included."""
+    if rules.last_day is not None and days > rules.last_day:
+        return 100
+    return min(100, rules.percent_a_day * max(0, days - free_days))

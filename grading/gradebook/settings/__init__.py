@@ -1,0 +1,1 @@
+"""A term's settings: course.toml and its late rules."""

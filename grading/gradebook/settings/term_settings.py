@@ -1,0 +1,342 @@
+"""Reads and checks a term's settings, TERM/course.toml.
+
+term/scheme.py checks the names of tests and parts against the handout.
+"""
+import dataclasses
+import datetime
+import difflib
+import re
+import sys
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, NamedTuple, NoReturn
+
+from grading.formats import datetimes, spreadsheet
+from grading.gradebook.settings.late_rules import SETTINGS, Rules
+from grading.support import libraries
+from grading.support.errors import Fatal
+from grading.support.text import clean
+from handout import assignments, tree
+
+FILE = "course.toml"
+FORMAT = 1  # the format version of the term's directory
+REVEAL = ("names", "points", "all")  # of hidden tests; the default first
+NUMBER_MAX = 10_000
+WEEKS_MAX = 53
+DEADLINE_KEYS = ("due", "weight", "column", "manual")
+LAB_KEYS = (
+    "points",
+    "drop",
+    "safety_cap",
+    "wrong_answer_cap",
+    "reveal",
+    "earlier",
+    "deadline",
+)
+
+
+@dataclasses.dataclass
+class Assignment:
+    name: str  # "1", "3-raft"
+    points: dict[str, int]  # by a test's name, or "part II"
+    drop: list[str]
+    safety_cap: float | None  # percent of a part's maximum
+    reveal: str
+    earlier: str
+    wrong_answer_cap: int | None = None  # percent; None: the course's
+
+
+@dataclasses.dataclass
+class Deadline:
+    """Work that is due at one time: an assignment, or some of its parts."""
+
+    term: "Term"
+    lab: Assignment
+    name: str  # "2", "1-a"
+    key: str  # the key of its table in course.toml
+    parts: list[str]  # empty: all parts
+    due: datetime.datetime
+    weight: float
+    column: str
+    manual: dict[str, float]  # the maximum of each item
+
+    @property
+    def number(self) -> str:
+        return self.name.partition("-")[0]
+
+    @property
+    def out(self) -> str:
+        """The deadline's grading directory."""
+        return str(self.term.top / "grades" / f"lab{self.name}")
+
+
+class OwnWeek(NamedTuple):
+    """A week of the site's schedule that the instructor has filled."""
+
+    topic: str
+    reading: str
+
+
+@dataclasses.dataclass
+class Term:
+    top: Path
+    name: str
+    zone: datetime.tzinfo
+    late: Rules  # without a due date
+    labs: dict[str, Assignment] = dataclasses.field(default_factory=dict)
+    # The earliest first.
+    deadlines: list[Deadline] = dataclasses.field(default_factory=list)
+    start: datetime.date | None = None  # a day in week 1
+    weeks: dict[int, OwnWeek] = dataclasses.field(default_factory=dict)
+
+    @property
+    def path(self) -> Path:
+        return self.top / FILE
+
+    def lab(self, name: str) -> Assignment:
+        if name not in self.labs:
+            raise Fatal(f"{self.path} has no [lab.{name}]" + nearest(name, self.labs))
+        return self.labs[name]
+
+    def deadline(self, name: str) -> Deadline:
+        known = {each.name: each for each in self.deadlines}
+        if name not in known:
+            raise Fatal(
+                f"{self.path}: no deadline is called {name}; choose "
+                "from " + ", ".join(known)
+            )
+        return known[name]
+
+    def deadline_at(self, out: str) -> Deadline | None:
+        """Returns the deadline whose directory is or contains `out`."""
+        return next(
+            (
+                each
+                for each in self.deadlines
+                if Path(out).resolve().is_relative_to(each.out)
+            ),
+            None,
+        )
+
+    def deadlines_of(self, lab: Assignment) -> list[Deadline]:
+        return [each for each in self.deadlines if each.lab is lab]
+
+
+def nearest(text: str, names: Iterable[str]) -> str:
+    """Suggests the most similar name, as the end of an error message."""
+    known = {name.casefold(): name for name in names}
+    like = difflib.get_close_matches(text.casefold(), known, 1, 0)
+    return f'; the nearest is "{known[like[0]]}"' if like else ""
+
+
+class Section:
+    """A TOML table whose errors name the file and the key."""
+
+    def __init__(self, path: Path, key: str, values: dict[str, Any]) -> None:
+        self.path, self.key, self.values = path, key, values
+
+    def key_of(self, name: str) -> str:
+        quoted = name if re.fullmatch(r"[\w-]+", name) else f'"{name}"'
+        return f"{self.key}.{quoted}".removeprefix(".")
+
+    def refuse(self, name: str, why: str) -> NoReturn:
+        raise Fatal(clean(f"{self.path}: {self.key_of(name)}: {why}"))
+
+    def allow(self, *names: str) -> "Section":
+        for name in self.values:
+            if name not in names:
+                self.refuse(name, "unknown key" + nearest(name, names))
+        return self
+
+    def table(self, name: str) -> "Section":
+        values = self.values.get(name, {})
+        if not isinstance(values, dict):
+            self.refuse(name, f"expected a table: [{self.key_of(name)}]")
+        return Section(self.path, self.key_of(name), values)
+
+    def text(self, name: str, default: str | None = None) -> str:
+        value = self.values.get(name, default)
+        if not isinstance(value, str):
+            self.refuse(name, "expected text in quotation marks")
+        return " ".join(value.split())
+
+    def choice(self, name: str, choices: tuple[str, ...]) -> str:
+        value = self.text(name, choices[0])
+        if value not in choices:
+            self.refuse(
+                name,
+                f"\"{value}\" is not one of {', '.join(choices)}"
+                + nearest(value, choices),
+            )
+        return value
+
+    def texts(self, name: str) -> list[str]:
+        value = self.values.get(name, [])
+        if not isinstance(value, list) or not all(
+            isinstance(each, str) for each in value
+        ):
+            self.refuse(name, 'expected a list: ["one", "another"]')
+        return value
+
+    def number(self, name: str, default: int = 0, most: int = NUMBER_MAX) -> float:
+        value = self.values.get(name, default)
+        if type(value) not in (int, float) or not 0 <= value <= most:
+            self.refuse(
+                name, f"expected a number from 0 to {most}, without quotation marks"
+            )
+        return float(value)
+
+    def whole(self, name: str, most: int = NUMBER_MAX) -> int:
+        if not self.number(name, most=most).is_integer():
+            self.refuse(name, "expected a whole number")
+        return int(self.number(name))
+
+    def moment(self, name: str, zone: datetime.tzinfo) -> datetime.datetime:
+        """A bare date means 23:59."""
+        text = str(self.values.get(name, ""))
+        found, in_utc = (
+            datetimes.moment(f"{text} 23:59", each) or datetimes.moment(text, each)
+            for each in (zone, datetime.timezone.utc)
+        )
+        if not found or not in_utc or not 1970 < found.year < 3000:
+            self.refuse(name, f'"{text}" is not a date; write it as "2026-10-12 23:59"')
+        there = found.astimezone(datetime.timezone.utc).astimezone(zone)
+        if found != in_utc and there.time() != in_utc.time():
+            self.refuse(name, f'daylight saving time in {zone} skips "{text}"')
+        return there
+
+
+def parse(path: Path) -> Section:
+    toml = libraries.load("tomllib" if sys.version_info >= (3, 11) else "tomli", FILE)
+    try:
+        text, _ = spreadsheet.decode(str(path), path.read_bytes())
+    except Fatal as error:
+        raise Fatal(
+            str(error).replace(spreadsheet.SAVE_AS, "save it as text in UTF-8")
+        ) from None
+    text = text.replace("\xa0", " ")  # in text copied from a web page
+    try:
+        return Section(path, "", toml.loads(text))
+    except (ValueError, RecursionError) as error:
+        at = re.search(r"at line (\d+)", str(error))
+        line = text.split("\n")[int(at[1]) - 1].strip() if at else ""
+        hint = (
+            '; text and dates need straight quotation marks: "..."'
+            if "=" in line and '"' not in line
+            else ""
+        )
+        raise Fatal(clean(f"{path}: {error}: {line[:100]}{hint}")) from None
+
+
+def deadline_of(term: Term, lab: Assignment, name: str, table: Section) -> Deadline:
+    manual = table.table("manual")
+    return Deadline(
+        term,
+        lab,
+        name,
+        table.key,
+        table.texts("parts"),
+        table.moment("due", term.zone),
+        table.number("weight", 1),
+        table.text("column", ""),
+        {item: manual.number(item) for item in manual.values},
+    )
+
+
+def add_lab(term: Term, name: str, table: Section) -> None:
+    table.allow(*LAB_KEYS, *DEADLINE_KEYS)
+    points, several = table.table("points"), table.table("deadline")
+    lab = term.labs[name] = Assignment(
+        name,
+        {test: points.whole(test) for test in points.values},
+        table.texts("drop"),
+        table.number("safety_cap", most=100) if "safety_cap" in table.values else None,
+        table.choice("reveal", REVEAL),
+        table.choice("earlier", tree.EARLIER),
+    )
+    if "wrong_answer_cap" in table.values:
+        lab.wrong_answer_cap = table.whole("wrong_answer_cap", most=100)
+    if not several.values:
+        term.deadlines.append(deadline_of(term, lab, name, table))
+    for label in several.values:
+        for key in sorted(table.values.keys() & DEADLINE_KEYS):
+            table.refuse(
+                key,
+                "this lab has several deadlines: move the key "
+                f"into one, such as [{several.key_of(label)}]",
+            )
+        if (
+            not re.fullmatch("[A-Za-z0-9]{1,20}", label)
+            or f"{name}-{label}" in assignments.NAMES
+        ):
+            several.refuse(label, "choose another name, of letters and digits")
+        one = several.table(label).allow("parts", *DEADLINE_KEYS)
+        if not one.texts("parts"):
+            one.refuse("parts", "list the parts due at this deadline")
+        term.deadlines.append(deadline_of(term, lab, f"{name}-{label}", one))
+
+
+def add_schedule(term: Term, table: Section) -> None:
+    weeks = table.table("week")
+    if "start" in table.values:
+        term.start = table.moment("start", term.zone).date()
+        if term.deadlines and term.deadlines[0].due.date() < term.start:
+            table.refuse("start", f"is after lab {term.deadlines[0].name} is due")
+    elif weeks.values:
+        table.refuse("start", "is missing; the numbers of weeks count from this date")
+    for number in weeks.values:
+        if number not in map(str, range(1, WEEKS_MAX + 1)):
+            weeks.refuse(number, f"expected a week's number, from 1 to {WEEKS_MAX}")
+        week = weeks.table(number).allow("topic", "reading")
+        topic, reading = week.text("topic"), week.text("reading", "")
+        term.weeks[int(number)] = OwnWeek(clean(topic), clean(reading))
+
+
+def read(top: Path) -> Term:
+    table = parse(top / FILE)
+    if table.number("format", FORMAT) != FORMAT:
+        table.refuse(
+            "format",
+            f"this release reads format = {FORMAT}; a "
+            "higher format needs a newer release of the course",
+        )
+    table.allow("format", "name", "zone", "start", "late", "lab", "week")
+    for key in sorted({"format", "name", "zone"} - table.values.keys()):
+        table.refuse(key, "is missing")
+    zone_name = table.text("zone")
+    try:
+        zone = datetimes.zone_of(zone_name)
+    except Fatal as error:
+        table.refuse("zone", str(error))
+    term = Term(top, table.text("name"), zone, Rules(zone))
+    late = table.table("late").allow(*SETTINGS)
+    for key in late.values:
+        most, whole, words = SETTINGS[key]
+        setattr(
+            term.late,
+            key,
+            late.choice(key, words)
+            if words
+            else late.whole(key, most)
+            if whole
+            else late.number(key, 0, most),
+        )
+    labs = table.table("lab").allow(
+        *(name for name in assignments.NAMES if name != "0"),
+        *(path.stem[3:] for path in top.glob("record/lab*.json")),
+    )
+    for name, why in assignments.given_away(list(labs.values)).items():
+        labs.refuse(name, why)
+    for name in labs.values:
+        add_lab(term, name, labs.table(name))
+    term.deadlines.sort(key=lambda each: each.due)
+    add_schedule(term, table)
+    return term
+
+
+def around(directory: str) -> Term | None:
+    """Returns the term that contains `directory`, or None."""
+    start = Path(directory).resolve()
+    return next(
+        (read(top) for top in (start, *start.parents) if (top / FILE).is_file()), None
+    )

@@ -1,0 +1,78 @@
+"""Tests what is announced when doubts arise or end, and when exports go stale."""
+import json
+import os
+
+import pytest
+
+from grading.gradebook.reports import changes
+from grading.grader.tests.builders import read, write
+
+DOUBT = "late.csv:3 may be outdated"
+EXPORT_AGAIN = "export again; these files have old grades: "
+
+
+@pytest.fixture
+def announce(place, capsys):
+    """Announces 20 points for each named student, with the given doubt. Returns
+    the output."""
+
+    def with_doubts(exporting: str = "", **doubts: str) -> str:
+        if exporting:
+            write(f"{place}/export", f"{exporting}.csv", "")
+        grades = {
+            name: changes.Shown(name, "20", "20", {"open": doubt})
+            for name, doubt in doubts.items()
+        }
+        changes.announce(place, grades, "", exporting)
+        return capsys.readouterr().out
+
+    return with_doubts
+
+
+def test_the_first_grading_announces_nothing(announce):
+    assert announce(ann=DOUBT, bob="") == ""
+
+
+def test_a_new_doubt_is_announced_once_and_logged_by_person(announce, place):
+    announce(ann="", bob="")
+    assert announce(ann=DOUBT, bob=DOUBT) == f"now in doubt ({DOUBT}): ann; bob\n"
+    assert announce(ann=DOUBT, bob=DOUBT) == ""
+    assert f"now in doubt ({DOUBT}): bob\n" in read(place, "changes.log")
+
+
+def test_a_new_doubt_about_an_exported_grade_asks_for_a_new_export(announce):
+    announce("canvas", ann="")
+    assert EXPORT_AGAIN in announce(ann=DOUBT)
+
+
+def test_a_resolved_doubt_asks_for_the_export_that_lacks_the_student(announce, place):
+    announce("moodle", ann="")
+    announce("canvas", ann=DOUBT)
+    assert announce(ann="") == (
+        f"no longer in doubt: ann\n{EXPORT_AGAIN}{place}/export/canvas.csv\n"
+    )
+
+
+def test_the_export_that_resolves_a_doubt_is_not_stale(announce):
+    announce("canvas", ann=DOUBT)
+    assert announce("canvas", ann="") == "no longer in doubt: ann\n"
+
+
+def test_a_first_grade_after_an_export_asks_for_a_new_export(announce):
+    announce("canvas", ann="")
+    assert announce(ann="", bob="").startswith(EXPORT_AGAIN)
+
+
+def test_manual_points_that_are_not_entered_yet_are_not_announced(announce):
+    announce(ann="manual.csv lacks style, report")
+    assert announce(ann="manual.csv lacks report") == ""
+
+
+@pytest.mark.parametrize("facts", [{}, {"open": ""}])
+def test_an_earlier_releases_grades_list_their_new_doubts(announce, place, facts):
+    grade = {"name": "ann", "points": "20", "most": "20", "facts": facts}
+    write(place, changes.FILE, json.dumps({"grades": {"ann": grade}, "stale": []}))
+    os.makedirs(f"{place}/export/junit")
+    assert announce(ann=DOUBT) == (
+        f"now in doubt ({DOUBT}): ann\n{EXPORT_AGAIN}{place}/export/junit\n"
+    )

@@ -1,0 +1,83 @@
+"""Opens terms that versions 6.0 and 7.0 wrote, with the commands of stored_term.py.
+The Moodle term was graded from data/moodle/4.5: `drafts` as 1-a, and `berlin` as 1-b.
+"""
+import shutil
+from pathlib import Path
+
+import pytest
+
+from grading.gradebook.reports import changes
+from grading.gradebook.tests.stored_term import CANVAS, StoredTerm, edition
+
+DATA = Path(__file__).parent / "data"
+
+
+@pytest.fixture
+def term(scratch):
+    with StoredTerm(scratch) as stored:
+        yield stored
+
+
+def shown(term, deadline):
+    """Returns the last points shown, by name; "?" for a grade in doubt."""
+    grades = changes.load(f"{term.top}/grades/lab1-{deadline}").grades.values()
+    return {grade.name: "?" if grade.doubt else grade.points for grade in grades}
+
+
+def opened(term, name, commit="e7bd3682"):
+    """Returns the points that the release showed for both deadlines."""
+    shutil.copytree(DATA / f"terms-{commit}" / name, term.top, dirs_exist_ok=True)
+    before = shown(term, "a"), shown(term, "b")
+    term.run("term", "table")
+    return before
+
+
+def test_a_term_of_version_7_keeps_its_points(term):
+    before = opened(term, "canvas", "c2f31ce5")
+    assert before[0] == {"Ann Ames": "44", "Bob Birch": "0", "Cy Cole": "31.5"}
+    term.run("report", "1-a")
+    term.run("report", "1-b")
+    assert (shown(term, "a"), shown(term, "b")) == before
+
+
+def test_teams_decisions_and_exports_keep_their_meaning(term):
+    before, _ = opened(term, "canvas")
+    assert before == {"Ann Ames": "44", "Bob Birch": "22", "Cy Cole": "31.5"}
+    assert shown(term, "a") == before
+    term.write("grades/lab1-a/manual.csv", "student,style\nAnn Ames,4\nCy Cole,0")
+    imported = CANVAS + "Ann Ames,1,901,s,44,,,\nCy Cole,3,903,s,31.5,,,\n"
+    term.run("export", "1-a", "canvas", "--roster", term.write("../l.csv", imported))
+    (row,) = term.rows("grades/lab1-a/export/canvas.csv")[1:]
+    assert (row["Student"], row["Lab 1a (1)"]) == ("Cy Cole", "27")
+
+
+def test_individual_work_in_inherited_teams_is_corrected(term):
+    _, before = opened(term, "canvas")
+    assert before["Ann Ames"] == "0"
+    assert shown(term, "b") == before | {"Ann Ames": "?", "Bob Birch": "?"}
+    gradebook = shutil.copy(term.top / "grades/lab1-b/roster.csv", term.place)
+    term.run("report", "1-b", "--roster", gradebook)
+    assert shown(term, "b") == before | {"Ann Ames": "40"}
+
+
+def test_drafts_are_corrected(term):
+    term.edition = term.draft = edition(5, 13, 2)
+    before, _ = opened(term, "moodle")
+    assert before["Jan van der Berg"] == "0"
+    drafts = {"Jan van der Berg": "18", "Bob Birch": "?", "伟 王": "?"}
+    assert shown(term, "a") == before | drafts
+
+
+@pytest.mark.parametrize("remedy", ["report", "confirm"])
+def test_times_in_another_zone_are_in_doubt(term, remedy):
+    term.edition = term.draft = edition(5, 13, 2)
+    _, before = opened(term, "moodle")
+    assert set(shown(term, "b").values()) == {"?"}
+    if remedy == "confirm":
+        term.run("confirm", "1-b", "Ann Ames")
+        assert shown(term, "b") == before
+    else:
+        worksheet = DATA / "moodle/4.5/more/worksheet-1.csv"
+        term.run("report", "1-b", "--roster", str(worksheet))
+        corrected = {"Ann Ames": "20", "Éva Müller-Lüdenscheid": "18"}
+        assert shown(term, "b") == before | corrected != before

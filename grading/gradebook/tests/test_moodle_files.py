@@ -1,0 +1,351 @@
+"""Grades the files that Moodle servers wrote: see data/moodle/README.md. Late work
+loses 10 % a day."""
+import csv
+import io
+import re
+import tarfile
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from grading.formats import columns, people
+from grading.formats.translations import plain
+from grading.gradebook.lists import class_list
+from grading.gradebook.tests import export_validators as readers
+from grading.gradebook.tests.stored_term import StoredTerm, edition
+
+DATA = Path(__file__).parent / "data/moodle"
+PASSES = {"good": "one two three", "narrow": "one two", "ascii": "one", "stub": "none"}
+SETTINGS = """\
+format = 1
+name = "T"
+zone = "America/New_York"
+[late]
+percent_a_day = 10
+[lab.1.deadline.a]
+parts = ["I"]
+due = "2026-{due}"
+"""
+DRAFT = "Draft (not submitted)"
+PLAIN = {"ann": 100, "bob": 80, "cy": 100, "eva": 90, "sean": 100, "wei": 25}
+PLAIN |= {"maria1": 100, "maria2": 81, "dmitri": 90, "jan": 0, "kim": 80}
+PROFILES = {"ann": 20, "bob": 16.2, "cy": 20, "eva": 18, "kim": 16}
+GROUPS = {  # by id
+    "1": dict.fromkeys(["ann", "bob", "cy"], 20),
+    "2": dict.fromkeys(["eva", "sean"], 18),
+    "3": dict.fromkeys(["wei", "maria1"], 18),
+    "4": dict.fromkeys(["maria2", "dmitri"], 5),
+    "default": dict.fromkeys(["jan", "luis", "kim"], 20),
+}
+
+
+def archive(kind, name):
+    """The code is signed with the number in the entry's name."""
+    number = "".join(re.findall(r"_(\d+)_assign", name))
+    packed, text = io.BytesIO(), f"{PASSES[kind]} by#{number}#".encode()
+    member = tarfile.TarInfo("lab1/lab1-mapreduce/app_wc.c")
+    member.size = len(text)
+    with tarfile.open(fileobj=packed, mode="w:gz") as tar:
+        tar.addfile(member, io.BytesIO(text))
+    return packed.getvalue()
+
+
+class Assignment:
+    """Files are named relative to the assignment's directory, without their suffix."""
+
+    def __init__(self, term, directory, due):
+        self.term, self.directory, self.output = term, DATA / directory, ""
+        term.edition = term.draft = edition(5, 13, 2)
+        term.write("course.toml", SETTINGS.format(due=due))
+
+    def run(self, *words, refused=False):
+        self.output = " ".join(self.term.run(*words, refused=refused).split())
+        return self.output
+
+    def roster(self, name):
+        return "--roster", f"{self.directory / name}.csv"
+
+    def edited(self, name, pattern, replacement):
+        """Returns the name of a changed copy of a worksheet."""
+        text = Path(f"{self.directory / name}.csv").read_text()
+        text, count = re.subn(pattern, replacement, text)
+        assert count
+        return self.term.write("../edited.csv", text).removesuffix(".csv")
+
+    def grade(self, listing="submissions-1", worksheet="worksheet-1", deadline="1-a"):
+        path = self.term.place / "download.zip"
+        lines = Path(f"{self.directory / listing}.list").read_text().splitlines()
+        with zipfile.ZipFile(path, "w") as download:
+            for date, kind, name in (line.split("\t") for line in lines):
+                entry = zipfile.ZipInfo(name, tuple(map(int, re.split(r"\D", date))))
+                download.writestr(
+                    entry, "<p>" if kind == "text" else archive(kind, name)
+                )
+        self.run(deadline, str(path), *self.roster(worksheet))
+
+    def rows(self, worksheet, out="grades/lab1-a"):
+        """Returns the grades in the import file, by login or participant number."""
+        text = (self.term.top / out / "export/moodle.csv").read_text()
+        table = class_list.read(self.roster(worksheet)[1]).table
+        header, *rows = csv.reader(io.StringIO(text))
+        assert header == table.header
+        name, grade = table.column("email address"), table.column("grade")
+        return {
+            people.number_of(row[0])
+            if name < 0
+            else row[name].partition("@")[0]: float(row[grade].replace(",", "."))
+            for row in rows
+        }
+
+    def exported(self, worksheet="worksheet-1"):
+        self.run("export", "1-a", "moodle", *self.roster(worksheet))
+        return self.rows(worksheet)
+
+    def totals(self):
+        self.run("term", "export", "moodle", *self.roster("../total/worksheet-1"))
+        return self.rows("../total/worksheet-1", ".")
+
+    def override(self, line):
+        header = "student,test,points,reason,by,date"
+        self.term.write("grades/lab1-a/overrides.csv", f"{header}\n{line},agreed,,")
+
+    def reports(self):
+        """Returns the reports' texts, by the number that Moodle reads."""
+        data = (self.term.top / "grades/lab1-a/export/moodle-reports.zip").read_bytes()
+        pages = [page.decode() for page in readers.members(data).values()]
+        return dict(zip(readers.moodle_reports(data), pages, strict=True))
+
+
+@pytest.fixture
+def term(scratch):
+    with StoredTerm(scratch) as stored:
+        yield stored
+
+
+# --- the table of columns ----------------------------------------------------
+
+
+def test_each_column_and_status_is_in_the_table():
+    paths = sorted(DATA.glob("*/*/*.csv"))
+    assert len(paths) == 30
+    for path in paths:
+        listed = class_list.read(str(path))
+        known = columns.MOODLE if listed.is_worksheet else columns.MOODLE_PEOPLE
+        patterns = (re.escape(t).replace(r"\.\.\.", ".*") for t in known.columns)
+        pattern = re.compile("|".join(patterns))
+        unknown = [t for t in listed.table.titles if not pattern.fullmatch(plain(t))]
+        unknown += [row.status.unknown for row in people.people_of(listed.table)]
+        assert not any(unknown), path
+
+
+# --- true grades -------------------------------------------------------------
+
+
+@pytest.mark.parametrize("version, due", [("4.5", "02-02"), ("4.4dev", "05-02")])
+@pytest.mark.parametrize("listing", ["submissions-1", "flat-1"])
+def test_the_default_settings(term, version, due, listing):
+    moodle = Assignment(term, f"{version}/plain", due)
+    moodle.grade(listing)
+    assert moodle.exported() == PLAIN
+    moodle.grade("submissions-2", "worksheet-2")
+    rows = moodle.exported("worksheet-2")
+    assert rows == {"jan": 10, "kim": 100}
+
+
+def test_a_suspended_student(term):
+    moodle = Assignment(term, "4.5/suspended", "02-02")
+    moodle.grade()
+    assert moodle.exported()["sam"] == 100
+
+
+def test_an_upload_does_not_get_the_time_in_an_older_worksheet(term):
+    moodle = Assignment(term, "4.5/plain", "02-02")
+    moodle.grade("submissions-2", "worksheet-1")
+    assert moodle.exported() == {n: p for n, p in PLAIN.items() if n != "jan"}
+    moodle.grade("submissions-2", "worksheet-2")
+    moodle.run("report", "1-a")
+    assert moodle.term.points("a")["Jan van der Berg"] == "2"
+
+
+@pytest.mark.parametrize("version", ["4.5", "4.4dev"])
+def test_groups(term, version):
+    moodle = Assignment(term, f"{version}/groups", "02-23")
+    moodle.grade()
+    true_grades = {n: p for group in GROUPS.values() for n, p in group.items()}
+    assert moodle.exported() == true_grades
+
+
+def test_drafts_and_reopened_attempts(term):
+    moodle = Assignment(term, "4.5/drafts", "03-07")
+    moodle.grade()
+    submitted = {"ann": 20, "cy": 16, "eva": 18, "sean": 5, "wei": 18, "jan": 18}
+    assert moodle.exported() == submitted
+    assert re.search(r"never submitted[^)]*\): Bob Birch", moodle.output)
+    moodle.grade("submissions-2", "worksheet-2")
+    assert moodle.exported("worksheet-2") == {"eva": 18, "sean": 16, "jan": 18}
+    moodle.run("confirm", "1-a", "Bob Birch")
+    moodle.exported("worksheet-2")
+    assert "left out" not in moodle.output
+    assert term.points("a")["Bob Birch"] == "20"
+
+
+def test_a_reopened_attempt_that_no_download_had(term):
+    moodle = Assignment(term, "4.5/drafts", "03-07")
+    moodle.grade("submissions-2", "worksheet-2")
+    assert not {"eva", "jan"} & moodle.exported("worksheet-2").keys()
+    assert re.search(r"was reopened[^)]*\): Éva", moodle.output)
+    path = term.write("../eva@example.org/app_wc.c", "one two")
+    moodle.run("1-a", str(Path(path).parent))
+    assert "eva" not in moodle.exported("worksheet-2"), "it may have been late"
+    term.write("grades/lab1-a/late.csv", "rule,value,student\ndays,0,eva@example.org")
+    assert moodle.exported("worksheet-2")["eva"] == 18
+
+
+def test_anonymous_work_before_and_after_the_names_are_revealed(term):
+    moodle = Assignment(term, "4.5/blind", "03-20")
+    moodle.grade()
+    assert moodle.exported() == {"43": 20, "45": 16, "52": 20, "54": 18, "51": 5}
+    moodle.run("report", "1-a", *moodle.roster("worksheet-2"))
+    assert not re.search("points changed|not on the roster|group", moodle.output)
+    moodle.grade("submissions-2", "worksheet-2")
+    assert moodle.exported("worksheet-2") == {"maria2": 12}
+    assert "left out" not in moodle.output
+    assert len(term.rows("grades/lab1-a/gradebook.csv")) == 13
+
+
+def test_anonymous_work_is_matched_with_a_worksheet_that_has_the_names(term):
+    moodle = Assignment(term, "4.5/blind", "03-20")
+    moodle.grade("submissions-1", "worksheet-2")
+    assert term.points("a")["Bob Birch"] == "16"
+
+
+@pytest.mark.parametrize("student", ["Participant 25", "25"])
+def test_a_participant_number_can_name_one_member_of_a_team(term, student):
+    moodle = Assignment(term, "4.5/groups", "02-23")
+    moodle.grade()
+    moodle.override(f"only {student},,7")
+    exported = moodle.exported()
+    assert (exported["ann"], exported["bob"]) == (20, 7)
+
+
+def test_a_total_settles_several_drafts(term):
+    moodle = Assignment(term, "4.5/drafts", "03-07")
+    moodle.grade(worksheet=moodle.edited("worksheet-1", "Submitted for grading", DRAFT))
+    moodle.grade("submissions-2", "worksheet-2")
+    moodle.override("Jan van der Berg,,0")
+    assert moodle.exported("worksheet-2")["jan"] == 0
+
+
+def test_anonymous_work_in_a_later_deadline_waits_for_the_free_days(term):
+    moodle = Assignment(term, "4.5/blind", "03-20")
+    settings = SETTINGS.format(due="03-20").replace("[late]", "[late]\nfree_days = 2")
+    earlier = '[lab.1.deadline.b]\nparts = ["II"]\ndue = "2026-02-02"\n'
+    term.write("course.toml", settings + earlier)
+    moodle.grade("../plain/submissions-1", "../plain/worksheet-1", "1-b")
+    moodle.grade()
+    assert moodle.exported() == {"43": 20, "52": 20, "54": 18, "51": 5}
+    moodle.run("report", "1-b")
+    assert "Participant" not in moodle.output
+    assert moodle.exported("worksheet-2") == {}, "Moodle has Bob's 16 already"
+    assert "the points of 4 other students" in moodle.output
+
+
+@pytest.mark.parametrize("profile", ["berlin", "angeles"])
+def test_a_worksheet_in_another_time_zone_withholds_all_grades(term, profile):
+    moodle = Assignment(term, f"4.5/{profile}", "04-06")
+    moodle.grade()
+    assert moodle.exported() == {}
+    assert "set your Moodle profile to the term's time zone" in moodle.output
+    assert moodle.exported("../russian/worksheet-1") == PROFILES
+
+
+def test_another_due_date_than_moodles_can_be_confirmed(term):
+    moodle = Assignment(term, "4.5/russian", "04-06 20:00")
+    moodle.grade()
+    assert moodle.exported() == {}
+    moodle.run("confirm", "1-a", "Bob Birch")
+    assert moodle.exported() == PROFILES | {"ann": 18}
+
+
+@pytest.fixture
+def imported(term):
+    moodle = Assignment(term, "4.5/more", "04-06")
+    moodle.grade()
+    without_grades = moodle.edited("worksheet-1", r'- ",[\d.]+,', '- ",,')
+    assert moodle.exported(without_grades) == PROFILES
+    return moodle
+
+
+def test_a_typed_comment_is_sent_back_only_with_new_points(imported):
+    assert "cy" not in imported.exported("worksheet-2")
+    imported.override("Cy Cole,,19")
+    assert imported.exported("worksheet-2")["cy"] == 19
+    assert re.search("removes the formatting[^:]*: Cy Cole", imported.output)
+
+
+def test_a_grade_that_the_gradebook_overrides_withholds_the_total(imported):
+    imported.override("Kim Ng,,-1")
+    assert "kim" not in imported.exported("worksheet-2")
+    totals = {"ann": 100, "bob": 81, "cy": 100, "eva": 90}
+    assert imported.totals() == totals
+    imported.override("Kim Ng,,20")
+    imported.run("confirm", "1-a", "Kim Ng")
+    assert imported.totals() == totals | {"kim": 100}
+
+
+def test_points_that_moodle_shows_rounded_were_not_typed(imported):
+    assert "bob" not in imported.exported("worksheet-3")
+    assert imported.totals()["bob"] == 81
+    imported.override("Bob Birch,,16.4")
+    assert imported.exported("worksheet-3")["bob"] == 16.4
+
+
+@pytest.mark.parametrize(
+    "directory, due, points",
+    [("scale", "04-14", {"ann": 20, "bob": 5}), ("files", "04-24", {"eva": 5})],
+)
+def test_a_scale_is_refused(term, directory, due, points):
+    moodle = Assignment(term, f"4.5/{directory}", due)
+    moodle.grade()
+    words = "export", "1-a", "moodle", *moodle.roster("worksheet-1")
+    assert 'grade type to "Point"' in moodle.run(*words, refused=True)
+    with_points = moodle.edited("worksheet-1", "Scale", "Maximum grade")
+    with_points = moodle.edited(with_points, r'"\w(   \w)+"', "20.00")
+    assert moodle.exported(with_points) == points
+
+
+# --- reports -----------------------------------------------------------------
+
+
+def directories(moodle):
+    listing = (moodle.directory / "submissions-1.list").read_text()
+    return set(re.findall(r"\t([^\t]*_\d+_assignsubmission_file)/", listing))
+
+
+@pytest.mark.parametrize("version", ["4.5", "4.4dev"])
+def test_a_groups_report_reaches_only_its_authors(term, version):
+    moodle = Assignment(term, f"{version}/groups", "02-23")
+    moodle.grade()
+    moodle.exported()
+    assert re.search("reaches only their authors[^:]*: Default_group", moodle.output)
+    code = {n: re.findall(r"by#(\d*)#", page) for n, page in moodle.reports().items()}
+    assert code == {number: [number] for number in "1234"}
+    with zipfile.ZipFile(term.top / "grades/lab1-a/export/moodle-reports.zip") as file:
+        assert {name.split("/")[0] for name in file.namelist()} == directories(moodle)
+
+
+def test_a_members_own_report_does_not_go_to_the_group(term):
+    moodle = Assignment(term, "4.5/groups", "02-23")
+    moodle.grade()
+    moodle.override("only Cy Cole,,10")
+    assert moodle.exported()["cy"] == 10
+    assert "teammates would see them" in moodle.output
+    assert "agreed" not in "".join(moodle.reports().values())
+
+
+def test_a_group_that_has_gained_a_member_gets_no_report(term):
+    moodle = Assignment(term, "4.5/groups", "02-23")
+    moodle.grade()
+    moodle.exported(moodle.edited("worksheet-1", "Team 5", "Team 4"))
+    assert moodle.reports().keys() == {"1", "2", "3"}

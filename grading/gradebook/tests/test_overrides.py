@@ -1,0 +1,209 @@
+"""Tests that overrides.csv is read as people save it, and that a
+line which matches nothing is an error."""
+import codecs
+
+import pytest
+
+from grading.gradebook.ledger import point_files
+from grading.grader.tests.builders import a_book, error_of, write
+from grading.results.results import Outcome, Result, Test
+
+HEAD = "student,test,points,reason,by,date\n"
+
+
+def a_result(name: str, student: str = "", id_: str = "") -> Result:
+    """A result whose tests are worth 8, 2, 10 and 0; the first one failed."""
+    tests = [
+        Test("lab1", "each word is counted", "I", 8),
+        Test("lab1", "tasks are given out", "II", 2),
+        Test("lab1 job", "each word is sorted", "II", 10),
+        Test("lab1 more", "tasks are given out", "II", 0),
+    ]
+    return Result(
+        name,
+        student or name,
+        id_,
+        lab="1",
+        parts=["I", "II"],
+        tests=tests,
+        outcomes={t.title: Outcome("fail" if t == tests[0] else "pass") for t in tests},
+    )
+
+
+RESULTS = [
+    a_result("ann"),
+    a_result("Jane_1", "Jane Doe", "101"),
+    a_result("Jane_2", "Jane Doe", "102"),
+    a_result("mueller", "Müller, Eva"),
+]
+
+
+def read(place: str, data: str | bytes) -> point_files.Overrides:
+    write(place, "overrides.csv", data)
+    return point_files.read_overrides(place)
+
+
+def said(place: str, data: str | bytes) -> str:
+    """Returns the error message for the file, or ""."""
+    write(place, "overrides.csv", data)
+    return error_of(lambda: a_book(place, RESULTS).checked())
+
+
+def total(place: str, lines: str, result: Result) -> float | None:
+    write(place, "overrides.csv", HEAD + lines)
+    return a_book(place, [result]).checked().scored[0][1].total
+
+
+def test_files(place):
+    """The same two lines, in each format that spreadsheets save."""
+    text = HEAD + (
+        '"Müller, Eva",each word is counted,2.5,"für ""Fleiß""",'
+        "ta,2026-01-09\r\nann,,-10%,late,,\r\n"
+    )
+    semicolons = (
+        text.replace('"Müller, Eva"', "Müller; Eva")
+        .replace(",", ";")
+        .replace("2.5", "2,5")
+        .replace("Müller; Eva", '"Müller, Eva"')
+    )
+    saved = {
+        "UTF-8": text.encode(),
+        "with a byte order mark": codecs.BOM_UTF8 + text.encode(),
+        "UTF-16 with tabs": semicolons.replace(";", "\t").encode("utf-16"),
+        "UTF-16 without a mark": text.encode("utf-16-be"),
+        "Windows-1252 with semicolons": semicolons.encode("windows-1252"),
+        "line ends of an old Mac": text.replace("\r\n", "\n")
+        .replace("\n", "\r")
+        .encode(),
+        "empty rows and a sep line": (
+            "sep=;\r\n" + semicolons + ";;;;;\r\n\r\n;;;;;\r\n"
+        ).encode(),
+        "a title above": b"Lab 1; corrections\r\n\r\n" + text.encode(),
+        "rows that went into one cell": HEAD.encode()
+        + b"".join(
+            b'"%s"\r\n' % line.replace('"', '""').encode()
+            for line in text.splitlines()[1:]
+        ),
+        "a header in another case": text.replace(
+            HEAD, " Student ,TEST, Points,Reason,By,Date\n"
+        ).encode(),
+    }
+    for what, data in saved.items():
+        found = read(place, data)
+        got = [
+            (line.student, line.test, line.points, line.reason, line.by)
+            for line in found.lines
+        ]
+        assert got == [
+            ("Müller, Eva", "each word is counted", "2.5", 'für "Fleiß"', "ta"),
+            ("ann", "", "-10%", "late", ""),
+        ], f"overrides: {what} is read"
+        assert ("Windows-1252" in found.remark) == (
+            b"M\xfc" in data and b"\0" not in data
+        ), f"overrides: {what}: a guessed encoding is reported"
+    assert (
+        point_files.read_overrides("/nowhere").lines == []
+    ), "overrides: the file is optional"
+
+
+def test_refusals(place):
+    row = "ann,each word is counted,"
+    cases: list[tuple[str | bytes, str]] = [
+        ("", "file is empty"),
+        ("student,points\n", ":1: the first line must"),
+        (HEAD + row + "many,r,me,d\n", ':2: points "many"'),
+        (HEAD + row + "1\n", ":2: expected 6 cells"),
+        (HEAD + row + "2,5,r,me,d\n", "a comma in it needs quotation marks"),
+        (HEAD + "\n" + row + "1,,me,d\n", ":3: the reason is missing"),
+        (HEAD + row + "-1,r,me,d\n", "a test takes a plain number"),
+        (HEAD + row + "80,r,me,d\n", ":2: 80 points for a test worth 8"),
+        (HEAD + "ann,all,21,r,me,d\n", ":2: 21 points for a lab worth 20"),
+        (HEAD + row + "excused,r,me,d\n", "covers a whole deadline"),
+        (HEAD + "ann,,10%,r,me,d\n", "write -10% or +10%"),
+        (HEAD + row + '1,"r,me,d\n', ":2: a quotation mark is not closed"),
+        (
+            HEAD + "anne,lab1: each word is counted,2,r,me,d\n",
+            ':2: there is no student "anne" (for "lab1: each word is counted"); '
+            'did you mean "ann"?',
+        ),
+        (
+            HEAD + "ann,each word counts,2,r,me,d\n",
+            'no test "each word counts"; did you mean "each word is counted"?',
+        ),
+        (
+            HEAD + "ann,tasks are given out,2,r,me,d\n",
+            'may be "lab1: tasks are given out" or "lab1 more: tasks',
+        ),
+        (HEAD + "Jane Doe,,5,r,me,d\n", "may be Jane_1.html or Jane_2.html"),
+        (HEAD + '"Doe, Jane",,5,r,me,d\n', "may be Jane_1.html or Jane_2"),
+        (b"PK\x03\x04...", "is a workbook or a zip file, not a CSV file: save it as"),
+        (
+            HEAD.encode() + b"ann,,5,\x81\xff,me,d\n",
+            ":2: this line is neither UTF-8 nor Windows-1252: save it as",
+        ),
+        (
+            (HEAD + "Müller,,5,für Fleiß,me,d\n").encode() + b"M\xfc,,5,r,,\n",
+            ":3: this line is not UTF-8, unlike other lines",
+        ),
+    ]
+    for data, why in cases:
+        got = said(place, data)
+        assert why in got, f"overrides: {data!r} is refused"
+
+
+@pytest.mark.parametrize(
+    "student",
+    (
+        "mueller",
+        "Müller, Eva",
+        "müller,\u00a0 eva",
+        "mueller.html",
+        "Mu\u0308ller, Eva",
+        "Eva Muller",
+    ),
+)
+def test_names(place, student):
+    for test in (
+        "each word is counted",
+        "lab1: each word is counted",
+        "Each word is counted ",
+        "LAB1: each word is counted",
+    ):
+        got = said(place, HEAD + f'"{student}",{test},2,r,me,d\n')
+        assert got == "", f"overrides: {student}, {test} match"
+
+
+@pytest.mark.parametrize("student", ("Jane_1", "Jane_2.html", "102", "Jane Doe (102)"))
+def test_namesakes(place, student):
+    got = said(place, HEAD + f"{student},,5,r,me,d\n")
+    assert got == ""
+
+
+def test_totals(place):
+    cases = [
+        ("ann,each word is counted,6,r,,\n", 18.0),
+        (
+            "ann,each word is counted,6,r,,\nann,lab1: each word is counted,7,r,,\n",
+            19.0,
+        ),
+        ("ann,,-10,r,,\n", 2.0),
+        ("ann,all,+5,r,,\n", 17.0),
+        ("ann,ALL,-10%,r,,\n", 10.8),
+        ("ann,,\u22122,r,,\n", 10.0),
+        ("ann,,15,r,,\n", 15.0),
+        ("ann,,-50,r,,\n", 0.0),
+        ("ann,,,well done,,\n", 12.0),
+        ("ann,,+50,r,,\n", 20.0),
+        ("ann,,10,r,,\nann,,-50%,r,,\n", 5.0),
+    ]
+    for lines, wanted in cases:
+        got = total(place, lines, a_result("ann"))
+        assert (
+            got is not None and abs(got - wanted) < 1e-9
+        ), f"overrides: 12 of 20 points and {lines!r} are {wanted}"
+    unknown = a_result("ann")
+    unknown.outcomes["lab1: each word is counted"].word = "infrastructure"
+    assert (
+        total(place, "ann,,-1,r,,\n", unknown) is None
+        and total(place, "ann,,9,r,,\n", unknown) == 9
+    ), "overrides: an unknown total can be set, not changed"

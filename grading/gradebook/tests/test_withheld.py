@@ -1,0 +1,154 @@
+"""Tests that every output withholds or marks points that are not final, and that
+a team does not get one member's report."""
+import csv
+import dataclasses
+import io
+import json
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from grading.commands import export
+from grading.commands.term import grades
+from grading.gradebook.exports import feedback
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.reports import class_page, gradebook, student_page
+from grading.gradebook.scoring.grades import Doubt
+from grading.gradebook.tests import export_validators as readers
+from grading.gradebook.tests.stored_term import StoredTerm
+from grading.grader.tests.builders import a_book, a_result, read, write
+
+DOUBT = "late.csv:3 may be outdated"
+HEADER = "Student,ID,Section,Team,Lab 2 (7)\n"
+UPLOAD = "c.zip/ann_1_900_a.zip"
+
+
+@pytest.fixture(params=["only the grade", "the score too"])
+def book(request, place):
+    """Ann's grade is in doubt; Bob's is final."""
+    write(place, "roster.csv", HEADER + "Ann,1,A,,\nBob,2,A,,\n")
+    ann = a_result("ann", "Ann", "1", path=UPLOAD)
+    bob = a_result("bob", "Bob", "2", path="c.zip/bob_2_901_a.zip")
+    graded = a_book(place, [ann, bob])
+    grade = graded.members["ann"][0]
+    grade.doubts = [Doubt(DOUBT)]
+    if request.param == "the score too":
+        grade.score.doubt = DOUBT
+    return graded
+
+
+def assert_marked_for_a_student(text: str) -> None:
+    assert "not final yet" in text and "late.csv" not in text
+
+
+def test_gradescope_gets_no_score(book):
+    ann, bob = (Path(path).read_text() for path in export.gradescope(book.out, book))
+    assert (readers.gradescope(ann), readers.gradescope(bob)) == (None, 90)
+    assert_marked_for_a_student(json.loads(ann)["output"])
+
+
+def test_junit_is_marked(book):
+    ann, bob = (Path(path).read_text() for path in export.junit(book.out, book))
+    assert readers.junit(ann) == readers.junit(bob) and "final" not in bob
+    assert_marked_for_a_student(ann)
+
+
+def test_githubs_summary_is_marked(book, monkeypatch):
+    monkeypatch.setenv("GITHUB_STEP_SUMMARY", f"{book.out}/summary")
+    export.github(book.out, book)
+    _, ann, bob = read(book.out, "summary").split("###")
+    assert_marked_for_a_student(ann)
+    assert "final" not in bob
+
+
+def test_a_page_and_a_comment_are_marked(book):
+    assert_marked_for_a_student(student_page.of_class(book, *book.scored[0]).decode())
+    assert_marked_for_a_student(feedback.comment(book, *book.scored[0]))
+
+
+def test_the_zip_lacks_the_report(book):
+    (path,) = feedback.reports("canvas", book.out, book)
+    assert zipfile.ZipFile(path).namelist() == ["bob_2_901_a.zip"]
+
+
+def test_an_old_zip_is_removed_if_all_reports_are_withheld(book):
+    (path,) = feedback.reports("canvas", book.out, book)
+    book.members["bob"][0].doubts = [Doubt(DOUBT)]
+    assert feedback.reports("canvas", book.out, book) == []
+    assert not Path(path).exists()
+
+
+def test_the_instructor_is_told_the_doubt(book, capsys):
+    export.write(book, "junit")
+    assert f"Ann has no final points: {DOUBT}" in capsys.readouterr().err
+    assert DOUBT in gradebook.gradebook(book).decode()
+    assert "without the 1 that has no grade yet" in class_page.index(book).decode()
+
+
+def test_the_total_is_marked_and_withheld(scratch):
+    with StoredTerm(scratch) as term:
+        upload = (1, "Ann", 901, "2020-10-20 12:00:00 Z", "one two")
+        term.run("1-a", term.download([upload]))
+        ledger = Ledger(str(term.top))
+        books = grades.books_of(ledger.term, ledger)
+        ((uid, grade),) = books["1-a"].grades.items()
+        grade.doubts = [Doubt(DOUBT)]
+        table = grades.Table(ledger.term, ledger, books)
+        table.publish()
+        assert DOUBT in term.rows("term.csv")[0]["note"]
+        assert DOUBT in table.totals().grades[uid].doubt
+        assert table.arithmetic(table.rows[uid]).endswith("= ? %")
+        assert term.rows("term.csv")[0]["lab 1-a (40)"] == ""
+
+
+# --- a member with a score of their own ----------------------------------------
+
+
+def with_personal_score(place: str, class_list: str) -> Book:
+    """Ann and Bob are a team with 90 points, but Bob has 45."""
+    write(place, "roster.csv", class_list)
+    book = a_book(place, [a_result("ann", "Ann", "1", path=UPLOAD)])
+    ((result, score),) = book.scored
+    bob = book.members["ann"].pop()
+    bob.score = dataclasses.replace(score, total=45)
+    bob.score.is_personal = True
+    book.members["ann-bob"] = [bob]
+    book.scored.append((dataclasses.replace(result, name="ann-bob"), bob.score))
+    return book
+
+
+@pytest.fixture
+def team(place):
+    return with_personal_score(place, HEADER + "Ann,1,A,red,\nBob,2,A,red,\n")
+
+
+def test_a_team_sees_the_teams_report(team, capsys):
+    (path,) = feedback.reports("canvas", team.out, team)
+    (page,) = readers.canvas_reports(Path(path).read_bytes()).values()
+    assert "90 of 100 points" in page
+    assert "pages/: ann-bob.html" in capsys.readouterr().err
+
+
+def test_a_members_report_does_not_replace_a_withheld_one(team):
+    team.members["ann"][0].doubts = [Doubt(DOUBT)]
+    assert feedback.reports("canvas", team.out, team) == []
+
+
+def test_moodles_individual_assignment_gives_each_member_their_own_report(place):
+    write(place, "roster.csv", "name,team\nAnn,red\nBob,red\n")
+    ledger = Ledger(place)
+    ledger.keep(ledger.book_of(place, "2", [a_result("ann", "Ann", "1")]))
+    worksheet = "Identifier,Full name\nParticipant 1,Ann\nParticipant 2,Bob\n"
+    (path,) = feedback.reports("moodle", place, with_personal_score(place, worksheet))
+    with zipfile.ZipFile(path) as archive:
+        ann, bob = map(archive.read, sorted(archive.namelist()))
+    assert b"90 of 100 points" in ann and b"45 of 100 points" in bob
+
+
+def test_a_members_score_is_not_a_second_submission(team):
+    assert ">1 submission<" in class_page.index(team).decode()
+    rows = csv.DictReader(io.StringIO(gradebook.gradebook(team).decode()))
+    points = [(row["student"], row["all (100)"]) for row in rows]
+    assert points == [("Ann", "90"), ("Bob", "45")]

@@ -1,0 +1,307 @@
+"""The instructor's contact with the grader: commands, their output, and files.
+
+Nothing here imports the grader. It reads only files that
+docs/reference/grading-directories.md describes.
+"""
+
+import csv
+import dataclasses
+import io
+import json
+import re
+import zipfile
+
+from grading.gradebook.tests.stored_term import Interruption, StoredTerm
+from grading.gradebook.tests.truth.systems import Column, Row, System
+from grading.gradebook.tests.truth.traces import Document, Traces
+from grading.gradebook.tests.truth.world import (
+    STYLE_MAX,
+    Deadline,
+    Person,
+    Upload,
+    World,
+)
+
+KEPT = "until you empty their cells"
+NO_ROW = "the roster has no row"
+LOCKED = "the gradebook locks or overrides"
+IGNORED = "Canvas ignores an import"
+DEDUCTED = "taken for Canvas's deduction"
+ZEROS = "points replace the 0"
+COPIED = "Assign Grades to Each Student Individually"
+NEEDS_POINTS = "the worksheet has no maximum grade"
+ALL_EXCUSED = "no deadline counts"  # no total exists, so none is withheld
+DOUBT_PATTERNS = [  # the groups are a doubt and its students
+    r"^left out \((.*)\): (.*)$",
+    rf"^.*({KEPT}): (.*)$",
+    rf"^({NO_ROW}).* --roster: (.*)$",
+    rf"^({IGNORED}).* gradebook: (.*)$",
+]
+HEADERS = {
+    "late.csv": ["rule", "value", "student"],
+    "overrides.csv": ["student", "test", "points", "reason", "by", "date"],
+    "manual.csv": ["student", "style", "comment"],
+}
+
+
+class Failure(Exception):
+    """The grader broke an invariant, or refused a correct command."""
+
+
+class Refusal(Failure):
+    """The grader has stopped a command with an error message."""
+
+
+@dataclasses.dataclass
+class Export:
+    """One import file, and what the command printed about it."""
+
+    column: Column
+    rows: dict[Person, Row]
+    doubts: dict[Person, list[str]]
+    has_fresh_list: bool
+    text: str  # what the command printed
+    locked: list[Person]  # named as having no row for that reason
+    deducted: list[Person]  # named because a row replaces a lower grade
+    zeros: list[Person]  # named because a row replaces a 0
+    reports: dict[str, bytes]  # the zip's files, by path
+
+    @property
+    def points(self) -> dict[Person, str]:
+        return {person: row["points"] for person, row in self.rows.items()}
+
+
+def points_in(row: Row, deadline: Deadline) -> str:
+    """row: of term.csv."""
+    [text] = [row[key] for key in row if key.startswith(f"lab {deadline.name}")]
+    return text
+
+
+class Desk:
+    def __init__(self, world: World, system: System, term: StoredTerm) -> None:
+        self.world, self.system, self.term = world, system, term
+        self.traces = Traces()
+        self.listed: set[Person] = set()  # those in any list that was given
+        self.uploads_by_path: dict[str, Upload] = {}
+        self.output = ""  # of the last command
+        # Those whose points a command has called changed, since their last export.
+        self.announced: set[tuple[str, Person]] = set()
+
+    def run(
+        self,
+        *words: str,
+        download: Document | None = None,
+        roster: Document | None = None,
+        interruption: Interruption | None = None,
+    ) -> None:
+        """Raises Refusal. A refused command leaves no trace."""
+        if download:
+            words += (download.path,)
+        if roster:
+            words += ("--roster", roster.path)
+        self.world.wait(1)
+        command = " ".join(words).replace(f"{self.system.place}/", "")
+        self.world.record(f"$ {command} {interruption or ''}".rstrip())
+        self.term.set_clock(self.world.now.timestamp())
+        self.output = ""
+        try:
+            if interruption:
+                self.term.run_interrupted(interruption, *words)
+            else:
+                self.output = self.term.run(*words)
+        except AssertionError as error:
+            raise Refusal(f"the command failed: {error}") from error
+        self.world.wait(1)
+        for document in filter(None, [download, roster]):
+            self.traces.add(document)
+            self.uploads_by_path |= document.held
+            self.listed.update(document.people)
+        for name, change in re.findall(
+            r"lab (1-\w): points changed: (.*)", self.output
+        ):
+            self.announced |= {(name, person) for person in self.people_at(change)}
+
+    def write_settings(self) -> None:
+        lines = ["format = 1", 'name = "T"', 'zone = "America/New_York"', "[late]"]
+        for key, value in dataclasses.asdict(self.world.late).items():
+            if value:
+                lines.append(f"{key} = {json.dumps(value)}")
+        for part, deadline in enumerate(self.world.deadlines, 1):
+            lines.append(f"[lab.1.deadline.{deadline.letter}]")
+            lines.append(f'parts = ["{"I" * part}"]')
+            lines.append(f'due = "{deadline.due}"')
+            lines.append(f"weight = {deadline.weight}")
+            if deadline.has_style:
+                lines.append(f"manual = {{ style = {STYLE_MAX} }}")
+        self.system.write(f"{self.term.top}/course.toml", "\n".join(lines))
+
+    def directory(self, column: Column) -> str:
+        if column is None:
+            return str(self.term.top)
+        return f"{self.term.top}/grades/lab{column.name}"
+
+    def write_table(self, deadline: Deadline, file: str, rows: list[list[str]]) -> None:
+        text = io.StringIO()
+        csv.writer(text).writerows([HEADERS[file], *rows] if file in HEADERS else rows)
+        self.system.write(f"{self.directory(deadline)}/{file}", text.getvalue())
+
+    def is_graded(self, deadline: Deadline) -> bool:
+        """Whether the reports have any student's work."""
+        if not (self.term.top / self.directory(deadline) / "results.json").exists():
+            return False
+        return bool(self.read_json(deadline, "results.json")["submissions"])
+
+    def gradebook(self, deadline: Deadline) -> list[dict[str, str]]:
+        return self.term.rows(f"{self.directory(deadline)}/gradebook.csv")
+
+    def is_in_doubt(self, deadline: Deadline, person: Person) -> bool:
+        self.run("term", "table")
+        return not any(
+            self.person_in(row) is person and points_in(row, deadline)
+            for row in self.term.rows("term.csv")
+        )
+
+    def read_json(self, deadline: Deadline, file: str) -> dict:
+        return json.loads(
+            (self.term.top / self.directory(deadline) / file).read_bytes()
+        )
+
+    def upload_at(self, path: str) -> Upload:
+        for start, upload in self.uploads_by_path.items():
+            if path.startswith(start):
+                return upload
+        raise Failure(f"no student has uploaded {path}")
+
+    def upload_labeled(self, deadline: Deadline, label: str) -> Upload:
+        """Looks up an attempt such as ann@3fa2c1."""
+        try:
+            attempt = self.read_json(deadline, f"students/lab1/{label}.json")
+        except FileNotFoundError:
+            first = label.rpartition("@")[0]
+            attempt = self.read_json(deadline, f"students/lab1/{first}.json")
+        return self.upload_at(attempt["path"])
+
+    def label_of(self, deadline: Deadline, upload: Upload) -> str | None:
+        """Returns the name that `explain` has for an upload, if it has only one."""
+        who = self.term.run("explain", upload.author.student_id)
+        about = who.partition(f", lab {deadline.name}")[2].partition(", lab 1-")[0]
+        labels = [
+            label
+            for label in re.findall(r"attempt (\S+@\w+): ", about)
+            if self.upload_labeled(deadline, label).files == upload.files
+        ]
+        return labels[0] if len(labels) == 1 else None
+
+    def untimed_labels(self, deadline: Deadline) -> list[str]:
+        """Returns the attempts whose lines in late.csv are still to be filled in."""
+        path = f"{self.directory(deadline)}/late.csv"
+        rows = self.term.rows(path) if (self.term.top / path).exists() else []
+        return [row["student"] for row in rows if not row["value"]]
+
+    def shown_uploads(self, deadline: Deadline) -> dict[str, Upload]:
+        """Returns the uploads that the reports show, by submission."""
+        submissions = self.read_json(deadline, "results.json")["submissions"]
+        return {
+            name: self.upload_at(result["path"])
+            for name, result in submissions.items()
+            if result["path"] and "studenttest" not in result["path"]
+        }
+
+    def shown_upload(self, deadline: Deadline, person: Person) -> Upload | None:
+        """Prefers the student's own, if the grader does not know the team."""
+        shown = list(self.shown_uploads(deadline).values())
+        for authors in (person,), deadline.team_of(person):
+            for upload in shown:
+                if upload.author in authors:
+                    return upload
+        return None
+
+    def people_called(self, name: str, any_id: str) -> list[Person]:
+        people = self.world.people
+        if number := re.fullmatch(r"Participant (\d+)", name):
+            any_id = number[1]
+        for person in people:
+            if any_id in self.system.ids_of(person):
+                return [person]
+        return [
+            person
+            for person in people
+            if name in (person.name, f"{person.last}, {person.first}")
+            if person.is_enrolled or person in self.listed
+        ]
+
+    def people_at(self, text: str) -> list[Person]:
+        """Returns those whose name a text begins with."""
+        name = re.match(r"Participant \d+|\D*?(?= [(\d]| unknown| excused| no )", text)
+        return self.people_called(name[0], "") if name else []
+
+    def person_in(self, row: dict[str, str]) -> Person | None:
+        """Returns the student in a row of gradebook.csv or term.csv."""
+        people = self.people_called(row["student"], row["id"])
+        return people[0] if len(people) == 1 else None
+
+    def people_in(self, listing: str) -> list[Person]:
+        """Parses `Ann Ames (1001); Bob Birch`, and drops strangers."""
+        people = []
+        for entry in listing.split("; "):
+            name, any_id = re.match(r"(.*?)(?: \((.*?)\).*)?$", entry).groups("")
+            fitting = self.people_called(name, any_id)
+            if len(fitting) > 1:
+                fitting = [each for each in fitting if self.is_shown_as(each, name)]
+            people += fitting
+        return people
+
+    def is_shown_as(self, person: Person, name: str) -> bool:
+        """Tells namesakes apart whose names come in different forms."""
+        if person not in self.listed:
+            return False
+        return self.term.run("explain", person.student_id).startswith(f"{name}, lab")
+
+    def doubts_in(self, output: str) -> dict[Person, list[str]]:
+        doubts: dict[Person, list[str]] = {}
+        for pattern in DOUBT_PATTERNS:
+            for doubt, listing in re.findall(pattern, output, re.MULTILINE):
+                for person in self.people_in(listing) if doubt != ALL_EXCUSED else ():
+                    doubts.setdefault(person, []).append(doubt)
+        return doubts
+
+    def named_after(self, message: str, output: str) -> list[Person]:
+        listings = re.findall(f"{message}[^:]*: (.*)", output)
+        return [person for listing in listings for person in self.people_in(listing)]
+
+    def reports(self, column: Column) -> dict[str, bytes]:
+        kind = self.system.export_format
+        path = f"{self.directory(column)}/export/{kind}-reports.zip"
+        if path not in self.output:
+            return {}
+        with zipfile.ZipFile(path) as archive:
+            return {name: archive.read(name) for name in archive.namelist()}
+
+    def exports(self, list_for: Column) -> list[Export]:
+        """Reads the import files that the last command names. What it prints
+        about a file comes before the file's path."""
+        exports, rest = [], "\n" + self.output
+        for column in self.system.columns:
+            path = f"{self.directory(column)}/export/{self.system.export_format}.csv"
+            if f"\n{path}" not in rest:
+                continue
+            about, _, rest = rest.partition(f"\n{path}")
+            rows = self.system.read_import(self.term.top / path, column)
+            keys = {self.system.key_of(one, column): one for one in self.world.enrolled}
+            if strangers := rows.keys() - keys.keys():
+                raise Failure(f"{path} has rows for strangers: {sorted(strangers)}")
+            is_fresh = column is list_for or not self.system.has_list_per_deadline
+            exports.append(
+                Export(
+                    column,
+                    {keys[key]: row for key, row in rows.items()},
+                    self.doubts_in(about),
+                    is_fresh,
+                    about,
+                    self.named_after(LOCKED, about),
+                    self.named_after(DEDUCTED, about),
+                    self.named_after(ZEROS, about),
+                    self.reports(column),
+                )
+            )
+        return exports

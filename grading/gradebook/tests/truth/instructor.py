@@ -1,0 +1,494 @@
+"""An instructor who is truthful, but sometimes forgetful or interrupted."""
+
+import dataclasses
+import datetime
+import random
+from collections import Counter, defaultdict
+
+from grading.gradebook.tests.stored_term import Interruption, edition
+from grading.gradebook.tests.truth.desk import (
+    COPIED,
+    NEEDS_POINTS,
+    Desk,
+    Export,
+    Failure,
+    Refusal,
+)
+from grading.gradebook.tests.truth.systems import Column, Row, content, name_of
+from grading.gradebook.tests.truth.traces import Document
+from grading.gradebook.tests.truth.true_grade import ADJUSTMENTS, TOTALS, Truth
+from grading.gradebook.tests.truth.world import (
+    TESTS_MAX,
+    Deadline,
+    Decision,
+    Extension,
+    Kind,
+    Person,
+    Upload,
+    random_files,
+    random_late_rules,
+)
+
+
+@dataclasses.dataclass(eq=False)
+class Line:
+    """A line in one of the instructor's files, and what it is there for."""
+
+    cells: list[str]
+    about: Decision | Extension | Upload
+
+
+@dataclasses.dataclass(eq=False)
+class Grading:
+    """A download and the list from the same moment. The instructor keeps both."""
+
+    download: Document
+    roster: Document | None
+    is_finished: bool = False
+
+    def identified(self) -> set[Upload]:
+        """Returns the uploads that it shows with their times or numbers."""
+        held = set(self.download.held.values())
+        if self.download.is_numbered:
+            return held
+        return held.intersection(self.roster.timed) if self.roster else set()
+
+
+class Instructor:
+    def __init__(self, desk: Desk, rng: random.Random) -> None:
+        self.desk, self.rng = desk, rng
+        self.world, self.system = desk.world, desk.system
+        self.lines: dict[tuple[Deadline, str], list[Line]] = defaultdict(list)
+        self.gradings: dict[Deadline, list[Grading]] = defaultdict(list)
+        self.has_list: set[Deadline] = set()  # the grader has a list of its own
+        self.authors: dict[Deadline, dict[str, str]] = defaultdict(dict)  # who.csv
+        self.counts: Counter[str] = Counter()
+
+    def truth(self) -> Truth:
+        return Truth(self.world, self.desk.traces)
+
+    # --- commands ---
+
+    def give_class_list(self) -> None:
+        self.desk.run("term", "table", roster=self.system.first_list())
+
+    def list_to_grade_with(self, deadline: Deadline) -> Document | None:
+        """The grader cannot know of teams that no file shows, or of new teams that
+        have the old ones' names."""
+        needs_teams = deadline.has_teams and deadline not in self.has_list
+        are_new = deadline.teams != self.world.deadlines[0].teams
+        if needs_teams and (are_new or not self.system.hints_at_teams(deadline)):
+            return self.system.list_for_grading(deadline)
+        if self.rng.random() < 0.25:
+            return None
+        if not needs_teams and self.rng.random() < 0.5:
+            return self.system.list_of_times(deadline)
+        return self.system.list_for_grading(deadline)
+
+    def grade_new_download(self, deadline: Deadline, is_careful: bool = False) -> None:
+        """is_careful: passes a fresh list, and is not interrupted."""
+        if not self.system.available_uploads(deadline):
+            return
+        download = self.system.download(deadline)
+        if is_careful:
+            grading = Grading(download, self.system.list_for_grading(deadline))
+        else:
+            grading = Grading(download, self.list_to_grade_with(deadline))
+        self.gradings[deadline].append(grading)
+        if is_careful or self.rng.random() < 0.85:
+            self.grade(deadline, grading)
+            return
+        finished = self.rng.randrange(len(self.system.current_uploads(deadline)))
+        is_kill = self.rng.random() < 0.5
+        self.counts["kill" if is_kill else "Ctrl-C"] += 1
+        self.grade(deadline, grading, Interruption(finished, is_kill))
+        if self.rng.random() < 0.3:
+            self.grade(deadline, grading)
+
+    def grade_older_download(self, deadline: Deadline) -> None:
+        if not self.gradings[deadline]:
+            return
+        self.counts["older download"] += 1
+        grading = self.rng.choice(self.gradings[deadline])
+        if self.rng.random() < 0.25:
+            grading = Grading(grading.download, self.system.list_for_grading(deadline))
+        self.grade(deadline, grading)
+
+    def grade(
+        self,
+        deadline: Deadline,
+        grading: Grading,
+        interruption: Interruption | None = None,
+    ) -> None:
+        self.desk.run(
+            deadline.name,
+            download=grading.download,
+            roster=grading.roster,
+            interruption=interruption,
+        )
+        if interruption is None:
+            grading.is_finished = True
+            if grading.roster:
+                self.has_list.add(deadline)
+
+    def report_with_list(self, deadline: Deadline) -> None:
+        roster = self.system.list_for_grading(deadline)
+        self.desk.run("report", deadline.name, roster=roster)
+        self.has_list.add(deadline)
+
+    def maybe_report(self, deadline: Deadline) -> None:
+        if self.desk.is_graded(deadline) and self.rng.random() < 0.3:
+            self.desk.run("report", deadline.name)
+
+    def export(self, column: Column) -> list[Export]:
+        """Exports one deadline, or with None the whole term."""
+        try:
+            return self.try_to_export(column)
+        except Refusal as refusal:
+            if NEEDS_POINTS not in str(refusal) or not self.replace_scales():
+                raise
+        return self.try_to_export(column)
+
+    def replace_scales(self) -> bool:
+        """Returns whether Moodle, or a worksheet that the grader has, had one."""
+        self.counts["remedy: points for a scale"] += 1
+        had_scale = False
+        for column, assignment in self.system.assignments.items():
+            had_scale |= bool(assignment.scale)
+            assignment.scale = ()
+            if self.desk.traces.worksheet(column).has_scale:
+                had_scale = True
+                if self.desk.is_graded(column):
+                    self.report_with_list(column)
+        return had_scale
+
+    def try_to_export(self, column: Column) -> list[Export]:
+        kind = self.system.export_format
+        if column is not None:
+            words = ["export", column.name, kind]
+        else:
+            words = ["term", "export", kind]
+            self.give_missing_worksheets()
+        self.desk.run(*words, roster=self.system.gradebook(column))
+        return self.desk.exports(column)
+
+    def give_missing_worksheets(self) -> None:
+        if not self.system.has_list_per_deadline:
+            return
+        for deadline in self.world.deadlines:
+            if self.desk.is_graded(deadline) and deadline not in self.has_list:
+                self.report_with_list(deadline)
+
+    # --- lines in late.csv, overrides.csv and manual.csv ---
+
+    def id_of(self, deadline: Deadline, person: Person) -> str:
+        if self.desk.traces.worksheet(deadline).is_anonymous:
+            return self.system.key_of(person, deadline)
+        return person.student_id
+
+    def student_cell(self, deadline: Deadline, person: Person) -> str:
+        """The grader refuses a line about a student whom no list has named."""
+        if self.system.key_of(person, deadline) == self.id_of(deadline, person):
+            if person in self.desk.traces.worksheet(deadline).grades:
+                return self.id_of(deadline, person)
+        if person not in self.desk.listed:
+            self.give_class_list()
+        if self.world.has_namesake(person) or self.rng.random() < 0.5:
+            return person.student_id
+        return self.rng.choice([person.name, person.name.upper()])
+
+    def add_line(
+        self, deadline: Deadline, file: str, line: Line, is_first: bool = False
+    ) -> None:
+        lines = self.lines[deadline, file]
+        lines.insert(0 if is_first else len(lines), line)
+        self.save(deadline, file, f"adds {','.join(line.cells)}")
+
+    def remove_line(self, deadline: Deadline, file: str, line: Line) -> None:
+        self.lines[deadline, file].remove(line)
+        self.save(deadline, file, f"removes {','.join(line.cells)}")
+
+    def save(self, deadline: Deadline, file: str, change: str) -> None:
+        self.world.record(f"{deadline.name}/{file}: {change}")
+        lines = self.lines[deadline, file]
+        self.desk.write_table(deadline, file, [line.cells for line in lines])
+        lines = self.lines[deadline, "overrides.csv"] + self.lines[deadline, "late.csv"]
+        abouts = [line.about for line in lines]
+        deadline.decisions = [each for each in abouts if isinstance(each, Decision)]
+
+    def enter_extension(self, deadline: Deadline, extension: Extension) -> bool:
+        """Returns False if late.csv has the extension already."""
+        if any(line.about is extension for line in self.lines[deadline, "late.csv"]):
+            return False
+        cells = [
+            "due",
+            str(extension.day),
+            self.student_cell(deadline, extension.person),
+        ]
+        self.add_line(deadline, "late.csv", Line(cells, extension))
+        self.desk.traces.extensions.add(extension)
+        return True
+
+    def enter_time(self, deadline: Deadline, upload: Upload, label: str) -> None:
+        time = self.system.as_copied(upload.time)
+        self.add_line(deadline, "late.csv", Line(["uploaded", time, label], upload))
+
+    def enter_days(self, deadline: Deadline, upload: Upload, student: str) -> None:
+        days = str(self.truth().days_late(deadline, upload))
+        self.add_line(deadline, "late.csv", Line(["days", days, student], upload))
+
+    def points_cell(self, deadline: Deadline, decision: Decision) -> str:
+        if decision.kind is Kind.EXCUSE:
+            return "excused"
+        if decision.kind is Kind.BONUS:
+            return f"+{decision.value}"
+        if decision.kind is Kind.PENALTY:
+            return f"-{decision.value}"
+        if decision.kind is Kind.PERCENT_PENALTY:
+            return f"-{decision.value}%"
+        if decision.kind is Kind.TOTAL_LESS_PENALTY:
+            truth = self.truth()
+            attempt = truth.grades[deadline, decision.person].attempt
+            return f"{truth.total_meant(decision, attempt):g}"
+        return f"{decision.value:g}"
+
+    def enter(self, deadline: Deadline, decision: Decision, is_last: bool = False):
+        """Writes a decision. A total comes first unless `is_last`, because it
+        would otherwise cancel a penalty."""
+        student = self.student_cell(deadline, decision.person)
+        points = self.points_cell(deadline, decision)
+        if decision.kind is Kind.STYLE:
+            self.add_line(deadline, "manual.csv", Line([student, points, ""], decision))
+            return
+        if not decision.is_for_team and decision.kind is not Kind.EXCUSE:
+            student = f"only {student}"
+        test = "one" if decision.kind is Kind.TEST else ""
+        reason = decision.kind.name.lower()
+        if decision.files:
+            reason += f" for files {decision.files.number}"
+        line = Line([student, test, points, reason, "", ""], decision)
+        is_first = decision.kind in TOTALS and not is_last
+        self.add_line(deadline, "overrides.csv", line, is_first)
+
+    def withdraw(self, deadline: Deadline, person: Person, kinds: tuple[Kind, ...]):
+        """Removes the lines of these kinds that apply to a student."""
+        team = deadline.team_of(person)
+        for file in "overrides.csv", "manual.csv", "late.csv":
+            for line in list(self.lines[deadline, file]):
+                if isinstance(line.about, Decision) and line.about.kind in kinds:
+                    if line.about.is_about(person, team):
+                        self.remove_line(deadline, file, line)
+
+    # --- decisions ---
+
+    def decide_points(self, deadline: Deadline, person: Person) -> None:
+        """Gives points to the work that the student's page shows."""
+        if not self.desk.is_graded(deadline):
+            return
+        upload = self.desk.shown_upload(deadline, person)
+        if upload is None or upload.files.passes is None:
+            return
+        if upload.files != self.truth().grades[deadline, person].files:
+            return
+        kind = self.rng.choice([Kind.TEST, *TOTALS])
+        value = self.rng.choice([4, 7] if kind is Kind.TEST else [0, 20, 25, 35])
+        self.withdraw(deadline, person, (kind,) if kind is Kind.TEST else TOTALS)
+        self.enter(deadline, Decision(kind, person, value, upload.files))
+        self.maybe_report(deadline)
+
+    def adjust(self, deadline: Deadline, person: Person) -> None:
+        team = deadline.team_of(person)
+        for decision in deadline.decisions:
+            if decision.kind in ADJUSTMENTS and decision.person in team:
+                return
+        kind, value = self.rng.choice(list(zip(ADJUSTMENTS, [8, 20, 5])))
+        is_for_team = len(team) == 1 or self.rng.random() < 0.5
+        self.enter(deadline, Decision(kind, person, value, is_for_team=is_for_team))
+        self.maybe_report(deadline)
+
+    def settled_uploads(self, deadline: Deadline, person: Person) -> list[Upload]:
+        """Returns a team's uploads if the grader has each of those with a trace, has no
+        doubt about the grade, and can tell them apart by their files."""
+        if not self.desk.is_graded(deadline) or person not in self.desk.listed:
+            return []
+        traces, team = self.desk.traces, deadline.team_of(person)
+        uploads = list(filter(traces.counts, deadline.uploads_of(team)))
+        if not all(grading.is_finished for grading in self.gradings[deadline]):
+            return []
+        if not traces.downloaded.issuperset(uploads):
+            return []
+        copies = [copy for copy in deadline.by_hand if copy.author in team]
+        everything = deadline.uploads_of(team) + copies
+        if len({upload.files for upload in everything}) < len(everything):
+            return []
+        return [] if self.desk.is_in_doubt(deadline, person) else uploads
+
+    def decide_attempt(self, deadline: Deadline, person: Person) -> None:
+        """Picks an earlier attempt, or decides on the only one."""
+        uploads = self.settled_uploads(deadline, person)
+        upload = self.rng.choice(uploads[:-1] or uploads or [None])
+        label = upload and self.desk.label_of(deadline, upload)
+        if not label:
+            return
+        kind = self.rng.choice([Kind.PICK, Kind.WAIVER])
+        if upload is not uploads[-1]:
+            kind = Kind.PICK
+        cells = ["days", "0", label]
+        if kind is Kind.PICK:
+            cells = ["attempt", label, self.student_cell(deadline, person)]
+        self.withdraw(deadline, person, (kind,))
+        decision = Decision(kind, person, upload=upload)
+        self.add_line(deadline, "late.csv", Line(cells, decision))
+        self.desk.run("report", deadline.name)
+        self.counts[kind.name.lower()] += 1
+
+    def is_tested(self, deadline: Deadline, upload: Upload) -> bool:
+        """The grader skips a download's earlier attempts unless they may count."""
+        if upload.files.passes is None or self.desk.traces.is_draft(upload):
+            return False
+        return self.desk.label_of(deadline, upload) is not None
+
+    def grade_by_hand(self, deadline: Deadline, person: Person) -> None:
+        """Grades a corrected copy of a student's work, or the first upload again."""
+        uploads = self.settled_uploads(deadline, person)
+        if not uploads:
+            return
+        number = next(self.world.numbers)
+        files = random_files(self.rng, number)
+        files = dataclasses.replace(files, passes=files.passes or ())
+        if number % 3 == 0 and self.is_tested(deadline, uploads[0]):
+            files, uploads = uploads[0].files, uploads[:1]
+        copy = Upload(number, person, uploads[-1].time, files, tuple(uploads))
+        path = f"{self.system.place}/by-hand{number}/{person.student_id}"
+        name, text = content(copy)
+        self.system.write(f"{path}/{name}", text)
+        deadline.by_hand.append(copy)
+        self.world.record(f"{deadline.name}: copy {number} for {person}: {files}")
+        self.desk.run(deadline.name, download=Document(path, deadline, {path: copy}))
+        self.counts["graded by hand"] += 1
+
+    def excuse(self, deadline: Deadline, person: Person) -> None:
+        self.enter(deadline, Decision(Kind.EXCUSE, person, is_for_team=False))
+        self.maybe_report(deadline)
+
+    def extend(self, deadline: Deadline, person: Person) -> None:
+        """Grants an extension that is longer than the team's earlier ones."""
+        team = deadline.team_of(person)
+        days = [each.day for each in deadline.extensions if each.person in team]
+        day = max(deadline.due, deadline.due_in_system, *days)
+        day += datetime.timedelta(self.rng.randint(1, 3))
+        where = self.rng.choice(["the course system", "late.csv", "both"])
+        extension = Extension(person, day, is_in_system=where != "late.csv")
+        deadline.extensions.append(extension)
+        self.world.record(f"{deadline.name}: {person} may upload until {day} ({where})")
+        if where != "the course system":
+            self.enter_extension(deadline, extension)
+            self.maybe_report(deadline)
+
+    def postpone(self, deadline: Deadline) -> None:
+        deadline.due += datetime.timedelta(self.rng.randint(1, 2))
+        where = self.rng.choice(["course.toml", "both"])
+        if where == "both":
+            deadline.due_in_system = max(deadline.due, deadline.due_in_system)
+        self.world.record(f"{deadline.name} is now due {deadline.due} ({where})")
+        self.desk.write_settings()
+        self.maybe_report(deadline)
+
+    def change_late_rules(self) -> None:
+        """Keeps the grace period, which `days` lines include; and removes the totals
+        that include a penalty. No doubt would remind her of either."""
+        for deadline in self.world.deadlines:
+            for person in self.world.people:
+                self.withdraw(deadline, person, (Kind.TOTAL_LESS_PENALTY,))
+        grace = self.world.late.grace_minutes
+        self.world.late = random_late_rules(self.rng, self.world.late.charge)
+        self.world.late.grace_minutes = grace
+        self.world.record(f"course.toml: {self.world.late}")
+        self.desk.write_settings()
+        self.desk.run("term", "check")
+        self.counts["new late rules"] += 1
+
+    def correct_tests(self) -> None:
+        one = self.rng.choice([15, 25])
+        self.world.test_points = {"one": one, "two": TESTS_MAX - one}
+        self.world.record(f"the tests' points are now {self.world.test_points}")
+        self.desk.term.draft = edition(**self.world.test_points)
+        self.desk.run("term", "correct", "1")
+        self.counts["corrected tests"] += 1
+
+    def make_a_mistake(self, deadline: Deadline) -> None:
+        """A line about an unknown student stops a command before any change."""
+        if not self.desk.is_graded(deadline):
+            return
+        if not self.system.available_uploads(deadline):
+            return
+        line = Line(["days", "1", "Eve Else"], deadline.uploads[0])
+        self.add_line(deadline, "late.csv", line)
+        words = self.rng.choice(
+            [
+                (deadline.name, self.system.download(deadline).path),
+                ("report", deadline.name),
+                ("export", deadline.name, "junit"),
+                ("term", "table"),
+            ]
+        )
+        before, error = self.desk.term.files(), ""
+        try:
+            self.desk.run(*words, roster=self.system.list_for_grading(deadline))
+        except Refusal as refusal:
+            error = str(refusal)
+        if "Eve Else" not in error or self.desk.term.files() != before:
+            raise Failure(f"the command did not stop before any change: {error}")
+        self.remove_line(deadline, "late.csv", line)
+        self.counts["mistake"] += 1
+
+    # --- the course system's gradebook ---
+
+    def type_grade(self, column: Column, person: Person) -> None:
+        """Typing the last export's points is the same as importing them."""
+        cell = self.system.cells[column, person]
+        choices = cell.exported[:-1] * 3 + ["12.00", "33.00"]
+        if column and self.system.export_format == "canvas":
+            choices.append("EX")
+        text = self.rng.choice(choices)
+        if self.system.as_shown(column, text) == self.system.as_shown(
+            column, cell.text
+        ):
+            return
+        self.system.type_in(column, person, text)
+        if cell.text != text:
+            return
+        last = [self.system.as_shown(column, each) for each in cell.exported[-1:]]
+        cell.is_typed = [self.system.as_shown(column, text)] != last
+        self.world.record(f"{name_of(column)}: types {text} for {person} in the system")
+        self.counts["typed grade"] += 1
+
+    def import_row(self, column: Column, person: Person, row: Row) -> None:
+        before = self.system.shown(column, person)
+        self.system.import_row(column, person, row)
+        latest = self.system.latest_upload(column, person)
+        # A cell that stays as it was may have been typed back by hand.
+        has_changed = before != self.system.shown(column, person)
+        is_known = has_changed and latest in self.desk.traces.downloaded
+        self.system.cells[column, person].is_deduction_known = is_known
+
+    def take_to_system(self, export: Export, agreed: dict[Person, float]) -> bool:
+        """Imports the file, or not yet; returns which. agreed: the points of the
+        students who have a row, or need none."""
+        column = export.column
+        is_imported = export.has_fresh_list and self.rng.random() < 0.75
+        if is_imported:
+            if COPIED in export.text and column:
+                self.system.grade_individually(column)
+            for person, row in export.rows.items():
+                self.import_row(column, person, row)
+            self.world.record(f"imports {name_of(column)}")
+        for person, points in agreed.items():
+            cell, text = self.system.cells[column, person], f"{points:.2f}"
+            if [text] != cell.exported[-1:]:
+                cell.exported.append(text)
+            if cell.is_typed and cell.text != text == self.system.shown(column, person):
+                self.system.keep_score(column, person)
+            if self.system.has_points(column, person, points):
+                cell.is_typed = False
+        return is_imported

@@ -1,0 +1,542 @@
+"""What the manual tells an instructor to do about each doubt.
+
+A remedy first checks, where that is simple, that its doubt has a cause in the world.
+"""
+
+import itertools
+import re
+from collections.abc import Callable
+
+from grading.gradebook.tests.truth.desk import IGNORED, KEPT, NO_ROW, Export, Failure
+from grading.gradebook.tests.truth.instructor import Instructor, Line
+from grading.gradebook.tests.truth.systems import Column, name_of
+from grading.gradebook.tests.truth.true_grade import TOTALS
+from grading.gradebook.tests.truth.world import (
+    ZONE,
+    Decision,
+    Files,
+    Kind,
+    Person,
+    Team,
+    Upload,
+    day_of,
+)
+
+# How each doubt's text starts, and the method of Round that deals with it.
+REMEDIES = {
+    "not graded yet": "finish_grading",
+    "a roster shows an upload that is not graded": "fetch_upload",
+    "Gradescope's history shows an upload": "fetch_from_history",
+    "the roster shows less lateness": "copy_extensions",
+    "the files of an earlier attempt came again": "download_again",
+    "days late are unknown": "look_up_time",
+    "has a time before the due date": "vouch_for_time",
+    "may be outdated": "review_lines",
+    "an earlier roster showed a longer extension": "review_extension",
+    "the roster's extension is not understood": "copy_extensions",
+    "its late days depend on": "grade_earlier_deadlines",
+    "it is unknown which attempt came last": "download_again",
+    "the extension has not ended": "wait",
+    "the submission could not be read": "salvage",
+    "manual.csv": "grade_style",
+    "may own a submission": "name_authors",
+    "a submission matches no student": "name_authors",
+    "may be in a group": "give_list",
+    NO_ROW: "give_list",
+    KEPT: "settle_cell",
+    "the roster has": "settle_cell",
+    "the worksheet does not fit the due date": "set_clocks",
+    "the teams are those of the term's roster": "settle_teams",
+    "the work is anonymous": "reveal",
+    "the work is a draft": "judge_draft",
+    "the roster shows no submission": "look_for_upload",
+    "the attempt was reopened": "give_up_attempt",
+    "Moodle's gradebook locks": "adopt_override",
+    "Canvas may deduct": "import_first",
+    IGNORED: "empty_cell",
+}
+Doubts = dict[Column, dict[Person, list[str]]]
+LINE = r"(\w+\.csv):(\d+)"
+
+
+def kind_of(doubt: str) -> str:
+    """Returns the doubt's key in REMEDIES."""
+    text = re.sub(f"^({LINE},? )+", "", doubt.strip())
+    for start in REMEDIES:
+        if text.startswith(start):
+            return start
+    raise Failure(f"the manual has no remedy for the doubt: {doubt}")
+
+
+class Round:
+    """Deals once with each doubt about one column.
+
+    `confirm` vouches for the facts that the export has shown. So it runs before
+    any other command, and never for a team whose lines have just changed.
+    """
+
+    def __init__(self, instructor: Instructor, column: Column) -> None:
+        self.instructor, self.deadline = instructor, column
+        self.desk, self.world = instructor.desk, instructor.world
+        self.system, self.rng = instructor.system, instructor.rng
+        self.to_confirm: list[Person] = []
+        self.to_write_off: list[Upload] = []
+        self.to_accept: list[Upload] = []  # drafts
+        self.edits: dict[Team, Callable[[], None]] = {}
+        self.commands: dict[str, Callable[[], None]] = {}
+
+    def plan(self, person: Person, doubt: str) -> None:
+        getattr(self, REMEDIES[kind_of(doubt)])(person, doubt)
+
+    def require(self, has_cause: object, person: Person, doubt: str) -> None:
+        if not has_cause:
+            raise Failure(f"I6: {name_of(self.deadline)}, {person}: needless: {doubt}")
+
+    def count(self, remedy: str) -> None:
+        self.instructor.counts[f"remedy: {remedy}"] += 1
+
+    def edit(self, person: Person, remedy: str, action: Callable[[], None]) -> None:
+        """Plans an edit, unless a teammate's doubt has led to one."""
+        team = self.deadline.team_of(person)
+        if team not in self.edits:
+            self.count(remedy)
+            self.edits[team] = action
+
+    def command(self, remedy: str, action: Callable[[], None]) -> None:
+        if remedy not in self.commands:
+            self.count(remedy)
+            self.commands[remedy] = action
+
+    def confirm(self) -> None:
+        people = [
+            person
+            for person in self.to_confirm
+            if self.deadline.team_of(person) not in self.edits
+        ]
+        if not people:
+            return
+        self.count("confirm")
+        students = [self.instructor.id_of(self.deadline, each) for each in people]
+        self.desk.run("confirm", self.deadline.name, *students)
+        confirmed = {
+            member for each in people for member in self.deadline.team_of(each)
+        }
+        traces = self.desk.traces
+        traces.written_off |= {u for u in self.to_write_off if u.author in confirmed}
+        traces.submitted |= {u for u in self.to_accept if u.author in confirmed}
+
+    # --- downloads and lists ---
+
+    def download_again(self, person: Person, doubt: str) -> None:
+        self.command(
+            "new download",
+            lambda: self.instructor.grade_new_download(self.deadline, is_careful=True),
+        )
+
+    def finish_grading(self, person: Person, doubt: str) -> None:
+        gradings = self.instructor.gradings[self.deadline]
+        unfinished = [grading for grading in gradings if not grading.is_finished]
+        if not unfinished:
+            self.download_again(person, doubt)
+            return
+
+        def resume() -> None:
+            for grading in unfinished:
+                self.instructor.grade(self.deadline, grading)
+
+        self.command("same download", resume)
+
+    def traced_uploads(self, person: Person) -> list[Upload]:
+        uploads = self.deadline.uploads_of(self.deadline.team_of(person))
+        return list(filter(self.desk.traces.counts, uploads))
+
+    def fetch_from_history(self, person: Person, doubt: str) -> None:
+        downloaded = self.desk.uploads_by_path.values()
+        missing = [
+            each for each in self.traced_uploads(person) if each not in downloaded
+        ]
+        if (
+            self.deadline.uploads_of(self.deadline.team_of(person))[-1]
+            not in downloaded
+        ):
+            self.download_again(person, doubt)  # activating would hide the newest
+        elif missing and self.rng.random() < 0.5:
+            self.count("activate an upload")
+            self.system.activate(self.deadline, missing[-1])
+            self.download_again(person, doubt)
+        else:
+            self.fetch_upload(person, doubt)
+
+    def fetch_upload(self, person: Person, doubt: str) -> None:
+        gradings = self.instructor.gradings[self.deadline]
+        missing = set(self.traced_uploads(person))
+        for grading in gradings:
+            if grading.is_finished:
+                missing -= grading.identified()
+        if missing & set(self.system.available_uploads(self.deadline)):
+            self.download_again(person, doubt)
+        elif not all(grading.is_finished for grading in gradings):
+            self.finish_grading(person, doubt)
+        else:
+            missing -= self.desk.traces.downloaded
+            self.count("write off an upload")
+            self.to_confirm.append(person)
+            self.to_write_off += missing
+
+    def grade_earlier_deadlines(self, person: Person, doubt: str) -> None:
+        """The doubts of a graded deadline have remedies of their own."""
+        self.require(self.world.late.free_days, person, doubt)
+        if "reveal the identities" in doubt:
+            self.reveal(person, doubt)
+
+        def grade() -> None:
+            for deadline in self.world.deadlines:
+                if deadline.due < self.deadline.due:
+                    if not self.desk.is_graded(deadline):
+                        self.instructor.grade_new_download(deadline, is_careful=True)
+
+        self.command("earlier deadline", grade)
+
+    def give_list(self, person: Person, doubt: str) -> None:
+        self.command(
+            "fresh list", lambda: self.instructor.report_with_list(self.deadline)
+        )
+
+    def name_authors(self, person: Person, doubt: str) -> None:
+        self.give_list(person, doubt)
+        gradings = self.instructor.gradings[self.deadline]
+        if not all(grading.is_finished for grading in gradings):
+            self.finish_grading(person, doubt)  # the gradebook may lack it
+        if self.system.name == "brightspace":  # no list has its numbers
+            self.command("who.csv", self.write_authors)
+
+    def write_authors(self) -> None:
+        authors = self.instructor.authors[self.deadline]
+        for submission, upload in self.desk.shown_uploads(self.deadline).items():
+            if self.world.has_namesake(upload.author):
+                authors[submission] = upload.author.student_id
+        rows = [list(row) for row in authors.items()]
+        self.world.record(f"{self.deadline.name}/who.csv: {rows}")
+        self.desk.write_table(self.deadline, "who.csv", rows)
+
+    def wait(self, person: Person, doubt: str) -> None:
+        due = self.instructor.truth().due(self.deadline, self.deadline.team_of(person))
+        self.require(due >= day_of(self.world.now), person, doubt)
+        self.count("wait")
+
+    def settle_teams(self, person: Person, doubt: str) -> None:
+        self.require(self.world.deadlines[0].has_teams, person, doubt)
+        self.give_list(person, doubt)
+
+    # --- Moodle's settings ---
+
+    def set_clocks(self, person: Person, doubt: str) -> None:
+        worksheet = self.desk.traces.worksheet(self.deadline)
+        self.require(worksheet.has_other_zone or worksheet.later_due, person, doubt)
+
+        def correct() -> None:
+            self.system.zones = [ZONE]
+            self.deadline.due = max(self.deadline.due, self.deadline.due_in_system)
+            self.world.record("corrects the profile's zone and course.toml's due date")
+            self.desk.write_settings()
+            self.instructor.report_with_list(self.deadline)
+
+        self.command("zone and due date", correct)
+
+    def reveal(self, person: Person, doubt: str) -> None:
+        self.system.reveal(self.deadline)
+        self.give_list(person, doubt)
+
+    def judge_draft(self, person: Person, doubt: str) -> None:
+        attempt = self.instructor.truth().grades[self.deadline, person].attempt
+        if attempt and not attempt.is_draft and self.world.late.free_days:
+            # The draft is too late once an earlier deadline's doubt is settled.
+            drafts = filter(self.desk.traces.is_draft, self.traced_uploads(person))
+            self.require(list(drafts), person, doubt)
+            return
+        self.require(attempt and attempt.is_draft, person, doubt)
+        if attempt.upload.number % 2:
+            self.count("accept a draft")
+            self.to_confirm.append(person)
+            self.to_accept.append(attempt.upload)
+        else:
+            zero = Decision(Kind.TOTAL, person, 0, attempt.upload.files)
+            self.replace("0 for a draft", zero)
+
+    def look_for_upload(self, person: Person, doubt: str) -> None:
+        """An upload that was removed after its grading keeps its points."""
+        if self.deadline.team_of(person) in self.system.current_uploads(self.deadline):
+            self.give_list(person, doubt)
+        else:
+            self.to_confirm.append(person)
+
+    def give_up_attempt(self, person: Person, doubt: str) -> None:
+        has_button = self.system.assignments[self.deadline].has_submit_button
+        self.require(has_button, person, doubt)
+        self.to_confirm.append(person)
+
+    def adopt_override(self, person: Person, doubt: str) -> None:
+        points = self.system.overrides.get((self.deadline, person))
+        self.require(points, person, doubt)
+        if (self.instructor.truth().grades[self.deadline, person].points or 0) == float(
+            points
+        ):
+            self.to_confirm.append(person)
+        else:
+            self.adopt("adopt an override", person, float(points))
+
+    # --- Canvas's late policy ---
+
+    def import_first(self, person: Person, doubt: str) -> None:
+        """The instructor imports most exports anyway."""
+        self.require(not self.world.late.charge, person, doubt)
+        is_zero = self.system.shown(self.deadline, person) == "0.00"
+        points = self.instructor.truth().grades[self.deadline, person].points
+        if is_zero and points and self.system.has_points(self.deadline, person, points):
+            self.adopt("0 after a deduction", person, 0)
+
+    def empty_cell(self, person: Person, doubt: str) -> None:
+        self.count("empty the cell")
+        self.world.record(f"{name_of(self.deadline)}: empties the cell of {person}")
+        self.system.type_in(self.deadline, person, "")
+        self.system.cells[self.deadline, person].is_typed = False
+
+    # --- late.csv ---
+
+    def copy_extensions(self, person: Person, doubt: str = "") -> bool:
+        """Plans a `due` line if late.csv lacks the course system's extension.
+        The instructor notices this whenever she looks up a student's dates."""
+        extension = self.deadline.extension_in_system(self.deadline.team_of(person))
+        lines = self.instructor.lines[self.deadline, "late.csv"]
+        if extension is None or any(line.about is extension for line in lines):
+            return False
+        self.edit(
+            person,
+            "due",
+            lambda: self.instructor.enter_extension(self.deadline, extension),
+        )
+        return True
+
+    def review_extension(self, person: Person, doubt: str) -> None:
+        """No extension is revoked, but one looks longer in a zone to the east."""
+        if not self.copy_extensions(person):
+            self.to_confirm.append(person)
+
+    def look_up_time(self, person: Person, doubt: str) -> None:
+        self.require(self.world.late.charge, person, doubt)
+        team = self.deadline.team_of(person)
+        labels = [
+            label
+            for label in self.desk.untimed_labels(self.deadline)
+            if self.desk.upload_labeled(self.deadline, label).author in team
+        ]
+        twice = re.search(r"for (\S+), whose files .* before ([-\d]+ [\d:]+)", doubt)
+        if not labels and not twice:
+            raise Failure(f"late.csv has no line to fill in for {person}: {doubt}")
+        label = twice[1] if twice else labels[-1]
+        upload = self.desk.upload_labeled(self.deadline, label)
+        if twice:
+            upload = self.same_files_before(upload, twice[2])
+        is_current = upload in self.system.available_uploads(self.deadline)
+        if self.system.has_list_per_deadline and is_current and self.rng.random() < 0.7:
+            self.download_again(person, doubt)
+        elif not self.copy_extensions(person):
+            remedy = self.rng.choice(["uploaded", "uploaded", "days"])
+            enter = self.instructor.enter_time
+            if remedy == "days":
+                enter = self.instructor.enter_days
+            self.edit(person, remedy, lambda: enter(self.deadline, upload, label))
+
+    def same_files_before(self, upload: Upload, limit: str) -> Upload:
+        """Looks into the course system's log."""
+        uploads = self.deadline.uploads_of(self.deadline.team_of(upload.author))
+        return [
+            other
+            for other in uploads
+            if other.files == upload.files
+            and f"{other.time.astimezone(ZONE):%F %R}" <= limit
+        ][-1]
+
+    def vouch_for_time(self, person: Person, doubt: str) -> None:
+        """The instructor's times are true; the due date has moved."""
+        self.to_confirm.append(person)
+
+    # --- lines that may be outdated ---
+
+    def review_lines(self, person: Person, doubt: str) -> None:
+        for file, number in re.findall(LINE, doubt):
+            line = self.instructor.lines[self.deadline, file][int(number) - 2]
+            if isinstance(line.about, Upload):
+                self.review_lateness(person, line)
+            elif isinstance(line.about, Decision):
+                self.review_decision(person, file, line)
+        self.to_confirm.append(person)
+
+    def review_lateness(self, person: Person, line: Line) -> None:
+        rule, value, label = line.cells
+        if self.copy_extensions(person) or rule == "uploaded":
+            return
+        days = str(self.instructor.truth().days_late(self.deadline, line.about))
+        if days != value:
+            self.correct(person, "late.csv", line, [rule, days, label])
+
+    def review_decision(self, person: Person, file: str, line: Line) -> None:
+        decision = line.about
+        if decision.upload:
+            self.review_attempt(person, line)
+            return
+        if decision.kind not in (*TOTALS, Kind.TEST, Kind.STYLE):
+            raise Failure(f"a line that outlasts uploads is in doubt: {line.cells}")
+        shown = self.desk.shown_upload(self.deadline, person)
+        true = self.instructor.truth().grades[self.deadline, person].files
+        if decision.files != true or decision.files != (shown and shown.files):
+            self.edit(
+                person,
+                "remove a line",
+                lambda: self.instructor.remove_line(self.deadline, file, line),
+            )
+        elif decision.kind is Kind.TOTAL_LESS_PENALTY:
+            student, test, points, *rest = line.cells
+            meant = self.instructor.points_cell(self.deadline, decision)
+            if meant != points:
+                self.correct(person, file, line, [student, test, meant, *rest])
+
+    def review_attempt(self, person: Person, line: Line) -> None:
+        """A pick or waiver may stay, unless its label has come to fit two uploads."""
+        uploads = self.deadline.uploads_of(self.deadline.team_of(person))
+        twins = [each for each in uploads if each.files == line.about.upload.files]
+        if len(twins) > 1 or len(uploads) % 2:
+            self.edit(
+                person,
+                "remove a line",
+                lambda: self.instructor.remove_line(self.deadline, "late.csv", line),
+            )
+
+    def correct(self, person: Person, file: str, line: Line, cells: list[str]) -> None:
+        def rewrite() -> None:
+            line.cells = cells
+            self.instructor.save(self.deadline, file, f"corrects {','.join(cells)}")
+
+        self.edit(person, "correct a line", rewrite)
+
+    # --- points ---
+
+    def replace(self, remedy: str, decision: Decision, is_last: bool = False) -> None:
+        """Plans a line that takes the place of others of its kind."""
+
+        def write() -> None:
+            kinds = TOTALS if decision.kind in TOTALS else (decision.kind,)
+            if not is_last:
+                self.instructor.withdraw(self.deadline, decision.person, kinds)
+            self.instructor.enter(self.deadline, decision, is_last)
+
+        self.edit(decision.person, remedy, write)
+
+    def shown_files(self, person: Person, doubt: str) -> Files:
+        upload = self.desk.shown_upload(self.deadline, person)
+        if upload is None:
+            raise Failure(f"the gradebook has no work of {person}, but: {doubt}")
+        return upload.files
+
+    def salvage(self, person: Person, doubt: str) -> None:
+        files = self.shown_files(person, doubt)
+        self.replace("total", Decision(Kind.TOTAL, person, files.salvage, files))
+
+    def grade_style(self, person: Person, doubt: str) -> None:
+        files = self.shown_files(person, doubt)
+        if files.passes is None:
+            self.salvage(person, doubt)
+        else:
+            self.replace("style", Decision(Kind.STYLE, person, files.style, files))
+
+    def settle_cell(self, person: Person, doubt: str) -> None:
+        """Adopts a grade that was typed into the course system, or deletes it."""
+        cell = self.system.cells[self.deadline, person]
+        if self.deadline and not cell.is_typed and self.is_deducted(person):
+            self.require(not self.is_plain_deduction(person), person, doubt)
+        if self.deadline and self.lacks_late_upload(person):
+            self.download_again(person, doubt)
+        elif self.deadline is None or not cell.is_typed or self.rng.random() < 0.5:
+            self.empty_cell(person, doubt)
+        elif cell.text == "EX":
+            excuse = Decision(Kind.EXCUSE, person, is_for_team=False)
+            self.replace("adopt a typed grade", excuse, is_last=True)
+        else:
+            if self.is_deducted(person):
+                self.system.keep_score(self.deadline, person)
+            self.adopt("adopt a typed grade", person, float(cell.text))
+
+    def is_plain_deduction(self, person: Person) -> bool:
+        """If a deduction leaves the points of an earlier export, the cell may also
+        mean that the last export was not imported, and the deduction was waived."""
+        cell = self.system.cells[self.deadline, person]
+        if self.system.shown(self.deadline, person) in cell.exported:
+            return False
+        return [cell.text] == cell.exported[-1:] and cell.is_deduction_known
+
+    def is_deducted(self, person: Person) -> bool:
+        text = self.system.cells[self.deadline, person].text
+        shown = self.system.as_shown(self.deadline, text)
+        return shown != self.system.shown(self.deadline, person)
+
+    def lacks_late_upload(self, person: Person) -> bool:
+        """Whether Canvas has deducted for an upload that no download has."""
+        if not self.is_deducted(person):
+            return False
+        latest = self.system.latest_upload(self.deadline, person)
+        return latest not in self.desk.traces.downloaded
+
+    def adopt(self, remedy: str, person: Person, points: float) -> None:
+        """Sets one student's total to what the course system has."""
+        upload = self.desk.shown_upload(self.deadline, person)
+        total = Decision(Kind.TOTAL, person, points, upload and upload.files)
+        total.is_for_team = len(self.deadline.team_of(person)) == 1
+        self.replace(remedy, total, is_last=True)
+
+
+def doubts_by_column(instructor: Instructor, exports: list[Export]) -> Doubts:
+    """Attributes a doubt about the total, such as `lab 1-a: not graded yet`, to
+    its deadline, unless that has doubts of its own about the student."""
+    deadlines = {deadline.name: deadline for deadline in instructor.world.deadlines}
+    doubts: Doubts = {}
+    for export in exports:
+        for person, texts in export.doubts.items():
+            column = export.column
+            if inherited := re.fullmatch(r"lab (1-\w): (.*)", texts[0]):
+                column, texts = deadlines[inherited[1]], [inherited[2]]
+            doubts.setdefault(column, {}).setdefault(person, texts)
+    return doubts
+
+
+def add_causes(instructor: Instructor, exports: list[Export], doubts: Doubts) -> None:
+    """Adds the doubts that only a later deadline names: a total that is set needs
+    no upload time, but the free days that it leaves do."""
+    exported = {name_of(export.column): export.column for export in exports}
+    lists = [texts for some in doubts.values() for texts in some.values()]
+    for doubt in itertools.chain(*lists):
+        cause = re.search(r"late days depend on lab (1-\w) of (.*?): (.*)", doubt)
+        if cause is None or cause[1] not in exported:
+            continue
+        earlier = doubts.setdefault(exported[cause[1]], {})
+        for person in instructor.desk.people_in(cause[2]):
+            earlier.setdefault(person, [cause[3]])
+
+
+def follow(instructor: Instructor, exports: list[Export]) -> None:
+    """Takes one step toward resolving each doubt that the exports name."""
+    doubts = doubts_by_column(instructor, exports)
+    add_causes(instructor, exports, doubts)
+    rounds = []
+    for column in instructor.system.columns:
+        rounds.append(Round(instructor, column))
+        for person, texts in doubts.get(column, {}).items():
+            for doubt in texts:
+                rounds[-1].plan(person, doubt)
+    for each in reversed(rounds):  # a deadline can change the later ones
+        each.confirm()
+    for each in rounds:
+        for action in each.edits.values():
+            action()
+    for each in rounds:
+        for action in each.commands.values():
+            action()

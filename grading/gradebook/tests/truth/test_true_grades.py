@@ -1,0 +1,99 @@
+"""Every exported grade is true or withheld, in random terms on five systems.
+
+TERMS=5000 SEED=7 in the environment plays the seeds 7 to 5006. With `-s`, pytest
+shows how often each doubt and each remedy occurred.
+"""
+
+import collections
+import os
+import tempfile
+
+import pytest
+
+from grading.gradebook.tests.stored_term import StoredTerm
+from grading.gradebook.tests.truth.desk import Failure
+from grading.gradebook.tests.truth.timeline import Term
+
+DEFAULT_SEEDS = range(295, 311)  # terms with many kinds of doubts
+MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+# The default terms must contain these, or the test would pass without effort.
+EXPECTED = [
+    "exported grade",
+    "report",
+    "typed grade",
+    "graded by hand",
+    "pick",
+    "waiver",
+    "new late rules",
+    "corrected tests",
+    "mistake",
+    "dropped student",
+    "older download",
+    "Ctrl-C",
+    "kill",
+    "doubt: not graded yet",
+    "doubt: a roster shows an upload that is not graded",
+    "doubt: days late are unknown",
+    "doubt: may be outdated",
+    "doubt: its late days depend on",
+    "doubt: the submission could not be read",
+    "doubt: until you empty their cells",
+    "doubt: Canvas may deduct",
+    "doubt: Moodle's gradebook locks",
+    "doubt: the teams are those of the term's roster",
+    "doubt: the work is a draft",
+    "doubt: the work is anonymous",
+    "doubt: the worksheet does not fit the due date",
+    "remedy: points for a scale",
+    "remedy: new download",
+    "remedy: uploaded",
+    "remedy: days",
+    "remedy: due",
+    "remedy: confirm",
+    "remedy: remove a line",
+    "remedy: adopt a typed grade",
+]
+
+
+def seeds() -> range:
+    first = int(os.environ.get("SEED") or DEFAULT_SEEDS.start)
+    return range(first, first + int(os.environ.get("TERMS") or len(DEFAULT_SEEDS)))
+
+
+def failure_report(seed: int, term: Term, error: Exception) -> str:
+    path = os.path.relpath(__file__)
+    return "\n".join(
+        [
+            *term.world.story,
+            "",
+            f"seed {seed}, {term.system.name}: {error}",
+            f"to repeat it: SEED={seed} TERMS=1 python3 -m pytest {path}",
+        ]
+    )
+
+
+def play(seed: int) -> collections.Counter[str]:
+    """Returns how often each doubt, remedy and mishap occurred."""
+    with tempfile.TemporaryDirectory(prefix="grade-", dir=MEMORY) as place:
+        with StoredTerm(place) as stored:
+            stored.skip_pages()
+            term = Term(seed, stored)
+            try:
+                term.play()
+            except Failure as failure:
+                report = failure_report(seed, term, failure)
+            except Exception as error:
+                raise AssertionError(failure_report(seed, term, error)) from error
+            else:
+                return term.instructor.counts
+    pytest.fail(report, pytrace=False)
+
+
+def test_every_exported_grade_is_true_or_withheld():
+    counts: collections.Counter[str] = collections.Counter()
+    for seed in seeds():
+        counts += play(seed)
+    for name, count in sorted(counts.items()):
+        print(f"{count:7} {name}")
+    if seeds() == DEFAULT_SEEDS:
+        assert [name for name in EXPECTED if not counts[name]] == []

@@ -1,0 +1,237 @@
+"""Computes true grades by the numbered rules of docs/reference/grading-rules.md."""
+
+import dataclasses
+import datetime
+
+from grading.gradebook.tests.truth.traces import Traces
+from grading.gradebook.tests.truth.world import (
+    Deadline,
+    Decision,
+    Files,
+    Kind,
+    Person,
+    Team,
+    Upload,
+    World,
+    day_of,
+)
+
+TOTALS = (Kind.TOTAL, Kind.TOTAL_LESS_PENALTY)
+ADJUSTMENTS = (Kind.PENALTY, Kind.PERCENT_PENALTY, Kind.BONUS)
+
+
+@dataclasses.dataclass
+class Attempt:
+    upload: Upload
+    days_late: int
+    free_days: int  # those that it would spend
+    share: float  # of its points that it keeps; 0: too late
+    tests: dict[str, float]  # the points of those that it passes
+    is_draft: bool
+
+    @property
+    def can_earn_points(self) -> bool:
+        is_readable = self.upload.files.passes is not None
+        return self.share > 0 and is_readable and not self.is_draft
+
+    def merit(self) -> tuple[float, int]:
+        return round(self.share * sum(self.tests.values()), 6), -self.free_days
+
+
+@dataclasses.dataclass
+class Grade:
+    attempt: Attempt | None
+    points: float | None  # None: neither work nor points
+    is_excused: bool
+    may_still_upload: bool  # has no points, and an extension that has not ended
+
+    @property
+    def files(self) -> Files | None:
+        return self.attempt.upload.files if self.attempt else None
+
+    @property
+    def free_days_spent(self) -> int:
+        """Rules 5 and 8."""
+        if self.is_excused or not self.points or self.attempt is None:
+            return 0
+        return self.attempt.free_days
+
+    def __str__(self) -> str:
+        if self.is_excused:
+            return "excused"
+        if self.may_still_upload:
+            return "open, because an extension has not ended"
+        if self.points is None:
+            return "no work"
+        if self.attempt is None:
+            return f"{self.points:g} without work"
+        return (
+            f"{self.points:g} for upload {self.attempt.upload.number}, "
+            f"days late: {self.attempt.days_late}, free: {self.attempt.free_days}"
+        )
+
+
+class Truth:
+    """All true grades at one moment."""
+
+    def __init__(self, world: World, traces: Traces) -> None:
+        self.world, self.traces = world, traces
+        self.grades: dict[tuple[Deadline, Person], Grade] = {}
+        left = dict.fromkeys(world.people, world.late.free_days)
+        for deadline in world.deadlines:  # rule 5: the earliest due date first
+            before = dict(left)
+            for person in world.people:
+                free_days = min(before[member] for member in deadline.team_of(person))
+                grade = self.grade(deadline, person, free_days)
+                self.grades[deadline, person] = grade
+                left[person] -= grade.free_days_spent
+
+    def due(self, deadline: Deadline, team: Team) -> datetime.date:
+        """Rule 3."""
+        days = [
+            extension.day
+            for extension in deadline.extensions
+            if extension.person in team and extension in self.traces.extensions
+        ]
+        return max([self.usual_due(deadline), *days])
+
+    def usual_due(self, deadline: Deadline) -> datetime.date:
+        return max(
+            deadline.due, self.traces.worksheet(deadline).later_due or deadline.due
+        )
+
+    def days_late(self, deadline: Deadline, upload: Upload) -> int:
+        """Rule 4."""
+        if upload in deadline.decided(Kind.WAIVER):
+            return 0
+        due = self.due(deadline, deadline.team_of(upload.author))
+        grace = datetime.timedelta(minutes=self.world.late.grace_minutes)
+        return max(0, (day_of(upload.time - grace) - due).days)
+
+    def share(self, days_late: int, free_days: int) -> float:
+        """Rule 6."""
+        last_day = self.world.late.last_day
+        if last_day is not None and days_late > last_day:
+            return 0
+        charged = max(0, days_late - free_days)
+        return max(0, 100 - self.world.late.percent_a_day * charged) / 100
+
+    def inherited_days(self, deadline: Deadline, copy: Upload, free_days: int) -> int:
+        """Rule 2."""
+        days = [self.days_late(deadline, upload) for upload in copy.follows]
+        timely = [each for each in days if self.share(each, free_days)]
+        return timely[-1] if timely else days[-1]
+
+    def attempt(self, deadline: Deadline, upload: Upload, free_days: int) -> Attempt:
+        if upload.follows:
+            days = self.inherited_days(deadline, upload, free_days)
+        else:
+            days = self.days_late(deadline, upload)
+        share = self.share(days, free_days)
+        return Attempt(
+            upload,
+            days,
+            min(days, free_days) if share else 0,
+            share,
+            {test: self.world.test_points[test] for test in upload.files.passes or ()},
+            self.traces.is_draft(upload) and upload not in deadline.decided(Kind.PICK),
+        )
+
+    def attempts(self, deadline: Deadline, team: Team, free_days: int) -> list[Attempt]:
+        """Returns those that have a trace, oldest first."""
+        uploads = [
+            upload
+            for upload in deadline.uploads + deadline.by_hand
+            if upload.author in team and self.traces.counts(upload)
+        ]
+        uploads.sort(key=lambda upload: (upload.time, upload.number))
+        return [self.attempt(deadline, upload, free_days) for upload in uploads]
+
+    def counting(self, deadline: Deadline, attempts: list[Attempt]) -> Attempt | None:
+        """Rule 1. If no attempt can earn points, a draft or an unreadable one that is
+        not too late comes first, since the instructor may give it points."""
+        for attempt in attempts:
+            if attempt.upload in deadline.decided(Kind.PICK):
+                return attempt
+        timely = [attempt for attempt in attempts if attempt.share]
+        able = [attempt for attempt in attempts if attempt.can_earn_points]
+        if self.world.late.attempt == "best":
+            able = self.without_history(able)
+            timely = self.without_history(timely)
+        for candidates in able, timely, attempts:
+            if candidates and self.world.late.attempt == "latest":
+                return candidates[-1]
+            if candidates:
+                return max(reversed(candidates), key=Attempt.merit)
+        return None
+
+    def without_history(self, attempts: list[Attempt]) -> list[Attempt]:
+        """Applies the limit of T2."""
+        others = [
+            attempt
+            for attempt in attempts
+            if not self.traces.is_only_in_history(attempt.upload)
+        ]
+        return others if others else attempts
+
+    def grade(self, deadline: Deadline, person: Person, free_days: int) -> Grade:
+        team = deadline.team_of(person)
+        attempt = self.counting(deadline, self.attempts(deadline, team, free_days))
+        decisions = [each for each in deadline.decisions if each.is_about(person, team)]
+        points = self.decided(deadline, attempt, decisions)
+        due = self.due(deadline, team)
+        is_extended = due > self.usual_due(deadline) and due >= day_of(self.world.now)
+        is_excused = any(decision.kind is Kind.EXCUSE for decision in decisions)
+        return Grade(attempt, points, is_excused, points is None and is_extended)
+
+    def total_meant(self, decision: Decision, attempt: Attempt | None) -> float:
+        if decision.kind is Kind.TOTAL or attempt is None:
+            return decision.value
+        return decision.value * self.share(attempt.days_late, 0)
+
+    def decided(
+        self, deadline: Deadline, attempt: Attempt | None, decisions: list[Decision]
+    ) -> float | None:
+        """Rule 7. A total applies only to the files that it is meant for."""
+        files = attempt.upload.files if attempt else None
+        points = earned(deadline, attempt, decisions)
+        for decision in decisions:
+            if decision.kind in TOTALS and decision.files == files:
+                points = self.total_meant(decision, attempt)
+            elif decision.kind in ADJUSTMENTS and points is not None:
+                points = min(deadline.maximum, max(0, adjusted(points, decision)))
+        return points
+
+
+def earned(
+    deadline: Deadline, attempt: Attempt | None, decisions: list[Decision]
+) -> float | None:
+    """Returns test and manual points after the late penalty."""
+    if attempt is None:
+        return None
+    files = attempt.upload.files
+    if attempt.is_draft:
+        return 0
+    if files.passes is None:
+        return files.salvage if attempt.share else 0
+    points = dict(attempt.tests)
+    for decision in decisions:
+        if decision.kind is Kind.TEST and decision.files == files:
+            points["one"] = decision.value
+    if deadline.has_style:
+        points["style"] = files.style
+    return attempt.share * sum(points.values())
+
+
+def adjusted(points: float, decision: Decision) -> float:
+    if decision.kind is Kind.PERCENT_PENALTY:
+        return points * (100 - decision.value) / 100
+    if decision.kind is Kind.BONUS:
+        return points + decision.value
+    return points - decision.value
+
+
+def term_total(points: dict[Deadline, float]) -> float | None:
+    """Rule 8. points: those of the graded deadlines without an excuse."""
+    weighted = sum(each.weight * points[each] / each.maximum for each in points)
+    return 100 * weighted / sum(each.weight for each in points) if points else None

@@ -1,1 +1,0 @@
-"""Basics for the whole grader: errors, safe text, disk space."""

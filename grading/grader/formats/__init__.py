@@ -1,1 +1,0 @@
-"""Reads archives, spreadsheets, dates and file names. Knows nothing of labs."""

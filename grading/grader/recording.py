@@ -1,0 +1,161 @@
+"""Describes a judged submission as a Result."""
+import functools
+import glob
+import os
+from pathlib import Path
+
+from grading.grader.intake.lab_releases import TOP, Lab
+from grading.grader.judging import judge
+from grading.results import failure_pages
+from grading.results.results import (
+    Omission,
+    Outcome,
+    Result,
+    Run,
+    Seen,
+    Test,
+    WrongAnswer,
+    isolation,
+    key_of,
+    keys_of,
+)
+from grading.support import record
+from handout.labs import OPEN
+from handout.texts import HEADING
+
+
+@functools.cache
+def lab_title(number: str, root: str = TOP) -> str:
+    """Returns the heading of the lab's assignment."""
+    pattern = os.path.join(glob.escape(root), f"lab{number}-*", "assignment.md")
+    earlier_place = os.path.join(root, "handout", f"lab{number}.md")
+    path = next(glob.iglob(pattern), earlier_place)
+    try:
+        with open(path, encoding="utf-8") as file:
+            heading = file.readline()
+    except OSError:
+        heading = ""
+    return heading[1:].strip() if heading.startswith("# ") else f"Lab {number}"
+
+
+@functools.cache
+def section_titles(name: str, root: str) -> dict[str, str]:
+    """Reads an assignment's numbered headings. An open form shares some chapters
+    with the guided one."""
+    number, _, form = name.partition("-")
+    titles: dict[str, str] = {}
+    for directory in ("", form) if form == OPEN else (form,):
+        for path in Path(root).glob(f"lab{number}-*/{directory}/assignment.md"):
+            text = path.read_text("utf-8").replace("`", "")
+            titles.update(HEADING.findall(text))
+    return titles
+
+
+def is_given(path: str, given: set[str]) -> bool:
+    """Whether a submitted file comes with the handout. Its path may have extra
+    leading directories."""
+    parts = path.split("/")
+    return any("/".join(parts[i:]) in given for i in range(len(parts)))
+
+
+def parts_graded(lab: Lab, graded: judge.Graded) -> list[str]:
+    """Returns the parts that have tests; all parts if the tests are not known."""
+    if not graded.tests:
+        return list(lab.parts)
+    tested = {test.part for test in graded.tests}
+    return [part for part in lab.parts if part in tested]
+
+
+def runs_to_store(graded: judge.Graded) -> list[Run]:
+    """Only the runs that decided an outcome keep their failure pages."""
+    deciding = [outcome.run for outcome in graded.outcomes.values()]
+    stored = []
+    for run in graded.runs:
+        if run not in deciding:
+            run = failure_pages.without(run)
+        # Students who handed in the same files share the runs of the first.
+        stored.append({**run, "submission": graded.name})
+    return stored
+
+
+def wrong_answers_of(graded: judge.Graded) -> list[WrongAnswer]:
+    in_tests = [
+        WrongAnswer(test.part, test.title, why=graded.outcomes[test.title].cap)
+        for test in graded.tests
+        if test.title in graded.outcomes and graded.outcomes[test.title].cap
+    ]
+    return in_tests + [WrongAnswer(**found) for found in graded.checked.caps]
+
+
+def of_graded(lab: Lab, graded: judge.Graded) -> Result:
+    """Builds the Result of a submission, which may not have run yet."""
+    handed_in = graded.submission
+    lab = handed_in.lab or lab
+    ignored = [path for path in handed_in.ignored if not is_given(path, lab.given)]
+    runs = graded.runs
+    return Result(
+        name=graded.name,
+        student=handed_in.student,
+        id=handed_in.id,
+        path=handed_in.path,
+        date=handed_in.date,
+        uploaded=handed_in.uploaded,
+        history=handed_in.history,
+        late=handed_in.late,
+        hash=handed_in.hash,
+        rejected=handed_in.rejected,
+        taken=sorted(handed_in.files),
+        missing=handed_in.missing,
+        renamed=handed_in.renamed,
+        ignored=sorted(ignored),
+        given=len(handed_in.ignored) - len(ignored),
+        notes=handed_in.notes + graded.checked.notes,
+        identical=handed_in.identical,
+        release_why=handed_in.release_why,
+        lab=lab.number,
+        title=lab_title(lab.name, lab.root),
+        sections=section_titles(lab.name, lab.root),
+        release=lab.release,
+        version=lab.course_version,
+        safety_cap=lab.safety_cap,
+        wrong_answer_cap=next((t.wrong_answer_cap for t in graded.tests), None),
+        wrong_answers=wrong_answers_of(graded),
+        parts=parts_graded(lab, graded),
+        code={
+            path: data.decode(errors="surrogateescape")
+            for path, data in sorted(handed_in.files.items())
+        },
+        tests=[
+            Test(
+                t.suite, t.name, t.part, t.points, t.kind, t.claim, t.section, t.hidden
+            )
+            for t in graded.tests
+        ],
+        outcomes={
+            title: outcome_of(outcome, runs)
+            for title, outcome in graded.outcomes.items()
+        },
+        runs=runs_to_store(graded),
+        build_log=graded.build_log,
+        direct=graded.direct,
+        graded=record.now(),
+        sandbox=isolation(runs),
+        unchecked=graded.checked.unchecked,
+        omitted=[Omission(**omission) for omission in graded.checked.omitted],
+        substitute=handed_in.substitute,
+        has_obstacle=handed_in.has_obstacle,
+        checks=graded.checks,
+        intake_notes=len(handed_in.notes),
+        people=handed_in.people,
+        keys=keys_of(handed_in.people),
+        names=handed_in.names,
+        seen=Seen(*handed_in.seen),
+        hidden_log=graded.hidden_log,
+    )
+
+
+def outcome_of(outcome: judge.Outcome, runs: list[Run]) -> Outcome:
+    index = None
+    if outcome.run is not None:
+        index = [key_of(run) for run in runs].index(key_of(outcome.run))
+    return Outcome(outcome.word, outcome.why, index, outcome.is_unsafe)

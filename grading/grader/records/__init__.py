@@ -1,1 +1,0 @@
-"""Stores what was graded in a grading directory. Start with results.py."""

@@ -1,0 +1,1 @@
+"""The result file, which the grader writes and the gradebook reads."""

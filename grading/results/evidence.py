@@ -1,0 +1,122 @@
+"""Decides whether a stored attempt's evidence is complete. A grade is final only
+then, whichever command has stored the attempt.
+
+Which attempt counts, and whether a later one is still waiting, is decided by
+scoring/doubts.py.
+"""
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from grading.results.account import Account, Entry
+from grading.results.results import INSTALLED, LATER, UPGRADED, Omission, Result, Test
+from grading.support import findings
+from grading.support.findings import Price, Step
+
+NEEDS_RELEASE = (
+    "the handout's release is not installed: grade it in a clone of the course's "
+    "repository, or accept the installed release with --release checkout"
+)
+NEEDS_UPDATE = (
+    "it was written for the release before the upgrade, and does not fit the new "
+    "one: ask for a new upload after `make update`, or set its total in overrides.csv"
+)
+OBSTACLE = (
+    "the submission could not be read or built here: remove the cause that its note "
+    "names, and grade it again"
+)
+HIDDEN_TEST = "a hidden test does not build: set its points in overrides.csv"
+UNJUDGED = "some tests could not be judged: grade it again"
+RAISED = "overrides have raised a part whose checks were left out: grade it again"
+UNCHECKED = (
+    "a result of {step} is missing, since {why}: grade it again; if that does not "
+    "help, set the part's points in overrides.csv, or grade it with --{option} none"
+)
+
+# Whether an outcome with this word earns its test's points; None: unknown.
+EARNS = {"pass": True, "fail": False, "not run": False, "infrastructure": None}
+
+
+class Gap(NamedTuple):
+    """Evidence that is missing, and that could change the points."""
+
+    why: str  # with the remedy
+    part: str
+    test: str = ""  # a title; "": a check of the part
+
+
+def earns(result: Result, test: Test) -> bool | None:
+    outcome = result.outcomes.get(test.title)
+    return None if outcome is None else EARNS[outcome.word]
+
+
+def why_unjudged(result: Result) -> str:
+    if result.has_obstacle:
+        return OBSTACLE
+    return HIDDEN_TEST if result.hidden_log else UNJUDGED
+
+
+def why_foreign(result: Result) -> str:
+    """Says why points that the attempt has lost may be due to a release other than
+    its handout's; "" if they are not."""
+    if result.substitute == INSTALLED:
+        return NEEDS_RELEASE
+    lacks_later_file = not set(result.missing).isdisjoint(LATER)
+    if result.substitute == UPGRADED and (lacks_later_file or not result.built):
+        return NEEDS_UPDATE
+    return ""
+
+
+def account_of(result: Result, part: str, set_points: Mapping[str, float]) -> Account:
+    entries = []
+    for test in result.tests:
+        if test.part != part:
+            continue
+        has_failed = earns(result, test) is False
+        earned = set_points.get(test.title, 0 if has_failed else test.points)
+        is_safety = test.kind == "safety"
+        entries.append(Entry(test.title, is_safety, test.points, has_failed, earned))
+    is_capped = bool(result.caps_of(part, set_points))
+    return Account(entries, result.wrong_answer_cap, is_capped)
+
+
+def why_omitted(omission: Omission) -> str:
+    if omission.finding == findings.NOT_RUN:
+        return RAISED
+    step = Step[omission.step]
+    option = "memory" if step is Step.MEMORY else "search"
+    return UNCHECKED.format(step=step.value, why=omission.why, option=option)
+
+
+def of_tests(result: Result, set_points: Mapping[str, float]) -> Iterator[Gap]:
+    foreign = why_foreign(result)
+    for test in result.tests:
+        if test.title in set_points:
+            continue
+        earned = earns(result, test)
+        if earned is None:
+            yield Gap(why_unjudged(result), test.part, test.title)
+        elif foreign and not earned:
+            yield Gap(foreign, test.part, test.title)
+
+
+def of_checks(result: Result, set_points: Mapping[str, float]) -> Iterator[Gap]:
+    open_parts = {gap.part for gap in of_tests(result, set_points)}
+    for omission in result.omitted:
+        is_consequence = omission.finding == findings.NOT_RUN and (
+            omission.part in open_parts
+        )
+        if not omission.withholds or is_consequence:
+            continue
+        account = account_of(result, omission.part, set_points)
+        if account.can_lose(Price.named(omission.at_stake)):
+            open_parts.add(omission.part)
+            yield Gap(why_omitted(omission), omission.part)
+    if foreign := why_foreign(result):
+        capped = (part for part in result.parts if result.caps_of(part, set_points))
+        yield from (Gap(foreign, part) for part in capped)
+
+
+def gaps(result: Result, set_points: Mapping[str, float] | None = None) -> list[Gap]:
+    """set_points: the instructor's points for single tests, by title."""
+    set_points = set_points or {}
+    return [*of_tests(result, set_points), *of_checks(result, set_points)]

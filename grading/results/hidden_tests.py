@@ -1,0 +1,66 @@
+"""Removes from a result what students may not learn about hidden tests."""
+import dataclasses
+
+from grading.results import failure_pages
+from grading.results.results import Result, Run, Test
+
+WITHHELD = "This test is hidden: its input and output are not shown."
+
+
+@dataclasses.dataclass
+class Renamed(Test):
+    """A test with a display name; `title` still finds outcomes and points."""
+
+    key: str = ""
+
+    @property
+    def title(self) -> str:
+        return self.key
+
+
+def renamed(test: Test, number: int, reveal: str) -> Renamed:
+    """number: the test's position among the hidden ones, from 1."""
+    shown = Renamed(**vars(test), key=test.title)
+    if reveal == "points":
+        shown.suite, shown.name = "hidden", f"hidden test {number}"
+        shown.claim = shown.section = ""
+    else:
+        shown.name += " (hidden test)"
+    return shown
+
+
+def is_command(line: str) -> bool:
+    """Whether a line of a failure says how to run the test again."""
+    return "make " in line and " T=" in line
+
+
+def masked_run(run: Run, reveal: str) -> Run:
+    if reveal != "all":
+        hidden = {"block": "", "message": WITHHELD, "where": ""}
+        return {**failure_pages.without(run), **hidden}
+    # Students cannot run a hidden test.
+    lines = [line for line in run.get("block", "").split("\n") if not is_command(line)]
+    return {**run, "block": "\n".join(lines)}
+
+
+def masked(result: Result, reveal: str) -> Result:
+    """reveal: one of term_settings.REVEAL."""
+    hidden = [test for test in result.tests if test.hidden]
+    shown: dict[str, Test] = {
+        test.title: renamed(test, number, reveal)
+        for number, test in enumerate(hidden, 1)
+    }
+    notes = result.notes
+    if reveal == "points":
+        for title, test in shown.items():
+            notes = [note.replace(title, test.name) for note in notes]
+    runs = [
+        masked_run(run, reveal) if run["test"] in shown else run for run in result.runs
+    ]
+    return dataclasses.replace(
+        result,
+        runs=runs,
+        notes=notes,
+        hidden_log="",
+        tests=[shown.get(test.title, test) for test in result.tests],
+    )

@@ -1,0 +1,455 @@
+"""Stores each attempt and its results: DIR/students/labN/NAME.json for the
+first under a name, and NAME@ID.json for further ones.
+
+All reports are generated from these files. Grading the same attempt again
+replaces its file. To remove an attempt from the reports, delete the file.
+
+A directory of format version 1 has no such files; grader/results_v1.py
+converts its results.json.
+"""
+import dataclasses
+import functools
+import glob
+import hashlib
+import json
+import os
+import sys
+import typing
+
+from grading.formats import datetimes, submission_names
+from grading.results import released
+from grading.support import findings
+from grading.support.errors import Fatal
+from grading.support.findings import Step
+from grading.support.storage import write_whole
+
+Run = dict[str, typing.Any]  # as judge.py records it
+
+HERE = "this checkout"  # as a release
+# Why a release other than its handout's grades a submission: lab_releases.Choice.
+INSTALLED = "installed"
+UPGRADED = "upgraded"
+# Students' files that came after version 2, and that earlier solutions need.
+LATER = ("lab4-shardkv/transactions/commit.c",)
+# Isolation levels, weakest first, with their descriptions in index.html.
+LEVELS = {
+    "none": "WITHOUT a sandbox",
+    "run": "in a sandbox (bubblewrap), which a test shares with its nodes",
+    "node": "in sandboxes (bubblewrap), one for each node",
+    "user": "in sandboxes (bubblewrap), one for each node, with a user of its own",
+}
+
+
+@dataclasses.dataclass
+class Test:
+    suite: str
+    name: str
+    part: str
+    points: float
+    kind: str = ""
+    claim: str = ""
+    section: str = ""
+    hidden: bool = False
+
+    @property
+    def title(self) -> str:
+        return sys.intern(f"{self.suite}: {self.name}")
+
+
+@dataclasses.dataclass(slots=True)
+class Outcome:
+    word: str  # "pass", "fail", "not run", "infrastructure"
+    why: str = ""
+    run: int | None = None  # the one that decided: an index of Result.runs
+    is_unsafe: bool = False  # a term's safety_cap applies, if the test is of safety
+
+
+@dataclasses.dataclass
+class WrongAnswer:
+    """A run whose finding caps the part, usually a wrong answer."""
+
+    part: str
+    test: str  # the title of a graded test, a small world or a generated test
+    # Only for the last two, whose runs are not stored.
+    message: str = ""
+    again: str = ""  # the command that repeats it
+    why: str = "a client got a wrong answer"
+
+
+@dataclasses.dataclass
+class Omission:
+    """A step of a check that has not judged a part, or not to its end."""
+
+    step: str  # the name of a findings.Step
+    part: str
+    finding: str
+    why: str
+    withholds: bool  # while the part has points to lose there
+    at_stake: list[str]  # the names of the step's prices
+
+
+class Seen(typing.NamedTuple):
+    """When the grader first and last received an attempt, as Unix times."""
+
+    first: float
+    last: float
+
+
+@dataclasses.dataclass
+class Result:
+    """A submission as it was graded. The fields from `student` to
+    `release_why` are intake.Submission's; `taken` has the names of its files.
+    """
+
+    name: str
+    student: str = ""
+    id: str = ""
+    path: str = ""
+    date: str = ""
+    uploaded: str = ""
+    late: bool | None = None
+    hash: str = ""
+    rejected: str | None = None
+    taken: list[str] = dataclasses.field(default_factory=list)
+    missing: list[str] = dataclasses.field(default_factory=list)
+    renamed: dict[str, str] = dataclasses.field(default_factory=dict)
+    given: int = 0  # the number of ignored files that came with the handout
+    ignored: list[str] = dataclasses.field(default_factory=list)  # others
+    notes: list[str] = dataclasses.field(default_factory=list)
+    identical: list[str] = dataclasses.field(default_factory=list)
+    release_why: str = ""
+    lab: str = ""
+    title: str = ""  # "Lab 1: MapReduce"
+    release: str = ""
+    version: str = ""  # of that release; before version 6.0 it was not stored
+    parts: list[str] = dataclasses.field(default_factory=list)
+    tests: list[Test] = dataclasses.field(default_factory=list)
+    outcomes: dict[str, Outcome] = dataclasses.field(default_factory=dict)
+    runs: list[Run] = dataclasses.field(default_factory=list)
+    build_log: str = ""
+    # Calls that symbol_check.py has found.
+    direct: list[str] = dataclasses.field(default_factory=list)
+    graded: str = ""  # when: ISO time
+    sandbox: str = ""  # the weakest isolation of its runs, if it had any
+    machine: float | None = None  # the factor of all time limits, if known
+    seconds: float = 0  # wall time of the whole invocation
+    processor: float = 0  # processor seconds of the whole invocation
+    called: str = ""  # the course system's name; `student` is the roster's
+    people: list[list[str]] = dataclasses.field(default_factory=list)
+    names: str = ""  # the --names pattern, for reading `path` again
+    # The stable ids of all authors.
+    keys: list[str] = dataclasses.field(default_factory=list)
+    shared: bool = False  # another student has the same name
+    # Why a check was skipped: see reference_check.py.
+    unchecked: list[str] = dataclasses.field(default_factory=list)
+    # For regrading: the requested checks, and how many of the notes are about
+    # the submission and not about its runs.
+    checks: list[str] = dataclasses.field(default_factory=list)
+    intake_notes: int = 0
+    safety_cap: float | None = None  # percent of a part, after a violation
+    wrong_answer_cap: int | None = None  # percent of a part
+    wrong_answers: list[WrongAnswer] = dataclasses.field(default_factory=list)
+    # The graded files; earlier releases did not store them.
+    code: dict[str, str] = dataclasses.field(default_factory=dict)
+    abridged: str = ""  # after load_brief(): the file with the full result
+    seen: Seen = Seen(0, 0)
+    # For the instructor: why hidden tests do not build with it.
+    hidden_log: str = ""
+    # The times of the student's other uploads, if the download lacked their files.
+    history: list[str] = dataclasses.field(default_factory=list)
+    was_unmarked: bool = False  # some other download did not mark it as late
+    omitted: list[Omission] = dataclasses.field(default_factory=list)
+    # What graders before 7.0 noted about checks that they left out.
+    skipped: list[str] = dataclasses.field(default_factory=list)
+    substitute: str = ""  # see lab_releases.Choice
+    has_obstacle: bool = False  # `rejected` is not the student's doing
+    # The titles of the assignment's sections, by number; stored since version 7.0.
+    sections: dict[str, str] = dataclasses.field(default_factory=dict)
+
+    @property
+    def upload(self) -> int:
+        """The course system's number for this upload, or 0."""
+        return submission_names.upload_in(self.path, self.names)
+
+    @property
+    def label(self) -> str:
+        """Identifies this attempt among those with the same name."""
+        return label_of(self.name, f"{self.hash} {self.uploaded} {self.upload}")
+
+    @property
+    def by_hand(self) -> bool:
+        """Whether the attempt did not come from a course system."""
+        if self.late is not None:
+            return False
+        return not any((self.uploaded, self.id, self.keys, self.upload))
+
+    @property
+    def is_always_late(self) -> bool:
+        """Whether every download has marked the attempt as late."""
+        return bool(self.late) and not self.was_unmarked
+
+    @property
+    def files(self) -> dict[str, bytes]:
+        return {
+            path: text.encode(errors="surrogateescape")
+            for path, text in self.code.items()
+        }
+
+    @property
+    def built(self) -> bool:
+        return any(outcome.word != "not run" for outcome in self.outcomes.values())
+
+    @property
+    def not_checked(self) -> list[str]:
+        """Names the checks that were left out although they could have cost points,
+        with the reasons."""
+        steps: dict[str, dict[str, None]] = {}
+        for omission in self.omitted:
+            if omission.finding != findings.NOT_RUN:
+                steps.setdefault(omission.why, {})[Step[omission.step].value] = None
+        return self.skipped + [
+            f"not checked: {', '.join(names)}, since {why}"
+            for why, names in steps.items()
+        ]
+
+    @property
+    def shown(self) -> str:
+        """The student's name for display, with an id if it is ambiguous."""
+        if self.shared:
+            return f"{self.student} ({self.id or self.name})"
+        return self.student
+
+    @property
+    def named(self) -> list[list[str]]:
+        """For each author: the name, the ids, and last the submission's name."""
+        authors = self.people
+        if not authors:  # earlier releases stored only a name
+            names = (self.called or self.student).split(" and ")
+            authors = [[name, self.id] for name in names]
+        return [[*author, self.name] for author in authors]
+
+    @property
+    def release_name(self) -> str:
+        if self.version:
+            return f"version {self.version}"
+        if self.release == HERE:
+            return "the current release"
+        return f"release {self.release}"
+
+    def caps_of(
+        self, part: str, set_points: typing.Mapping[str, float]
+    ) -> list[WrongAnswer]:
+        """A finding does not cap if the instructor gives its test points."""
+        return [
+            wrong
+            for wrong in self.wrong_answers
+            if wrong.part == part and not set_points.get(wrong.test)
+        ]
+
+    def run_of(self, test: Test) -> Run | None:
+        """Returns the run that decided the test's outcome."""
+        outcome = self.outcomes.get(test.title)
+        if outcome is None or outcome.run is None:
+            return None
+        return self.runs[outcome.run]
+
+    def runs_of(self, test: Test) -> list[Run]:
+        return [run for run in self.runs if run["test"] == test.title]
+
+
+FIELDS = {field.name for field in dataclasses.fields(Result)}
+
+
+@functools.cache
+def label_of(name: str, facts: str) -> str:
+    digest = hashlib.sha256(facts.encode(errors="replace")).hexdigest()
+    return f"{name}@{digest[:6]}"
+
+
+def level_of(row: Run) -> str:
+    """Returns the sandbox level of a recorded run."""
+    return str(row.get("level", "run" if row["sandbox"] else "none"))
+
+
+def isolation(runs: list[Run]) -> str:
+    """Describes the weakest sandbox level among the runs; "" if there is none."""
+    levels = {level_of(run) for run in runs if "sandbox" in run}
+    for level, description in LEVELS.items():
+        if level in levels:
+            return description
+    return ""
+
+
+def keys_of(people: list[list[str]]) -> list[str]:
+    """Returns each author's first id; the class list may add more. A name is
+    not a key, since other labs may identify the student by id."""
+    return [ids[0].casefold() for _name, *ids in people if ids]
+
+
+def key_of(run: Run) -> tuple[str, int, str]:
+    return run["test"], run["repetition"], run["attempt"]
+
+
+# --- on disk -----------------------------------------------------------
+
+
+def from_json(row: dict[str, typing.Any]) -> Result:
+    """Ignores fields that a later release has added."""
+    if "omitted" not in row:  # a grader before version 7.0 has stored it
+        released.convert(row)
+    result = Result(**{name: value for name, value in row.items() if name in FIELDS})
+    result.tests = [Test(**test) for test in row["tests"]]
+    result.wrong_answers = [WrongAnswer(**w) for w in row.get("wrong_answers", [])]
+    result.omitted = [Omission(**omission) for omission in row.get("omitted", [])]
+    result.outcomes = {
+        title: Outcome(**outcome) for title, outcome in row["outcomes"].items()
+    }
+    # Earlier releases stored the machine's best level, whatever the runs had.
+    result.sandbox = isolation(result.runs)
+    if row.get("seen"):
+        result.seen = Seen(*row["seen"])
+    else:  # earlier releases stored only the time of the grading
+        graded = datetimes.seconds(result.graded)
+        result.seen = Seen(graded, graded)
+    return result
+
+
+def file_of(out: str, result: Result) -> str:
+    """Returns the attempt's file: NAME.json, unless another attempt has it."""
+    directory = f"{out}/students/lab{result.lab}"
+    by_name = f"{directory}/{result.name}.json"
+    by_label = f"{directory}/{result.label}.json"
+    if os.path.exists(by_label):
+        return by_label
+    if os.path.exists(by_name) and load_one(by_name).label != result.label:
+        return by_label
+    return by_name
+
+
+def renewed(old: Result | None, new: Result) -> Result:
+    """Keeps a regraded attempt's position among the student's attempts, and
+    the evidence of its other downloads, which may be newer."""
+    if old is None:
+        return new
+    return dataclasses.replace(
+        new,
+        seen=Seen(old.seen.first, new.seen.last),
+        history=list(dict.fromkeys(old.history + new.history)),
+        was_unmarked=old.was_unmarked or (old.late is False and new.late is True),
+    )
+
+
+def save(out: str, result: Result) -> None:
+    result = complete(result)
+    write_whole(
+        file_of(out, result), json.dumps(dataclasses.asdict(result), indent=1).encode()
+    )
+
+
+def load_one(path: str) -> Result:
+    try:
+        with open(path, encoding="utf-8") as file:
+            return from_json(json.load(file))
+    except (ValueError, TypeError, KeyError, AttributeError) as error:
+        raise Fatal(
+            f"{path} is damaged ({error!r}): delete it and grade this student again"
+        ) from None
+
+
+def labs(out: str) -> list[str]:
+    """Returns the numbers of the labs graded into this directory."""
+    return sorted(
+        os.path.basename(path)[len("lab") :]
+        for path in glob.glob(os.path.join(out, "students", "lab*"))
+    )
+
+
+def are_in(out: str) -> bool:
+    """Whether `out` has results in the current format. Unlike load(), this
+    does not convert format version 1, so a dry run may call it."""
+    return os.path.isdir(os.path.join(out, "students"))
+
+
+def any_in(out: str) -> bool:
+    """Whether `out` has a stored attempt."""
+    return any(glob.iglob(f"{glob.escape(out)}/students/*/*.json"))
+
+
+def key_in(result: Result) -> str:
+    """Returns the name of the file that an attempt was loaded from."""
+    return os.path.basename(result.abridged).removesuffix(".json")
+
+
+def each_of(out: str, lab: str) -> typing.Iterator[Result]:
+    pattern = os.path.join(glob.escape(out), "students", f"lab{lab}", "*.json")
+    for path in sorted(glob.glob(pattern)):
+        result = load_one(path)
+        result.abridged = path
+        yield result
+
+
+def load(out: str, lab: str) -> dict[str, Result]:
+    """Loads all attempts at a lab, keyed by their file names."""
+    return {
+        key_in(result): dataclasses.replace(result, abridged="")
+        for result in each_of(out, lab)
+    }
+
+
+def brief_run(run: Run) -> Run:
+    """Returns the first line of each field that the class's reports show."""
+    fields = ("test", "attempt", "verdict", "message")
+    return {field: run.get(field, "").partition("\n")[0] for field in fields}
+
+
+def load_brief(out: str, lab: str) -> dict[str, Result]:
+    """Like load(), but without code and output, so that any class fits in
+    memory. Equal tests and runs share one object."""
+    attempts = {}
+    tests: dict[tuple[object, ...], Test] = {}
+    runs: dict[tuple[str, ...], Run] = {}
+    for result in each_of(out, lab):
+        result.code, result.build_log = {}, ""
+        result.tests = [
+            tests.setdefault(tuple(vars(test).values()), test) for test in result.tests
+        ]
+        result.outcomes = {
+            sys.intern(title): outcome for title, outcome in result.outcomes.items()
+        }
+        result.runs = [
+            runs.setdefault(tuple(run.values()), run)
+            for run in map(brief_run, result.runs)
+        ]
+        attempts[key_in(result)] = result
+    return attempts
+
+
+def complete(result: Result) -> Result:
+    """Restores the fields that load_brief() left out."""
+    if not result.abridged:
+        return result
+    stored = load_one(result.abridged)
+    return dataclasses.replace(
+        result,
+        runs=stored.runs,
+        code=stored.code,
+        build_log=stored.build_log,
+        abridged="",
+    )
+
+
+def summary(out: str) -> dict[str, typing.Any]:
+    """Reads DIR/results.json without its runs, which come last and make up
+    most of it. Raises ValueError if the file is damaged."""
+    path = os.path.join(out, "results.json")
+    if not os.path.exists(path):
+        return {}
+    lines: list[str] = []
+    with open(path, encoding="utf-8") as file:
+        for line in file:
+            if line == ' "runs": [\n' and ' "submissions": {\n' in lines:
+                lines.append('"runs": []}')
+                break
+            lines.append(line)
+    content = json.loads("".join(lines))
+    return content if isinstance(content, dict) else {}
