@@ -7,10 +7,10 @@ from grading.commands import report
 from grading.gradebook.ledger import decisions, line_memory
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Ledger
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import attempts, grading_dir
+from grading.gradebook.records.entries import Confirmed
 from grading.gradebook.reports import derivation
 from grading.gradebook.scoring.grades import Doubt, Grade
-from grading.results import results
 from grading.support import terminal
 from grading.support.errors import Fatal
 
@@ -18,19 +18,21 @@ EVERYONE = "*"
 
 
 def confirm(out: str, lab: str, students: list[str]) -> None:
-    if lab not in results.labs(out):
+    if lab not in attempts.labs(out):
         raise Fatal(f"lab {lab} was not graded into {out}")
     with grading_dir.writing(out):
-        book = Ledger(out).book(out, lab).checked()
+        ledger = Ledger(out)
+        book = ledger.book(out, lab).checked()
         by_uid: dict[str, list[Doubt]] = {}
         for student in students:
             by_uid |= confirmable(book, student)
-        for doubts in by_uid.values():
-            for doubt in doubts:
-                book.memory.lines |= doubt.lines
-                book.memory.dismissed += doubt.evidence
-        book.memory.dismissed = sorted(set(book.memory.dismissed))
-        line_memory.save(out, book.memory)
+        every = [doubt for doubts in by_uid.values() for doubt in doubts]
+        lines = {key: facts for doubt in every for key, facts in doubt.lines.items()}
+        evidence = sorted({id_ for doubt in every for id_ in doubt.evidence})
+        journal = book.received.journal
+        line_memory.record(journal, book.memory)
+        journal.add(Confirmed(line_memory.changes({}, lines), evidence))
+        ledger.keep()
         for uid, doubts in by_uid.items():
             for doubt in doubts:
                 terminal.say(*description(book, book.grades[uid], doubt))

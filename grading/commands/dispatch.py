@@ -31,10 +31,8 @@ def is_dry_run(args: argparse.Namespace) -> bool:
 def run_withdraw(args: argparse.Namespace, out: str) -> None:
     if args.download is None:
         withdraw.show_list(out, args.lab)
-    elif args.dry_run:
-        withdraw.preview(out, args.lab, args.download)
     else:
-        withdraw.withdraw(out, args.lab, args.download)
+        withdraw.withdraw(out, args.lab, args.download, args.dry_run)
 
 
 def run(args: argparse.Namespace, releases: Releases | None = None) -> int:

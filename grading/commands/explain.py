@@ -4,10 +4,9 @@ import glob
 from grading.gradebook.ledger import decisions
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Ledger
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.reports import changes, derivation
 from grading.grader import results_v1
-from grading.results import results
 from grading.support import terminal
 from grading.support.errors import Fatal
 
@@ -40,7 +39,7 @@ def explain(out: str | None, student: str) -> int:
     books = [
         Ledger(place).book(place, lab)
         for place in places
-        for lab in results.labs(place)
+        for lab in attempts.labs(place)
     ]
     decisions.uids_of(books, "explain", student)
     for book in books:

@@ -35,13 +35,11 @@ __all__ = [
 SENT_BACK = dict.fromkeys([*SYSTEMS, *feedback.SYSTEMS])
 
 
-def send_back(
-    system: str, out: str, book: Book, column: str = "", roster: str | None = None
-) -> list[str]:
+def send_back(system: str, out: str, book: Book, column: str = "") -> list[str]:
     """Writes the points and reports that a course system imports."""
     paths = []
     if system in SYSTEMS:
-        paths += fill(system, out, book, column, roster)
+        paths += fill(system, out, book, column)
     if system in feedback.SYSTEMS:
         paths += feedback.reports(system, out, book)
     return paths
@@ -121,14 +119,13 @@ def write(
     kind: str,
     column: str = "",
     given: Lab | None = None,
-    roster: str | None = None,
 ) -> None:
-    """Exports, and prints the paths and the remarks. roster: the value of --roster."""
+    """Exports, and prints the paths and the remarks."""
     if kind == "similar":
         print_paths(similar(book.out, book, given))
         return
     if kind in SENT_BACK:
-        print_paths(send_back(kind, book.out, book, column, roster))
+        print_paths(send_back(kind, book.out, book, column))
     else:
         print_paths(KINDS[kind](book.out, book))
     for line in remarks(book, kind):
@@ -150,6 +147,6 @@ def export(
         ledger = Ledger(out, listed)
         book = ledger.book(out, lab)
         check(book, kind, column)
-        write(report.publish(ledger, book, reveal), kind, column, given, listed.path)
+        write(report.publish(ledger, book, reveal), kind, column, given)
         changes.of_deadline(book, kind)
     return 0

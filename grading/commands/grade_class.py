@@ -1,18 +1,23 @@
 """Grades a class, or with --dry-run shows what would be graded."""
 import argparse
 import collections
+import dataclasses
 import functools
 import os
 import tempfile
 import time
 import typing
+from pathlib import Path
 
-from grading.commands import merge, progress, regrade, report
+from grading.commands import merge, progress, receipt, regrade, report
+from grading.commands.receipt import label_of
 from grading.formats import submission_names
 from grading.gradebook.ledger import decisions
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Given, Ledger
-from grading.gradebook.records import downloads, grading_dir
+from grading.gradebook.lists import class_list
+from grading.gradebook.records import grading_dir
+from grading.gradebook.records.attempts import identity_of, ungraded
 from grading.grader import recording
 from grading.grader.intake import dry_run as table
 from grading.grader.intake import intake
@@ -59,10 +64,6 @@ class Earlier(typing.NamedTuple):
     next_label: str  # of the student's next attempt
 
 
-def label_of(submission: intake.Submission) -> str:
-    return regrade.ungraded(submission).label
-
-
 def history(out: str, lab: str, submission: intake.Submission) -> list[Earlier]:
     """Returns the student's earlier attempts in the download, newest first."""
     attempts = []
@@ -94,6 +95,14 @@ def adjusted_attempts(book: Book) -> set[str]:
     }
 
 
+def known_ids(out: str, roster: str | None) -> list[str]:
+    people = list(Ledger(out).enrollment.register.people.values())
+    if roster:
+        _, students = class_list.content_of(roster, Path(roster).read_bytes())
+        people += students
+    return [key for person in people for key in person.keys]
+
+
 class Grading:
     """One invocation of the grader. A term supplies `releases`, and a
     correction `submissions`. scratch: replaces `out` in a dry run."""
@@ -119,17 +128,22 @@ class Grading:
         )
         self.parts = self.parts_in(args.parts or kept.get(f"parts {args.lab}", "all"))
         self.given = Given(args.roster, out, "grade")
-        people = Ledger(home, Given(args.roster, home)).register.people
-        submission_names.describe(
-            args.names, [key for person in people.values() for key in person.keys]
-        )
+        submission_names.describe(args.names, known_ids(home, args.roster))
         self.submissions = submissions or intake.collect(
             args.submissions, self.releases.choose
         )
         regrade.check_lab(self.releases.here, self.submissions)
         regrade.keep_old_labels(home, self.releases.here.number, self.submissions)
-        if not submissions:
+        self._history = functools.cache(  # it unpacks the attempts
+            functools.partial(history, home, self.releases.here.number)
+        )
+        if not submissions:  # a correction has no download
             self.warn_of_unreadable_download()
+            every = self.with_earlier(self.submissions)
+            download = receipt.of_download(
+                self.releases.here.number, args.submissions, every
+            )
+            self.given = self.given._replace(download=download)
         # For each check, the hashes of the selected submissions, so that
         # identical submissions get the same points.
         self.checked = {
@@ -140,11 +154,6 @@ class Grading:
             if getattr(args, name) != "none"
         }
         self.skipped = self.chosen("skip", args.skip or "none")
-        # A correction has no download. A batch records all of its download.
-        self.downloaded = [] if submissions else self.submissions
-        self._history = functools.cache(  # it unpacks the attempts
-            functools.partial(history, home, self.releases.here.number)
-        )
         if args.batch:
             batch, of = merge.parse(args.batch)
             self.submissions = self.submissions[batch - 1 :: of]
@@ -158,7 +167,9 @@ class Grading:
 
     def chosen(self, option: str, whom: str) -> list[intake.Submission]:
         def books() -> list[Book]:
-            return [self.book_at_home(list(map(regrade.ungraded, self.submissions)))]
+            return [
+                self.book_at_home([ungraded(identity_of(s)) for s in self.submissions])
+            ]
 
         return chosen(option, whom, self.submissions, books)
 
@@ -300,33 +311,21 @@ class Grading:
     def earlier_of(self, submissions: list[intake.Submission]) -> list[Earlier]:
         return [pair for latest in submissions for pair in self._history(latest)]
 
-    def whole_download(self) -> list[intake.Submission]:
-        earlier = [pair.attempt for pair in self.earlier_of(self.downloaded)]
-        return self.downloaded + earlier
+    def with_earlier(self, latest: list[intake.Submission]) -> list[intake.Submission]:
+        return latest + [pair.attempt for pair in self.earlier_of(latest)]
 
-    def record_download(self, out: str) -> None:
-        """Records the download's attempts, so that it can be withdrawn."""
-        download = downloads.Download(
-            lab=self.releases.here.number,
-            paths=[os.path.realpath(path) for path in self.args.submissions],
-            labels={label_of(attempt) for attempt in self.whole_download()},
-            seen=results.Seen(*self.downloaded[0].seen),
-        )
-        downloads.add(out, download)
-
-    def skipped_attempts(self) -> list[intake.Submission]:
-        earlier = [pair.attempt for pair in self.earlier_of(self.skipped)]
-        return self.skipped + earlier
-
-    def begin(self, out: str, attempts: list[intake.Submission]) -> None:
-        """Records these attempts as waiting, before anything else about them is
-        stored. Attempts that were waiting already keep waiting."""
-        lab = self.releases.here.number
+    def begin(self, out: str) -> None:
+        """Records the download and the roster. Its attempts wait from now on; in a
+        batch's own directory, only its share of them."""
+        given = self.given._replace(out=out)
+        if given.download and out != self.home:
+            own = {
+                label_of(s): identity_of(s) for s in self.with_earlier(self.submissions)
+            }
+            share = dataclasses.replace(given.download, attempts=own)
+            given = given._replace(download=share)
         with grading_dir.writing(out):
-            if self.downloaded:
-                self.record_download(out)
-            regrade.begin(out, lab, [*regrade.still_waiting(out, lab), *attempts])
-            regrade.receive_again(out, lab, attempts)
+            report.keep(Ledger(out, given))
 
     def book_before_build(self) -> Book:
         """Returns the grades as if the submissions had no tests. Also validates
@@ -338,22 +337,19 @@ class Grading:
             return book
         return self.book_at_home([recording.of_graded(here, one) for one in graded])
 
-    def add_earlier(self) -> list[intake.Submission]:
-        """Adds the download's earlier attempts that may count, and returns the
-        other earlier attempts."""
+    def add_earlier(self) -> None:
+        """Adds the download's earlier attempts that may count."""
         earlier = self.earlier_of(self.submissions)
         while True:  # ends: each round shortens `earlier`, or is the last
             book = self.book_before_build()
             undecided = undecided_attempts(book)
             self.adjusted = adjusted_attempts(book)
             waiting = {attempt.label for attempt in book.waiting}
-            added = [
-                pair.attempt
-                for pair in earlier
-                if pair.next_label in undecided or label_of(pair.attempt) in waiting
-            ]
+            added = [pair.attempt for pair in earlier if pair.next_label in undecided]
             if not added:
-                return [pair.attempt for pair in earlier]
+                added = [one for one, _ in earlier if label_of(one) in waiting]
+            if not added:
+                return
             earlier = [pair for pair in earlier if pair.attempt not in added]
             self.submissions = self.submissions + added
             for name, hashes in self.checked.items():
@@ -369,24 +365,18 @@ class Grading:
         ]
         if len(lost) == len(self.submissions) and not self.args.batch:
             raise Fatal(f"no submission can be graded: {lost[0]}")
-        ungraded = self.add_earlier() + self.skipped_attempts()
+        self.add_earlier()
         terminal.say(regrade.other_lab(out, here.number))
         box = Sandbox(not self.args.no_sandbox, self.args.require)
         self.say_class(box)
         self.say_releases()
-        self.begin(out, self.submissions + ungraded)
+        self.begin(out)
         self.build_courses()
         self.check_levels(box)
         with grading_dir.writing(out):
-            ledger = Ledger(out, self.given)
-            checked = report.check(
-                ledger,
-                out,
-                here,
-                [judge.Graded(s, self.tests(s.lab)) for s in self.submissions],
-            )
+            with_tests = [judge.Graded(s, self.tests(s.lab)) for s in self.submissions]
+            report.check(Ledger(out), out, here, with_tests)
             key = conditions.read_key(out, self.args.key)
-            report.keep(ledger, checked)
         self.keep_options()
         first = self.submissions[0].lab
         factor = conditions.time_factor(out, self.course(first), self.tests(first)[0])
@@ -441,14 +431,13 @@ def grade(args: argparse.Namespace, out: str, releases: Releases | None = None) 
     grading = Grading(args, out, releases)
     if args.batch:
         # The class's directory must know of the download if another batch never starts.
-        grading.begin(grading.home, grading.whole_download())
+        grading.begin(grading.home)
         merge.expect(out, [submission.name for submission in grading.submissions])
     elif not grading.submissions:
         print("the download is recorded; --skip leaves nothing to grade")
     if grading.submissions:
         return grading.grade()
-    if grading.skipped:
-        grading.begin(out, grading.skipped_attempts())
+    grading.begin(out)
     return 0
 
 

@@ -8,7 +8,6 @@ All batches draw their seeds from DIR/key, so merging them gives the same
 result as grading the class at once. Each batch records its whole download in DIR as
 waiting, so the students of a batch that never starts have no final grade.
 """
-import dataclasses
 import glob
 import json
 import os
@@ -19,10 +18,13 @@ from grading.commands import regrade, report
 from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Given, Ledger
-from grading.gradebook.records import downloads, grading_dir
+from grading.gradebook.records import grading_dir
+from grading.gradebook.records.entries import Received
+from grading.gradebook.records.journal import Journal
 from grading.gradebook.scoring.doubts import WAITING
 from grading.grader.judging import conditions
 from grading.results import results
+from grading.results.results import Result
 from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
@@ -110,51 +112,45 @@ def status(out: str, lab: str) -> int:
     return int(any(regrade.unjudged(result) for result, _ in book.scored))
 
 
-def as_one_grading(lab: str, places: list[str]) -> list[results.Result]:
-    """Returns the batches' attempts. Those of the newest download get the same time
-    of arrival, whenever their batch ran."""
-    batches = [list(graded_in(place, lab).values()) for place in places]
-    received = [one for place in places for one in downloads.of_lab(place, lab)]
-    newest = max(received, key=lambda download: download.seen.last, default=None)
-    ends = [max((r.seen.last for r in batch), default=0) for batch in batches]
-    attempts = []
-    for batch, end in zip(batches, ends):
-        for result in batch:
-            # Batches of releases before 6.0 have not recorded their downloads.
-            if result.label in newest.labels if newest else result.seen.last == end:
-                seen = results.Seen(result.seen.first, max(ends))
-                result = dataclasses.replace(result, seen=seen)
-            attempts.append(result)
-    return attempts
+def downloads_of(lab: str, places: list[str], merged: list[Result]) -> list[Received]:
+    """Returns each download once, oldest first, with the attempts of all batches."""
+    entries = [one for place in places for one in Journal(place).valid(Received)]
+    by_labels: dict[tuple[str, ...], Received] = {}
+    for entry in sorted(entries, key=lambda entry: entry.seen):
+        if entry.lab == lab and entry.number:
+            other = by_labels.pop(tuple(entry.labels), entry)
+            entry.attempts = other.attempts | entry.attempts
+            by_labels[tuple(entry.labels)] = entry
+    if by_labels or not merged:
+        return list(by_labels.values())
+    seen = max(result.seen.last for result in merged)
+    return [Received(lab, sorted({result.label for result in merged}), seen)]
 
 
-def adopt_downloads(out: str, lab: str, places: list[str]) -> None:
-    """Each batch has recorded its whole download, so `out` records it once."""
-    for place in places:
-        for download in downloads.of_lab(place, lab):
-            if not download.is_withdrawn:
-                downloads.add(out, download)
+def with_downloads(out: str, downloads: list[Received], roster: str | None) -> Ledger:
+    """The roster belongs to the newest download. A withdrawn one stays withdrawn."""
+    journal = Journal(out)
+    valid = [
+        one for one in downloads if journal.number_for(one) not in journal.withdrawn()
+    ]
+    ledger = Ledger(out, Given(roster, out, "grade", valid.pop() if valid else None))
+    for download in valid:
+        if journal.number_for(download) not in journal.downloads(download.lab):
+            ledger.journals[out].receive(download, download.seen)
+    return ledger
 
 
 def merge(out: str, lab: str, places: list[str], roster: str | None = None) -> Book:
     """Merges the batches' results into `out`, and writes all reports."""
     places = places or all_batches(out)
-    merged = as_one_grading(lab, places)
+    merged = [result for place in places for result in graded_in(place, lab).values()]
     with grading_dir.writing(out):
-        ledger = Ledger(out, Given(roster, out, "grade"))
-        book = ledger.book(out, lab, merged).checked()
-        waiting = [
-            attempt
-            for place in (out, *places)
-            for attempt in regrade.still_waiting(place, lab)
-        ]
-        adopt_downloads(out, lab, places)
-        regrade.begin(out, lab, waiting + merged)
-        report.keep(ledger, book)
+        ledger = with_downloads(out, downloads_of(lab, places, merged), roster)
+        ledger.book(out, lab, merged).checked()
+        report.keep(ledger)
         for place in places:
             copy_new(os.path.join(place, "runs"), os.path.join(out, "runs"))
             grading_dir.keep_options(out, **grading_dir.options(place))
         for result in merged:
             regrade.keep(out, result)
-        regrade.finish(out, lab)
         return report.again(out, lab)

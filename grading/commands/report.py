@@ -23,7 +23,7 @@ from grading.grader.intake.lab_releases import Lab
 from grading.results import failure_pages as drawn
 from grading.grader.judging import judge
 from grading.support.storage import write_changed, write_whole
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import attempts, grading_dir
 from grading.commands import regrade
 from grading.results import results
 from grading.gradebook.reports import (
@@ -41,7 +41,7 @@ def check(ledger: Ledger, out: str, lab: Lab,
     judge.Graded for each submission. While the tests are not known, give it
     submissions without tests."""
     results_v1.convert(out)
-    others = [n for n in results.labs(out) if n != lab.number]
+    others = [n for n in attempts.labs(out) if n != lab.number]
     late, lines = f"{out}/late.csv", point_files.read_overrides(out)
     for path in [lines.path] * bool(lines.lines) + \
             [late] * os.path.exists(late):
@@ -107,7 +107,6 @@ def write(out: str, lab: Lab, graded: typing.Iterable[judge.Graded],
                 recording.of_graded(lab, one), graded=now,
                 machine=about.machine, seconds=about.seconds,
                 processor=about.processor))
-        regrade.finish(out, lab.number)
         ledger = Ledger(out)
         return publish(ledger, ledger.book(out, lab.number))
 
@@ -117,7 +116,7 @@ def again(out: str, lab: str, given: Given = Given(),
     """Writes all reports again, after one of the instructor's files has
     changed."""
     results_v1.convert(out)
-    graded = results.labs(out)
+    graded = attempts.labs(out)
     if lab not in graded and (
             graded or not os.path.exists(os.path.join(out, "index.html"))):
         raise Bad(f"lab {lab} was not graded into {out}" + "".join(

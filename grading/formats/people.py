@@ -56,6 +56,7 @@ class Person:
     status: Status = Status()
     uid: str = ""  # the same in all lists: class_list.py
     ids: dict[str, set[str]] = dataclasses.field(default_factory=dict)  # keys by kind
+    since: float = 0  # when a list first had the person
 
     @property
     def is_anonymous(self) -> bool:

@@ -89,7 +89,8 @@ def next_part(text: str) -> tuple[Word | str | None, str, str]:
 def of_moodle(cell: str, can_change: str) -> Status:
     """can_change: the cell below "Grade can be changed"."""
     values: dict[Word | str | None, str] = {}
-    rest = plain(cell.replace("\n", " - "))
+    # Moodle 5 writes an apostrophe before a cell that looks like a formula.
+    rest = plain(cell.removeprefix("'").replace("\n", " - "))
     while rest := rest.lstrip(" -"):
         meaning, value, rest = next_part(rest)
         values.setdefault(meaning, value)

@@ -22,14 +22,13 @@ from grading.commands.term import editions
 from grading.commands.term import grades as term_grades
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Ledger
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.reports import markup
 from grading.gradebook.scoring.grades import Attempt, Grade
 from grading.gradebook.settings.term_settings import Term, nearest
 from grading.grader import results_v1
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import conditions, trees
-from grading.results import results
 from grading.results.results import Result
 from grading.support import terminal, workbench
 from grading.support.errors import Fatal
@@ -254,7 +253,7 @@ def directory_of(term: Term | None, args: Namespace) -> tuple[str, str]:
         number = Lab(args.lab).number
         out = args.out or grading_dir.default(number)
         results_v1.convert(out)
-    if not os.path.isdir(out) or number not in results.labs(out):
+    if not os.path.isdir(out) or number not in attempts.labs(out):
         raise Fatal(f"lab {args.name} was not graded into {out}: grade it first")
     return out, number
 

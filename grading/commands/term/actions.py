@@ -13,7 +13,7 @@ from grading.commands.term.editions import Edition
 from grading.commands.usage import COMMAND
 from grading.formats import datetimes
 from grading.gradebook.ledger import class_scores, lateness, point_files
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.settings import term_settings
 from grading.gradebook.settings.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
@@ -53,6 +53,8 @@ def check_has_deadline(term: Term, directory: Path) -> None:
     """Refuses a directory of results that belongs to no deadline."""
     if any(deadline.out == str(directory) for deadline in term.deadlines):
         return
+    if not attempts.labs(str(directory)):
+        return  # all were withdrawn
     ungraded = [
         f"lab{deadline.name}"
         for deadline in term.deadlines

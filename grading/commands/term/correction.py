@@ -13,6 +13,7 @@ from grading.commands.term import editions, publish
 from grading.commands.term.editions import Edition
 from grading.gradebook.ledger import class_scores
 from grading.gradebook.ledger.book import Book
+from grading.gradebook.records import attempts, journal
 from grading.gradebook.reports import changes
 from grading.gradebook.scoring import grades, overrides
 from grading.gradebook.settings.term_settings import Deadline, Term
@@ -80,7 +81,7 @@ def outdated(
     release = edition.release
     return [
         result
-        for result in results.load_brief(deadline.out, deadline.number).values()
+        for result in attempts.of_lab(deadline.out, deadline.number).graded
         if result.release != release
         or set(result.parts) != parts
         or (or_gaps and needs_another_try(result))
@@ -153,7 +154,7 @@ def check_overrides(term: Term, edition: Edition) -> list[str]:
     warning for each override whose maximum changes."""
     warnings: dict[str, str] = {}  # by place, since a line may cover many students
     for deadline in term.deadlines_of(term.lab(edition.name)):
-        old = list(results.load_brief(deadline.out, deadline.number).values())
+        old = attempts.of_lab(deadline.out, deadline.number).graded
         for grade in grades_with(edition, deadline, old):
             warnings.update(changed_maximums(grade, old))
     return list(warnings.values())
@@ -170,7 +171,7 @@ def rehearsal(out: str) -> str:
         "key",
         "machine",
         "options",
-        *class_scores.RECORDS,
+        *journal.RECORDS,
         changes.FILE,
     )
     present = [name for name in wanted if os.path.exists(f"{out}/{name}")]
@@ -197,7 +198,7 @@ def chosen(
     stored: list[Submission] = [
         Stored(result, lab)
         for deadline in deadlines
-        for result in results.load_brief(deadline.out, deadline.number).values()
+        for result in attempts.of_lab(deadline.out, deadline.number).graded
     ]
 
     def books() -> list[Book]:

@@ -13,10 +13,9 @@ from grading.gradebook.ledger import decisions, point_files
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Given, Ledger
 from grading.gradebook.lists.class_list import ClassList
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.reports import changes, gradebook
 from grading.gradebook.settings.term_settings import Deadline, Term
-from grading.results import results
 from grading.support import terminal
 from grading.support.errors import Fatal
 from grading.support.storage import write_whole
@@ -24,7 +23,7 @@ from grading.support.text import clean
 
 
 def graded(deadlines: list[Deadline]) -> list[Deadline]:
-    return [deadline for deadline in deadlines if results.any_in(deadline.out)]
+    return [deadline for deadline in deadlines if attempts.any_in(deadline.out)]
 
 
 def check_corrected(deadline: Deadline) -> None:
@@ -154,7 +153,7 @@ def explain_all(term: Term, student: str) -> int:
         if uid in term_table.rows:
             terminal.say(term_table.arithmetic(term_table.rows[uid]))
         else:
-            name = ledger.register.people[uid].name
+            name = ledger.enrollment.register.people[uid].name
             terminal.say(f"{name} is no longer on the roster, and has no work")
     return 0
 
@@ -171,7 +170,7 @@ def joined(term: Term, listed: str | None) -> Table:
 def has_other_teams(new_list: ClassList, book: Book) -> bool:
     """Whether the list puts a student into another team than the deadline has."""
     return any(
-        row.team and row.team != book.people.kept.teams.get(uid)
+        row.team and row.team != book.people.history[-1].cells.get(uid)
         for uid, row in new_list.rows.items()
     )
 
@@ -228,13 +227,13 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
             export.check(term_table.totals(), system, args.column)
         publish(term_table)
         for book in term_table.books.values():
-            export.write(book, system, roster=args.roster)
+            export.write(book, system)
             changes.of_deadline(book, system)
         if no_total:
             print(no_total)
             term_table.publish()
         else:
             totals = term_table.totals()
-            print(*course_systems.fill(system, top, totals, args.column, args.roster))
+            print(*course_systems.fill(system, top, totals, args.column))
             term_table.publish(system)
     return 0

@@ -15,7 +15,7 @@ import os
 
 from grading.formats import people, submission_names
 from grading.formats.columns import Use, titles
-from grading.gradebook.exports.export_history import ZERO, History, Origin, fingerprints
+from grading.gradebook.exports.export_history import ZERO, History, Origin, fingerprint
 from grading.gradebook.exports.feedback import comment, say
 from grading.gradebook.exports.grade_column import (
     Sheet,
@@ -66,7 +66,10 @@ FLATTENED = (
     "the import removes the formatting of the comments that were typed for these "
     "students; to keep it, delete their rows and type the points in"
 )
-NO_ROW = "the roster has no row for these students: pass a newer roster with --roster"
+NO_ROW = (
+    "the roster has no row for these students: pass a newer roster, or their "
+    "section's, with --roster"
+)
 
 
 class ImportFile:
@@ -141,9 +144,9 @@ class ImportFile:
         is_new = was_empty or cell != self.exports.last_listed.get(student)
         return last if is_lower and is_new and self._may_be_charged(grade) else cell
 
-    def read_download(self, download: list[str]) -> None:
+    def read_download(self, download: str) -> None:
         """Compares the class list with earlier exports. download: its
-        fingerprints."""
+        fingerprint."""
         shown = {}
         for uid in self.listed:
             row = self._row(uid)
@@ -401,25 +404,20 @@ def as_csv(rows: list[list[str]], delimiter: str) -> bytes:
     return text.getvalue().encode("utf-16" if delimiter == "\t" else "utf-8")
 
 
-def is_older(path: str, than: str) -> bool:
-    return os.path.exists(than) and os.path.getmtime(path) < os.path.getmtime(than)
-
-
-def fill(
-    name: str, out: str, book: Book, wanted: str = "", roster: str | None = None
-) -> list[str]:
-    """Writes the import file. wanted, roster: the values of --column and --roster."""
+def fill(name: str, out: str, book: Book, wanted: str = "") -> list[str]:
+    """Writes the import file. wanted: the value of --column."""
     system, class_list = SYSTEMS[name], book.people.sheet
     sheet = sheet_for(system, book, wanted)
     assert class_list is not None  # sheet_for() has checked it
     path = f"{out}/export/{name}.csv"
     history = History(out, name, system.keys)
     import_file = ImportFile(system, sheet, book, history)
-    import_file.read_download(fingerprints(class_list, roster))
+    import_file.read_download(fingerprint(class_list))
     import_file.add_class()
 
     say(sheet.remark or f'lab {book.name}: the points go to the column "{sheet.title}"')
-    if not import_file.is_new_download or is_older(class_list.path, path):
+    is_older = os.path.exists(path) and class_list.entry.time < os.path.getmtime(path)
+    if not import_file.is_new_download or is_older:
         say(
             "the roster is older than the last export: pass a newer one "
             "with --roster, or points entered by hand since then will be "

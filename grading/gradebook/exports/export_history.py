@@ -83,13 +83,12 @@ class ColumnHistory:
         """Whether no file that may still be imported has another value."""
         return all(file.get(student, value) == value for file in self.files)
 
-    def read_download(self, cells: Cells, fingerprints: list[str]) -> bool:
+    def read_download(self, cells: Cells, fingerprint: str) -> bool:
         """Finds the origins of a class list's cells. Returns False if the last
         export used the same download, which then shows nothing new."""
-        if fingerprints and fingerprints[0] in self.download:
-            self.download = sorted({*self.download, *fingerprints})
+        if fingerprint in self.download:
             return False
-        self.download = fingerprints
+        self.download = [fingerprint]
         imported = self._imported_files(cells)
         not_imported = self._files_not_imported(cells)
         self.origins = {
@@ -183,16 +182,10 @@ class ColumnHistory:
             self.files.append(file)
 
 
-def fingerprints(class_list: ClassList, given: str | None) -> list[str]:
-    """Identifies a download by its content and the time of its file: first the
-    file that was given with --roster, and then the grader's copy."""
+def fingerprint(class_list: ClassList) -> str:
+    """Identifies a download by its content and the time of its file."""
     content = hashlib.sha256(class_list.data).hexdigest()
-    paths = [given, class_list.path] if given else [class_list.path]
-    return [
-        f"{content} {os.stat(path).st_mtime_ns}"
-        for path in paths
-        if os.path.isfile(path) and Path(path).read_bytes() == class_list.data
-    ]
+    return f"{content} {class_list.entry.saved_ns}"
 
 
 class History:

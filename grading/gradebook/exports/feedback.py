@@ -209,6 +209,14 @@ def is_withheld(book: Book, result: Result, score: Score) -> bool:
     return score.total is not None and bool(doubts.of_submission(book, result, score))
 
 
+def is_in_another_section(book: Book, result: Result) -> bool:
+    sheet = book.people.sheet
+    uids = {grade.person.uid for grade in book.members[result.name]}
+    return bool(
+        sheet and uids <= book.people.rows.keys() and sheet.rows.keys().isdisjoint(uids)
+    )
+
+
 def would_reach_teammates(
     system: str, book: Book, result: Result, score: Score
 ) -> bool:
@@ -236,6 +244,8 @@ def collect(system: str, book: Book) -> tuple[dict[str, bytes], dict[str, list[s
     for result, score in book.scored:
         if is_withheld(book, result, score):
             continue  # the export lists these students with their doubts
+        if is_in_another_section(book, result):
+            continue
         page = f"{result.name}.html"
         if result.upload in shared or would_reach_teammates(
             system, book, result, score

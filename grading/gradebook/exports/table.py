@@ -12,7 +12,10 @@ from grading.gradebook.exports.course_systems import TOTAL, UNGRADED_WORK
 from grading.gradebook.exports.grade_column import is_ungraded_attempt
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Ledger
-from grading.gradebook.ledger.roster import Kept, Roster
+from grading.gradebook.ledger.roster import Roster
+from grading.gradebook.ledger.teams import Teams
+from grading.gradebook.records.attempts import Attempts
+from grading.gradebook.records.entries import Opened
 from grading.gradebook.reports import changes, class_page, gradebook, markup
 from grading.gradebook.reports.markup import escaped
 from grading.gradebook.scoring.grades import Attempt, Doubt, Grade, Rated
@@ -65,10 +68,7 @@ class Table:
     def __init__(self, term: Term, ledger: Ledger, books: dict[str, Book]) -> None:
         """books: the graded deadlines, by name."""
         self.term, self.ledger, self.books = term, ledger, books
-        class_list = ledger.lists.get(ledger.home)
-        self.roster = Roster(
-            ledger.home, ledger.register, Kept(), class_list, None, ledger.listed
-        )
+        self.roster = Roster(ledger.home, ledger.enrollment, Opened(), [Teams({})])
         self.most = {
             name: max(score.most for _, score in book.scored)
             for name, book in books.items()
@@ -296,7 +296,9 @@ class Table:
 
     def totals(self) -> Book:
         """Presents the totals as a lab of 100 points, for an export."""
-        book = Book(TOTAL, self.roster, Rules(), None, str(self.term.top))
+        home = self.ledger.home
+        nothing = Attempts(self.ledger.journals[home], TOTAL, [])
+        book = Book(TOTAL, self.roster, Rules(), None, home, nothing)
         for uid, row in self.rows.items():
             doubt = self._doubt(row)
             total = Grade(row.person, doubts=[Doubt(doubt)] if doubt else [])

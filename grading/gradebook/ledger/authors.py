@@ -12,6 +12,7 @@ A name is not enough in two cases:
 import collections
 import dataclasses
 import re
+from collections.abc import Callable
 
 from grading.formats import people, submission_names
 from grading.formats.people import Person
@@ -113,15 +114,13 @@ class Matcher:
     def __init__(
         self,
         index: Index,
-        listed: Index,  # the list's rows, whose teams the deadline may not have
-        owners: dict[str, str],
+        with_teams: list[Index],  # all teams that lists have shown
         declared: dict[str, list[Person]],
-        is_list_new: bool,  # it is at least as recent as all submissions
+        known_then: Callable[[Result, list[Person]], list[Person]],
     ) -> None:
-        self.is_list_new = is_list_new
         self.index = index
-        self.listed = listed
-        self.owners = owners  # Kept.owners, which match() updates
+        self.with_teams = with_teams
+        self.known_then = known_then  # leaves out those who joined after an upload
         self.declared = declared  # the authors in who.csv, by submission
         # By course system and shape of an id: the kinds that such ids match.
         self.kinds: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
@@ -136,21 +135,18 @@ class Matcher:
         claims = self._claims(matches)
         for match in matches:
             self._weigh_rivals(match, claims)
-            self._store(match)
         return by_result
 
     # --- one author ---
 
     def _match(self, author: Author) -> Match:
-        stored = self._stored_owner(author)
         identified = self._identified(author)
-        if stored in identified:
-            return Match(author, [stored])
-        if identified:
-            return Match(author, identified)
-        if stored is not None and not self._has_other_id(author, stored):
-            return Match(author, [stored], is_by_name=True)
-        return self._by_name(author)
+        match = Match(author, identified) if identified else self._by_name(author)
+        if match.is_ambiguous and author.is_alone:
+            known = self.known_then(author.result, match.candidates)
+            if len(known) == 1:
+                match.candidates = known
+        return match
 
     def _identified(self, author: Author) -> list[Person]:
         """Returns the people with the author's id, or else number."""
@@ -169,8 +165,11 @@ class Matcher:
         """A group's number may equal a participant's, whose name may be hidden."""
         number = author.result.id
         matches = people.with_number(self.index.having([number]), author.name, number)
-        if any(one.teams_called(author.team_name) for one in (self.index, self.listed)):
-            return [person for person in matches if not person.is_anonymous]
+        named = [person for person in matches if not person.is_anonymous]
+        if named != matches and any(
+            one.teams_called(author.team_name) for one in self.with_teams
+        ):
+            return named
         return matches
 
     def _by_leading_login(self, author: Author) -> list[Person]:
@@ -249,34 +248,13 @@ class Matcher:
         if not rivals:
             return
         namesakes = self._by_name(author).candidates
-        if len(namesakes) > 1:  # the match was stored before the others joined
+        if len(namesakes) > 1:  # the others joined after this upload
             match.candidates = namesakes
         elif any(claim.is_certain for claim in rivals):
             match.candidates = []
             match.ruled_out.append(person)
         else:
             match.is_contested = True
-
-    # --- earlier matches ---
-
-    def _stored_owner(self, author: Author) -> Person | None:
-        """An attempt keeps its author when a namesake joins the class."""
-        uid = self.owners.get(author.result.label)
-        if uid is None or not author.is_alone:
-            return None
-        return self.index.by_uid.get(uid)
-
-    def _store(self, match: Match) -> None:
-        """A match by name is kept only once a new list has confirmed it. An older
-        list may lack a namesake who has joined, and who is the author."""
-        result = match.author.result
-        if not match.author.is_alone or not result.hash:
-            return
-        if match.person is None:
-            if self._stored_owner(match.author) is not None:
-                del self.owners[result.label]
-        elif self.is_list_new or not match.is_by_name:
-            self.owners[result.label] = match.person.uid
 
 
 def is_coincidence(author: Author, person: Person) -> bool:
@@ -296,4 +274,4 @@ def is_coincidence(author: Author, person: Person) -> bool:
 def may_be_group(author: Author, person: Person) -> bool:
     """Canvas gives a group's work the group's name and one member's id."""
     has_other_name = author.keys[0] != author.name and not person.fits(author.name)
-    return has_other_name and " " not in author.name and not person.team
+    return has_other_name and " " not in author.name

@@ -9,6 +9,7 @@ from grading.gradebook.ledger.line_memory import Memory
 from grading.gradebook.ledger.roster import Roster
 from grading.gradebook.ledger.uploads import Uploads
 from grading.gradebook.records import grading_dir
+from grading.gradebook.records.attempts import Attempts
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.doubts import GROUPS, STRANGERS, UNCLEAR, WAITING
 from grading.gradebook.scoring.grades import Attempt, Decision, Grade, Rated
@@ -38,9 +39,9 @@ class Book:
     rules: Rules
     deadline: term_settings.Deadline | None
     out: str  # the grading directory
+    received: Attempts
     uploads: Uploads = dataclasses.field(default_factory=Uploads)
     memory: Memory = dataclasses.field(default_factory=Memory)
-    is_trial: bool = False  # it has attempts that are about to be graded
     # Work that is not graded yet, and may count.
     waiting: list[Result] = dataclasses.field(default_factory=list)
     # An error for each line of the instructor's files that matches nothing.
@@ -109,8 +110,8 @@ class Book:
         team and number too, by which their work would be found."""
         if doubt != STRANGERS:
             return bool(doubt)
-        own = self.people.own_list
-        return not self.fits or (own is not None and person.uid not in own.rows)
+        rows = self.people.rows
+        return not self.fits or (bool(rows) and person.uid not in rows)
 
     def remember(self, grades: dict[str, Grade], decisions: list[Decision]) -> None:
         """Notes the facts that the lines were made for, and today's."""
@@ -150,7 +151,8 @@ class Book:
         if grade.counted or grade.excused or grade.doubt == WAITING:
             return True
         uid, sheet = grade.person.uid, self.people.sheet
-        if grade.person.is_anonymous and sheet and uid not in sheet.rows:
+        has_row = not sheet or uid in sheet.rows or uid in self.people.rows
+        if grade.person.is_anonymous and not has_row:
             return False  # a participant of another deadline
         return uid in self.people.listed
 

@@ -1,15 +1,15 @@
-"""Keeps a term's class lists, and opens the book of each deadline.
+"""Computes a term's grades from its journals, results and the instructor's files.
 
-    roster.csv      who is in the class: class_list.py
-    teams.json      a deadline's teams: roster.py
+    lists/enrollment.py   replays the rosters: who is in the class
+    teams.py, roster.py   a deadline's teams, and each attempt's authors
+    deadline_reader.py    upload times and decisions, which scoring/ gets
 
-deadline_reader.py reads a deadline's other files. A Ledger writes nothing until
-keep() stores what it has learned.
+A command's download and roster count at once, but only keep() writes them.
 """
-import json
 import os
 import typing
 from collections.abc import Iterable
+from pathlib import Path
 
 from grading.formats.people import Person
 from grading.gradebook.ledger import (
@@ -18,54 +18,42 @@ from grading.gradebook.ledger import (
     lateness,
     line_memory,
     point_files,
-    roster,
-    uploads,
+    teams,
 )
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.deadline_reader import DeadlineReader
-from grading.gradebook.ledger.roster import Kept, Roster
+from grading.gradebook.ledger.roster import Roster
+from grading.gradebook.ledger.teams import Teams
 from grading.gradebook.lists import class_list
-from grading.gradebook.lists.class_list import ClassList, Register
-from grading.gradebook.records import downloads
-from grading.gradebook.records.attempts import BEGUN
+from grading.gradebook.lists.class_list import ClassList
+from grading.gradebook.lists.enrollment import Enrollment, are_of_different_assignments
+from grading.gradebook.records import attempts
+from grading.gradebook.records.attempts import Attempts
+from grading.gradebook.records.entries import (
+    COPIED,
+    Listed,
+    Opened,
+    Received,
+    Withdrawn,
+)
+from grading.gradebook.records.grading_dir import ROSTER
+from grading.gradebook.records.journal import Journal
 from grading.gradebook.settings import term_settings
 from grading.results import results
 from grading.results.results import Result
 from grading.support.errors import Fatal
-from grading.support.storage import write_changed, write_whole
+from grading.support.storage import write_changed
 
-FILES = (
-    point_files.OVERRIDES,
-    "late.csv",
-    class_list.FILE,
-    class_list.WHO,
-    point_files.MANUAL,
-)
-# The grader's files that a deadline's grades depend on, besides the attempts.
-RECORDS = (
-    roster.FILE,
-    uploads.FILE,
-    line_memory.FILE,
-    BEGUN,
-    downloads.WITHDRAWING,
-)
+FILES = (point_files.OVERRIDES, "late.csv", ROSTER, class_list.WHO, point_files.MANUAL)
 
 
 class Given(typing.NamedTuple):
-    """The --roster option."""
+    """What a command was given."""
 
-    path: str | None = None
+    path: str | None = None  # --roster
     out: str = ""  # the grading directory that it applies to; "": the whole term
     command: str = ""
-
-    @property
-    def sets_teams(self) -> bool:
-        return self.command in ("grade", "report")
-
-    @property
-    def corrects(self) -> bool:
-        """Whether the list replaces the owners that a wrong one has given."""
-        return self.command == "report"
+    download: Received | None = None
 
 
 class Ledger:
@@ -74,78 +62,113 @@ class Ledger:
     grading_dir.writing() from before it creates the ledger."""
 
     def __init__(self, place: str, given: Given = Given()) -> None:
-        self.given = given
         self.term = term_settings.around(place)
         self.deadlines = self.term.deadlines if self.term else []
         self.home = str(self.term.top) if self.term else place
         self.places = [self.home, *(deadline.out for deadline in self.deadlines)]
-        self.register = Register(f"{self.home}/{class_list.REGISTER}")
-
-        self.old = self._stored_lists()
-        self._listed_before = self._listed(self.old)
-        self.lists = dict(self.old)  # as they are after keep()
-        self.new = class_list.read(given.path, True) if given.path else None
-        if self.new:
-            self._adopt(self.new)
-        self.listed = self._listed(self.lists)  # the uids of the current students
-
+        self.journals = {out: Journal(out) for out in self.places}
+        # A batch or a dry run takes the place of its deadline.
+        self._stand_in = None
+        if os.path.realpath(place) != os.path.realpath(self._place_of(place)):
+            self._stand_in = self.journals[self._place_of(place)] = Journal(place)
+        self.enrollment = Enrollment(self.home, self.journals)
         self._books: dict[str, Book] = {}
+        self.new: ClassList | None = None
+        self._take(given)
 
-    # --- class lists ---
+    @property
+    def listed(self) -> set[str]:
+        """The uids of the current students."""
+        return self.enrollment.listed
 
-    def _stored_lists(self) -> dict[str, ClassList]:
-        lists = {}
-        for place in self.places:
-            if listed := class_list.read(f"{place}/{class_list.FILE}"):
-                lists[place] = listed
-                self._merge(place, listed)
-        return lists
+    def _deadline_at(self, out: str) -> term_settings.Deadline | None:
+        return self.term.deadline_at(out) if self.term and out else None
 
-    def _merge(self, place: str, listed: ClassList) -> None:
-        self.register.merge(listed)
-        if place == self.home:
-            self.register.enrolled |= listed.rows.keys()
+    def _place_of(self, out: str) -> str:
+        deadline = self._deadline_at(out)
+        return deadline.out if deadline else self.home
 
-    def _listed(self, lists: dict[str, ClassList]) -> set[str]:
-        """A deadline's own list adds students, but not those who dropped."""
-        uids: set[str] = set()
-        for place, listed in lists.items():
-            if place == self.home:
-                uids |= listed.rows.keys()
-            else:
-                uids |= listed.rows.keys() - self.register.enrolled
-        return uids
+    # --- new inputs ---
 
-    def _adopt(self, new: ClassList) -> None:
-        """The first list also becomes the term's. A list for the term replaces
-        the deadlines' lists, except Moodle worksheets."""
-        place = self.given.out or self.home
-        main = self.old.get(self.home)
-        self._merge(place if main else self.home, new)
-        if self.register.revealed:
-            for out, listed in self.old.items():
-                self._merge(out, listed)
-            self._listed_before = self._listed(self.old)
-        self._check_same_class(self.old.get(place) or main, new)
-        if place == self.home:
-            self.register.enrolled |= self.register.people.keys()
-            self.lists = {
-                out: own
-                for out, own in self.old.items()
-                if own.is_worksheet or new.is_worksheet
-            }
-        self.lists[place] = new
-        self.lists.setdefault(self.home, new)
+    def _now(self) -> float:
+        return max(journal.next_time() for journal in self.journals.values())
 
-    def _check_same_class(self, old: ClassList | None, new: ClassList) -> None:
-        if old is None or old.is_anonymous or new.is_anonymous:
-            return
-        if not new.rows.keys().isdisjoint(self._listed_before):
-            return
-        if Ledger(self.home).fits():
+    def _take(self, given: Given) -> None:
+        place = self._place_of(given.out)
+        edited = [out for out in self.places if self._is_copy_different(out)]
+        copied = {
+            out: self._add_roster(out, f"{out}/{ROSTER}", COPIED) for out in edited
+        }
+        if self.term and self.home in copied and not self._has_history():
+            copied[self.home].time = 0  # it was there before all results
+        # How many entries describe what the command has found.
+        self._found = {one: len(one.entries) for one in self.journals.values()}
+        now = self._now()
+        number = (
+            self.journals[place].receive(given.download, now) if given.download else 0
+        )
+        if number and place in copied and not given.path:
+            copied[place].time = now  # it was put there for this download
+        if copied:
+            self.enrollment = Enrollment(self.home, self.journals)
+        self._listed_before = self.listed
+        if given.path:
+            entry = self._add_roster(place, given.path, given.command)
+            entry.time, entry.download = now, number
+            self._adopt(place, entry)
+
+    def _has_history(self) -> bool:
+        return any(journal.exists for journal in self.journals.values())
+
+    def _is_copy_different(self, place: str) -> bool:
+        copy, last = Path(place, ROSTER), self.enrollment.last(place)
+        return copy.exists() and (last is None or copy.read_bytes() != last.data)
+
+    def _add_roster(self, place: str, path: str, command: str) -> Listed:
+        entry = self.journals[place].add_roster(path, command, self._now())
+        rules, _ = lateness.read(f"{place}/late.csv", self._deadline_at(place))
+        entry.rules = rules.stored()
+        return entry
+
+    def withdraw(self, out: str, number: int) -> None:
+        self.journals[self._place_of(out)].add(Withdrawn(number))
+        self.enrollment = Enrollment(self.home, self.journals)
+        self._books.clear()
+
+    def _adopt(self, place: str, entry: Listed) -> None:
+        enrollment = self.enrollment
+        old, numbers = (
+            enrollment.last(place) or enrollment.last(self.home),
+            enrollment.numbers[place],
+        )
+        enrollment.add((place, entry))
+        self.new = new = enrollment.lists[-1]
+        self._listed_before = set(map(enrollment.register.uid_now, self._listed_before))
+        if old and not old.is_anonymous and not new.is_anonymous:
+            self._check_same_class(old, new)
+        is_foreign = are_of_different_assignments(
+            new.numbers, enrollment.register.renamed(numbers)
+        )
+        if is_foreign and entry.command != "report" and attempts.any_in(place):
             raise Fatal(
-                f"{new.path} has no students in common with {old.path}: if the "
-                "new roster is right, delete the old one"
+                f"{new.path} belongs to a different Moodle assignment than {place}; "
+                "if this worksheet is right, withdraw the wrong download, or pass the "
+                "worksheet to `grading/grade report` first"
+            )
+
+    def _check_same_class(self, old: ClassList, new: ClassList) -> None:
+        is_section = new.is_worksheet and new.entry.download
+        if is_section or not new.rows.keys().isdisjoint(self._listed_before):
+            return
+        place = new.place if old.place == new.place else self.home
+        if Path(place, ROSTER).exists() and Ledger(self.home).fits():
+            remedy = "if the new roster is right, delete the old one"
+            if new.is_worksheet:
+                remedy = (
+                    "if it is another section's, grade that section's download with it"
+                )
+            raise Fatal(
+                f"{new.path} has no students in common with {place}/{ROSTER}: {remedy}"
             )
 
     def fits(self) -> bool:
@@ -162,7 +185,7 @@ class Ledger:
     def joined_and_dropped(self) -> list[str]:
         """Describes who joins and who drops with the new list."""
         before = self._listed_before
-        if not before:
+        if not before or not self.new:
             return []
         lines = []
         if joined := self.listed - before:
@@ -172,45 +195,43 @@ class Ledger:
         return lines
 
     def _names(self, uids: set[str]) -> str:
-        return "; ".join(sorted(self.register.people[uid].name for uid in uids))
+        return "; ".join(
+            sorted(self.enrollment.register.people[uid].name for uid in uids)
+        )
 
     # --- one deadline's teams ---
 
-    def _new_for(self, place: str) -> ClassList | None:
-        return self.new if self.given.out == place else None
+    def _opening(self, place: str) -> Opened:
+        """What came from another assignment's worksheet is void."""
+        opening = self.journals[place].opening
+        numbers = self.enrollment.register.renamed(opening.numbers)
+        if are_of_different_assignments(numbers, self.enrollment.numbers[place]):
+            return Opened(teams={})
+        return opening
 
-    def _kept(self, out: str, lab: str, place: str) -> Kept:
-        """Returns the deadline's teams."""
-        kept = roster.read_kept(out) or self._first_kept(place)
-        kept.rename(self.register.revealed)
-        if own := self.old.get(place):
-            kept.adopt(own, teams=kept.seen != roster.checksum(own))
-        if kept.is_inherited is None:
-            kept.is_inherited = self._has_terms_teams(kept, own)
-        new = self._new_for(place)
-        if new is None:
-            return kept
-        if self.given.corrects:
-            kept.owners.clear()
-            if kept.is_inherited and self._are_teams_in_doubt(out, lab):
-                kept.teams, kept.is_inherited = {}, False
-        elif is_of_another_assignment(new, kept):
-            raise Fatal(
-                f"{new.path} belongs to a different Moodle assignment than "
-                f"{place}; if this worksheet is right, pass it to "
-                "`grading/grade report` first"
-            )
-        kept.adopt(new, self.given.sets_teams)
-        return kept
+    def _first_teams(self, place: str, received: Attempts) -> Teams:
+        """A deadline has the term's teams, unless it is first graded with a roster."""
+        opening, lists = self._opening(place), self.enrollment.given_for(place)
+        if opening.teams is not None:
+            cells = self.enrollment.register.renamed(opening.teams)
+            return Teams(cells, is_inherited=self._may_be_others(place, cells))
+        begun = min((one.time for one in received.arrivals), default=self._now())
+        if lists and (lists[0].entry.time <= begun or lists[0].entry.command == COPIED):
+            return Teams({})
+        return Teams(
+            teams.cells_of(self.enrollment.of_term_at(begun)), is_inherited=True
+        )
 
-    def _terms_teams(self) -> dict[str, str]:
-        main = self.old.get(self.home)
-        return {uid: row.team for uid, row in main.rows.items()} if main else {}
-
-    def _has_terms_teams(self, kept: Kept, own: ClassList | None) -> bool:
-        if own and own.has_teams:
+    def _may_be_others(self, place: str, cells: dict[str, str]) -> bool:
+        """Whether the teams that a journal begins with may not be this deadline's."""
+        journal = self.journals[place]
+        if journal.withdrawn().intersection(journal.opening.downloads):
+            return True
+        if journal.opening.are_terms_teams is not None:
+            return journal.opening.are_terms_teams
+        if any(listed.has_teams for listed in self.enrollment.given_for(place)[:1]):
             return False
-        return any(kept.teams.values()) and kept.teams == self._terms_teams()
+        return cells == teams.cells_of(self.enrollment.of_term_at(0))
 
     def _are_teams_in_doubt(self, out: str, lab: str) -> bool:
         """Asks the grades as they are without the new list."""
@@ -218,15 +239,18 @@ class Ledger:
         doubts = (doubt for grade in grades for doubt in grade.doubts)
         return any(disputes.TEAMS_ID in doubt.evidence for doubt in doubts)
 
-    def _first_kept(self, place: str) -> Kept:
-        """If no teams are stored, as with earlier releases, they come from the
-        list that the deadline is first graded with."""
-        if place in self.old:
-            return Kept()
-        brings_teams = self._new_for(place) is not None and self.given.sets_teams
-        if brings_teams and not results.are_in(place):
-            return Kept()
-        return Kept(self._terms_teams())
+    def _roster(self, place: str, lab: str, received: Attempts) -> Roster:
+        first, opening = self._first_teams(place, received), self._opening(place)
+        new = self.new
+        if (
+            first.is_inherited
+            and new
+            and (new.place, new.entry.command) == (place, "report")
+        ):
+            new.entry.ends_teams = self._are_teams_in_doubt(place, lab)
+        lists = self.enrollment.given_for(place)
+        history = teams.replay(first, lists, opening.teams_checksum)
+        return Roster(place, self.enrollment, opening, history)
 
     # --- one deadline's grades ---
 
@@ -261,95 +285,46 @@ class Ledger:
             by_label = {result.label: result for result in stored}
             for label, result in new.items():
                 by_label[label] = results.renewed(by_label.get(label), result)
-            self._books[out] = self.book_of(out, lab, list(by_label.values()), set(new))
+            self._books[out] = self.book_of(out, lab, list(by_label.values()))
         return self._books[out]
 
-    def book_of(
-        self, out: str, lab: str, found: list[Result], download: Iterable[str] = ()
-    ) -> Book:
-        """download: the labels of the results that are about to be graded. Raises
-        Fatal if one of the instructor's files cannot be read. Lines that match
-        nothing go into the book's `wrong`."""
-        deadline = self.term.deadline_at(out) if self.term else None
-        place = deadline.out if deadline else self.home
+    def book_of(self, out: str, lab: str, found: list[Result]) -> Book:
+        """Raises Fatal if one of the instructor's files cannot be read. Lines that
+        match nothing go into the book's `wrong`."""
+        deadline, place = self._deadline_at(out), self._place_of(out)
         rules, late_lines = lateness.read(f"{out}/late.csv", deadline)
-        people = Roster(
-            place,
-            self.register,
-            self._kept(out, lab, place),
-            self.lists.get(place),
-            self.lists.get(self.home),
-            self.listed,
-            is_list_new=self.new is not None,
-        )
-        book = Book(lab, people, rules, deadline, out, memory=line_memory.load(out))
-        book.is_trial = bool(download)
-        stored, new = self.old.get(place), self._new_for(place)
-        if new and is_of_another_assignment(new, roster.read_kept(out) or Kept()):
-            stored = None  # `report` replaces a wrong worksheet, and all its times
-        else:
-            book.uploads = uploads.load(out)
-            book.uploads.rename(self.register.revealed)
-
-        reader = DeadlineReader(book, found)
-        reader.apply_lists(stored, new, set(download))
+        received = Attempts(self.journals[place], lab, found)
+        people = self._roster(place, lab, received)
+        memory = line_memory.replay(received.journal)
+        book = Book(lab, people, rules, deadline, out, received, memory=memory)
+        reader = DeadlineReader(book, received)
+        reader.replay()
         reader.grade(late_lines, self._free_days(book, reader.everyone().values()))
         return book
 
     # --- writing ---
 
-    def keep(self, *books: Book) -> None:
-        """Stores what the books have learned, and the new list. Lists are written
-        last, so that an interrupted command can redo its work."""
-        by_place = {book.out: book for book in books}
-        if self.term and by_place and by_place.keys().isdisjoint(self.places):
-            return  # a dry run, or a batch
-        # A new list may replace those of other deadlines, too.
-        others = self._other_books(by_place) if self.new else []
-        if self.lists:
-            write_changed(f"{self.home}/{class_list.REGISTER}", self.register.stored())
-        for book in *books, *others:
-            self._write_learned(book)
-        for book in books:
-            if not book.is_trial:  # its grades are not shown
-                line_memory.save(book.out, book.memory)
-                lateness.prefill(f"{book.out}/late.csv", book.untimed)
-        self._write_lists()
+    def keep(self, *shown: Book) -> None:
+        """Stores the new inputs, and notes that these books' grades are shown."""
+        for book in shown:
+            book.received.note_graded()
+            line_memory.record(book.received.journal, book.memory)
+        if self._stand_in:
+            self._stand_in.save()
+            return
+        self._save()
+        for book in shown:
+            lateness.prefill(f"{book.out}/late.csv", book.untimed)
+        self.new = None
 
-    def _write_learned(self, book: Book) -> None:
-        """Stores what class lists have said about the deadline. The times come
-        first, since an earlier release's teams.json has them."""
-        if self.lists or self.term:
-            uploads.save(book.out, book.uploads)
-            teams = json.dumps(vars(book.people.kept), indent=1)
-            write_changed(f"{book.out}/{roster.FILE}", teams.encode())
-
-    def _other_books(self, done: Iterable[str]) -> list[Book]:
-        return [
-            self.book(deadline.out, deadline.number)
-            for deadline in self.deadlines
-            if deadline.out not in done
-            and (results.any_in(deadline.out) or deadline.out in self.old)
-        ]
-
-    def _write_lists(self) -> None:
-        for place, new in self.lists.items():
-            old = self.old.get(place)
-            if old and old.rows.keys() - new.rows.keys():
-                write_whole(f"{place}/roster-before.csv", old.data)
-            if new is not old:
-                new.path = f"{place}/{class_list.FILE}"
-                write_whole(new.path, new.data)
-        for place in self.old.keys() - self.lists.keys():
-            os.remove(self.old[place].path)
-        self.old, self.new, self._listed_before = self.lists, None, self.listed
-
-
-def is_of_another_assignment(worksheet: ClassList, kept: Kept) -> bool:
-    """Moodle numbers the participants of each assignment differently."""
-    matches = [
-        row.number == kept.numbers[uid]
-        for uid, row in worksheet.rows.items()
-        if row.number and uid in kept.numbers
-    ]
-    return bool(matches) and not any(matches)
+    def _save(self) -> None:
+        """An outdated roster.csv would pass for an edit, so it is removed before the
+        entry that outdates it is stored, and after the one that keeps its content."""
+        for journal in self.journals.values():
+            journal.save(until=self._found[journal])
+        for place in filter(self._is_copy_different, self.places):
+            Path(place, ROSTER).unlink(missing_ok=True)
+        for journal in self.journals.values():
+            journal.save()
+        for place, lists in self.enrollment.current.items():
+            write_changed(f"{place}/{ROSTER}", lists[-1].data)

@@ -1,11 +1,11 @@
 """Reads one deadline's files into the records that evaluation.grade() needs.
 
     students/       the attempts: results.py
-    uploads.json    what class lists have said about them: uploads.py
+    journal.jsonl   downloads and class lists: uploads.py; and the facts that the
+                    following files' lines were made for: line_memory.py
     overrides.csv   points that a person has set, and excuses: point_files.py
     late.csv        extensions, and what late work costs: lateness.py
     manual.csv      points that no test gives: point_files.py
-    decided.json    the facts that these lines were made for: line_memory.py
 """
 import collections
 import datetime
@@ -18,10 +18,11 @@ from grading.gradebook.ledger import decisions, disputes, lateness, uploads
 from grading.gradebook.ledger.book import Book, Scored
 from grading.gradebook.ledger.free_days import Used
 from grading.gradebook.ledger.uploads import Stamp
-from grading.gradebook.lists import class_list, worksheet
+from grading.gradebook.lists import worksheet
 from grading.gradebook.lists.class_list import ClassList
-from grading.gradebook.records import downloads
-from grading.gradebook.records.attempts import waiting as waiting_in
+from grading.gradebook.records import grading_dir
+from grading.gradebook.records.attempts import Attempts
+from grading.gradebook.records.entries import Received
 from grading.gradebook.scoring import doubts, evaluation
 from grading.gradebook.scoring.grades import (
     Attempt,
@@ -32,69 +33,79 @@ from grading.gradebook.scoring.grades import (
     Ungraded,
 )
 from grading.gradebook.settings import term_settings
+from grading.gradebook.settings.late_rules import Rules
 from grading.results.results import Result
 
 
 class DeadlineReader:
-    """Fills a book: call apply_lists(), then grade()."""
+    """Fills a book: call replay(), then grade()."""
 
-    def __init__(self, book: Book, results: list[Result]) -> None:
-        self.book = book
+    def __init__(self, book: Book, received: Attempts) -> None:
+        self.book, self.received = book, received
         self.people = people = book.people
-        self.uploads = book.uploads
-        waiting = waiting_in(book.out, book.lab, results)
-        self.graded = [r for r in results if not people.is_test_student(r)]
+        self.uploads = book.uploads = uploads.at_opening(
+            people.opening, people.register, received.withdrawn
+        )
+        self.graded = [r for r in received.graded if not people.is_test_student(r)]
         self.waiting = [
             result
-            for result in waiting
+            for result in received.waiting
             if result.label not in book.memory.dismissed
             and not people.is_test_student(result)
         ]
-        everything = self.graded + self.waiting
-        self.owners = dict(zip(map(id, everything), people.assign(everything)))
-        self.clock = uploads.Clock(book.rules.zone, [])
-        self.contradictions: list[str] = []  # between the list and our due date
+        self.credits = people.assign(self.graded + self.waiting, received)
+        texts = {result.uploaded for result in self.graded}
+        texts |= {row.time for listed in people.lists for row in listed.students}
+        texts |= {one.time for stamps in self.uploads.stamps.values() for one in stamps}
+        self.clock = uploads.Clock(book.rules.zone, texts)
+        # By uid: those between the student's last worksheet and our due date.
+        self.contradictions: dict[str, list[str]] = {}
 
     # --- attempts ---
 
-    def apply_lists(
-        self, stored: ClassList | None, new: ClassList | None, download: set[str]
-    ) -> None:
-        """Gives the lists' times to the results. download: the labels of those
-        that are about to be graded."""
-        texts = [result.uploaded for result in self.graded]
-        for listed in filter(None, (stored, new)):
-            texts += [row.time for row in listed.rows.values()]
-        for stamps in self.uploads.stamps.values():
-            texts += [stamp.time for stamp in stamps]
-        self.clock = uploads.Clock(self.book.rules.zone, texts)
-
-        results_of = collections.defaultdict(list)
-        for result in self.graded + self.waiting:
-            for owner in self.owners[id(result)]:
-                results_of[owner.uid].append(result)
-        stamper = uploads.Stamper(self.uploads, self.clock, results_of, download)
-        if stored:
-            self.apply_stored(stamper, stored, has_successor=new is not None)
-        if new and self.fits_due_date(new):
-            stamper.apply_new(new)
-
-    def apply_stored(
-        self, stamper: uploads.Stamper, stored: ClassList, has_successor: bool
-    ) -> None:
-        if stamper.is_checked(stored) or self.fits_due_date(stored):
-            stamper.apply_stored(stored, has_successor)
-        else:
-            stamper.reject(stored)
-
-    def fits_due_date(self, listed: ClassList) -> bool:
-        """The times of a list that does not may be in any zone, and are not used."""
-        self.contradictions = [
-            cell
-            for cell in worksheet.contradictions(listed, self.book.rules)
-            if cell not in self.book.memory.dismissed
+    def replay(self) -> None:
+        """Gives the lists' times to the results."""
+        stamper = uploads.Stamper(self.uploads, self.clock)
+        by_label = {result.label: result for result in self.graded + self.waiting}
+        events: list[Received | ClassList] = [
+            *self.received.arrivals,
+            *self.people.lists,
         ]
-        return not self.contradictions
+        for event in sorted(events, key=time_of):
+            if isinstance(event, ClassList):
+                self.apply(stamper, event)
+                continue
+            for label in filter(by_label.__contains__, event.labels):
+                owners = uids(self.credits[label].owners)
+                group = self.people.group_of.get(label, "")
+                stamper.receive(event, by_label[label], owners, group)
+
+    def rules_for(self, listed: ClassList) -> list[Rules]:
+        """Returns the late rules when a list was replaced, or else today's; and
+        those when it was given."""
+        rules, lists = self.book.rules, self.people.lists
+        later = [one for one in lists[lists.index(listed) + 1 :] if one.is_worksheet]
+        successors = [one for one in later if one.rows.keys() & listed.rows.keys()]
+        last = rules.restored(successors[0].entry.rules) if successors else rules
+        return [last, last.restored(listed.entry.rules)]
+
+    def apply(self, stamper: uploads.Stamper, listed: ClassList) -> None:
+        """The times of a worksheet that has never fit the due date may be in any
+        zone, and are not used."""
+        if not listed.is_worksheet:
+            stamper.apply(listed, {})
+            return
+        dismissed = self.book.memory.dismissed
+        last, first = self.rules_for(listed)
+        cells = worksheet.contradictions(listed, last, dismissed)
+        if cells and not worksheet.contradictions(listed, first, dismissed):
+            cells, last = [], first
+        self.contradictions |= dict.fromkeys(listed.rows, cells)
+        if not cells:
+            stamper.apply(listed, worksheet.extensions(listed, last))
+        elif listed.entry.checksum == self.people.opening.unchecked_roster:
+            self.uploads.forget({row.time for row in listed.students})
+            self.uploads.extensions.clear()
 
     def is_draft(self, team: list[str], time: str) -> bool:
         """Work that a teacher has reverted to a draft was submitted."""
@@ -125,8 +136,7 @@ class DeadlineReader:
         if not result.uploaded:
             copy.uploaded = stamp.time
             copy.late = True if stamp.is_late else result.late
-        owners = self.owners[id(result)]
-        members = self.people.members(owners)
+        owners, members = self.credits[result.label]
         attempt = Attempt(copy, result.label, uids(owners), uids(members))
         attempt.by_hand = result.by_hand and stamp == Stamp()
         seconds = self.uploads.first_download(result)
@@ -178,7 +188,7 @@ class DeadlineReader:
         """Returns the last worksheet's extensions as decisions; and those that
         are not understood, or that only earlier worksheets had."""
         adopted, others = [], []
-        where = f"{self.book.out}/{class_list.FILE}"
+        where = f"{self.book.out}/{grading_dir.ROSTER}"
         for uid, texts in self.uploads.extensions.items():
             for text in texts:
                 end = worksheet.end_of(text, self.book.rules.zone)
@@ -235,7 +245,7 @@ class DeadlineReader:
         not_graded += self.listed_uploads(attempts + waiting)
         not_graded += self.uploads_in_histories(attempts)
         dismissed = book.memory.dismissed
-        rows = self.people.own_list.rows if self.people.own_list else {}
+        rows = self.people.rows
         teams = {
             uid: uids(self.people.members([person]))
             for uid, person in self.people.people.items()
@@ -259,10 +269,9 @@ class DeadlineReader:
             with_own_row=reader.with_own_row,
             ungraded=[one for one in not_graded if one.id not in dismissed],
             other_extensions=[one for one in in_doubt if one.id not in dismissed],
-            withdrawing=downloads.withdrawing(book.out).get(book.lab, []),
             has_listed_times=bool(self.uploads.times),
             dismissed=dismissed,
-            is_of_earlier_release=book.memory.is_of_earlier_release,
+            has_undated_lines=book.memory.has_undated_lines,
             now=datetime.datetime.now(datetime.timezone.utc),
         )
         grades, errors = evaluation.grade(deadline)
@@ -272,6 +281,10 @@ class DeadlineReader:
         book.scored.sort(key=by_student)
         may_count = {one.id for grade in grades.values() for one in grade.ungraded}
         book.waiting = [result for result in self.waiting if result.label in may_count]
+
+
+def time_of(event: Received | ClassList) -> float:
+    return event.entry.time if isinstance(event, ClassList) else event.time
 
 
 def ungraded(attempt: Attempt) -> Ungraded:

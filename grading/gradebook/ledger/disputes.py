@@ -37,21 +37,31 @@ TEAMS = (
 PERSONAL = "their members have handed in under their own names"
 UNCONFIRMED = "an entry gives points to one, and none has handed in work"
 TEAMS_ID = "the term's teams"
+REGROUPED = (
+    "the teams have changed, and {submission} counts for {names}: if others handed it "
+    "in, name them all in who.csv; when all teams are right, `confirm` one student"
+)
+NEWCOMER = (
+    "may be {names} with a new address or name: if so, add {lines} to who.csv; if not, "
+    "`confirm`"
+)
 REVEAL = "reveal the identities in Moodle, and pass a new worksheet to `report`"
 HIDDEN = f"the work is anonymous: {REVEAL}"
 
 Dispute = tuple[str, Doubt]  # whose uid, and why
 
 
-def of_clock(book: Book, cells: list[str]) -> Iterator[Dispute]:
-    """cells: as worksheet.contradictions() describes them."""
-    for uid in book.people.people if cells else ():
-        yield uid, Doubt(CLOCK.format(cell=cells[0]), evidence=tuple(cells))
+def of_clock(book: Book, by_uid: dict[str, list[str]]) -> Iterator[Dispute]:
+    """by_uid: cells, as worksheet.contradictions() describes them."""
+    for uid, cells in by_uid.items():
+        if cells:
+            doubt = Doubt(CLOCK.format(cell=cells[0]), evidence=tuple(cells))
+            team = book.people.members([book.people.people[uid]])
+            yield from ((member.uid, doubt) for member in team)
 
 
 def of_row(book: Book, uid: str, attempts: list[Attempt]) -> Doubt | None:
-    assert book.people.sheet is not None
-    rows = book.people.sheet.rows
+    rows, received = book.people.rows, book.uploads.received.get(uid, 0)
     status = rows[uid].status
     if status.unknown:
         text = re.sub(r"\d+", "N", status.unknown)
@@ -61,7 +71,7 @@ def of_row(book: Book, uid: str, attempts: list[Attempt]) -> Doubt | None:
     removed = [
         f"{attempt.label} removed"
         for attempt in attempts
-        if not attempt.by_hand and attempt.result.seen.first <= book.uploads.received
+        if not attempt.by_hand and attempt.result.seen.first <= received
         if all(
             u in rows and rows[u].status.state is Word.NOTHING for u in attempt.owners
         )
@@ -69,12 +79,12 @@ def of_row(book: Book, uid: str, attempts: list[Attempt]) -> Doubt | None:
     return Doubt(REMOVED, evidence=tuple(removed)) if removed else None
 
 
-def of_rows(book: Book, own: ClassList, attempts: list[Attempt]) -> Iterator[Dispute]:
+def of_rows(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
     attempts_of = collections.defaultdict(list)
     for attempt in attempts:
         for uid in attempt.members:
             attempts_of[uid].append(attempt)
-    for uid in own.rows:
+    for uid in book.people.rows:
         if doubt := of_row(book, uid, attempts_of[uid]):
             team = book.people.members([book.people.people[uid]])
             yield from ((member.uid, doubt) for member in team)
@@ -133,7 +143,7 @@ def of_teams(
     book: Book, attempts: list[Attempt], decisions: list[Decision]
 ) -> Iterator[Dispute]:
     people = book.people
-    if not people.kept.is_inherited:
+    if not people.history[-1].is_inherited:
         return
     members = {
         uid
@@ -145,15 +155,65 @@ def of_teams(
             yield uid, Doubt(TEAMS.format(fact=fact), evidence=(TEAMS_ID,))
 
 
+def of_regrouping(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
+    regrouped = book.people.regrouped
+    ids = {}
+    for label, uids in regrouped.items():
+        # The new team may upload the same files again.
+        uploads = max(1, len(book.uploads.stamps.get(label, ())))
+        ids[label] = f"{label} x{uploads} regrouped: {', '.join(sorted(uids))}"
+    evidence = tuple(ids.values())
+    for attempt in attempts:
+        if attempt.label in ids and ids[attempt.label] not in book.memory.dismissed:
+            names = names_of(book, attempt.members, " and ")
+            text = REGROUPED.format(submission=attempt.result.name, names=names)
+            doubt = Doubt(text, evidence=evidence)
+            yield from ((uid, doubt) for uid in regrouped[attempt.label])
+
+
+def of_newcomers(
+    book: Book, attempts: list[Attempt], decisions: list[Decision]
+) -> Iterator[Dispute]:
+    """Finds work and lines that may be a newcomer's, but do not count for them."""
+    concerned = [attempt.members for attempt in attempts]
+    concerned += [list(line.people or ()) for line in decisions]
+    for uid, earlier in book.people.enrollment.predecessors.items():
+        others = earlier & {
+            one for some in concerned if uid not in some for one in some
+        }
+        if others:
+            yield uid, of_newcomer(book, uid, others)
+
+
+def of_newcomer(book: Book, uid: str, others: set[str]) -> Doubt:
+    """Names the first few of the others, beginning with namesakes."""
+    everyone, key_of = book.people.people, book.people.unique_key
+    names = everyone[uid].names
+    first = sorted(others, key=lambda u: (names.isdisjoint(everyone[u].names), u))[:3]
+    lines = (f"{key_of(everyone[old])},{key_of(everyone[uid])}" for old in first)
+    text = NEWCOMER.format(
+        names=names_of(book, first, " or "), lines=" or ".join(lines)
+    )
+    return Doubt(text, evidence=(f"{uid} is new",))
+
+
+def names_of(book: Book, uids: list[str], separator: str) -> str:
+    return separator.join(book.people.shown(book.people.people[uid]) for uid in uids)
+
+
 def find(
-    book: Book, attempts: list[Attempt], decisions: list[Decision], clock: list[str]
+    book: Book,
+    attempts: list[Attempt],
+    decisions: list[Decision],
+    clock: dict[str, list[str]],
 ) -> dict[str, Doubt]:
     """Returns, by uid, the doubt to resolve first."""
     found = [*of_clock(book, clock), *of_teams(book, attempts, decisions)]
+    found += [*of_regrouping(book, attempts), *of_newcomers(book, attempts, decisions)]
     if own := book.people.own_list:
-        found += [*of_anonymity(book, own, decisions), *of_rows(book, own, attempts)]
+        found += [*of_anonymity(book, own, decisions), *of_rows(book, attempts)]
     disputes: dict[str, Doubt] = {}
-    dismissed = set(book.memory.dismissed)
+    dismissed = book.memory.dismissed
     for uid, doubt in found:
         if not doubt.evidence or not dismissed.issuperset(doubt.evidence):
             disputes.setdefault(uid, doubt)

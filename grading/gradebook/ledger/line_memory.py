@@ -1,7 +1,7 @@
 """Recognizes each line of the instructor's files, and finds what it was made for.
 
 These files have no dates. So a line is taken to be about the facts that the grader
-had last shown when the line first appeared. DIR/decided.json remembers those facts,
+had last shown when the line first appeared. The journal remembers those facts,
 and scoring/outdated.py compares them with today's.
 
 A line stays the same if it moves, or if its reason, the spelling of its student
@@ -9,47 +9,42 @@ or the format of its value changes. A line with another value is a new decision.
 """
 import collections
 import dataclasses
-import json
-import os
 import typing
 
+from grading.gradebook.records.entries import Confirmed, Fields, Shown
+from grading.gradebook.records.journal import Journal
 from grading.gradebook.scoring.grades import Attempt, Decision, Facts
 from grading.gradebook.scoring.overrides import plain
-from grading.support.errors import Fatal
-from grading.support.storage import read_json, write_changed
 
-FILE = "decided.json"
 SEPARATOR = "\t"  # of a key's content, student and number
 
 
 @dataclasses.dataclass
 class Memory:
-    """The contents of decided.json."""
+    """What the journal says was shown and confirmed."""
 
     lines: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by key
     shown: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by person
     # Evidence that `grade confirm` has declared void, by its id.
-    dismissed: list[str] = dataclasses.field(default_factory=list)
-    # An earlier release graded here, and did not record what lines were for.
-    is_of_earlier_release: bool = False
+    dismissed: set[str] = dataclasses.field(default_factory=set)
+    has_undated_lines: bool = False  # they are older than the journal
 
 
-def load(out: str) -> Memory:
-    path = f"{out}/{FILE}"
-    try:
-        stored = read_json(path)
-        if stored is None:
-            return Memory(is_of_earlier_release=os.path.exists(f"{out}/results.json"))
-        return Memory(
-            {key: facts_of(row) for key, row in stored["lines"].items()},
-            {person: facts_of(row) for person, row in stored["shown"].items()},
-            stored["dismissed"],
-        )
-    except (ValueError, TypeError, KeyError, AttributeError):
-        raise Fatal(
-            f"{path} is damaged: restore it from a backup, or delete it and confirm "
-            "the entries that are then in doubt"
-        ) from None
+def replay(journal: Journal) -> Memory:
+    memory = Memory(has_undated_lines=journal.opening.has_undated_lines)
+    lines: dict[str, Fields | None] = {}
+    shown: dict[str, Fields | None] = {}
+    for entry in journal.entries:
+        if isinstance(entry, Shown):
+            lines |= entry.lines
+            shown |= entry.people
+            memory.has_undated_lines = False
+        elif isinstance(entry, Confirmed):
+            lines |= entry.lines
+            memory.dismissed.update(entry.dismissed)
+    memory.lines = {key: facts_of(row) for key, row in lines.items() if row}
+    memory.shown = {person: facts_of(row) for person, row in shown.items() if row}
+    return memory
 
 
 def facts_of(row: dict[str, typing.Any]) -> Facts:
@@ -62,13 +57,19 @@ def facts_of(row: dict[str, typing.Any]) -> Facts:
     )
 
 
-def save(out: str, memory: Memory) -> None:
-    stored = {
-        "lines": {key: facts._asdict() for key, facts in memory.lines.items()},
-        "shown": {person: facts._asdict() for person, facts in memory.shown.items()},
-        "dismissed": memory.dismissed,
+def changes(old: dict[str, Facts], new: dict[str, Facts]) -> dict[str, Fields | None]:
+    return {
+        key: new[key]._asdict() if key in new else None
+        for key in old | new
+        if old.get(key) != new.get(key)
     }
-    write_changed(f"{out}/{FILE}", json.dumps(stored, indent=1).encode())
+
+
+def record(journal: Journal, memory: Memory) -> None:
+    old = replay(journal)
+    entry = Shown(changes(old.lines, memory.lines), changes(old.shown, memory.shown))
+    if entry.lines or entry.people:
+        journal.add(entry)
 
 
 class LineMemory:

@@ -1,8 +1,6 @@
 """Finds the people of one deadline, their teams, and each attempt's authors.
 
-DIR/teams.json stores what class lists said about this deadline: teams,
-Moodle's numbers, and the owners of attempts. A later list changes
-them only if it is given for this deadline.
+An upload counts for the team that its authors were in when the grader received it.
 
 If the list cannot identify a submission's authors, DIR/who.csv does, with one
 line per author:
@@ -11,14 +9,12 @@ line per author:
 """
 import collections
 import dataclasses
-import hashlib
-import json
 import os
 import typing
-from pathlib import Path
 
 from grading.formats import people, spreadsheet
 from grading.formats.people import Person
+from grading.gradebook.ledger import teams
 from grading.gradebook.ledger.authors import (
     Author,
     Match,
@@ -26,101 +22,21 @@ from grading.gradebook.ledger.authors import (
     authors_of,
     may_be_group,
 )
+from grading.gradebook.ledger.teams import Teams
 from grading.gradebook.lists import team_names
-from grading.gradebook.lists.class_list import WHO, ClassList, Register
+from grading.gradebook.lists.class_list import WHO
+from grading.gradebook.lists.enrollment import Enrollment
 from grading.gradebook.lists.people_index import Index
+from grading.gradebook.records.attempts import Attempts
+from grading.gradebook.records.entries import Opened
 from grading.gradebook.scoring.overrides import close
 from grading.results.results import Result
 from grading.support.errors import Fatal
 
-FILE = "teams.json"
 
-
-@dataclasses.dataclass
-class Kept:
-    """The contents of teams.json."""
-
-    # The team column's cells, by uid. They may be placeholders: team_names.py.
-    teams: dict[str, str] = dataclasses.field(default_factory=dict)
-    # Moodle's participant numbers, by uid.
-    numbers: dict[str, str] = dataclasses.field(default_factory=dict)
-    # The uid of an attempt's only author, by the attempt's label.
-    owners: dict[str, str] = dataclasses.field(default_factory=dict)
-    seen: str = ""  # the checksum of the teams in DIR/roster.csv
-    # Whether the teams are the term's, not this deadline's. None: not recorded.
-    is_inherited: bool | None = None
-
-    def rename(self, uids: dict[str, str]) -> None:
-        for old, new in uids.items():
-            for by_uid in self.teams, self.numbers:
-                if old in by_uid:
-                    by_uid[new] = by_uid.pop(old)
-
-    def team_of(self, uid: str) -> str:
-        team = self.teams.get(uid, "")
-        return "" if team_names.is_placeholder(team) else team
-
-    def adopt(self, listed: ClassList, teams: bool) -> None:
-        """Adopts a list for this deadline, and its teams if `teams`."""
-        if teams and listed.has_teams:
-            new = {uid: row.team for uid, row in listed.rows.items()}
-            self.teams = self.teams | teams_of_missing(self.teams, new) | new
-            self.is_inherited = False
-        self.seen = checksum(listed)
-        for uid, row in listed.rows.items():
-            if row.number:
-                self.numbers[uid] = row.number
-
-
-def teams_of_missing(old: dict[str, str], new: dict[str, str]) -> dict[str, str]:
-    """Returns the teams of people missing from a new list, by uid. They stay in
-    a team only if its other members are unchanged: names may be reused."""
-    before = members_by_team({uid: old.get(uid, "") for uid in new})
-    now = members_by_team(new)
-    new_names = {members: new[min(members)] for members in now.values()}
-    taken = {*now, *map(team_names.key_of, old.values())}
-
-    def team_now(team: str) -> str:
-        key = team_names.key_of(team)
-        if key not in before and key not in now:
-            return team
-        if before.get(key) in new_names:
-            return new_names[before[key]]
-        return team_names.former_name(team, taken)
-
-    return {uid: team_now(team) for uid, team in old.items() if uid not in new}
-
-
-def members_by_team(teams: dict[str, str]) -> dict[str, frozenset[str]]:
-    """Turns team names by uid into uids by the team's key."""
-    members = collections.defaultdict(set)
-    for uid, team in teams.items():
-        if not team_names.is_placeholder(team):
-            members[team_names.key_of(team)].add(uid)
-    return {key: frozenset(uids) for key, uids in members.items()}
-
-
-def checksum(listed: ClassList) -> str:
-    teams = []
-    if listed.has_teams:
-        teams = sorted((uid, row.team) for uid, row in listed.rows.items())
-    return hashlib.sha256(json.dumps(teams).encode()).hexdigest()[:12]
-
-
-def read_kept(out: str) -> Kept | None:
-    path = Path(out, FILE)
-    try:
-        stored = dict(json.loads(path.read_bytes()))
-        for field in "times", "replaced":  # of earlier releases: see uploads.py
-            stored.pop(field, None)
-        return Kept(**stored)
-    except (FileNotFoundError, NotADirectoryError):
-        return None
-    except (ValueError, TypeError):
-        raise Fatal(
-            f"{path} is damaged: restore it from a backup, or delete "
-            "it and pass this deadline's teams with --roster"
-        ) from None
+class Credit(typing.NamedTuple):
+    owners: list[Person]  # who have handed in an upload
+    members: list[Person]  # they and their teammates
 
 
 def with_teammates(declared: list[Person], matches: list[Match]) -> list[Person]:
@@ -141,46 +57,32 @@ def certain_people(matches: list[Match]) -> list[Person]:
     return [match.person for match in matches if match.person is not None]
 
 
-def people_at_deadline(
-    register: Register, kept: Kept, sheet: ClassList
-) -> dict[str, Person]:
-    """Returns everyone by uid, with this deadline's teams and numbers."""
-    return {
-        uid: dataclasses.replace(
-            person,
-            team=kept.team_of(uid),
-            number=kept.numbers.get(uid, ""),
-            id=sheet.rows.get(uid, person).id,
-        )
-        for uid, person in register.people.items()
-    }
-
-
 class Roster:
-    """The people of one deadline."""
+    """The people of one deadline. history: its teams, oldest first."""
 
     def __init__(
-        self,
-        out: str,
-        register: Register,
-        kept: Kept,
-        own: ClassList | None,  # the deadline's list
-        main: ClassList | None,  # the term's list
-        listed: set[str],
-        is_list_new: bool = False,  # this command was given a list
+        self, out: str, enrollment: Enrollment, opening: Opened, history: list[Teams]
     ) -> None:
-        self.register = register
-        self.is_list_new = is_list_new
-        self.kept = kept
-        self.listed = listed  # the uids of the current students
-        self.own_list = own
-        self.sheet = own or main  # exports fill it in
-        self.people: dict[str, Person] = {}  # by uid
-        self.remarks: list[str] = []
-        if self.sheet:
-            self.people = people_at_deadline(register, kept, self.sheet)
-            self.remarks += self.sheet.remarks
-        self.index = Index(list(self.people.values()))
+        self.enrollment, self.opening, self.history = enrollment, opening, history
+        self.register = enrollment.register
+        self.listed = enrollment.listed  # the uids of the current students
+        self.lists = enrollment.given_for(out)
+        self.own_list = enrollment.last(out)
+        self.sheet = self.own_list or enrollment.last(enrollment.home)  # for exports
+        # Each student's last row for this deadline, from the lists of all sections.
+        self.rows: dict[str, Person] = {}
+        for listed in enrollment.current.get(out, []):
+            self.rows |= listed.rows
+        self.numbers = self.register.renamed(opening.numbers) | enrollment.numbers[out]
+        self.remarks = list(self.sheet.remarks) if self.sheet else []
+        self._indexes = {one: self._index_with(one) for one in history}
+        self.index = self._indexes[history[-1]]
+        self.people = dict(self.index.by_uid)
+        # By label: the teams that an upload was handed in with; the key of the team
+        # whose name it has; and everyone whom a change of that team concerns.
+        self._teams_of: dict[str, Teams] = {}
+        self.group_of: dict[str, str] = {}
+        self.regrouped: dict[str, set[str]] = {}
         self.maybe: set[str] = set()  # possible owners of ambiguous work
         self.unclear: set[str] = set()  # the names of ambiguous submissions
         self.groups: list[str] = []  # possible groups with unknown members
@@ -193,6 +95,23 @@ class Roster:
         self._lines: dict[str, int] = {}
         if self.sheet and os.path.exists(self._who):
             self._read_who()
+
+    def _index_with(self, current: Teams) -> Index:
+        """Returns everyone, with these teams and this deadline's numbers."""
+        if self.sheet is None:
+            return Index([])
+        rows = self.rows | self.sheet.rows
+        return Index(
+            [
+                dataclasses.replace(
+                    person,
+                    team=current.name_of(uid),
+                    number=self.numbers.get(uid, ""),
+                    id=rows.get(uid, person).id,
+                )
+                for uid, person in self.register.people.items()
+            ]
+        )
 
     def _read_who(self) -> None:
         for line, cells in spreadsheet.lines(self._who, {"submission"}):
@@ -230,6 +149,9 @@ class Roster:
             number = people.number_of(text)
             near = self.index.having([number])
             matches = [person for person in near if person.number == number]
+            other = self.register.with_number(number)  # in another assignment
+            if not matches and other and other.names and not other.keys:
+                return self.people.get(other.uid)
         return matches[0] if len(matches) == 1 else None
 
     def members(self, owners: typing.Iterable[Person]) -> list[Person]:
@@ -259,22 +181,74 @@ class Roster:
         self._remark(f"{result.name} is ignored: it is from Canvas's Test Student")
         return True
 
-    def assign(self, results: list[Result]) -> list[list[Person]]:
-        """Returns the authors of each result."""
+    def assign(self, results: list[Result], attempts: Attempts) -> dict[str, Credit]:
+        """Returns for whom each result counts, by label."""
+        self._attempts = attempts
         self._check_who({result.name for result in results})
-        listed = Index(list(self.own_list.rows.values()) if self.own_list else [])
-        matcher = Matcher(
-            self.index, listed, self.kept.owners, self._declared, self.is_list_new
-        )
+        listed = Index(list(self.rows.values()))
+        indexes = [*self._indexes.values(), listed]
+        matcher = Matcher(self.index, indexes, self._declared, self._known_then)
         owners = list(map(self._owners, results, matcher.match(results)))
         self._assign_unmatched(results, owners)
+        credits = {r.label: self._credit(r, own) for r, own in zip(results, owners)}
+        if len(self.history) > 1:
+            self._keep_teams(sorted(results, key=attempts.arrival_time), credits)
         for stranger in self.strangers.values():
             self.index.add(stranger)
-        return owners
+        return credits
+
+    def _known_then(self, result: Result, candidates: list[Person]) -> list[Person]:
+        """An attempt keeps its author when a namesake joins the class. Only a later
+        list shows who was in it, and one that is passed to `report` corrects that."""
+        corrections = [
+            one.entry.time for one in self.lists if one.entry.command == "report"
+        ]
+        if result.label in self.opening.owners and not corrections:
+            uid = self.register.uid_now(self.opening.owners[result.label])
+            return [person for person in candidates if person.uid == uid]
+        time = max([self._attempts.arrival_time(result), *corrections])
+        listed = self.enrollment.first_passed_after(time)
+        return [person for person in candidates if person.since <= listed]
+
+    def _possible_teams(self, result: Result) -> list[Teams]:
+        """The teams at the result's arrival come first, but may lack its authors."""
+        time = self._attempts.arrival_time(result)
+        return teams.from_time(self.history, time) + self.history[::-1]
+
+    def _credit(self, result: Result, owners: list[Person]) -> Credit:
+        if len(self.history) == 1 or owners[0].uid not in self.people:
+            return Credit(owners, self.members(owners))
+        fitting = (
+            one for one in self._possible_teams(result) if owners[0].uid in one.cells
+        )
+        own = self._teams_of.setdefault(result.label, next(fitting, self.history[-1]))
+        # It was handed in at some time after the last download that lacked it.
+        others = teams.from_time(self.history, self._attempts.last_without(result))
+        members = {uid for owner in owners for uid in own.of(owner.uid)}
+        if concerned := teams.regrouped(own, others, members):
+            self.regrouped[result.label] = concerned
+            if result.name in self._declared:
+                members = teams.always_with(others, [owner.uid for owner in owners])
+        return Credit(owners, [self.people[uid] for uid in sorted(members)])
+
+    def _keep_teams(self, results: list[Result], credits: dict[str, Credit]) -> None:
+        """Puts everyone into the team of their last upload, so that a team's name
+        keeps its meaning in the instructor's files."""
+        names = {}
+        for label in (one.label for one in results if one.label in self._teams_of):
+            owners, members = credits[label]
+            name = self._teams_of[label].name_of(owners[0].uid)
+            names |= {member.uid: name for member in members}
+        taken = set(map(team_names.key_of, names.values()))
+        for uid, person in self.people.items():
+            if uid in names or team_names.key_of(person.team) in taken:
+                person.team = names.get(uid, "")
+        self.index = Index(list(self.people.values()))
 
     def _check_who(self, submissions: set[str]) -> None:
         for submission, line in self._lines.items():
-            if submission not in submissions:
+            is_old_id = self.named(submission) in self._declared[submission]
+            if submission not in submissions and not is_old_id:
                 self._remark(
                     f'{self._who}:{line}: there is no submission "{submission}"'
                     + close(submission, submissions)
@@ -283,6 +257,8 @@ class Roster:
     def _owners(self, result: Result, matches: list[Match]) -> list[Person]:
         """Returns the listed people who certainly wrote a submission."""
         if result.name in self._declared:
+            if matches[0].person is None:
+                self._teams_called(matches[0].author)  # notes its group
             return with_teammates(self._declared[result.name], matches)
         owners = certain_people(matches)
         for match in matches:
@@ -291,26 +267,44 @@ class Roster:
                 self._ask_which_person(match)
             elif match.person is None:
                 owners += self._team_of(match)
-            elif may_be_group(author, match.person):
+            elif may_be_group(author, match.person) and not self._has_team(
+                match.person
+            ):
                 self._suspect_group(author.name)
         return owners
+
+    def _has_team(self, person: Person) -> bool:
+        return any(one.name_of(person.uid) for one in self.history)
+
+    def _teams_called(self, author: Author) -> list[list[Person]]:
+        for possible in self._possible_teams(author.result):
+            index = self._indexes[possible]
+            if author.system == "Canvas":  # it strips all signs: "c" may be "C++"
+                called = index.teams_with_letters(author.name)
+            else:
+                called = index.teams_called(author.team_name)
+            if len(called) == 1:
+                self._teams_of[author.result.label] = possible
+                self.group_of[author.result.label] = team_names.key_of(
+                    called[0][0].team
+                )
+            if called:
+                return called
+        return []
 
     def _team_of(self, match: Match) -> list[Person]:
         """Returns the team that an unmatched author's name stands for, if any."""
         author = match.author
-        if author.system == "Canvas":  # it strips all signs: "c" may be "C++"
-            teams = self.index.teams_with_letters(author.name)
-        else:
-            teams = self.index.teams_called(author.team_name)
+        called = self._teams_called(author)
         # In the name of a Moodle team's work, the number is the team's.
-        is_moodle_team = author.system == "Moodle" and len(teams) > 0
+        is_moodle_team = author.system == "Moodle" and len(called) > 0
         if match.ruled_out and not is_moodle_team:
             self._reject_namesakes(match)
             return []
-        if len(teams) > 1:
-            self._ask_which_team(author, teams)
+        if len(called) > 1:
+            self._ask_which_team(author, called)
             return []
-        return teams[0] if teams else self.index.named_together(author.name)
+        return called[0] if called else self.index.named_together(author.name)
 
     def _reject_namesakes(self, match: Match) -> None:
         submission = match.author.result.name
@@ -318,7 +312,7 @@ class Roster:
             self._remark(
                 f"{submission} does not count for {person.name}, who has another "
                 "id: pass a current roster with --roster, or, if they are the "
-                f"same person, add {submission},{self._unique_key(person)} to "
+                f"same person, add {submission},{self.unique_key(person)} to "
                 f"{self._who}"
             )
             if not match.author.is_alone:  # no stranger's work will cause a doubt
@@ -331,7 +325,7 @@ class Roster:
     def _ask_which_person(self, match: Match) -> None:
         choices = []
         for person in match.candidates:
-            key = self._unique_key(person)
+            key = self.unique_key(person)
             choices.append(key if key == person.name else f"{person.name} ({key})")
         if match.is_contested:
             choices.append("a namesake who is not part")
@@ -348,17 +342,17 @@ class Roster:
         submission = author.result.name
         self.maybe.update(person.uid for person in possible)
         self.unclear.add(submission)
-        lines = [f"{submission},{self._unique_key(person)}" for person in possible]
+        lines = [f"{submission},{self.unique_key(person)}" for person in possible]
         self._remark(
             f"{author.name} may be {' or '.join(choices)} of the roster: the "
             f"submission does not count until an entry in {self._who} names its "
             f"author: {' or '.join(lines)}"
         )
 
-    def _unique_key(self, person: Person) -> str:
+    def unique_key(self, person: Person) -> str:
         """Returns an id that only this person has, or else the name."""
-        for key in sorted(person.keys):
-            if self.named(key):
+        for key in sorted(person.keys) or [person.id]:
+            if key and self.named(key):
                 return key
         return person.name
 

@@ -1,34 +1,23 @@
-"""Keeps what class lists have said about a deadline's uploads: DIR/uploads.json.
+"""Replays a deadline's downloads and class lists, to find each upload's time.
 
 Moodle's worksheet has the time of each student's current upload. An attempt is an
 upload, so the same files with another time are another attempt. A time that belongs
 to no attempt is evidence of work that has not been graded.
 """
 import collections
+import copy
 import dataclasses
 import datetime
-import hashlib
-import json
-import os
-import re
-import time
 import typing
-import zipfile
-from pathlib import Path
 
 from grading.formats import datetimes
 from grading.formats.columns import Word
-from grading.formats.file_tree import JOIN
 from grading.formats.people import Person
-from grading.gradebook.ledger import roster
-from grading.gradebook.lists import worksheet
-from grading.gradebook.lists.class_list import ClassList
-from grading.results.results import Result
-from grading.support.errors import Fatal
-from grading.support.storage import read_json, write_changed
+from grading.gradebook.lists import team_names
+from grading.gradebook.lists.class_list import ClassList, Register
+from grading.gradebook.records.entries import Opened, Received
+from grading.results.results import Result, Seen
 
-FILE = "uploads.json"
-NUMBERED = re.compile(r"_(\d+)_assignsubmission_file")  # a name in Moodle's zip
 PRECISION_S = 120  # of a difference between a worksheet's time and a zip's
 ZONES_S = 26 * 3600  # the most that two time zones differ by
 
@@ -43,7 +32,7 @@ class Stamp(typing.NamedTuple):
 
 @dataclasses.dataclass
 class Uploads:
-    """The contents of uploads.json."""
+    """What downloads and lists have said so far."""
 
     # By a result's label: each upload that had its files.
     stamps: dict[str, list[Stamp]] = dataclasses.field(default_factory=dict)
@@ -63,18 +52,17 @@ class Uploads:
     # By uid: the extension in the last list, and all that lists have shown.
     extension: dict[str, str] = dataclasses.field(default_factory=dict)
     extensions: dict[str, list[str]] = dataclasses.field(default_factory=dict)
-    # The last list's checksum, and the newest seen.last when it was given.
-    checksum: str = ""
-    received: float = 0
+    # By uid: when the last download before the student's last row was read.
+    received: dict[str, float] = dataclasses.field(default_factory=dict)
 
-    def rename(self, uids: dict[str, str]) -> None:
-        lists = self.times, self.drafts, self.submitted, self.on_time, self.extensions
-        for old, new in uids.items():
-            for by_uid in lists:
-                for text in by_uid.pop(old, ()):
-                    add_once(by_uid, new, text)
-            if old in self.extension:
-                self.extension[new] = self.extension.pop(old)
+    def forget(self, times: set[str]) -> None:
+        """Removes wrong times that the journal has begun with."""
+        for listed in self.times.values():
+            listed[:] = [text for text in listed if text not in times]
+        for label, stamps in list(self.stamps.items()):
+            stamps[:] = [stamp for stamp in stamps if stamp.time not in times]
+            if not stamps:
+                del self.stamps[label]
 
     def first_download(self, result: Result) -> float:
         """Returns a time by which the result's files had been uploaded."""
@@ -87,77 +75,14 @@ class Uploads:
         return result.seen.last > self.described.get(result.label, 0)
 
 
-# --- on disk -----------------------------------------------------------------
-
-
-def load(out: str) -> Uploads:
-    path = f"{out}/{FILE}"
-    try:
-        stored = read_json(path)
-        uploads = of_earlier_release(out) if stored is None else Uploads(**stored)
-        for label, stamps in uploads.stamps.items():
-            uploads.stamps[label] = [Stamp(*stamp) for stamp in stamps]
-        return uploads
-    except (ValueError, TypeError, AttributeError):
-        raise Fatal(
-            f"{path} is damaged: restore it from a backup, or delete it and grade "
-            "each download again with its roster"
-        ) from None
-
-
-def of_earlier_release(out: str) -> Uploads:
-    """Earlier releases kept one time for each result, in teams.json."""
-    times = (read_json(f"{out}/{roster.FILE}") or {}).get("times", {})
-    return Uploads(stamps={label: [stamp] for label, stamp in times.items()})
-
-
-def save(out: str, uploads: Uploads) -> None:
-    write_changed(f"{out}/{FILE}", json.dumps(vars(uploads), indent=1).encode())
-
-
-def forget(out: str, labels: set[str]) -> None:
-    """Removes the uploads of withdrawn results."""
-    uploads = load(out)
-    withdrawn = set()
-    for label in labels:
-        withdrawn |= {stamp.time for stamp in uploads.stamps.pop(label, ())}
-        uploads.downloaded.pop(label, None)
-        uploads.described.pop(label, None)
-        uploads.not_before.pop(label, None)
+def at_opening(opening: Opened, register: Register, withdrawn: set[str]) -> Uploads:
+    fields = copy.deepcopy(opening.uploads)
+    uploads = Uploads(**{name: register.renamed(fields[name]) for name in fields})
     for stamps in uploads.stamps.values():
-        withdrawn -= {stamp.time for stamp in stamps}
-    for uid, times in uploads.times.items():
-        uploads.times[uid] = [text for text in times if text not in withdrawn]
-    save(out, uploads)
-
-
-def archive_of(result: Result) -> Path | None:
-    """Returns the archive that holds a new result, if any."""
-    parents = Path(result.path.split(JOIN)[0]).parents
-    return next((parent for parent in parents if os.path.isfile(parent)), None)
-
-
-def archive_time(result: Result) -> float | None:
-    """Returns when that archive was saved. It has no upload after that time."""
-    archive = archive_of(result)
-    return os.path.getmtime(archive) if archive else None
-
-
-def file_dates(archive: Path, zone: datetime.tzinfo | None) -> dict[str, float]:
-    """Returns the date of each submission's newest file in Moodle's zip, by number.
-    These are the uploads' times in the server's zone, except in earlier versions of
-    Moodle, where all files have the time of the download."""
-    dates: dict[str, float] = {}
-    try:
-        with zipfile.ZipFile(archive) as download:
-            for entry in download.infolist():
-                if match := NUMBERED.search(entry.filename):
-                    date = datetimes.local(datetime.datetime(*entry.date_time), zone)
-                    dates[match[1]] = max(date.timestamp(), dates.get(match[1], 0))
-    except (zipfile.BadZipFile, ValueError):
-        return {}
-    spread = max(dates.values(), default=0) - min(dates.values(), default=0)
-    return dates if spread > 10 * PRECISION_S else {}
+        stamps[:] = [Stamp(*stamp) for stamp in stamps]
+    gone = {one.time for label in withdrawn for one in uploads.stamps.pop(label, ())}
+    uploads.forget(gone - {one.time for own in uploads.stamps.values() for one in own})
+    return uploads
 
 
 def zone_difference(differences: list[float]) -> float:
@@ -178,9 +103,10 @@ def zone_difference(differences: list[float]) -> float:
 class Clock:
     """Reads the times that lists and downloads have written."""
 
-    def __init__(self, zone: datetime.tzinfo | None, texts: list[str]) -> None:
+    def __init__(self, zone: datetime.tzinfo | None, texts: set[str]) -> None:
         self.zone = zone
         self.day_first = datetimes.day_is_first(texts)
+        self.now = 0.0  # when the list that is being applied was given
         self._moments: dict[str, datetime.datetime | None] = {"": None}
 
     def moment(self, text: str) -> datetime.datetime | None:
@@ -190,9 +116,11 @@ class Clock:
 
     def are_same(self, text: str, other: str) -> bool:
         """Lists may leave out the seconds."""
+        if text == other:
+            return True
         first, second = self.moment(text), self.moment(other)
         if first is None or second is None:
-            return text == other
+            return False
         return first.timestamp() // 60 == second.timestamp() // 60
 
     def is_after(self, text: str, seconds: float | None) -> bool:
@@ -200,111 +128,93 @@ class Clock:
         moment = self.moment(text)
         if moment is None or not seconds:
             return False
-        return seconds < moment.timestamp() <= time.time()
+        return seconds < moment.timestamp() <= self.now
 
 
 class Stamper:
-    """Applies a deadline's lists. results_of: each person's results, by uid;
-    download: the labels of the results that are about to be graded."""
+    """Takes a deadline's downloads and lists, in the order of their arrival."""
 
-    def __init__(
-        self,
-        uploads: Uploads,
-        clock: Clock,
-        results_of: dict[str, list[Result]],
-        download: set[str],
-    ) -> None:
+    def __init__(self, uploads: Uploads, clock: Clock) -> None:
         self.uploads = uploads
         self.clock = clock
-        self.results_of = results_of
-        self.download = download
-        self.results = [result for some in results_of.values() for result in some]
-        for result in self.results:
-            if result.label in download and (saved := archive_time(result)):
-                uploads.downloaded.setdefault(result.label, saved)
+        self.results: dict[str, Result] = {}  # by label, as they were seen so far
+        self.group_of: dict[str, str] = {}  # by label
+        self.by_owner: dict[str, list[Result]] = collections.defaultdict(list)
+        self.by_group: dict[str, list[Result]] = collections.defaultdict(list)
+        self.last = Received("", [], 0)
+        self.newest = 0.0  # when the newest download was read
 
-    def is_checked(self, listed: ClassList) -> bool:
-        """Whether the list was adopted, and not by a release before 7.0."""
-        uploads = self.uploads
-        has_states = bool(uploads.drafts or uploads.submitted)
-        return checksum(listed) == uploads.checksum and has_states
+    def receive(
+        self, download: Received, result: Result, owners: list[str], group: str
+    ) -> None:
+        """group: the key of the team whose name the upload has, if any."""
+        label = result.label
+        if label not in self.results:
+            own = self.results[label] = copy.copy(result)
+            own.seen = Seen(result.seen.first, 0)
+            self.group_of[label] = group
+            self.by_group[group].append(own)
+            for uid in owners:
+                self.by_owner[uid].append(own)
+        own = self.results[label]
+        own.seen = Seen(own.seen.first, max(own.seen.last, download.seen))
+        self.last, self.newest = download, max(self.newest, download.seen)
+        if label in download.saved:
+            self.uploads.downloaded.setdefault(label, download.saved[label])
 
-    def reject(self, listed: ClassList) -> None:
-        """Removes the times of a list that such a release has adopted."""
-        uploads = self.uploads
-        if checksum(listed) != uploads.checksum:
-            return
-        uploads.checksum = ""
-        wrong = {row.time for row in listed.rows.values()}
-        for times in uploads.times.values():
-            times[:] = [text for text in times if text not in wrong]
-        for label, stamps in list(uploads.stamps.items()):
-            stamps[:] = [stamp for stamp in stamps if stamp.time not in wrong]
-            if not stamps:
-                del uploads.stamps[label]
-        uploads.extension, uploads.extensions = {}, {}
-
-    def apply_stored(self, listed: ClassList, has_successor: bool) -> None:
-        """The stored list describes only results that the grader had when the
-        list was given; who.csv may name their authors later."""
-        if checksum(listed) != self.uploads.checksum:  # copied here, not given
-            self._adopt(listed, self.download if has_successor else set())
-        self._note_states(listed)
+    def apply(self, listed: ClassList, extensions: dict[str, str]) -> None:
+        self.clock.now = listed.entry.time
+        came_with = set()
+        if listed.entry.download and listed.entry.download == self.last.number:
+            came_with = set(self.last.labels)
+            self._note_file_dates(listed)
         for uid, row in listed.rows.items():
-            self._stamp_later(row, self._received_before_list(uid))
-
-    def apply_new(self, listed: ClassList) -> None:
-        self._adopt(listed, set())
-        self._note_states(listed)
-        self._note_file_dates(listed)
-        for uid, row in listed.rows.items():
-            results = self.results_of.get(uid, [])
+            results = self._results_of(listed, uid)
             newest = most_recent(results)
-            if newest and newest.label in self.download:
+            if newest and newest.label in came_with:
                 self._stamp_download(row, newest, results)
             else:
                 self._stamp_later(row, results)
+            self._note_row(listed, uid, results)
+            if listed.is_worksheet:
+                self.uploads.extension[uid] = extensions.get(uid, "")
+                add_once(self.uploads.extensions, uid, extensions.get(uid, ""))
 
-    def _adopt(self, listed: ClassList, too_new: set[str]) -> None:
-        """Notes a list's evidence. too_new: results that it cannot describe."""
-        uploads = self.uploads
-        uploads.checksum = checksum(listed)
-        seen = [r.seen.last for r in self.results if r.label not in too_new]
-        uploads.received = max(seen, default=0)
-        for uid, row in listed.rows.items():
+    def _results_of(self, listed: ClassList, uid: str) -> list[Result]:
+        """A worksheet's row describes the work of the student's present group."""
+        if not listed.is_worksheet or not listed.has_teams:
+            return self.by_owner[uid]
+        own = [one for one in self.by_owner[uid] if not self.group_of[one.label]]
+        group = team_names.key_of(listed.rows[uid].team)
+        return own + self.by_group[group] if group else own
+
+    def _note_row(self, listed: ClassList, uid: str, results: list[Result]) -> None:
+        uploads, row = self.uploads, listed.rows[uid]
+        uploads.received[uid] = self.newest
+        own = set(map(id, self.by_owner[uid]))
+        if not self._holder(row, [one for one in results if id(one) not in own]):
             add_once(uploads.times, uid, row.time)
-            add_once(uploads.on_time, uid, self._last_timely_moment(listed, row))
-        if listed.is_worksheet:
-            granted = worksheet.extensions(listed)
-            for uid in listed.rows:
-                uploads.extension.pop(uid, None)
-                add_once(uploads.extensions, uid, granted.get(uid, ""))
-            uploads.extension |= granted
-
-    def _note_states(self, listed: ClassList) -> None:
-        for uid, row in listed.rows.items():
-            if row.status.state is Word.DRAFT:
-                add_once(self.uploads.drafts, uid, row.time)
-            elif row.status.state is Word.SUBMITTED:
-                add_once(self.uploads.submitted, uid, row.time)
+        add_once(uploads.on_time, uid, self._last_timely_moment(listed, row))
+        if row.status.state is Word.DRAFT:
+            add_once(uploads.drafts, uid, row.time)
+        elif row.status.state is Word.SUBMITTED:
+            add_once(uploads.submitted, uid, row.time)
 
     def _note_file_dates(self, listed: ClassList) -> None:
-        new = [result for result in self.results if result.label in self.download]
-        archives = {archive_of(result) for result in new}
-        if len(archives) != 1 or (archive := archives.pop()) is None:
-            return
-        dates = file_dates(archive, self.clock.zone)
+        dates = {
+            label: datetime.datetime.fromisoformat(text)
+            .replace(tzinfo=self.clock.zone)
+            .timestamp()
+            for label, text in self.last.file_dates.items()
+        }
         differences = {
-            result.label: dates[result.id] - time.timestamp()
+            result.label: dates[result.label] - time.timestamp()
             for uid, row in listed.rows.items()
-            for result in self.results_of.get(uid, [])
-            if result.label in self.download and result.id in dates
-            if (time := self.clock.moment(row.time))
+            for result in self._results_of(listed, uid)
+            if result.label in dates and (time := self.clock.moment(row.time))
         }
         ahead = zone_difference(list(differences.values())) + PRECISION_S
-        for result in new:
-            if result.id in dates:
-                self.uploads.not_before[result.label] = dates[result.id] - ahead
+        self.uploads.not_before |= {label: dates[label] - ahead for label in dates}
 
     def _last_timely_moment(self, listed: ClassList, row: Person) -> str:
         """Returns the upload's time less its lateness in Gradescope, or ""."""
@@ -313,10 +223,6 @@ class Stamper:
             return ""
         late_by = datetime.timedelta(seconds=row.status.late_s.start)
         return f"{uploaded - late_by:%Y-%m-%d %H:%M:%S %z}"
-
-    def _received_before_list(self, uid: str) -> list[Result]:
-        results = self.results_of.get(uid, [])
-        return [r for r in results if r.seen.first <= self.uploads.received]
 
     def _holder(self, row: Person, results: list[Result]) -> Result | None:
         """Returns the result that already has the row's time."""
@@ -336,7 +242,7 @@ class Stamper:
             self._add(result, row)
         elif holder or result.uploaded:
             return  # the list is older than the download, or newer
-        elif not self.clock.is_after(row.time, archive_time(result)):
+        elif not self.clock.is_after(row.time, self.last.saved.get(result.label)):
             self._add(result, row)
 
     def _stamp_later(self, row: Person, results: list[Result]) -> None:
@@ -368,10 +274,6 @@ class Stamper:
             stamp = Stamp(row.time, row.status.is_late, result.seen.last)
             self.uploads.stamps[result.label] = [*stamps, stamp]
         self.uploads.described[result.label] = result.seen.last
-
-
-def checksum(listed: ClassList) -> str:
-    return hashlib.sha256(listed.data).hexdigest()[:12]
 
 
 def most_recent(results: list[Result]) -> Result | None:

@@ -4,23 +4,23 @@ A list is what a course system exports: Canvas's gradebook, Moodle's grading
 worksheet or participants, the roster of Gradescope, Blackboard, Brightspace or
 Classroom 50, or any table whose header names one of people.KNOWN.
 
-people.json keeps everyone ever listed, with all their ids and names. So no
+A Register has everyone ever listed, with all their ids and names. So no
 grade changes its owner when a new list has other columns or omits a student.
 """
 import collections
 import dataclasses
-import json
+import functools
 import os
 from collections.abc import Callable, Container
-from pathlib import Path
-from typing import Any
+from typing import TypeVar
 
 from grading.formats import people, spreadsheet
 from grading.formats.people import Person
 from grading.gradebook.lists.people_index import Index
+from grading.gradebook.records.entries import Fields, Listed
 from grading.support.errors import Fatal
 
-FILE, REGISTER, WHO = "roster.csv", "people.json", "who.csv"
+WHO = "who.csv"
 LOST = "?"  # what Excel writes for a letter that the file's encoding lacks
 # Other tables that name students, and their sorted titles if these are fixed.
 NOT_LISTS = {
@@ -31,20 +31,33 @@ NOT_LISTS = {
 }
 
 
-@dataclasses.dataclass
+T = TypeVar("T")
+
+
+@dataclasses.dataclass(eq=False)
 class ClassList:
-    path: str
+    place: str  # the directory that it was given for
+    entry: Listed
     data: bytes
     table: spreadsheet.Table
+    students: list[Person]
     # By uid; filled in by Register.merge().
     rows: dict[str, Person] = dataclasses.field(default_factory=dict)
     remarks: list[str] = dataclasses.field(default_factory=list)
 
     @property
+    def path(self) -> str:
+        return self.entry.path
+
+    @property
+    def numbers(self) -> dict[str, str]:
+        return {uid: row.number for uid, row in self.rows.items() if row.number}
+
+    @functools.cached_property
     def has_teams(self) -> bool:
         return self.table.column(*people.TEAMS) >= 0
 
-    @property
+    @functools.cached_property
     def is_worksheet(self) -> bool:
         """Whether the list is a Moodle worksheet, for one assignment only."""
         return self.table.column(*people.NUMBER) >= 0
@@ -54,16 +67,18 @@ class ClassList:
         return all(row.is_anonymous for row in self.rows.values())
 
 
-def read(path: str, given: bool = False) -> ClassList | None:
-    """Returns None for a missing file, unless it was `given` by --roster."""
-    if not given and not os.path.exists(path):
-        return None
-    data = Path(path).read_bytes()
+@functools.lru_cache(maxsize=256)
+def content_of(path: str, data: bytes) -> tuple[spreadsheet.Table, list[Person]]:
+    """One command replays a term's lists several times."""
     table = spreadsheet.table_in(path, data, people.KNOWN)
-    if given:
-        refuse_other_tables(path, table)
+    refuse_other_tables(path, table)
+    return table, people.people_of(table)
+
+
+def parse(place: str, entry: Listed, data: bytes) -> ClassList:
+    table, students = content_of(entry.path, data)
     remarks = [table.remark] if table.remark else []
-    return ClassList(path, data, table, remarks=remarks)
+    return ClassList(place, entry, data, table, students, remarks=remarks)
 
 
 def refuse_other_tables(path: str, table: spreadsheet.Table) -> None:
@@ -101,67 +116,50 @@ def match_rows(
             matched[index] = candidates[0]
 
 
-def stored_ids(fields: dict[str, Any]) -> dict[str, set[str]]:
-    """Returns a stored person's keys by kind. Earlier releases did not store
-    the kinds, so a key's shape stands in for its kind."""
-    if "ids" in fields:
-        return {kind: set(keys) for kind, keys in fields["ids"].items()}
-    ids: dict[str, set[str]] = {}
-    for key in fields["keys"]:
-        ids.setdefault(people.shape_of(key), set()).add(key)
-    return ids
+def add_ids(person: Person, source: Person) -> None:
+    for kind, keys in source.ids.items():
+        person.ids.setdefault(kind, set()).update(keys)
+
+
+def may_be_same(person: Person, other: Person) -> bool:
+    """Names, addresses and logins may change, but other ids do not."""
+    kinds = (person.ids.keys() & other.ids.keys()) - {people.EMAIL, people.LOGIN}
+    return all(person.ids[kind] & other.ids[kind] for kind in kinds)
 
 
 class Register:
     """Everyone in a term, or in a grading directory outside a term. Also
-    tracks strangers (authors on no class list), but does not store them."""
+    tracks strangers (authors on no class list)."""
 
-    def __init__(self, path: str = os.devnull) -> None:
+    def __init__(self, opening: Fields) -> None:
         self.people: dict[str, Person] = {}  # by uid
         self.index = Index([])
         self.strangers = Index([])
-        self.known: dict[str, str] = {}  # a row's signature -> uid
-        self.enrolled: set[str] = set()  # were in the main list at some time
+        # Uids, by a row's signature and by "#" with a participant number.
+        self.known: dict[str, str] = dict(opening.get("rows", {}))
+        self.enrolled = set(opening.get("enrolled", ()))  # before the journal began
         self.count = 0  # of people and strangers
-        # The uids of anonymous participants, and of those whom they turned out to be.
-        self.revealed: dict[str, str] = {}
-        if not os.path.isfile(path):
-            return
-        try:
-            self._load(Path(path).read_bytes())
-        except (ValueError, KeyError, TypeError, AttributeError):
-            raise Fatal(f"{path} is damaged: restore it from a backup") from None
-
-    def _load(self, data: bytes) -> None:
-        stored = json.loads(data)
-        for uid, fields in stored["people"].items():
+        self._merged_into: dict[str, str] = {}  # for one person with two uids
+        for uid, fields in opening.get("people", {}).items():
             keys, names = set(fields["keys"]), set(fields["names"])
             person = self._add(
                 uid, Person(0, fields["name"], fields["id"], keys, names)
             )
-            person.ids = stored_ids(fields)
-        for row, uid in stored["rows"].items():
-            self.known[row] = self.people[uid].uid  # fails if the uid is unknown
-        self.enrolled = set(stored["enrolled"])
+            person.ids = {kind: set(ids) for kind, ids in fields["ids"].items()}
+            if person.is_anonymous:
+                self.known[f"#{person.id}"] = uid
 
-    def stored(self) -> bytes:
-        everyone = {
-            uid: {
-                "name": person.name,
-                "id": person.id,
-                "keys": sorted(person.keys),
-                "names": sorted(person.names),
-                "ids": {kind: sorted(keys) for kind, keys in person.ids.items()},
-            }
-            for uid, person in self.people.items()
-        }
-        document = {
-            "format": 1,
-            "people": everyone,
-            "rows": self.known,
-            "enrolled": sorted(self.enrolled),
-        }
-        return json.dumps(document, indent=1).encode()
+    def uid_now(self, uid: str) -> str:
+        while uid in self._merged_into:
+            uid = self._merged_into[uid]
+        return uid
+
+    def renamed(self, by_uid: dict[str, T]) -> dict[str, T]:
+        return {self.uid_now(uid): value for uid, value in by_uid.items()}
+
+    def with_number(self, number: str) -> Person | None:
+        """A participant number belongs to one person on a whole Moodle site."""
+        return self.people.get(self.uid_now(self.known.get(f"#{number}", "")))
 
     def _add(self, uid: str, row: Person) -> Person:
         self.count += 1
@@ -176,7 +174,7 @@ class Register:
 
     def merge(self, listed: ClassList) -> None:
         """Matches each row to a person, or adds a person for it."""
-        rows = people.people_of(listed.table)
+        rows = listed.students
         if not rows:
             raise Fatal(f"{listed.path} lists no students")
         matched = self._match(rows)
@@ -188,31 +186,40 @@ class Register:
                 )
         learned = [(self._learn(row, matched.get(row.row)), row) for row in rows]
         listed.rows = {person.uid: row for person, row in learned}
-        if listed.is_worksheet and not listed.is_anonymous:
-            self._reveal({row.number: uid for uid, row in listed.rows.items()})
+        for person, row in learned:
+            if row.row not in matched:
+                person.since = listed.entry.time
+        self._match_numbers(listed)
 
-    def _reveal(self, uids: dict[str, str]) -> None:
-        """A participant number belongs to one person on a whole Moodle site. uids:
-        by number."""
-        self.known |= {f"#{number}": uid for number, uid in uids.items()}
-        revealed = {
-            uid: uids[person.id]
-            for uid, person in self.people.items()
-            if person.is_anonymous and uids.get(person.id, uid) != uid
-        }
-        if not revealed:
-            return
-        self.revealed |= revealed
-        self.known = {row: revealed.get(uid, uid) for row, uid in self.known.items()}
-        self.enrolled = {revealed.get(uid, uid) for uid in self.enrolled}
-        self.people = {u: one for u, one in self.people.items() if u not in revealed}
-        self.index = Index(list(self.people.values()))
+    def _match_numbers(self, listed: ClassList) -> None:
+        """Finds those who were anonymous, or had another name or address."""
+        for uid, number in listed.numbers.items():
+            person, other = self.people[uid], self.with_number(number)
+            self.known[f"#{number}"] = uid
+            if other and other.uid not in listed.rows and may_be_same(person, other):
+                self.unite(person, other)
+
+    def unite(self, person: Person, other: Person) -> None:
+        """The uid of the first one with a name stays."""
+        kept, gone = sorted(
+            [person, other], key=lambda one: (one.is_anonymous, one.row)
+        )
+        kept.name = person.name
+        kept.keys |= gone.keys
+        kept.names |= gone.names
+        add_ids(kept, gone)
+        self._merged_into[gone.uid] = kept.uid
+        del self.people[gone.uid]
+        self.index.remove(gone)
+        self.index.add(kept)
 
     def _match(self, rows: list[Person]) -> dict[int, Person]:
         """Returns the known people by row. Matches by an identical earlier row,
         by id and name, by id, and then by name."""
         matched: dict[int, Person] = {}
         match_rows(rows, matched, self._by_signature)
+        if len(matched) == len(rows):
+            return matched
         match_rows(rows, matched, self._by_key_and_name)
         match_rows(rows, matched, self._by_key)
         shares_ids = any(
@@ -225,7 +232,7 @@ class Register:
         uid = self.known.get(signature(row))
         if row.is_anonymous:
             uid = self.known.get(f"#{row.number}", uid)
-        return [self.people[uid]] if uid else []
+        return [self.people[self.uid_now(uid)]] if uid else []
 
     def _by_key_and_name(self, row: Person) -> list[Person]:
         return [person for person in self._by_key(row) if person.names & row.names]
@@ -262,14 +269,13 @@ class Register:
             self.index.add(person)
         elif row.names and LOST in person.name:
             person.name = row.name
-        for kind, keys in row.ids.items():
-            person.ids.setdefault(kind, set()).update(keys)
+        add_ids(person, row)
         self.known[signature(row)] = person.uid
         return person
 
     def _new_uid(self, row: Person) -> str:
         uid = min(row.keys, default=row.name)
-        if uid in self.people:
+        if uid in self.people or uid in self._merged_into:
             return f"{uid} ({self.count + 1})"
         return uid
 

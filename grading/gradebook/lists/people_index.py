@@ -29,12 +29,17 @@ class Index:
         if team:
             self.teams[team].append(person)
 
+    def remove(self, person: Person) -> None:
+        """person: has no team."""
+        del self.by_uid[person.uid]
+
     def having(self, words: Iterable[str]) -> list[Person]:
         """Returns everyone with one of these words, in the list's order."""
         by_row = {
             person.row: person
             for word in words
             for person in self.by_word.get(word, ())
+            if person.uid in self.by_uid
         }
         return [by_row[row] for row in sorted(by_row)]
 

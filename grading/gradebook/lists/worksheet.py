@@ -6,7 +6,6 @@ three columns follow the status: each student's first day, due date and cut-off 
 Times are in the zone of the downloader's profile, which the file does not name. But
 a status says how late an upload is, so each late row shows Moodle's due date.
 """
-import collections
 import datetime
 import re
 
@@ -22,14 +21,20 @@ WORD = re.compile(r"[^\s:\uff1a]+")
 MINUTE_S = 60  # times have no seconds
 
 
-def extensions(worksheet: ClassList) -> dict[str, str]:
-    """Returns the text of each student's extension, by uid."""
+def extensions(worksheet: ClassList, rules: Rules) -> dict[str, str]:
+    """Returns the text of each student's extension or later due date, by uid."""
     dates = due_dates(worksheet)
-    usual = most_common(dates)
-    own = {uid: date for uid, date in dates.items() if date != usual}
+    later = {date for date in set(dates.values()) if may_be_later(date, rules)}
+    own = {uid: date for uid, date in dates.items() if date in later}
     granted = {uid: row.status.extension for uid, row in worksheet.rows.items()}
     texts = [*own.items(), *granted.items()]
     return {uid: text for uid, text in texts if YEAR.search(text)}
+
+
+def may_be_later(date: str, rules: Rules) -> bool:
+    """Moodle's due date may include the grace period."""
+    due = datetimes.moment(date, rules.zone)
+    return not due or not rules.due or rules.days_late(rules.due, due) > 0
 
 
 def due_dates(worksheet: ClassList) -> dict[str, str]:
@@ -46,12 +51,6 @@ def due_date_column(table: Table) -> int:
     if column < 0 <= status and following == status + 4:
         return status + 2
     return column
-
-
-def most_common(dates: dict[str, str]) -> str:
-    """Returns the class's due date. Of equally common dates, that is the earliest."""
-    counts = collections.Counter(dates.values())
-    return min(counts, key=lambda t: (-counts[t], datetimes.seconds(t)), default="")
 
 
 def end_of(text: str, zone: datetime.tzinfo | None) -> datetime.datetime | None:
@@ -89,21 +88,38 @@ def fits_due_date(row: Person, rules: Rules) -> bool:
     return may_be_due(time - late_s.stop, time + MINUTE_S - late_s.start, rules)
 
 
-def contradictions(worksheet: ClassList, rules: Rules) -> list[str]:
+def unfit_due_dates(worksheet: ClassList, rules: Rules) -> list[str]:
+    """If no date has our time of day, the zone may differ. And if some students have
+    our due date, an earlier one is not just a postponement that Moodle lacks."""
+    assert rules.due is not None
+    ours = rules.due.astimezone(rules.zone).replace(second=0, tzinfo=None)
+    grace = datetime.timedelta(minutes=rules.grace_minutes)
+    later_by = {
+        text: due.replace(tzinfo=None) - ours
+        for text in due_dates(worksheet).values()
+        if (due := datetimes.moment(text, rules.zone))
+    }
+    if all(span % DAY > grace for span in later_by.values()):
+        return list(later_by)
+    if any(span.days == 0 and span <= grace for span in later_by.values()):
+        return [text for text, span in later_by.items() if span.days < 0]
+    return []
+
+
+def contradictions(
+    worksheet: ClassList, rules: Rules, dismissed: set[str]
+) -> list[str]:
     """Describes each cell that shows another time zone or due date than ours."""
-    if not worksheet.is_worksheet or rules.due is None or not rules.charge:
+    if rules.due is None or not rules.charge:
         return []
-    extended = extensions(worksheet)
-    found = [
+    extended = extensions(worksheet, rules)
+    found = [f'its due date is "{text}"' for text in unfit_due_dates(worksheet, rules)]
+    found += [
         f'it calls an upload of "{row.time}" {lateness(row)}'
         for uid, row in worksheet.rows.items()
         if uid not in extended and not fits_due_date(row, rules)
     ]
-    usual = most_common(due_dates(worksheet))
-    due = datetimes.moment(usual, rules.zone)
-    if due and not may_be_due(due.timestamp(), due.timestamp(), rules):
-        found.insert(0, f'its due date is "{usual}"')
-    return found
+    return [cell for cell in found if cell not in dismissed]
 
 
 def lateness(row: Person) -> str:

@@ -1,66 +1,132 @@
-"""Reads the attempts that were received, but are not graded."""
-import os
-from collections.abc import Iterable
-from typing import Any
+"""Joins the results in a grading directory with the downloads in its journal.
 
+An attempt waits if it was received and has no result. A result is ignored if only
+withdrawn downloads had it.
+"""
+import copy
+import itertools
+from collections.abc import Iterable
+
+from grading.gradebook.records import earlier
+from grading.gradebook.records.entries import Entry, Fields, Graded, Received
+from grading.gradebook.records.journal import Journal
 from grading.results import results
 from grading.results.results import Result, Seen
-from grading.support.errors import Fatal
-from grading.support.storage import read_json
 
-BEGUN = "begun.json"  # the attempts that were received but are not graded
 # The fields that identify an attempt, its authors and its time.
-IDENTITY = (
-    "name",
-    "student",
-    "id",
-    "people",
-    "path",
-    "names",
-    "hash",
-    "uploaded",
-    "late",
-    "seen",
-    "history",
-)
+IDENTITY = "name student id people path names hash uploaded late history".split()
 
 
-def from_identity(identity: dict[str, Any]) -> Result:
-    attempt = Result(**{key: identity[key] for key in IDENTITY if key in identity})
-    attempt.keys = results.keys_of(attempt.people)
-    attempt.seen = Seen(*attempt.seen)
-    return attempt
+def identity_of(attempt: object) -> Fields:
+    """attempt: a submission or its result."""
+    return {field: getattr(attempt, field) for field in IDENTITY}
 
 
-def recorded(out: str, lab: str) -> list[Result]:
-    """Returns the attempts in begun.json. Those that an earlier release
-    recorded have no hash."""
-    path = os.path.join(out, BEGUN)
-    try:
-        begun = read_json(path)
-        if begun is None or begun["lab"] != lab:
-            return []
-        by_name = [
-            Result(name, student, id_, people=people, keys=results.keys_of(people))
-            for name, (student, id_, people) in begun["submissions"].items()
+def ungraded(identity: Fields) -> Result:
+    return Result(**identity, keys=results.keys_of(identity["people"]))
+
+
+class Attempts:
+    """The attempts at one lab. found: its results."""
+
+    def __init__(self, journal: Journal, lab: str, found: Iterable[Result]) -> None:
+        self.journal = journal
+        by_label = {result.label: result for result in found}
+        self.arrivals = [one for one in journal.valid(Received) if one.lab == lab]
+        self.withdrawn = self._only_withdrawn(lab, by_label)
+        self.arrivals += self._unrecorded(by_label)
+        self.arrivals.sort(key=lambda arrival: arrival.time)
+        self.arrivals_of: dict[str, list[Received]] = {}  # by label
+        for arrival in self.arrivals:
+            for label in set(arrival.labels) - self.withdrawn:
+                self.arrivals_of.setdefault(label, []).append(arrival)
+        self.graded = [
+            self._as_received(result)
+            for label, result in by_label.items()
+            if label in self.arrivals_of
         ]
-        return by_name + [from_identity(row) for row in begun.get("attempts", [])]
-    except (ValueError, TypeError, KeyError, AttributeError) as error:
-        raise Fatal(
-            f"{path} is damaged ({error!r}): delete it and grade the downloads again"
-        ) from None
+        expected = self._expected(lab)
+        self.newly_graded = sorted(expected.keys() & by_label.keys())
+        missing = [ungraded(expected[one]) for one in expected if one not in by_label]
+        self.waiting = [
+            self._as_received(attempt)
+            for attempt in missing
+            if not earlier.is_replaced(attempt, itertools.chain(self.graded, missing))
+        ]
+
+    def _only_withdrawn(self, lab: str, by_label: dict[str, Result]) -> set[str]:
+        withdrawn = self.journal.withdrawn()
+        gone: set[str] = set()
+        kept: set[str] = set()
+        for number, download in self.journal.downloads(lab).items():
+            labels = gone if number in withdrawn else kept
+            labels.update(download.labels)
+        stored = (gone - kept) & by_label.keys()
+        gone |= {earlier.first_label(by_label[label]) for label in stored}
+        return gone - kept
+
+    def _unrecorded(self, by_label: dict[str, Result]) -> list[Received]:
+        """Returns the arrivals that only the results know of."""
+        entries = sorted(self.journal.all(Received), key=lambda entry: -entry.seen)
+        first = {label: entry.seen for entry in entries for label in entry.labels}
+        return [
+            Received(result.lab, [label], seen, time=seen)
+            for label, result in by_label.items()
+            for seen in set(result.seen)
+            if label not in first or seen < first[label]
+        ]
+
+    def _expected(self, lab: str) -> dict[str, Fields]:
+        """Returns the attempts that have come since the journal saw their results."""
+        expected: dict[str, Fields] = {}
+        for entry in self.journal.valid(Entry):
+            if isinstance(entry, Received) and entry.lab == lab:
+                expected |= entry.attempts
+            for label in entry.labels if isinstance(entry, Graded) else ():
+                expected.pop(label, None)
+        return {one: expected[one] for one in expected if one not in self.withdrawn}
+
+    def _as_received(self, result: Result) -> Result:
+        """Returns a copy that has what the valid downloads say about the attempt."""
+        label, result = result.label, copy.copy(result)
+        arrivals = self.arrivals_of[label]
+        times = [arrival.seen for arrival in arrivals]
+        result.seen = Seen(min(times), max(times))
+        if label in arrivals[0].attempts:
+            result.history, result.late, result.was_unmarked = [], None, False
+        for said in (one.attempts[label] for one in arrivals if label in one.attempts):
+            result.was_unmarked |= result.late is False and said["late"] is True
+            result.history = list(dict.fromkeys(result.history + said["history"]))
+            result.late, result.path = said["late"], said["path"]
+        return result
+
+    def note_graded(self) -> None:
+        if self.newly_graded:
+            self.journal.add(Graded(self.newly_graded))
+        self.newly_graded = []
+
+    def arrival_time(self, result: Result) -> float:
+        return self.arrivals_of[result.label][0].time
+
+    def last_without(self, result: Result) -> float:
+        """Returns the time of the last download before the result's first, or 0."""
+        times = (one.time for one in self.journal.valid(Received) if one.number)
+        return max(
+            (time for time in times if time < self.arrival_time(result)), default=0
+        )
 
 
-def waiting(out: str, lab: str, stored: Iterable[Result]) -> list[Result]:
-    """Returns the recorded attempts that are not among the stored ones."""
-    attempts = recorded(out, lab)
-    if not attempts:
-        return []
-    names = {result.label: result.name for result in stored}
+def of_lab(out: str, lab: str) -> Attempts:
+    return Attempts(Journal(out), lab, results.load_brief(out, lab).values())
 
-    def is_graded(attempt: Result) -> bool:
-        if attempt.hash:
-            return attempt.label in names
-        return attempt.name in names.values()
 
-    return [attempt for attempt in attempts if not is_graded(attempt)]
+def labs(out: str) -> list[str]:
+    """Returns the labs that were graded into a directory, and not withdrawn."""
+    stored = results.labs(out)
+    if not stored or not Journal(out).withdrawn():
+        return stored
+    return [lab for lab in stored if of_lab(out, lab).graded]
+
+
+def any_in(out: str) -> bool:
+    return results.any_in(out) and bool(labs(out))

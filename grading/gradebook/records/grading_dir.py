@@ -5,6 +5,7 @@
     .lock     held while reports are written; in a term, at its top
 """
 import contextlib
+import hashlib
 import json
 import os
 import shutil
@@ -18,6 +19,7 @@ from grading.support.storage import read_json, write_whole
 from handout.labs import TOP
 
 DEFAULT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
+ROSTER = "roster.csv"  # a copy of the last roster; if it is edited, a new one
 # The files that the first release wrote directly into DEFAULT.
 RELEASED = (
     "runs",
@@ -100,3 +102,7 @@ def keep_options(out: str, **given: str | None) -> None:
     new = old | {name: value for name, value in given.items() if value is not None}
     if new != old:
         write_whole(os.path.join(out, "options"), json.dumps(new).encode())
+
+
+def checksum(data: bytes) -> str:
+    return hashlib.sha256(data).hexdigest()[:12]

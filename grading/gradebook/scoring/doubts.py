@@ -20,7 +20,6 @@ from grading.gradebook.scoring.grades import (
 )
 
 # Work that may have no grade yet.
-WITHDRAWING = "`withdraw` was interrupted: run it again for download {number}"
 WAITING = "not graded yet"
 LISTED = (
     "a roster shows an upload that is not graded: grade a new download, or use "
@@ -150,8 +149,6 @@ class Doubts:
     # --- work that has no grade ---
 
     def about_work(self, grade: Grade) -> Doubt | None:
-        if self.deadline.withdrawing:
-            return Doubt(WITHDRAWING.format(number=self.deadline.withdrawing[0]))
         if dispute := self.deadline.disputes.get(grade.person.uid):
             return dispute
         for text in WAITING, LISTED, HISTORY:
@@ -393,7 +390,7 @@ def is_at(time: datetime.datetime | None, other: datetime.datetime) -> bool:
     return time is not None and time.timestamp() // 60 == other.timestamp() // 60
 
 
-def about_repeated_files(grade: Grade, dismissed: list[str]) -> Doubt | None:
+def about_repeated_files(grade: Grade, dismissed: set[str]) -> Doubt | None:
     """A download without its list has the files of an attempt that is not the
     latest. It may be an old download, or the student uploaded them again."""
     uploads = [rated.attempt for rated in grade.attempts if not rated.like]

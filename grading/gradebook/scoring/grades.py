@@ -207,10 +207,9 @@ class Deadline:
     with_own_row: set[str]  # who has a row in manual.csv that names no one else
     ungraded: list[Ungraded]
     other_extensions: list[ListedExtension]
-    withdrawing: list[int]  # the downloads that are only partly withdrawn
     has_listed_times: bool  # a class list has had upload times
-    dismissed: list[str]  # evidence that the instructor has declared void
-    is_of_earlier_release: bool  # which did not record what lines were made for
+    dismissed: set[str]  # evidence that the instructor has declared void
+    has_undated_lines: bool  # what they were made for is not recorded
     now: datetime.datetime
 
     def team_of(self, grade: "Grade") -> list[str]:

@@ -53,9 +53,7 @@ def settle(line: Decision, grade: Grade, deadline: Deadline) -> Facts:
     """Returns the facts that a line is for, now that its person has a grade."""
     basis, today = line.basis, grade.facts
     if basis is None:
-        is_unclear = deadline.is_of_earlier_release and may_be_old(
-            line, grade, deadline
-        )
+        is_unclear = deadline.has_undated_lines and may_be_old(line, grade, deadline)
         basis = today._replace(is_unclear=is_unclear)
     elif not basis.attempts and not line.gives_points_without_work:
         # It has waited for an attempt. If several have come, it may be for any.
@@ -66,7 +64,7 @@ def settle(line: Decision, grade: Grade, deadline: Deadline) -> Facts:
 
 
 def may_be_old(line: Decision, grade: Grade, deadline: Deadline) -> bool:
-    """Whether an earlier release may have applied the line to other facts."""
+    """Whether an undated line may have been made for other facts."""
     if line.kind == "uploaded" and line.names_an_attempt:
         return False
     if len({rated.attempt.files for rated in grade.attempts}) > 1:

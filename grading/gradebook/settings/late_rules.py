@@ -1,7 +1,7 @@
 """The rules for late work, shared by course.toml and late.csv."""
 import dataclasses
 import datetime
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 DAY = datetime.timedelta(days=1)
 
@@ -38,6 +38,19 @@ class Rules:
     def charge(self) -> bool:
         """Whether late work can lose points."""
         return self.percent_a_day != 0 or self.last_day is not None
+
+    def stored(self) -> dict[str, Any]:
+        """Returns all but the zone, for the journal."""
+        due = self.due.timestamp() if self.due else None
+        return {"due": due} | {name: getattr(self, name) for name in SETTINGS}
+
+    def restored(self, stored: dict[str, Any] | None) -> "Rules":
+        """Returns these rules with the stored values, if there are any."""
+        values = dict(stored or {})
+        if values.get("due"):
+            due = datetime.datetime.fromtimestamp(values["due"], datetime.timezone.utc)
+            values["due"] = due.astimezone(self.zone)
+        return dataclasses.replace(self, **values)
 
     def days_late(self, due: datetime.datetime, when: datetime.datetime) -> int:
         """Rule 4: counts days late, rounding up. A day ends when local clocks

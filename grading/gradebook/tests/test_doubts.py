@@ -13,8 +13,10 @@ import pytest
 
 from grading.commands import replay
 from grading.commands.term import correction
-from grading.gradebook.lists import class_list, worksheet
+from grading.formats import datetimes
+from grading.gradebook.lists import worksheet
 from grading.gradebook.settings import term_settings
+from grading.gradebook.settings.late_rules import Rules
 from grading.gradebook.tests.stored_term import (
     CANVAS,
     Interruption,
@@ -22,6 +24,7 @@ from grading.gradebook.tests.stored_term import (
     edition,
 )
 from grading.grader.intake import intake
+from grading.grader.tests.builders import enrolled
 from grading.support import workbench
 from grading.support.storage import read_json
 from handout.labs import TOP
@@ -286,7 +289,7 @@ def test_an_earlier_release_did_not_record_what_a_line_was_for(course):
     course.canvas(50, "none")
     course.canvas(51, "one two")
     course.decide("overrides", "901,,0,damaged,,")
-    os.remove(course.term.top / "grades/lab1-a/decided.json")
+    os.remove(course.term.top / "grades/lab1-a/journal.jsonl")
     assert course.exported() == {}
 
 
@@ -607,13 +610,15 @@ def test_an_extension_that_is_not_understood_needs_a_line(course):
         ("Status,Abgabebeginn,Fälligkeitsdatum,Letzte Abgabe", "x,,{due},"),
     ],
 )
-def test_extensions_in_other_languages_and_columns(course, titles, cells):
+def test_extensions_in_other_languages_and_columns(place, titles, cells):
     ann = cells.format(due="2020-10-29 23:59")
     bob = cells.format(due="2020-10-24 23:59") if "{" in cells else "x"
     text = f"Identifier,Full name,{titles},Grade\nP 7,Ann,{ann},\nP 8,Bob,{bob},\n"
-    listed = class_list.read(course.term.write("../list.csv", text))
-    class_list.Register().merge(listed)
-    ends = [worksheet.end_of(t, None) for t in worksheet.extensions(listed).values()]
+    (listed,) = enrolled(place, text).lists
+    rules = Rules(due=datetimes.moment("2020-10-24 23:59"))
+    ends = [
+        worksheet.end_of(t, None) for t in worksheet.extensions(listed, rules).values()
+    ]
     assert [f"{end:%F %R}" for end in ends] == ["2020-10-29 23:59"]
 
 
@@ -819,8 +824,9 @@ def test_a_groups_number_is_not_that_of_an_anonymous_participant(course):
         f"Participant 7,{SUBMITTED},red,,40,-\n"
         "Participant 8,No submission,blue,,40,-\n"
     )
-    output = course.run("export", "1-a", "moodle", *course.roster(anonymous))
-    assert "matches no student: see who.csv): Participant 7; Participant 8" in output
+    course.run("export", "1-a", "moodle", *course.roster(anonymous))
+    (row,) = course.term.rows("grades/lab1-a/export/moodle.csv")
+    assert row["Identifier"] == "Participant 7"
 
 
 def test_an_upload_time_after_the_grading_is_in_doubt(course):

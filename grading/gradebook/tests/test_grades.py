@@ -6,9 +6,9 @@ import shutil
 
 import pytest
 
-from grading.gradebook.lists import class_list
 from grading.gradebook.records import grading_dir
 from grading.gradebook.tests.stored_term import CANVAS, StoredTerm, edition
+from grading.grader.tests.builders import enrolled
 from grading.support import workbench
 
 LATE = "rule,value,student\n"
@@ -228,13 +228,8 @@ def test_teammates_in_an_unknown_order(term):
         (["identifier,name\n1,Al Bo\n2,Al Bo"] * 2, 2),
     ],
 )
-def test_the_same_people_in_other_lists(term, lists, people):
-    path = term.write("people.json", class_list.Register().stored().decode())
-    for text in lists:
-        register = class_list.Register(path)
-        register.merge(class_list.read(term.write("list.csv", text)))
-        term.write("people.json", register.stored().decode())
-    assert len(register.people) == people
+def test_the_same_people_in_other_lists(place, lists, people):
+    assert len(enrolled(place, *lists).register.people) == people
 
 
 def test_a_namesake_who_joins_takes_no_grade(term):

@@ -9,9 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from grading.formats import columns, people
+from grading.formats import columns, people, spreadsheet
 from grading.formats.translations import plain
-from grading.gradebook.lists import class_list
 from grading.gradebook.tests import export_validators as readers
 from grading.gradebook.tests.stored_term import StoredTerm, edition
 
@@ -87,7 +86,7 @@ class Assignment:
     def rows(self, worksheet, out="grades/lab1-a"):
         """Returns the grades in the import file, by login or participant number."""
         text = (self.term.top / out / "export/moodle.csv").read_text()
-        table = class_list.read(self.roster(worksheet)[1]).table
+        table = spreadsheet.read_table(self.roster(worksheet)[1], people.KNOWN)
         header, *rows = csv.reader(io.StringIO(text))
         assert header == table.header
         name, grade = table.column("email address"), table.column("grade")
@@ -102,9 +101,9 @@ class Assignment:
         self.run("export", "1-a", "moodle", *self.roster(worksheet))
         return self.rows(worksheet)
 
-    def totals(self):
-        self.run("term", "export", "moodle", *self.roster("../total/worksheet-1"))
-        return self.rows("../total/worksheet-1", ".")
+    def totals(self, worksheet="../total/worksheet-1"):
+        self.run("term", "export", "moodle", *self.roster(worksheet))
+        return self.rows(worksheet, ".")
 
     def override(self, line):
         header = "student,test,points,reason,by,date"
@@ -128,14 +127,16 @@ def term(scratch):
 
 def test_each_column_and_status_is_in_the_table():
     paths = sorted(DATA.glob("*/*/*.csv"))
-    assert len(paths) == 30
+    assert len(paths) == 39
     for path in paths:
-        listed = class_list.read(str(path))
-        known = columns.MOODLE if listed.is_worksheet else columns.MOODLE_PEOPLE
+        table = spreadsheet.read_table(str(path), people.KNOWN)
+        known = (
+            columns.MOODLE if "identifier" in table.titles else columns.MOODLE_PEOPLE
+        )
         patterns = (re.escape(t).replace(r"\.\.\.", ".*") for t in known.columns)
         pattern = re.compile("|".join(patterns))
-        unknown = [t for t in listed.table.titles if not pattern.fullmatch(plain(t))]
-        unknown += [row.status.unknown for row in people.people_of(listed.table)]
+        unknown = [t for t in table.titles if not pattern.fullmatch(plain(t))]
+        unknown += [row.status.unknown for row in people.people_of(table)]
         assert not any(unknown), path
 
 
@@ -347,5 +348,93 @@ def test_a_members_own_report_does_not_go_to_the_group(term):
 def test_a_group_that_has_gained_a_member_gets_no_report(term):
     moodle = Assignment(term, "4.5/groups", "02-23")
     moodle.grade()
-    moodle.exported(moodle.edited("worksheet-1", "Team 5", "Team 4"))
+    regrouped = moodle.edited("worksheet-1", "Team 5", "Team 4")
+    moodle.run("report", "1-a", *moodle.roster(regrouped))
+    moodle.run("confirm", "1-a", "Team 4")
+    moodle.exported(regrouped)
     assert moodle.reports().keys() == {"1", "2", "3"}
+
+
+# --- sections, regrouping and new addresses ----------------------------------
+
+SECTIONS = {"ann": 20, "bob": 16}, {"dee": 18, "eva": 18, "kim": 20}
+
+
+def final_points(term):
+    term.run("term", "table")
+    rows = term.rows("term.csv")
+    return {row["student"].split()[0]: row["lab 1-a (20)"] for row in rows}
+
+
+def test_each_section_has_a_worksheet_of_its_own(term):
+    moodle = Assignment(term, "5.1/sections", "02-02")
+    moodle.grade()
+    moodle.grade("submissions-2", "worksheet-2")
+    assert (moodle.exported(), moodle.exported("worksheet-2")) == SECTIONS
+    assert moodle.reports().keys() == {"58", "59", "60"}
+    assert "no longer" not in term.run("term", "table")
+
+
+def test_each_row_has_its_own_due_date(term):
+    moodle = Assignment(term, "5.1/section-dates", "02-02")
+    moodle.grade()
+    assert moodle.exported() == SECTIONS[0] | SECTIONS[1] | {"cy": 20}
+
+
+def test_a_section_that_is_due_before_the_terms_date_is_in_doubt(term):
+    moodle = Assignment(term, "5.1/section-dates", "02-05")
+    moodle.grade()
+    assert moodle.exported() == {}
+    term.write("course.toml", SETTINGS.format(due="02-02"))
+    assert moodle.exported() == SECTIONS[0] | SECTIONS[1] | {"cy": 20}
+
+
+@pytest.mark.parametrize("command", ["grade", "report", "export"])
+def test_regrouping_changes_no_grade(term, command):
+    moodle = Assignment(term, "5.1/regrouped", "02-02")
+    moodle.grade()
+    moodle.override("Group A,,-1")
+    before = final_points(term)
+    assert (before["Cy"], before["Éva"], before["Zoe"]) == ("19", "5", "0")
+    if command == "grade":
+        moodle.grade("submissions-3", "worksheet-3")
+    elif command == "report":
+        moodle.run("report", "1-a", *moodle.roster("worksheet-3"))
+    assert moodle.exported("worksheet-3") == {}
+    assert "counts for Ann Ames and Bob Birch and Cy Cole" in moodle.output
+    moodle.run("confirm", "1-a", "Cy Cole")
+    assert final_points(term) == before
+
+
+def test_who_csv_names_the_authors_if_the_new_groups_are_right(term):
+    moodle = Assignment(term, "5.1/regrouped", "02-02")
+    moodle.grade()
+    before = final_points(term)
+    moodle.exported("worksheet-3")
+    authors = {"Group_A_15": "ann bob eva zoe", "Group_B_16": "cy dee"}
+    lines = [
+        f"{one},{who}@example.org" for one in authors for who in authors[one].split()
+    ]
+    term.write("grades/lab1-a/who.csv", "\n".join(lines))
+    moodle.run("confirm", "1-a", "Cy Cole")
+    assert final_points(term) == before | {"Cy": "5", "Éva": "20", "Zoe": "20"}
+
+
+@pytest.mark.parametrize("remedy", ["worksheet", "who.csv", "confirm"])
+def test_a_new_address_withholds_the_total(term, remedy):
+    moodle = Assignment(term, "5.1/address", "02-02")
+    moodle.grade()
+    assert moodle.totals("worksheet-total") == {"ann": 100}
+    assert "may be Kim Lee (174) with a new address" in moodle.output
+    if remedy == "worksheet":
+        new = moodle.edited("worksheet-1", "kim@example.org", "kim.lee@example.net")
+        moodle.run("report", "1-a", *moodle.roster(new))
+    elif remedy == "who.csv":
+        term.write(
+            "grades/lab1-a/who.csv", re.search(r"add (\S+) to", moodle.output)[1]
+        )
+    else:
+        moodle.run("confirm", "1-a", "kim.lee@example.net")
+    total = moodle.totals("worksheet-total").get("kim.lee")
+    assert total == (None if remedy == "confirm" else 100)
+    assert "left out" not in moodle.output

@@ -13,17 +13,16 @@ from unittest import mock
 
 import pytest
 
-from grading.formats import submission_names
+from grading.formats import people, submission_names
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Given, Ledger
-from grading.gradebook.lists import class_list
 from grading.gradebook.reports import class_page, gradebook
 from grading.grader import recording
 from grading.grader.intake import intake
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge
 from grading.grader.tests.archive_builders import Tree, write
-from grading.grader.tests.builders import JOB, OLD, ONE, a_book
+from grading.grader.tests.builders import JOB, OLD, ONE, a_book, enrolled
 from grading.results import results
 from grading.support.errors import Fatal
 
@@ -452,7 +451,7 @@ def collect(place, lab):
 
 
 def book_with(place: str, listed: str, attempts: list[results.Result]) -> Book:
-    """Scores the attempts, and stores people.json and teams.json."""
+    """Scores the attempts, and stores the roster."""
     Path(place, "list.csv").write_text(listed, encoding="utf-8")
     ledger = Ledger(place, Given(f"{place}/list.csv", place, "grade"))
     book = ledger.book_of(place, "1", attempts)
@@ -471,10 +470,10 @@ def credited(book: Book) -> dict[str, list[str]]:
     }
 
 
-def store(place: str, **fields: dict[str, str]) -> None:
-    """Changes teams.json, as an earlier release may have written it."""
-    path = Path(place, "teams.json")
-    path.write_text(json.dumps(json.loads(path.read_text()) | fields))
+def store(place: str, roster: str, **fields: dict[str, str]) -> None:
+    """Writes teams.json, as an earlier release may have done."""
+    Path(place, "roster.csv").write_text(roster)
+    Path(place, "teams.json").write_text(json.dumps({"teams": {}} | fields))
 
 
 OTHER_IDS = {
@@ -579,21 +578,24 @@ def test_two_authors_of_one_listed_name_wait_for_who_csv(place, collect, names):
 
 def test_a_stored_match_with_a_namesake_is_dropped(place, collect):
     attempts = collect(download("amesann_55_8_a.zip"))
-    book_with(place, GRADEBOOK, attempts)
-    store(place, owners={attempts[0].label: "41"})
+    store(place, GRADEBOOK, owners={attempts[0].label: "41"})
     book = book_with(place, GRADEBOOK, attempts)
     assert credited(book) == {"amesann_55": []}
-    assert not book.people.kept.owners
 
 
 def test_a_people_json_without_kinds_still_tells_ids_apart(place, collect):
     attempts = collect(download("amesann_55_8_a.zip", "libo_42_9_a.zip"))
-    book_with(place, GRADEBOOK, attempts)
-    path = Path(place, "people.json")
-    stored = json.loads(path.read_text())
-    for person in stored["people"].values():
-        person.pop("ids", None)
-    path.write_text(json.dumps(stored))
+    everyone = {
+        id_: {
+            "name": name,
+            "id": id_,
+            "keys": [id_],
+            "names": [*people.spellings(name)],
+        }
+        for id_, name in (("41", "Ann Ames"), ("42", "Bo Li"))
+    }
+    stored = {"people": everyone, "rows": {}, "enrolled": []}
+    Path(place, "people.json").write_text(json.dumps(stored))
     Path(place, "roster.csv").write_text(NAMES_ONLY)
     assert credited(a_book(place, attempts)) == {"amesann_55": [], "libo_42": ["Bo Li"]}
 
@@ -608,10 +610,7 @@ def test_an_ambiguous_upload_does_not_inherit_an_author(place, collect):
 
 
 def test_a_later_list_does_not_merge_a_namesake_with_another_id(place):
-    register = class_list.Register()
-    for text in GRADEBOOK, "name,canvas_user_id\nAnn Ames,55\n":
-        Path(place, "list.csv").write_text(text)
-        register.merge(class_list.read(f"{place}/list.csv"))
+    register = enrolled(place, GRADEBOOK, "name,canvas_user_id\nAnn Ames,55\n").register
     assert sorted(register.people) == ["41", "42", "55"]
 
 
@@ -619,10 +618,8 @@ def test_a_later_list_does_not_merge_a_namesake_with_another_id(place):
     "names", ["Dvořák Dvo?ák", "Dvořák Dvo?ák Dvořák", "Dvo?ák Dvořák"]
 )
 def test_letters_that_an_encoding_has_lost_do_not_stay(place, names):
-    register = class_list.Register()
-    for name in names.split():
-        Path(place, "list.csv").write_text(f"name,id\n{name},1\n")
-        register.merge(class_list.read(f"{place}/list.csv"))
+    rosters = [f"name,id\n{name},1\n" for name in names.split()]
+    register = enrolled(place, *rosters).register
     assert [person.name for person in register.people.values()] == ["Dvořák"]
 
 
@@ -675,8 +672,7 @@ def test_a_placeholder_is_not_a_team(place, collect, cell):
 @pytest.mark.parametrize("cell", ["N/A", "N/A before", "--"])
 def test_a_stored_placeholder_is_not_a_team(place, collect, cell):
     attempts = collect(download("ann_1_8_a.zip"))
-    book_with(place, teams("", "", ""), attempts)
-    store(place, teams=dict.fromkeys("123", cell))
+    store(place, "name,id\nAnn,1\nBob,2\nCy,3\n", teams=dict.fromkeys("123", cell))
     assert credited(a_book(place, attempts)) == {"ann_1": ["Ann"]}
 
 

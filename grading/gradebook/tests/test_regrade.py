@@ -9,8 +9,9 @@ from unittest import mock
 
 import pytest
 
-from grading.commands import grade_class, regrade, report
+from grading.commands import grade_class, receipt, regrade, report
 from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.records import attempts
 from grading.gradebook.reports import gradebook
 from grading.gradebook.tests import stored_term
 from grading.grader.tests.builders import (
@@ -95,6 +96,10 @@ def test_the_course_system_orders_attempts(out, older, newer, step):
     assert len(results.load(out, "1")) == 2, "both are kept"
 
 
+def receive(out, *submissions):
+    Ledger(out, Given(download=receipt.of_download("1", [], submissions))).keep()
+
+
 def test_lab():
     lab: typing.Any = types.SimpleNamespace(folder="lab1-mapreduce")
     wrong = [
@@ -111,7 +116,7 @@ def test_waiting(out):
     write(out, a_graded("ann"))
     with open(f"{out}/roster.csv", "w", encoding="ascii") as file:
         file.write("name,team\nann,\nbob,A\ncy,A\ndan,\n")
-    regrade.begin(out, "1", [handed("ann", "ann"), handed("bob", "b")])
+    receive(out, handed("ann", "ann"), handed("bob", "b"))
     whole = Ledger(out).book(out, "1")
     said = "\n".join(gradebook.said(whole))
     notes = gradebook.gradebook(whole).decode()
@@ -120,10 +125,9 @@ def test_waiting(out):
         and "in nothing: dan" in said
         and notes.count("not graded yet") == 2
     ), 'after Ctrl-C, ungraded work is "not graded yet"'
-    regrade.begin(out, "1", [])
-    assert "in nothing: bob; cy; dan" in again(
-        out
-    ), "a finished run leaves no waiting work"
+    write(out, a_graded("bob", hash="b"))
+    os.remove(f"{out}/students/lab1/bob.json")
+    assert "in nothing: bob; cy; dan" in again(out), "a deleted result does not wait"
 
 
 def test_dry_run(out):
@@ -174,7 +178,7 @@ def test_again(out):
         set(book_of(out)) == {"s_10", "s_8", "s_7", "s_6"}
         and "another attempt of the student counts: s_9@" in text
     ), "a student's last submission counts, whatever its name"
-    regrade.begin(out, "1", [handed("s_9", "s_9", "2026-10-03T12:00:00Z")])
+    receive(out, handed("s_9", "s_9", "2026-10-03T12:00:00Z"))
     assert "not graded yet" not in again(
         out
     ), "a replaced submission does not wait for grading"
@@ -255,7 +259,7 @@ def term(scratch):
 
 
 def waiting(term) -> list[results.Result]:
-    return regrade.still_waiting(f"{term.top}/grades/lab1-a", "1")
+    return attempts.of_lab(f"{term.top}/grades/lab1-a", "1").waiting
 
 
 def interrupt(term, download: str, where: object, step: str) -> None:
@@ -269,7 +273,7 @@ def interrupt(term, download: str, where: object, step: str) -> None:
     "where, step",
     [
         (grade_class.Grading, "build_courses"),
-        (report, "keep"),
+        (grade_class.Grading, "keep_options"),
         (stored_term.Bench, "grade"),
         (regrade, "keep"),
     ],
@@ -301,7 +305,7 @@ def test_an_attempt_waits_until_that_very_attempt_is_graded(term):
     term.run("1-a", term.download(FIRST))
     stored = results.load(f"{term.top}/grades/lab1-a", "1").values()
     assert len(labels) == 2 and labels < {attempt.label for attempt in stored}
-    assert not (term.top / "grades/lab1-a" / regrade.BEGUN).exists()
+    assert not waiting(term)
 
 
 @pytest.mark.parametrize("whom", ["submission_1,submission_2", "all"])
@@ -329,16 +333,14 @@ def test_an_interrupted_grading_notices_files_that_came_again(term):
         term.run("1-a", f"{term.place}/in")
     term.write(path, "one two")
     interrupt(term, f"{term.place}/in", stored_term.Bench, "grade")
-    stored = results.load(f"{term.top}/grades/lab1-a", "1").values()
-    latest = max(stored, key=lambda attempt: attempt.seen.last)
+    stored = attempts.of_lab(f"{term.top}/grades/lab1-a", "1").graded
+    latest = results.complete(max(stored, key=lambda attempt: attempt.seen.last))
     assert list(latest.code.values()) == ["one two"]
 
 
 def test_entries_of_earlier_releases_are_compared_by_name(out):
     entries = {name: [name, "", [[name]]] for name in ("ann", "bob")}
     os.makedirs(out)
-    Path(out, regrade.BEGUN).write_text(
-        json.dumps({"lab": "1", "submissions": entries})
-    )
+    Path(out, "begun.json").write_text(json.dumps({"lab": "1", "submissions": entries}))
     write(out, a_graded("ann"))
-    assert [attempt.name for attempt in regrade.still_waiting(out, "1")] == ["bob"]
+    assert [attempt.name for attempt in attempts.of_lab(out, "1").waiting] == ["bob"]

@@ -415,7 +415,7 @@ def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):
     write(scratch, "new.csv", "name,id\nAnn Lee,1\n")
     report.keep(Ledger(scratch, Given(f"{scratch}/new.csv")))
     assert capsys.readouterr().out.endswith("no longer listed: Cy Doe\n")
-    assert "Cy Doe" in read(scratch, "roster-before.csv")
+    assert any("Cy Doe" in path.read_text() for path in Path(scratch).glob("rosters/*"))
 
 
 @pytest.mark.parametrize(

@@ -1,14 +1,12 @@
 """Tests `grade withdraw`, with real commands and a fake test bench."""
 
-import itertools
 import json
 import os
 from unittest import mock
 
 import pytest
 
-from grading.commands import withdraw
-from grading.gradebook.records import downloads, grading_dir
+from grading.gradebook.records import grading_dir, journal
 from grading.gradebook.tests import stored_term
 from grading.gradebook.tests.stored_term import CANVAS, StoredTerm
 from grading.results import results
@@ -58,7 +56,6 @@ def test_the_grades_are_as_before_the_wrong_download(term):
     output = term.run("withdraw", "1-a", "2")
     assert term.points("a") == RIGHT_POINTS
     assert "points changed: Ann Ames 10 to 40" in output
-    assert len(list(term.top.glob(f"{OUT}/withdrawn/lab1/*.json"))) == 2
 
 
 def test_an_attempt_that_another_download_had_stays(term):
@@ -142,42 +139,6 @@ def test_grading_the_download_again_restores_it(term):
     assert "withdrawn" not in term.run("withdraw", "1-a")
 
 
-@pytest.mark.parametrize(
-    "module, step",
-    [(os, "replace"), (downloads, "mark_withdrawn"), (withdraw.report, "again")],
-)
-def test_the_same_command_completes_an_interrupted_one(term, module, step):
-    grade_both(term)
-    with mock.patch.object(module, step, side_effect=KeyboardInterrupt):
-        with pytest.raises(KeyboardInterrupt):
-            term.run("withdraw", "1-a", "2")
-    assert "Ann Ames 10 to 40" in term.run("withdraw", "1-a", "2")
-    assert term.points("a") == RIGHT_POINTS
-
-
-@pytest.mark.parametrize("moved", [0, 1])
-def test_grades_are_withheld_until_an_interrupted_one_is_repeated(term, moved):
-    def replace(*paths):
-        if next(calls) == moved:
-            raise KeyboardInterrupt
-        os.rename(*paths)
-
-    def exported():
-        output = term.run("export", "1-a", "canvas")
-        rows = term.rows(f"{OUT}/export/canvas.csv")[1:]
-        return " ".join(output.split()), [[*row.values()][-1] for row in rows]
-
-    grade_both(term)
-    calls = itertools.count()
-    with mock.patch.object(os, "replace", replace), pytest.raises(KeyboardInterrupt):
-        term.run("withdraw", "1-a", "2")
-    output, points = exported()
-    assert points == [] and "run it again for download 2" in output
-    assert "partly withdrawn" in " ".join(term.run("withdraw", "1-a").split())
-    term.run("withdraw", "1-a", "2")
-    assert exported()[1] == ["40", "30"]
-
-
 def test_a_deadline_without_attempts_is_ungraded_again(term):
     grade(term, WRONG_ANN, WRONG_BOB)
     term.run("term", "table")
@@ -185,7 +146,7 @@ def test_a_deadline_without_attempts_is_ungraded_again(term):
     assert "Ann Ames 10 to no grade" in output
     for path in "index.html", "gradebook.csv", "results.json", "pages/*":
         assert not list(term.top.glob(f"{OUT}/{path}"))
-    assert [row["percent so far"] for row in term.rows("term.csv")] == ["", ""]
+    assert term.rows("term.csv") == [], "the only roster came with the download"
     assert "not graded" in term.run("export", "1-a", "canvas", refused=True)
     term.run("withdraw", "1-a", "in")
     grade(term, ANN, BOB)
@@ -209,12 +170,13 @@ def test_merged_batches_are_one_download_and_do_not_come_back(term):
     term.run("merge", "1-a")
     term.run("withdraw", "1-a", "2")
     assert term.points("a") == RIGHT_POINTS
-    assert "run it again" in term.run("merge", "1-a", refused=True)
+    term.run("merge", "1-a")
+    assert term.points("a") == RIGHT_POINTS
 
 
 def test_a_download_of_an_earlier_release_is_graded_again_first(term):
     grade_both(term)
-    os.remove(term.top / OUT / downloads.FILE)
+    os.remove(term.top / OUT / journal.FILE)
     assert "grade such a download again" in " ".join(
         term.run("withdraw", "1-a").split()
     )
@@ -225,7 +187,7 @@ def test_a_download_of_an_earlier_release_is_graded_again_first(term):
 
 def test_an_attempt_that_the_first_release_stored_without_its_time_leaves(term):
     grade_both(term)
-    os.remove(term.top / OUT / downloads.FILE)
+    os.remove(term.top / OUT / journal.FILE)
     path = term.top / OUT / "students/lab1/submission_3.json"
     path.write_text(json.dumps(json.loads(path.read_text()) | {"uploaded": ""}))
     grade(term, WRONG_ANN, WRONG_BOB)

@@ -12,7 +12,8 @@ import typing
 from grading.commands import report
 from grading.formats.file_tree import File
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.lists.enrollment import Enrollment
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
 from grading.grader.tests.archive_builders import Tree
@@ -129,6 +130,14 @@ def write(place: str, name: str, text: str | bytes) -> None:
 
 def a_book(place: str, found: list[Result] | None = None) -> Book:
     return Ledger(place).book_of(place, "2", found or CLASS)
+
+
+def enrolled(place: str, *rosters: str) -> Enrollment:
+    """Passes rosters with these texts, each to a command of its own."""
+    for text in rosters:
+        write(place, "list.csv", text)
+        Ledger(place, Given(f"{place}/list.csv")).keep()
+    return Ledger(place).enrollment
 
 
 def override(place: str, *lines: str) -> None:

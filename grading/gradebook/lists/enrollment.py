@@ -1,0 +1,171 @@
+"""Replays a term's rosters, to find who is in the class.
+
+The first roster is also the term's. A later one for the term replaces it, and one for
+a deadline only adds students. A Moodle worksheet may show a single section, so it
+never removes anyone.
+"""
+import collections
+import itertools
+import math
+import os
+from collections.abc import Iterable
+
+from grading.formats import spreadsheet
+from grading.formats.people import Person
+from grading.gradebook.lists import class_list
+from grading.gradebook.lists.class_list import ClassList, Register, may_be_same
+from grading.gradebook.lists.people_index import Index
+from grading.gradebook.records.entries import COPIED, Listed
+from grading.gradebook.records.journal import Journal
+
+
+class Enrollment:
+    """journals: by directory; home: the term's directory, or the only one."""
+
+    def __init__(self, home: str, journals: dict[str, Journal]) -> None:
+        self.home, self.journals = home, journals
+        self.register = Register(journals[home].opening.register)
+        self._merged: list[ClassList] = []
+        given = [(out, one) for out in journals for one in journals[out].valid(Listed)]
+        self.add(*sorted(given, key=lambda pair: pair[1].time))
+
+    def add(self, *given: tuple[str, Listed]) -> None:
+        """Takes further rosters, each with its directory."""
+        for place, entry in given:
+            listed = class_list.parse(place, entry, self.journals[place].roster(entry))
+            self.register.merge(listed)
+            self._merged.append(listed)
+        self._merged.sort(key=lambda listed: listed.entry.time)
+        for listed in self._merged:
+            listed.rows = self.register.renamed(listed.rows)
+        # Moodle's numbers by directory and uid.
+        self.numbers: dict[str, dict[str, str]] = collections.defaultdict(dict)
+        self.lists = list(filter(self._is_of_its_assignment, self._merged[::-1]))[::-1]
+        self._replay()
+        self._find_predecessors()
+        if self.predecessors and self._unite_as_declared():
+            self.add()
+
+    def _is_of_its_assignment(self, listed: ClassList) -> bool:
+        """Called with the last roster first: it replaces wrong worksheets."""
+        if are_of_different_assignments(listed.numbers, self.numbers[listed.place]):
+            return False
+        self.numbers[listed.place] = listed.numbers | self.numbers[listed.place]
+        return True
+
+    def _replay(self) -> None:
+        # By directory: the rosters that are in force, oldest first.
+        self.current: dict[str, list[ClassList]] = {}
+        self._former = set(map(self.register.uid_now, self.register.enrolled))
+        for listed in self.lists:
+            if listed.is_worksheet:
+                self.current.setdefault(listed.place, []).append(listed)
+            else:
+                self._replace(listed)
+            self.current.setdefault(self.home, [listed])
+        self.listed = uids_in(itertools.chain(*self.current.values())) - self._former
+        self.listed |= uids_in(self.current.get(self.home, []))
+
+    def _replace(self, listed: ClassList) -> None:
+        """A roster that is passed for the term also replaces those of the deadlines,
+        except worksheets."""
+        if listed.place == self.home:
+            self._former |= uids_in(self.current.get(self.home, []))
+        if listed.place == self.home and listed.entry.command != COPIED:
+            self._former |= uids_in(self.lists[: self.lists.index(listed)])
+            self.current = {
+                place: own
+                for place, own in self.current.items()
+                if own[-1].is_worksheet
+            }
+        self.current[listed.place] = [listed]
+
+    # --- newcomers ---
+
+    def _find_predecessors(self) -> None:
+        """Finds the earlier students whom a newcomer may be, with a new address or
+        name. Two people differ if one roster or Moodle assignment has had both."""
+        sources: dict[str, set[object]] = collections.defaultdict(set)
+        self._last_listed: dict[str, float] = {}
+        for listed in self.lists:
+            for uid in listed.rows:
+                sources[uid].add(listed.place if listed.is_worksheet else listed)
+                self._last_listed[uid] = listed.entry.time
+        groups = collections.defaultdict(list)
+        for uid, own in sources.items():
+            groups[frozenset(own)].append(uid)
+        self.predecessors: dict[str, set[str]] = collections.defaultdict(set)
+        for old, new in itertools.permutations(groups, 2):
+            if old.isdisjoint(new):
+                share_classmates = any(old & one and new & one for one in groups)
+                self._pair(groups[old], groups[new], share_classmates)
+
+    def _pair(self, old: list[str], new: list[str], share_classmates: bool) -> None:
+        """People without common classmates are in different sections, unless they
+        have the same name."""
+        everyone = self.register.people
+        vanished = Index([everyone[u] for u in old if not everyone[u].is_anonymous])
+        for person in (everyone[uid] for uid in new):
+            namesakes = vanished.having(person.names)
+            for other in vanished.by_uid.values() if share_classmates else namesakes:
+                self._suspect(person, other)
+
+    def _suspect(self, person: Person, other: Person) -> None:
+        if (
+            person.is_anonymous
+            or other.row > person.row
+            or not may_be_same(person, other)
+        ):
+            return
+        self.predecessors[person.uid].add(other.uid)
+        if self._last_listed[other.uid] < person.since:
+            self.listed.discard(other.uid)
+
+    def _unite_as_declared(self) -> bool:
+        """Follows the lines of who.csv that have a newcomer's old id and new id.
+        Returns whether there were any."""
+        paths = filter(
+            os.path.exists, (f"{out}/{class_list.WHO}" for out in self.journals)
+        )
+        lines = [
+            line for path in paths for line in spreadsheet.lines(path, {"submission"})
+        ]
+        count = len(self.register.people)
+        for _, cells in lines:
+            old, new = map(self._called, [*cells, "", ""][:2])
+            if old and new and old.uid in self.predecessors.get(new.uid, ()):
+                self.register.unite(new, old)
+        return len(self.register.people) < count
+
+    def _called(self, text: str) -> Person | None:
+        """The name of a Moodle submission ends in its author's number."""
+        matches = self.register.index.find(text, [text])
+        if len(matches) == 1:
+            return matches[0]
+        return self.register.with_number(text.rpartition("_")[2])
+
+    # --- questions ---
+
+    def last(self, place: str) -> ClassList | None:
+        return self.current[place][-1] if place in self.current else None
+
+    def given_for(self, place: str) -> list[ClassList]:
+        return [listed for listed in self.lists if listed.place == place]
+
+    def of_term_at(self, time: float) -> ClassList | None:
+        of_term = self.lists[:1] + self.given_for(self.home)
+        return next((one for one in of_term[::-1] if one.entry.time <= time), None)
+
+    def first_passed_after(self, time: float) -> float:
+        """Returns when a roster first showed who was in the class at this time."""
+        times = (one.entry.time for one in self.lists if one.entry.command != COPIED)
+        return next((passed for passed in times if passed >= time), math.inf)
+
+
+def uids_in(lists: Iterable[ClassList]) -> set[str]:
+    return {uid for listed in lists for uid in listed.rows}
+
+
+def are_of_different_assignments(one: dict[str, str], other: dict[str, str]) -> bool:
+    """Moodle numbers the participants of each assignment differently."""
+    return not one.keys().isdisjoint(other) and one.items().isdisjoint(other.items())

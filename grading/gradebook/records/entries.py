@@ -1,0 +1,87 @@
+"""The entries of a journal. Each is stored as one line of JSON, with its kind."""
+import dataclasses
+from dataclasses import field
+from typing import Any
+
+Fields = dict[str, Any]
+COPIED = "copied"  # as a command: the roster was found as DIR/roster.csv
+
+
+@dataclasses.dataclass
+class Entry:
+    # Unix time. It orders the entries of all journals in a term, so it never falls.
+    time: float = field(default=0, kw_only=True)
+
+
+@dataclasses.dataclass
+class Opened(Entry):
+    """What was known before the journal began, from inputs that are lost."""
+
+    register: Fields = field(default_factory=dict)  # of a class_list.Register
+    teams: dict[str, str] | None = None  # by uid
+    are_terms_teams: bool | None = None  # None: unknown
+    teams_checksum: str = ""  # of the last roster
+    numbers: dict[str, str] = field(default_factory=dict)  # Moodle's, by uid
+    owners: dict[str, str] = field(default_factory=dict)  # uids, by label
+    uploads: Fields = field(default_factory=dict)  # of an uploads.Uploads
+    unchecked_roster: str = ""  # `uploads` has its times, in whatever zone
+    downloads: list[int] = field(default_factory=list)  # that all this came with
+    has_undated_lines: bool = False  # what the instructor made them for is unknown
+
+
+@dataclasses.dataclass
+class Received(Entry):
+    """A download. File names are reused, so its attempts identify it."""
+
+    lab: str
+    labels: list[str]
+    seen: float  # when the grader read it
+    number: int = 0  # from 1; 0: the download that had these attempts is unknown
+    paths: list[str] = field(default_factory=list)
+    # The rest is by label. The attempts to grade, with their attempts.IDENTITY:
+    attempts: dict[str, Fields] = field(default_factory=dict)
+    saved: dict[str, float] = field(default_factory=dict)  # the archive's time
+    file_dates: dict[str, str] = field(default_factory=dict)  # in Moodle's zip
+
+
+@dataclasses.dataclass
+class Listed(Entry):
+    """A roster, which is kept as DIR/rosters/CHECKSUM.csv."""
+
+    checksum: str
+    path: str
+    saved_ns: int  # the file's time; two downloads may have the same bytes
+    command: str  # that was given it
+    download: int = 0  # the number of the one that it came with
+    ends_teams: bool = False  # it answers the doubt about the term's teams
+    # The late rules at that time, as late_rules.Rules.stored() has them.
+    rules: Fields | None = None
+
+
+@dataclasses.dataclass
+class Graded(Entry):
+    """Attempts that have results. If a result is deleted, it does not wait again."""
+
+    labels: list[str]
+
+
+@dataclasses.dataclass
+class Shown(Entry):
+    """The changes of line_memory.Memory. None removes a key."""
+
+    lines: dict[str, Fields | None]
+    people: dict[str, Fields | None]
+
+
+@dataclasses.dataclass
+class Confirmed(Entry):
+    lines: dict[str, Fields | None]  # the facts that they now hold for
+    dismissed: list[str]  # the ids of evidence
+
+
+@dataclasses.dataclass
+class Withdrawn(Entry):
+    download: int
+
+
+KINDS = {kind.__name__.lower(): kind for kind in Entry.__subclasses__()}

@@ -1,0 +1,147 @@
+"""Keeps what has happened in a grading directory, or at the top of a term.
+
+    DIR/journal.jsonl         one line for each entry: entries.py
+        rosters/CHECKSUM.csv  each roster, as it was given
+
+No line is ever changed or removed. Lines are added by replacing the file, so neither a
+kill nor a full disk leaves half an entry, or a download without its roster.
+"""
+import dataclasses
+import json
+import os
+import time
+from pathlib import Path
+from typing import TypeVar
+
+from grading.gradebook.records import earlier
+from grading.gradebook.records.entries import (
+    KINDS,
+    Entry,
+    Listed,
+    Opened,
+    Received,
+    Withdrawn,
+)
+from grading.gradebook.records.grading_dir import ROSTER, checksum
+from grading.support.errors import Fatal
+from grading.support.storage import write_changed, write_whole
+
+FILE, ROSTERS = "journal.jsonl", "rosters"
+RECORDS = (FILE, ROSTERS, *earlier.FILES)  # all that a Journal reads
+RESTORE = "restore it from a backup"
+
+E = TypeVar("E", bound=Entry)
+
+
+class Journal:
+    """Entries count from add() on, and are stored by save(). Its caller must have
+    held grading_dir.writing() since it created the journal."""
+
+    def __init__(self, out: str) -> None:
+        self.out, self.path = out, f"{out}/{FILE}"
+        self.exists = os.path.exists(self.path)
+        self._text = Path(self.path).read_bytes() if self.exists else b""
+        lines = enumerate(self._text.splitlines(), 1)
+        self.entries = [self._parse(*line) for line in lines]
+        self._stored = len(self.entries)
+        self._new_rosters: dict[str, bytes] = {}  # by checksum
+        if not self.exists:
+            self.entries = earlier.entries(out)
+            for entry in self.all(Listed):
+                self._new_rosters[entry.checksum] = Path(out, ROSTER).read_bytes()
+
+    def _parse(self, number: int, line: bytes) -> Entry:
+        try:
+            fields = json.loads(line)
+            return KINDS[fields.pop("kind")](**fields)
+        except (ValueError, TypeError, KeyError, AttributeError):
+            raise Fatal(
+                f"{self.path}:{number} is damaged, or from a later version: {RESTORE}"
+            ) from None
+
+    # --- reading ---
+
+    def all(self, kind: type[E]) -> list[E]:
+        return [entry for entry in self.entries if isinstance(entry, kind)]
+
+    def valid(self, kind: type[E]) -> list[E]:
+        """Leaves out withdrawn downloads, and the rosters that came with them."""
+        withdrawn, entries = set(), []
+        for entry in reversed(self.entries):
+            if isinstance(entry, Withdrawn):
+                withdrawn.add(entry.download)
+            elif isinstance(entry, kind) and download_of(entry) not in withdrawn:
+                entries.append(entry)
+        return entries[::-1]
+
+    @property
+    def opening(self) -> Opened:
+        return next(iter(self.all(Opened)), Opened())
+
+    def downloads(self, lab: str) -> dict[int, Received]:
+        """Returns each download's last entry by number, even if it is withdrawn."""
+        entries = sorted(self.all(Received), key=download_of)
+        return {one.number: one for one in entries if one.number and one.lab == lab}
+
+    def withdrawn(self) -> set[int]:
+        numbers = {entry.download for entry in self.all(Withdrawn)}
+        return numbers - {entry.number for entry in self.valid(Received)}
+
+    def number_for(self, download: Received) -> int:
+        for number, known in self.downloads(download.lab).items():
+            if known.labels == download.labels:
+                return number
+        return max(map(download_of, self.entries), default=0) + 1
+
+    def roster(self, entry: Listed) -> bytes:
+        if entry.checksum in self._new_rosters:
+            return self._new_rosters[entry.checksum]
+        path = Path(self.out, ROSTERS, f"{entry.checksum}.csv")
+        data = path.read_bytes() if path.exists() else b""
+        if checksum(data) != entry.checksum:
+            raise Fatal(
+                f"{path}, a copy of {entry.path}, is missing or edited: {RESTORE}"
+            )
+        return data
+
+    # --- writing ---
+
+    def next_time(self) -> float:
+        return max([time.time(), *(entry.time + 0.001 for entry in self.entries)])
+
+    def add(self, entry: Entry, at: float | None = None) -> None:
+        entry.time = self.next_time() if at is None else at
+        self.entries.append(entry)
+
+    def receive(self, download: Received, at: float | None = None) -> int:
+        """Returns the download's number."""
+        number = self.number_for(download)
+        self.add(dataclasses.replace(download, number=number), at)
+        return number
+
+    def add_roster(self, path: str, command: str, at: float) -> Listed:
+        data = Path(path).read_bytes()
+        entry = Listed(checksum(data), path, os.stat(path).st_mtime_ns, command)
+        self._new_rosters[entry.checksum] = data
+        self.add(entry, at)
+        return entry
+
+    def save(self, until: int | None = None) -> None:
+        """until: the index of the first entry that is not to be stored yet."""
+        lines = [
+            json.dumps({"kind": type(entry).__name__.lower(), **vars(entry)}).encode()
+            for entry in self.entries[self._stored : until]
+        ]
+        if not lines:
+            return
+        for name, data in self._new_rosters.items():
+            write_changed(f"{self.out}/{ROSTERS}/{name}.csv", data)
+        self._text = b"\n".join([*self._text.splitlines(), *lines, b""])
+        write_whole(self.path, self._text)
+        self._stored += len(lines)
+
+
+def download_of(entry: Entry) -> int:
+    if isinstance(entry, Received):
+        return entry.number
+    return entry.download if isinstance(entry, Listed) else 0
