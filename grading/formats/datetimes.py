@@ -21,6 +21,12 @@ from grading.support.errors import Fatal
 
 MONTHS = """january february march april may june july august september october
     november december""".split()
+WEEKDAYS = "monday tuesday wednesday thursday friday saturday sunday".split()
+# Other words that say nothing about the time, in the languages of translations.csv.
+FILLERS = set(
+    """a alle am at by d de del den feira h kl las le nd o of om on ore pm r rd st t th
+    um v à às в г 日 일""".split()
+)
 # Date patterns, applied after month names were replaced, as in #10#.
 DATES = (
     r"(?P<year>\d{4})[-/.] ?(?P<month>\d\d?)[-/.] ?(?P<day>\d\d?)",
@@ -237,6 +243,28 @@ def moment(
             return local(time, written(found.get("zone", ""), time.year, zone))
         except (ValueError, OverflowError):
             continue
+    return None
+
+
+def is_known(word: str) -> bool:
+    words = (pair for one in translations.languages().values() for pair in one.items())
+    days = WEEKDAYS + [day for day, english in words if english == "weekday"]
+    return word in FILLERS or any(day.startswith(word) for day in days)
+
+
+def due_date(
+    text: str, zone: datetime.tzinfo | None, day_first: bool | None = None
+) -> datetime.datetime | None:
+    """Parses a date that a person has typed; without a time, it means 23:59. Unlike
+    moment(), it skips no unknown word, such as AoE."""
+    for full in f"{text} 23:59", text:
+        matches = (form.fullmatch(simple(full)) for form in FORMS)
+        match = next(
+            (one for one in matches if one and "hour" in one.groupdict()), None
+        )
+        if match and (due := moment(full, zone, day_first)):
+            words = re.findall(r"[^\W\d_]+", match.string[: match.start("zone")])
+            return due if all(map(is_known, words)) else None
     return None
 
 

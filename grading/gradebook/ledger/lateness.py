@@ -150,13 +150,15 @@ class LateFile:
 
     def readings(self, text: str) -> str:
         """Returns both meanings of an ambiguous date such as 10/12/2026, or ""."""
-        if end_of(text, self.rules.zone, self.day_first):
+        if datetimes.due_date(text, self.rules.zone, self.day_first):
             return ""
-        times = [end_of(text, self.rules.zone, first) for first in (True, False)]
+        times = [
+            datetimes.due_date(text, self.rules.zone, first) for first in (True, False)
+        ]
         return " or ".join(f"{time:%Y-%m-%d %H:%M}" for time in times if time)
 
     def due_of(self, where: str, text: str) -> datetime.datetime:
-        due = end_of(text, self.rules.zone, self.day_first)
+        due = datetimes.due_date(text, self.rules.zone, self.day_first)
         if due is not None and 1970 < due.year < 3000:
             return due
         example = self.readings(text) or "2026-10-12 23:59"
@@ -172,14 +174,6 @@ def check_rule(where: str, rule: str, cells: dict[str, str]) -> None:
         raise Fatal(
             f'{where}: unknown {scope} rule "{cells["rule"]}"; expected {expected}'
         )
-
-
-def end_of(
-    text: str, zone: datetime.tzinfo | None, day_first: bool | None
-) -> datetime.datetime | None:
-    """Parses a due date. A bare date means 23:59."""
-    end_of_day = datetimes.moment(f"{text} 23:59", zone, day_first)
-    return end_of_day or datetimes.moment(text, zone, day_first)
 
 
 def zone_of(where: str, text: str) -> datetime.tzinfo:

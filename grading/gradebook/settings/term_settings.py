@@ -195,8 +195,7 @@ class Section:
         """A bare date means 23:59."""
         text = str(self.values.get(name, ""))
         found, in_utc = (
-            datetimes.moment(f"{text} 23:59", each) or datetimes.moment(text, each)
-            for each in (zone, datetime.timezone.utc)
+            datetimes.due_date(text, each) for each in (zone, datetime.timezone.utc)
         )
         if not found or not in_utc or not 1970 < found.year < 3000:
             self.refuse(name, f'"{text}" is not a date; write it as "2026-10-12 23:59"')
