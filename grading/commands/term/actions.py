@@ -8,12 +8,13 @@ from pathlib import Path
 
 from grading.commands.term import correction, editions, grades, publish, scheme
 from grading.commands.term import upgrade as upgrades
-from grading.commands.term import website
+from grading.commands.term import website, weights
 from grading.commands.term.editions import Edition
 from grading.commands.usage import COMMAND
 from grading.formats import datetimes
 from grading.gradebook.ledger import class_scores, lateness, point_files
 from grading.gradebook.records import attempts, grading_dir
+from grading.gradebook.scoring.points import number
 from grading.gradebook.settings import term_settings
 from grading.gradebook.settings.term_settings import FILE, Term, nearest
 from grading.grader.intake.lab_releases import TOP
@@ -159,13 +160,15 @@ def describe(term: Term, edition: Edition) -> None:
         parts = ", ".join(publish.parts_of(deadline, edition))
         terminal.say(
             f"lab {deadline.name}: due {datetimes.said(deadline.due)}; parts {parts}; "
-            f"weight {deadline.weight:g}; points {publish.worth(deadline, edition)}"
+            f"weight {number(weights.of_deadline(deadline, edition))}; "
+            f"points {publish.worth(deadline, edition)}"
         )
 
 
 def conclude(term: Term) -> None:
     """Announces changed grades, and published files that are out of date."""
     grades.refresh(term)
+    terminal.say(weights.warning(term))
     for path, words in publish.stale(term):
         terminal.say(f"{path} is out of date: run {COMMAND} term {words}")
 

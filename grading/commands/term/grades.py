@@ -4,7 +4,7 @@ from argparse import Namespace
 from pathlib import Path
 
 from grading.commands import dispatch, doctor, explain, export, replay, report
-from grading.commands.term import correction, editions
+from grading.commands.term import correction, editions, weights
 from grading.commands.usage import COMMAND
 from grading.formats.people import Person
 from grading.gradebook.exports import course_systems
@@ -34,8 +34,9 @@ def check_corrected(deadline: Deadline) -> None:
         )
 
 
-def books_of(term: Term, ledger: Ledger) -> dict[str, Book]:
-    return {book.name: book for book in ledger.graded_books(term.deadlines)}
+def table_of(term: Term, ledger: Ledger) -> Table:
+    books = {book.name: book for book in ledger.graded_books(term.deadlines)}
+    return Table(term, ledger, books, weights.of_term(term))
 
 
 def refresh_deadline(ledger: Ledger, deadline: Deadline) -> None:
@@ -61,7 +62,7 @@ def refresh(term: Term, done: Deadline | None = None) -> None:
             terminal.say(f"lab {name}: its grades were not checked: {message}")
         has_table = (term.top / changes.FILE).exists()
         if has_table and not failed:
-            Table(term, ledger, books_of(term, ledger)).publish()
+            table_of(term, ledger).publish()
 
 
 def unique_name(book: Book, person: Person) -> str:
@@ -146,7 +147,7 @@ def examine(term: Term, args: Namespace) -> int:
 
 def explain_all(term: Term, student: str) -> int:
     ledger = Ledger(str(term.top))
-    term_table = Table(term, ledger, books_of(term, ledger))
+    term_table = table_of(term, ledger)
     for uid in decisions.uids_of(list(term_table.books.values()), "explain", student):
         for book in term_table.books.values():
             explain.say(book, uid)
@@ -162,9 +163,10 @@ def joined(term: Term, listed: str | None) -> Table:
     """Validates all deadlines and builds the table, without writing."""
     for deadline in graded(term.deadlines):
         check_corrected(deadline)
-    ledger = Ledger(str(term.top), Given(listed))
-    books = {name: book.checked() for name, book in books_of(term, ledger).items()}
-    return Table(term, ledger, books)
+    term_table = table_of(term, Ledger(str(term.top), Given(listed)))
+    for book in term_table.books.values():
+        book.checked()
+    return term_table
 
 
 def has_other_teams(new_list: ClassList, book: Book) -> bool:
@@ -194,6 +196,7 @@ def table(term: Term, args: Namespace) -> int:
         term_table = joined(term, args.roster)
         publish(term_table)
     print(term_table.text())
+    terminal.say(*term_table.sources(), weights.warning(term))
     for book in term_table.books.values():
         changes.of_deadline(book)
     term_table.publish()
@@ -211,6 +214,23 @@ def why_no_total(term_table: Table, system: str, listed: str | None) -> str:
     return ""
 
 
+def refuse_worksheet_of_a_lab(ledger: Ledger) -> None:
+    """Importing the total with it would replace that lab's grades."""
+    new = ledger.new
+    if new is None or not new.is_worksheet:
+        return
+    names = [
+        deadline.name
+        for deadline in ledger.deadlines
+        if new.numbers.items() & ledger.enrollment.numbers[deadline.out].items()
+    ]
+    if names or any(row.time for row in new.students):
+        raise Fatal(
+            f"{new.path} is the worksheet of a lab, not of the total: pass it to "
+            f"`{COMMAND} export {names[0] if names else 'DEADLINE'} moodle`"
+        )
+
+
 def export_all(term: Term, args: Namespace, system: str) -> int:
     """Exports each graded deadline, and the total once all are graded."""
     if system not in course_systems.SYSTEMS:
@@ -220,6 +240,7 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
     top = str(term.top)
     with grading_dir.writing(top):
         term_table = joined(term, args.roster)
+        refuse_worksheet_of_a_lab(term_table.ledger)
         for book in term_table.books.values():
             export.check(book, system)
         no_total = why_no_total(term_table, system, args.roster)
@@ -235,5 +256,6 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
         else:
             totals = term_table.totals()
             print(*course_systems.fill(system, top, totals, args.column))
+            terminal.say(*term_table.sources(), weights.warning(term))
             term_table.publish(system)
     return 0

@@ -12,10 +12,11 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from grading.commands.term import editions, scheme
+from grading.commands.term import editions, scheme, weights
 from grading.commands.term.editions import Edition
 from grading.formats import datetimes
 from grading.gradebook.exports.github import cell
+from grading.gradebook.scoring.points import number as rounded
 from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.support import disk_space, record, shares, suites, workbench
 from grading.support.errors import Fatal
@@ -50,7 +51,8 @@ def announcement(term: Term, edition: Edition) -> str:
     """Returns the term's dates and rules, in Markdown."""
     rows = [
         f"| lab {deadline.name} | {', '.join(parts_of(deadline, edition))} | "
-        f"{datetimes.said(deadline.due)} | {cell(worth(deadline, edition))} |"
+        f"{datetimes.said(deadline.due)} | {cell(worth(deadline, edition))} | "
+        f"{rounded(weights.of_deadline(deadline, edition))} |"
         for deadline in term.deadlines_of(term.labs[edition.name])
     ]
     rules = term.late.sentences()
@@ -63,8 +65,8 @@ def announcement(term: Term, edition: Edition) -> str:
         [
             f"Course: {cell(term.name)}",
             "",
-            "| hand in | parts | due | points |",
-            "|---|---|---|---|",
+            "| hand in | parts | due | points | weight among the labs |",
+            "|---|---|---|---|---|",
             *rows,
             "",
             " ".join(rules),

@@ -294,8 +294,6 @@ class ImportFile:
             self._remark(ZEROS, grade)
         elif cell != value and self._may_be_charged(grade):
             self._remark(DEDUCTED, grade, number(parse_number(cell)))
-        if self.system.update_warning and cell:
-            self._remark(self.system.update_warning, grade)
         if self.system.zero_warning and not parse_number(points):
             self._remark(self.system.zero_warning, grade)
 
@@ -326,6 +324,8 @@ class ImportFile:
             if lab_maximum != column_maximum
         ]
         messages += self._missing_rows()
+        if self.rows and self.system.advice:
+            messages.append(self.system.advice)
         for message, names in self.remarks.items():
             messages.append(f"{message}: {terminal.listing(names)}")
         if any(self.sheet.maximum(row) == 0 for row in self.rows):
@@ -418,9 +418,10 @@ def fill(name: str, out: str, book: Book, wanted: str = "") -> list[str]:
     say(sheet.remark or f'lab {book.name}: the points go to the column "{sheet.title}"')
     is_older = os.path.exists(path) and class_list.entry.time < os.path.getmtime(path)
     if not import_file.is_new_download or is_older:
+        command = "term export" if book.lab == TOTAL else f"export {book.name}"
         say(
-            "the roster is older than the last export: pass a newer one "
-            "with --roster, or points entered by hand since then will be "
+            "the roster is older than the last export: pass a newer one to "
+            f"`{command} {name}`, or points entered by hand since then will be "
             "overwritten"
         )
     for message in import_file.messages():

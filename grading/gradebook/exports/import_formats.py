@@ -23,7 +23,7 @@ class System(typing.NamedTuple):
     has_late_policy: bool = False  # it may deduct from the points that it imports
     team_warning: str = ""  # about teammates with different points
     zero_warning: str = ""  # about students with 0 points
-    update_warning: str = ""  # about students who already had points
+    advice: str = ""  # for each import
 
     def ignores(self, title: str) -> bool:
         if not self.ignored_titles:
@@ -68,7 +68,7 @@ SYSTEMS = {
         is_worksheet=True,
         zero_warning="the newest versions of Moodle do not import 0 points: enter "
         "them by hand if they are missing there",
-        update_warning="these students have points in Moodle, which may skip them "
+        advice="Moodle may skip rows of the file "
         'unless you tick "Allow updating records that have been modified '
         'more recently in Moodle than in the spreadsheet"',
     ),

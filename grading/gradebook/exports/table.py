@@ -5,6 +5,8 @@ been graded and that the student is not excused from. Work that was not handed
 in counts as 0. If work is there and has no points yet, the total is unknown.
 """
 import dataclasses
+import datetime
+import os
 
 from grading.formats import datetimes
 from grading.formats.people import Person
@@ -26,6 +28,7 @@ from grading.results.results import Result
 from grading.support import terminal
 from grading.support.storage import write_whole
 
+SOURCES = "the total rests on these downloads, and lacks later changes in the LMS:"
 NOT_CHARGED = (
     "Canvas may deduct for late work: import the lab's points, and export again with a "
     "new gradebook; if it has deducted all, set the total to 0"
@@ -65,8 +68,15 @@ def doubt_of_grades(row: Row) -> str:
 
 
 class Table:
-    def __init__(self, term: Term, ledger: Ledger, books: dict[str, Book]) -> None:
-        """books: the graded deadlines, by name."""
+    def __init__(
+        self,
+        term: Term,
+        ledger: Ledger,
+        books: dict[str, Book],
+        weights: dict[str, float],
+    ) -> None:
+        """books: of the graded deadlines, and weights: of all, by name."""
+        self.weights = weights
         self.term, self.ledger, self.books = term, ledger, books
         self.roster = Roster(ledger.home, ledger.enrollment, Opened(), [Teams({})])
         self.most = {
@@ -107,12 +117,8 @@ class Table:
 
     def _weights(self, grades: dict[str, Grade]) -> dict[str, float]:
         """A deadline counts if it is graded and weighted, and not excused."""
-        weights = {}
-        for deadline in self.term.deadlines:
-            grade = grades.get(deadline.name)
-            if grade is not None and deadline.weight and not grade.excused:
-                weights[deadline.name] = deadline.weight
-        return weights
+        counted = (name for name, grade in grades.items() if not grade.excused)
+        return {name: self.weights[name] for name in counted if self.weights[name]}
 
     def _total(
         self, person: Person, grades: dict[str, Grade], weights: dict[str, float]
@@ -150,7 +156,7 @@ class Table:
         return [
             deadline.name
             for deadline in self.term.deadlines
-            if deadline.weight and deadline.name not in self.books
+            if self.weights[deadline.name] and deadline.name not in self.books
         ]
 
     # --- showing the rows ---
@@ -171,6 +177,26 @@ class Table:
         total = f"{number(row.total, '?')} %"
         return f"{row.person.name}, {label}: ({weighted_sum}) / {weights} = {total}"
 
+    def source_of(self, book: Book) -> str:
+        """Names the last download and roster, with the times of their arrival."""
+        inputs = [
+            (one.paths[0], one.seen) for one in book.received.arrivals if one.paths
+        ][-1:]
+        if sheet := book.people.sheet:
+            inputs.append((sheet.path, sheet.entry.time or sheet.entry.saved_ns / 1e9))
+        names = [
+            f"{os.path.basename(path)} "
+            f"({datetime.datetime.fromtimestamp(time, self.term.zone):%F %R})"
+            for path, time in inputs
+        ]
+        return " and ".join(names) or "an unrecorded download"
+
+    def sources(self) -> list[str]:
+        lines = [
+            f"  lab {name}: {self.source_of(book)}" for name, book in self.books.items()
+        ]
+        return [SOURCES, *lines] if lines else []
+
     def titles(self) -> list[str]:
         labs = [
             gradebook.column(f"lab {deadline.name}", self.most.get(deadline.name))
@@ -187,7 +213,9 @@ class Table:
         return [*points, row.total, row.free_days]
 
     def text(self) -> str:
-        weights = [number(deadline.weight) for deadline in self.term.deadlines]
+        weights = [
+            number(self.weights[deadline.name]) for deadline in self.term.deadlines
+        ]
         rows = [terminal.Row("weight", [*weights, "", ""])]
         for row in self.rows.values():
             cells = [number(value) for value in self.values(row)]
@@ -222,7 +250,7 @@ class Table:
             title = f"lab {name}: not graded yet"
         return (
             f"<tr><td>{title}</td><td>{datetimes.said(deadline.due)}</td>"
-            f"{class_page.number_cell(deadline.weight)}</tr>"
+            f"{class_page.number_cell(self.weights[deadline.name])}</tr>"
         )
 
     def page(self) -> bytes:

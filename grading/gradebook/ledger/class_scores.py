@@ -262,7 +262,7 @@ class Ledger:
         books = self.graded_books(earlier)
         used = free_days.in_term([other.checked() for other in books])
         graded = {other.name for other in books}
-        skipped = [d.name for d in earlier if d.weight and d.name not in graded]
+        skipped = [d.name for d in earlier if d.weight != 0 and d.name not in graded]
         for person in people:
             if skipped:
                 used.unsure.setdefault(person.uid, f"lab {skipped[0]}: grade it first")

@@ -19,7 +19,7 @@ from grading.support.text import clean
 from handout import assignments, tree
 
 FILE = "course.toml"
-FORMAT = 1  # the format version of the term's directory
+FORMAT = 2  # of course.toml. In format 1, each deadline's default weight is 1.
 REVEAL = ("names", "points", "all")  # of hidden tests; the default first
 NUMBER_MAX = 10_000
 WEEKS_MAX = 53
@@ -56,7 +56,7 @@ class Deadline:
     key: str  # the key of its table in course.toml
     parts: list[str]  # empty: all parts
     due: datetime.datetime
-    weight: float
+    weight: float | None  # None: the default; see commands/term/weights.py
     column: str
     manual: dict[str, float]  # the maximum of each item
 
@@ -86,6 +86,7 @@ class Term:
     labs: dict[str, Assignment] = dataclasses.field(default_factory=dict)
     # The earliest first.
     deadlines: list[Deadline] = dataclasses.field(default_factory=list)
+    format: int = FORMAT
     start: datetime.date | None = None  # a day in week 1
     weeks: dict[int, OwnWeek] = dataclasses.field(default_factory=dict)
 
@@ -236,7 +237,7 @@ def deadline_of(term: Term, lab: Assignment, name: str, table: Section) -> Deadl
         table.key,
         table.texts("parts"),
         table.moment("due", term.zone),
-        table.number("weight", 1),
+        table.number("weight") if "weight" in table.values else None,
         table.text("column", ""),
         {item: manual.number(item) for item in manual.values},
     )
@@ -293,10 +294,10 @@ def add_schedule(term: Term, table: Section) -> None:
 
 def read(top: Path) -> Term:
     table = parse(top / FILE)
-    if table.number("format", FORMAT) != FORMAT:
+    if table.number("format", FORMAT) not in range(1, FORMAT + 1):
         table.refuse(
             "format",
-            f"this release reads format = {FORMAT}; a "
+            f"this release reads formats 1 to {FORMAT}; a "
             "higher format needs a newer release of the course",
         )
     table.allow("format", "name", "zone", "start", "late", "lab", "week")
@@ -307,7 +308,9 @@ def read(top: Path) -> Term:
         zone = datetimes.zone_of(zone_name)
     except Fatal as error:
         table.refuse("zone", str(error))
-    term = Term(top, table.text("name"), zone, Rules(zone))
+    term = Term(
+        top, table.text("name"), zone, Rules(zone), format=table.whole("format")
+    )
     late = table.table("late").allow(*SETTINGS)
     for key in late.values:
         most, whole, words = SETTINGS[key]

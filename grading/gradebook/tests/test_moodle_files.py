@@ -438,3 +438,17 @@ def test_a_new_address_withholds_the_total(term, remedy):
     total = moodle.totals("worksheet-total").get("kim.lee")
     assert total == (None if remedy == "confirm" else 100)
     assert "left out" not in moodle.output
+
+
+# --- the term's total --------------------------------------------------------
+
+
+def test_the_total_is_not_written_into_a_labs_worksheet(term):
+    moodle = Assignment(term, "5.1/plain", "02-02")
+    moodle.grade()
+    before = term.files()
+    moodle.run("term", "export", "moodle", *moodle.roster("worksheet-1"), refused=True)
+    assert "export 1-a moodle" in moodle.output and term.files() == before
+    assert moodle.exported() == SECTIONS[0] | SECTIONS[1]
+    sources = r"rests on .* lab 1-a: download.zip \(.*\) and worksheet-1.csv"
+    assert re.search(sources, moodle.run("term", "table"))

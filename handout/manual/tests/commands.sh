@@ -25,7 +25,7 @@ in_handout() {
 
 # Writes the manual's example course.toml, for lab 1 only.
 settle() {
-    sed -n '/^format = 1/,/^\[lab.2\]/{/^\[lab.2/d;p}' \
+    sed -n '/^format = 2/,/^\[lab.2\]/{/^\[lab.2/d;p}' \
         "$course/docs/teach/term.md" >course.toml
 }
 

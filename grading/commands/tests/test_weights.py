@@ -1,0 +1,35 @@
+"""Tests the default weights of a lab's deadlines."""
+import pytest
+
+from grading.commands.term import editions, publish
+from grading.gradebook.settings import term_settings
+from grading.gradebook.tests.stored_term import StoredTerm
+
+SETTINGS = """format = {}
+name = "T"
+zone = "UTC"
+[lab.1.deadline.a]
+parts = ["I"]
+due = "2020-10-24"
+[lab.1.deadline.b]
+parts = ["II", "III"]
+due = "2020-10-31"
+"""
+
+
+@pytest.mark.parametrize(
+    "number, weight, total", [(1, "1", "50"), (2, "0.33", "33.33")]
+)
+def test_only_a_new_term_weighs_deadlines_by_points(
+    scratch, monkeypatch, number, weight, total
+):
+    with StoredTerm(scratch) as term:
+        monkeypatch.setattr(editions, "latest", lambda *_: term.edition)
+        term.write("course.toml", SETTINGS.format(number))
+        for deadline, passes in ("1-a", "one two"), ("1-b", "none"):
+            upload = 1, "Ann Ames", 901, "2020-10-20 12:00:00 Z", passes
+            term.run(deadline, term.download([upload]))
+        assert ("as a whole lab" in term.run("term", "table")) == (number == 1)
+        assert term.rows("term.csv")[0]["percent"] == total
+        told = publish.announcement(term_settings.read(term.top), term.edition)
+        assert f"| 40 | {weight} |" in told
