@@ -286,6 +286,7 @@ class ImportFile:
         self._warn_of_change(grade, row, points)
         row[self.sheet.column] = points
         self.rows.append(row)
+        self.book.with_row.add(grade.person.uid)
         self.scales.add((score.most, self.sheet.maximum(row) or score.most))
 
     def _warn_of_change(self, grade: Grade, row: list[str], points: str) -> None:

@@ -3,12 +3,13 @@ reports, which a course system hands out.
 
 A course system matches a report to its student by the file or directory name,
 which must be the same as in the system's download. A report has its authors' code, so
-one that could reach anyone else is left out.
+one that could reach anyone else is left out. So is one that was returned before.
 """
 import collections
 import contextlib
 import html
 import io
+import itertools
 import os
 import re
 import sys
@@ -16,10 +17,13 @@ import tarfile
 import time
 import typing
 import zipfile
+from pathlib import Path
 
 from grading.formats.file_tree import JOIN, SOURCE, first
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists import team_names
+from grading.gradebook.records import grading_dir
+from grading.gradebook.records.entries import Returned
 from grading.gradebook.reports import doubts, outcomes, student_page
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.points import Score
@@ -27,7 +31,7 @@ from grading.results import hidden_tests
 from grading.results.results import Result
 from grading.support import terminal
 from grading.support.storage import write_whole
-from grading.support.text import clean
+from grading.support.text import clean, plural
 
 NAMED_MAX = 10  # tests in a comment
 
@@ -236,28 +240,59 @@ def shared_uploads(system: str, book: Book) -> set[int]:
     return {upload for upload, some in teams.items() if upload and len(some) > 1}
 
 
-def collect(system: str, book: Book) -> tuple[dict[str, bytes], dict[str, list[str]]]:
-    """Returns the zip's files by path, and the pages that are left out by reason."""
-    files: dict[str, bytes] = {}
-    left_out = collections.defaultdict(list)
-    shared = shared_uploads(system, book)
-    for result, score in book.scored:
-        if is_withheld(book, result, score):
-            continue  # the export lists these students with their doubts
-        if is_in_another_section(book, result):
-            continue
-        page = f"{result.name}.html"
-        if result.upload in shared or would_reach_teammates(
+class Reports:
+    """Collects the reports that are to be returned."""
+
+    def __init__(self, system: str, book: Book) -> None:
+        self.system, self.book = system, book
+        self.files: dict[str, bytes] = {}  # by their paths in the zip
+        self.left_out: dict[str, list[str]] = collections.defaultdict(list)  # by reason
+        self.unchanged = 0
+        self.entry = Returned(system, {})
+        self.shared = shared_uploads(system, book)
+        self.returned: dict[str, str] = {}
+        for entry in book.received.journal.all(Returned):
+            self.returned |= entry.reports if entry.system == system else {}
+
+    def add(self, result: Result, score: Score) -> None:
+        """If a student's points have not reached the LMS, neither has the report."""
+        system, book, page = self.system, self.book, f"{result.name}.html"
+        uids = sorted(grade.person.uid for grade in book.members[result.name])
+        content = [result.label, uids, book.reveal, sentences(book, result, score)]
+        checksum = grading_dir.checksum(ascii(content).encode())
+        if self.returned.get(page) == checksum and book.with_row.isdisjoint(uids):
+            self.unchanged += 1
+        elif result.upload in self.shared or would_reach_teammates(
             system, book, result, score
         ):
-            left_out["teammates would see them"].append(page)
+            self.left_out["teammates would see them"].append(page)
         elif own := report_files(system, book, result, score):
-            files |= own
+            self.files |= own
+            self.entry.reports[page] = checksum
         else:
-            left_out[
-                NO_ADDRESS.get(system, "their uploads' names or formats do not fit")
-            ].append(page)
-    return files, left_out
+            reason = NO_ADDRESS.get(
+                system, "their uploads' names or formats do not fit"
+            )
+            self.left_out[reason].append(page)
+
+
+def collect(system: str, book: Book) -> Reports:
+    """The export lists the withheld students with their doubts."""
+    collected = Reports(system, book)
+    for result, score in book.scored:
+        if not is_withheld(book, result, score) and not is_in_another_section(
+            book, result
+        ):
+            collected.add(result, score)
+    return collected
+
+
+def set_aside(path: Path, directory: Path) -> None:
+    """Keeps the last zip, in case it was not uploaded."""
+    if path.exists():
+        directory.mkdir(exist_ok=True)
+        names = (directory / f"{path.stem}-{n}.zip" for n in itertools.count(1))
+        path.rename(next(name for name in names if not name.exists()))
 
 
 def may_be_misread(book: Book, paths: typing.Iterable[str]) -> bool:
@@ -275,8 +310,16 @@ def may_be_misread(book: Book, paths: typing.Iterable[str]) -> bool:
 
 def reports(system: str, out: str, book: Book) -> list[str]:
     path = os.path.join(out, "export", f"{system}-reports.zip")
-    files, left_out = collect(system, book)
-    for reason, pages in left_out.items():
+    collected = collect(system, book)
+    files = collected.files
+    if not collected.returned.keys() <= collected.entry.reports.keys():
+        set_aside(Path(path), Path(out, "returned"))
+    if collected.unchanged:
+        say(
+            f"not returned again: {plural(collected.unchanged, 'unchanged report')}; "
+            f"the earlier zips are in {out}/returned/"
+        )
+    for reason, pages in collected.left_out.items():
         say(
             f"reports are left out, since {reason}; send them yourself from "
             f"{book.out}/pages/: {terminal.listing(pages)}"
@@ -296,4 +339,6 @@ def reports(system: str, out: str, book: Book) -> list[str]:
         for name, data in files.items():
             archive.writestr(name, data)
     write_whole(path, packed.getvalue())
+    book.received.journal.add(collected.entry)
+    book.received.journal.save()
     return [path]

@@ -63,6 +63,7 @@ class Book:
     # By uid, late work in a term that leaves the penalty to Canvas: the share of the
     # maximum that an export found there. None: the points have not arrived yet.
     charged: dict[str, float | None] = dataclasses.field(default_factory=dict)
+    with_row: set[str] = dataclasses.field(default_factory=set)  # in that export
     fits: bool = True  # some submission matches the class list
     reveal: str = term_settings.REVEAL[0]
 

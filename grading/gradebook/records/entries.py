@@ -80,6 +80,14 @@ class Confirmed(Entry):
 
 
 @dataclasses.dataclass
+class Returned(Entry):
+    """The reports in an export."""
+
+    system: str
+    reports: dict[str, str]  # a checksum of what each one says, by its page's name
+
+
+@dataclasses.dataclass
 class Withdrawn(Entry):
     download: int
 
