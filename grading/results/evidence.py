@@ -16,21 +16,19 @@ NEEDS_RELEASE = (
     "the handout's release is not installed: grade it in a clone of the course's "
     "repository, or accept the installed release with --release checkout"
 )
-NEEDS_UPDATE = (
-    "it was written for the release before the upgrade, and does not fit the new "
-    "one: ask for a new upload after `make update`, or set its total in overrides.csv"
+MISFIT = "{}: ask for a new upload, or set the missing points in overrides.csv"
+NEEDS_UPDATE = MISFIT.format(
+    "it does not fit the upgraded release without `make update`"
 )
-OBSTACLE = (
-    "the submission could not be read or built here: remove the cause that its note "
-    "names, and grade it again"
+HIDDEN_TEST = MISFIT.format("a hidden test does not build")
+NO_RESULT = (
+    "{}: grade it again; if that does not help, set the part's points in overrides.csv"
 )
-HIDDEN_TEST = "a hidden test does not build: set its points in overrides.csv"
-UNJUDGED = "some tests could not be judged: grade it again"
-RAISED = "overrides have raised a part whose checks were left out: grade it again"
-UNCHECKED = (
-    "a result of {step} is missing, since {why}: grade it again; if that does not "
-    "help, set the part's points in overrides.csv, or grade it with --{option} none"
+OBSTACLE = NO_RESULT.format(
+    "the submission could not be read or built here (see its note)"
 )
+UNJUDGED = NO_RESULT.format("some tests could not be judged")
+RAISED = NO_RESULT.format("overrides have raised a part whose checks were left out")
 
 # Whether an outcome with this word earns its test's points; None: unknown.
 EARNS = {"pass": True, "fail": False, "not run": False, "infrastructure": None}
@@ -84,7 +82,8 @@ def why_omitted(omission: Omission) -> str:
         return RAISED
     step = Step[omission.step]
     option = "memory" if step is Step.MEMORY else "search"
-    return UNCHECKED.format(step=step.value, why=omission.why, option=option)
+    fact = f"a result of {step.value} is missing, since {omission.why}"
+    return f"{NO_RESULT.format(fact)}, or grade it with --{option} none"
 
 
 def of_tests(result: Result, set_points: Mapping[str, float]) -> Iterator[Gap]:

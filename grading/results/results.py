@@ -179,8 +179,8 @@ class Result:
     @property
     def by_hand(self) -> bool:
         """Whether the attempt did not come from a course system."""
-        if self.late is not None:
-            return False
+        if self.late is not None or "_assignsubmission_" in self.path:
+            return False  # Moodle's default group has no number
         return not any((self.uploaded, self.id, self.keys, self.upload))
 
     @property

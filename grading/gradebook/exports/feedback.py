@@ -169,13 +169,13 @@ def is_moodle_group_work(book: Book) -> bool:
     return book.people.sheet is not None and book.people.sheet.has_teams
 
 
-def has_same_group(book: Book, result: Result) -> bool:
-    """Moodle gives a group's report to its present members."""
-    assert book.people.sheet is not None
-    rows, members = book.people.sheet.rows, book.rated(result).attempt.members
+def present_group(book: Book, result: Result) -> str | None:
+    """Moodle gives a group's report to its present members. Returns the key of the
+    authors' group, unless they have several or it has other members."""
+    rows, members = book.people.rows, book.rated(result).attempt.members
     groups = {team_names.key_of(rows[uid].team) for uid in members if uid in rows}
     now = {uid for uid, row in rows.items() if team_names.key_of(row.team) in groups}
-    return len(groups) == 1 and now <= set(members)
+    return groups.pop() if len(groups) == 1 and now <= set(members) else None
 
 
 def moodle_directories(book: Book, result: Result) -> list[str]:
@@ -184,9 +184,11 @@ def moodle_directories(book: Book, result: Result) -> list[str]:
     if not is_moodle_group_work(book):
         people = [grade.person for grade in team if grade.person.number]
         return [f"{one.name.translate(MOODLE_NAMES)}_{one.number}" for one in people]
-    paths = [rated.attempt.result.path for rated in team[0].attempts]
+    group = present_group(book, result)
+    attempts = [rated.attempt for rated in team[0].attempts]
+    paths = [one.result.path for one in attempts if one.group in ("", group)]
     names = {m[2]: m[1] for m in map(MOODLE_DIRECTORY.search, paths) if m}
-    return list(names.values()) if has_same_group(book, result) else []
+    return list(names.values()) if group is not None else []
 
 
 def report_files(

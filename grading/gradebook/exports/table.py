@@ -20,6 +20,7 @@ from grading.gradebook.records.attempts import Attempts
 from grading.gradebook.records.entries import Opened
 from grading.gradebook.reports import changes, class_page, gradebook, markup
 from grading.gradebook.reports.markup import escaped
+from grading.gradebook.scoring.doubts import OTHER_GRADE
 from grading.gradebook.scoring.grades import Attempt, Doubt, Grade, Rated
 from grading.gradebook.scoring.points import Score, number
 from grading.gradebook.settings.late_rules import Rules
@@ -315,11 +316,8 @@ class Table:
             if not cell and self.books[name].charged.get(row.person.uid, 0) is None:
                 return f"lab {name}: {NOT_CHARGED}"
             if cell:
-                return (
-                    f'lab {name}: the roster has "{cell}": enter '
-                    'that total or "excused" in overrides.csv, or empty '
-                    "the cell"
-                )
+                fact = f'lab {name}: the roster has "{cell}"'
+                return OTHER_GRADE.format(fact=fact, then="or empty the cell")
         return ""
 
     def totals(self) -> Book:

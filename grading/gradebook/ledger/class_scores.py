@@ -158,7 +158,8 @@ class Ledger:
 
     def _check_same_class(self, old: ClassList, new: ClassList) -> None:
         is_section = new.is_worksheet and new.entry.download
-        if is_section or not new.rows.keys().isdisjoint(self._listed_before):
+        may_be_known = self._listed_before | self.enrollment.predecessors.keys()
+        if is_section or not may_be_known.isdisjoint(new.rows):
             return
         place = new.place if old.place == new.place else self.home
         if Path(place, ROSTER).exists() and Ledger(self.home).fits():

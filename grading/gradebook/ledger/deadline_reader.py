@@ -138,6 +138,7 @@ class DeadlineReader:
             copy.late = True if stamp.is_late else result.late
         owners, members = self.credits[result.label]
         attempt = Attempt(copy, result.label, uids(owners), uids(members))
+        attempt.group = self.people.group_of.get(result.label, "")
         attempt.by_hand = result.by_hand and stamp == Stamp()
         seconds = self.uploads.first_download(result)
         attempt.downloaded = datetime.datetime.fromtimestamp(seconds).astimezone()

@@ -11,6 +11,7 @@ from grading.formats.columns import Word
 from grading.gradebook.ledger.authors import authors_of
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists.class_list import ClassList
+from grading.gradebook.scoring.doubts import REOPENED
 from grading.gradebook.scoring.grades import Attempt, Decision, Doubt
 
 CLOCK = (
@@ -26,10 +27,6 @@ REMOVED = (
     "the roster shows no submission, but one was graded: pass a newer roster. If it "
     "was removed: set the total to 0 or leave it, and `confirm`"
 )
-REOPENED = (
-    "the attempt was reopened, and no download had the earlier one: grade that by "
-    "hand, or `confirm`"
-)
 TEAMS = (
     "the teams are those of the term's roster, but {fact}: pass `report` this "
     "deadline's teams, or a roster without teams; or `confirm` one student"
@@ -38,8 +35,8 @@ PERSONAL = "their members have handed in under their own names"
 UNCONFIRMED = "an entry gives points to one, and none has handed in work"
 TEAMS_ID = "the term's teams"
 REGROUPED = (
-    "the teams have changed, and {submission} counts for {names}: if others handed it "
-    "in, name them all in who.csv; when all teams are right, `confirm` one student"
+    "the teams have changed; {}: if others handed it in, name them all in who.csv; "
+    "when all teams are right, `confirm` one student"
 )
 NEWCOMER = (
     "may be {names} with a new address or name: if so, add {lines} to who.csv; if not, "
@@ -163,12 +160,14 @@ def of_regrouping(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
         uploads = max(1, len(book.uploads.stamps.get(label, ())))
         ids[label] = f"{label} x{uploads} regrouped: {', '.join(sorted(uids))}"
     evidence = tuple(ids.values())
+    credits = collections.defaultdict(set)  # by uid
     for attempt in attempts:
         if attempt.label in ids and ids[attempt.label] not in book.memory.dismissed:
             names = names_of(book, attempt.members, " and ")
-            text = REGROUPED.format(submission=attempt.result.name, names=names)
-            doubt = Doubt(text, evidence=evidence)
-            yield from ((uid, doubt) for uid in regrouped[attempt.label])
+            for uid in regrouped[attempt.label]:
+                credits[uid].add(f"{attempt.result.name} counts for {names}")
+    for uid, texts in credits.items():
+        yield uid, Doubt(REGROUPED.format("; ".join(sorted(texts))), evidence=evidence)
 
 
 def of_newcomers(

@@ -33,7 +33,10 @@ class Teams:
 
     def of(self, uid: str) -> frozenset[str]:
         """Returns the person and the teammates."""
-        return self._members.get(team_names.key_of(self.name_of(uid)), frozenset([uid]))
+        return self.called(self.name_of(uid)) or frozenset([uid])
+
+    def called(self, name: str) -> frozenset[str]:
+        return self._members.get(team_names.key_of(name), frozenset())
 
     def after(self, listed: ClassList) -> "Teams":
         new = cells_of(listed)
@@ -94,6 +97,8 @@ def regrouped(own: Teams, others: list[Teams], members: set[str]) -> set[str]:
         if other.of(uid) != own.of(uid)
         if other.since > own.since or other.name_of(uid)
     ]
+    namesakes = (other.called(own.name_of(min(members))) for other in others)
+    changed += [team for team in namesakes if team and team.isdisjoint(members)]
     return members.union(*changed) if changed else set()
 
 

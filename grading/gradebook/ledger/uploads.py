@@ -138,7 +138,7 @@ class Stamper:
         self.uploads = uploads
         self.clock = clock
         self.results: dict[str, Result] = {}  # by label, as they were seen so far
-        self.group_of: dict[str, str] = {}  # by label
+        self.members_of: dict[str, list[str]] = {}  # by label, if it is a group's
         self.by_owner: dict[str, list[Result]] = collections.defaultdict(list)
         self.by_group: dict[str, list[Result]] = collections.defaultdict(list)
         self.last = Received("", [], 0)
@@ -152,7 +152,7 @@ class Stamper:
         if label not in self.results:
             own = self.results[label] = copy.copy(result)
             own.seen = Seen(result.seen.first, 0)
-            self.group_of[label] = group
+            self.members_of[label] = owners if group else []
             self.by_group[group].append(own)
             for uid in owners:
                 self.by_owner[uid].append(own)
@@ -175,7 +175,11 @@ class Stamper:
                 self._stamp_download(row, newest, results)
             else:
                 self._stamp_later(row, results)
-            self._note_row(listed, uid, results)
+            self.uploads.received[uid] = self.newest
+            # The group's work may be that of its former members.
+            former = self.members_of[newest.label] if newest else []
+            for owner in {uid, *former}:
+                self._note_row(listed, row, owner, results)
             if listed.is_worksheet:
                 self.uploads.extension[uid] = extensions.get(uid, "")
                 add_once(self.uploads.extensions, uid, extensions.get(uid, ""))
@@ -184,13 +188,14 @@ class Stamper:
         """A worksheet's row describes the work of the student's present group."""
         if not listed.is_worksheet or not listed.has_teams:
             return self.by_owner[uid]
-        own = [one for one in self.by_owner[uid] if not self.group_of[one.label]]
+        own = [one for one in self.by_owner[uid] if not self.members_of[one.label]]
         group = team_names.key_of(listed.rows[uid].team)
         return own + self.by_group[group] if group else own
 
-    def _note_row(self, listed: ClassList, uid: str, results: list[Result]) -> None:
-        uploads, row = self.uploads, listed.rows[uid]
-        uploads.received[uid] = self.newest
+    def _note_row(
+        self, listed: ClassList, row: Person, uid: str, results: list[Result]
+    ) -> None:
+        uploads = self.uploads
         own = set(map(id, self.by_owner[uid]))
         if not self._holder(row, [one for one in results if id(one) not in own]):
             add_once(uploads.times, uid, row.time)

@@ -19,7 +19,7 @@ from grading.formats.people import number_of
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.records import grading_dir
 from grading.gradebook.scoring.grades import Grade, Rated
-from grading.gradebook.scoring.points import Score, number, total_of
+from grading.gradebook.scoring.points import NO_MANUAL, Score, number, total_of
 from grading.results import results
 from grading.support import disk_space, record, terminal
 from grading.support.errors import Fatal
@@ -31,7 +31,7 @@ NONE = "no grade"
 LISTED_MAX = 2  # changes with one cause; a terminal gets the number of more
 DOUBT = "open"  # the fact that holds a grade's doubt
 # The doubt while manual points are being entered, which is not worth announcing.
-NOT_ENTERED = "manual.csv lacks"
+NOT_ENTERED = NO_MANUAL.format("")
 UPGRADED = "rule corrections in this release, or edits since the last report"
 
 

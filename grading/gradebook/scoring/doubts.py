@@ -12,6 +12,7 @@ from grading.gradebook.scoring.grades import (
     DRAFT,
     Attempt,
     Deadline,
+    Decision,
     Doubt,
     Grade,
     ListedExtension,
@@ -21,18 +22,14 @@ from grading.gradebook.scoring.grades import (
 
 # Work that may have no grade yet.
 WAITING = "not graded yet"
-LISTED = (
-    "a roster shows an upload that is not graded: grade a new download, or use "
-    "`confirm` if the upload is gone"
+MISSING_UPLOAD = (
+    "{}: grade a new download that has it, with a fresh --roster, or `confirm` if it "
+    "is gone"
 )
-HISTORY = (
-    "Gradescope's history shows an upload that may count: activate it and grade a "
-    "new download, or use `confirm`"
-)
-CAME_AGAIN = (
-    "the files of an earlier attempt came again: grade a new download with a "
-    "fresh --roster"
-)
+LISTED = MISSING_UPLOAD.format("a roster shows an upload that is not graded")
+HISTORY = MISSING_UPLOAD.format("Gradescope's history shows an upload to activate")
+CAME_AGAIN = MISSING_UPLOAD.format("the files of an earlier attempt came again")
+REOPENED = MISSING_UPLOAD.format("the attempt was reopened before it was graded")
 UNCLEAR = "may own a submission: see who.csv"
 GROUPS = "may be in a group: pass the list of groups with --roster"
 STRANGERS = "a submission matches no student: see who.csv"
@@ -43,31 +40,27 @@ ONLY_DRAFT = (
 EXTENDED = "the extension has not ended"
 
 # Lateness.
-EXTENSION_SHORTENED = (
-    "an earlier roster showed a longer extension: add it to late.csv, or use "
-    "`confirm` if it was revoked"
+EXTENSION = "{}: add the extension to late.csv, or `confirm` if there is none"
+EXTENSION_SHORTENED = EXTENSION.format("an earlier roster showed a longer extension")
+EXTENSION_IMPLIED = EXTENSION.format(
+    "the roster shows less lateness than the due date gives"
 )
-EXTENSION_IMPLIED = (
-    "the roster shows less lateness than the due date gives: add the extension to "
-    "late.csv, or use `confirm` if there is none"
-)
-EXTENSION_UNKNOWN = "the roster's extension is not understood: add it to late.csv"
+EXTENSION_UNKNOWN = EXTENSION.format("the roster's extension is not understood")
 ORDER_UNKNOWN = "it is unknown which attempt came last: pick one in late.csv"
 DAYS_UNKNOWN = "days late are unknown: enter the upload's time in late.csv"
 WHICH_UPLOAD = ", for {attempt}, whose files were uploaded before {limit:%F %R}"
-TIME_IS_LATE = "{line} has a time after the download: correct it, or use `confirm`"
-TIME_IS_EARLY = (
-    "{line} has a time before the due date, but the upload is marked late: correct "
-    "it, or use `confirm`"
-)
+WRONG_TIME = "{line} has a time {when}: correct it, or use `confirm`"
 FREE_UNKNOWN = "its late days depend on {earlier}"
 
 # Decisions.
 OUTDATED = "{lines} may be outdated, since {changes}: correct it, or use `confirm`"
-MANUAL_DIFFERS = "manual.csv has different points for the team, and no row for a member"
-LOCKED = (
-    "Moodle's gradebook locks or overrides the grade: if it has other points, set "
-    "them as the total; then use `confirm`"
+MANUAL_DIFFERS = points.NO_MANUAL.format(
+    "a row for a member whose teammates have different points"
+)
+OTHER_GRADE = "{fact}: enter that total or excuse in overrides.csv; {then}"
+LOCKED = OTHER_GRADE.format(
+    fact="Moodle's gradebook locks or overrides the grade",
+    then="once both agree, `confirm`",
 )
 
 
@@ -216,8 +209,9 @@ class Doubts:
                 return self.days_unknown(rated.attempt)
         if self.lacks_time(grade.counted, grade):
             return self.days_unknown(grade.counted.upload)
-        impossible = (self.about_late_time(rated.attempt) for rated in grade.attempts)
-        return first_of(*impossible, self.about_early_time(grade.counted.upload))
+        uploads, counted = [one.attempt for one in grade.attempts], grade.counted.upload
+        typos = (self.about_typo(one, one.label == counted.label) for one in uploads)
+        return next(filter(None, typos), None)
 
     def days_unknown(self, upload: Attempt) -> Doubt:
         """If there is a later upload, the course system shows the time of that one."""
@@ -245,31 +239,27 @@ class Doubts:
             return False
         return rated.days > self.rules.days_late(grade.due, attempt.not_after)
 
-    def about_late_time(self, upload: Attempt) -> Doubt | None:
-        """Finds a typo in an `uploaded` line: no upload follows its own grading."""
+    def about_typo(self, upload: Attempt, counts: bool) -> Doubt | None:
+        """Finds an impossible time in an `uploaded` line."""
         line = self.dating.line_for(upload)
         if line is None or line.kind != "uploaded" or upload.is_empty:
             return None
         evidence = f"{upload.label} at {line.value:%F %R}"
         if evidence in self.deadline.dismissed:
             return None
-        if not 0 < upload.result.seen.last < line.value.timestamp():
+        if 0 < upload.result.seen.last < line.value.timestamp():
+            when = "after the download"
+        elif counts and upload.result.late and self.is_before_due_date(line):
+            when = "before the due date, but the upload is marked late"
+        else:
             return None
-        text = TIME_IS_LATE.format(line=basename(line.where))
+        text = WRONG_TIME.format(line=basename(line.where), when=when)
         return Doubt(text, evidence=(evidence,))
 
-    def about_early_time(self, upload: Attempt) -> Doubt | None:
-        """Finds a typo in an `uploaded` line."""
-        line, due = self.dating.line_for(upload), self.rules.due
-        if line is None or line.kind != "uploaded" or not upload.result.late:
-            return None
-        evidence = f"{upload.label} at {line.value:%F %R}"
-        if due is None or line.value >= due or evidence in self.deadline.dismissed:
-            return None
+    def is_before_due_date(self, line: Decision) -> bool:
         if line.basis and line.basis.due and line.value.timestamp() > line.basis.due:
-            return None  # the due date has moved since
-        text = TIME_IS_EARLY.format(line=basename(line.where))
-        return Doubt(text, evidence=(evidence,))
+            return False  # the due date has moved since
+        return self.rules.due is not None and bool(line.value < self.rules.due)
 
     def listed_for(self, team: list[str]) -> list[ListedExtension]:
         return [one for one in self.deadline.other_extensions if one.uid in team]
@@ -290,8 +280,9 @@ class Doubts:
             return None
         lines = self.deadline.decisions.about(team, "due")
         has_own_line = any(line.key for line in lines)
-        if any(one.end is None for one in listed) and not has_own_line:
-            return Doubt(EXTENSION_UNKNOWN)
+        unknown = tuple(one.id for one in listed if one.end is None)
+        if unknown and not has_own_line:
+            return Doubt(EXTENSION_UNKNOWN, evidence=unknown)
         limit = max(grade.due, now) if now else grade.due
         longer = [one for one in listed if one.end and one.end > limit]
         if not any(rated.days for rated in grade.attempts):
@@ -369,10 +360,6 @@ def may_be_late(attempts: list[Rated]) -> bool:
     return any(rated.days != 0 for rated in attempts)
 
 
-def first_of(*doubts: Doubt | None) -> Doubt | None:
-    return next((doubt for doubt in doubts if doubt), None)
-
-
 def all_of(*doubts: Doubt | None) -> list[Doubt]:
     return [doubt for doubt in doubts if doubt]
 
@@ -402,6 +389,7 @@ def about_repeated_files(grade: Grade, dismissed: set[str]) -> Doubt | None:
             other.result.seen.last <= attempt.result.seen.last
             for other in uploads
             if other.owners == attempt.owners
+            or other.result.name == attempt.result.name
         )
         if is_in_last_download and not rules.has_same_files(attempt, uploads[-1]):
             return Doubt(CAME_AGAIN, evidence=(evidence,))

@@ -33,6 +33,7 @@ class Attempt:
     downloaded: datetime.datetime | None = None  # when a download first had its files
     is_draft: bool = False  # the course system has it, but it was not submitted
     came_again: bool = False  # in a download without a list: uploads.py
+    group: str = ""  # the key of the team whose name it has
     # Of a copy for some members of the team: their uids.
     copied_for: list[str] = dataclasses.field(default_factory=list)
 

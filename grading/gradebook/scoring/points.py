@@ -9,6 +9,7 @@ from grading.results.results import Result, Test, WrongAnswer
 from grading.support import shares
 from grading.support.text import clean
 
+NO_MANUAL = "manual.csv lacks {}"
 DIGITS = 9  # a sum of hundredths is rounded to so many, so that it is exact
 
 
@@ -77,7 +78,7 @@ def why_blank(result: Result, score: Score) -> str:
     if score.gaps:
         return score.gaps[0].why
     if score.not_entered:
-        return clean(f"manual.csv lacks {', '.join(score.not_entered)}")
+        return clean(NO_MANUAL.format(", ".join(score.not_entered)))
     return evidence.why_unjudged(result)
 
 

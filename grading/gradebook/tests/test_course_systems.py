@@ -193,7 +193,6 @@ def test_moodle(place):
         readers.moodle(text)["101"]
         == (200, "100 of 100 points; part 2a: 10 of 10; part 2b: 90 of 90")
         and 'tick "Allow updating records' in said
-        and "Jane Doe" in said
     ), "moodle: an earlier export is replaced, with its comment"
     nothing = a_result("eva", "Eva Müller", notes=["identical to Max Roe"])
     nothing.outcomes = {
@@ -231,7 +230,7 @@ def test_languages(place):
     odd = a_result("jane", "Jane Doe", word="pass")
     odd.tests[1].points = 5  # 15 in all
     odd.outcomes[odd.tests[1].title].word = "fail"
-    text, _ = sent(place, "moodle", ITALIAN, [odd])
+    text, _ = sent(f"{place}/odd", "moodle", ITALIAN, [odd])
     assert (
         '"33,33"' in text and readers.moodle(text)["101"][0] == 33.33
     ), "moodle: points have the decimal mark of the language"

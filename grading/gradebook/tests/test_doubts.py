@@ -902,7 +902,7 @@ def test_manual_points_may_differ_within_a_team(scratch):
         assert exported("1,5", "2,1", "3,") == {"Ann": "15", "Bob": "11"}
         assert "Individually" in course.output
         assert exported("1,5", "2,1") == {"Ann": "15", "Bob": "11"}
-        assert "no row for a member): Cy Cole" in course.output
+        assert "have different points): Cy Cole" in course.output
         assert exported("1,5", "2,1", "3,5") == {"Ann": "15", "Bob": "11", "Cy": "15"}
 
 

@@ -437,7 +437,19 @@ def test_a_new_address_withholds_the_total(term, remedy):
         moodle.run("confirm", "1-a", "kim.lee@example.net")
     total = moodle.totals("worksheet-total").get("kim.lee")
     assert total == (None if remedy == "confirm" else 100)
-    assert "left out" not in moodle.output
+    assert "left out" not in moodle.output and "who.csv" not in moodle.output
+
+
+def test_namesakes_without_addresses_are_told_apart_by_who_csv(term):
+    moodle = Assignment(term, "5.1/address", "02-02")
+    hidden = r'"\w+ \w+",[\w.]+@[\w.]+', "Kim Lee,"
+    moodle.grade(worksheet=moodle.edited("worksheet-1", *hidden))
+    total = moodle.edited("worksheet-total", *hidden)
+    assert moodle.totals(total) == {} and "add 174,175" in moodle.output
+    term.write("grades/lab1-a/who.csv", "173,176\n174,175")
+    moodle.totals(total)
+    grades = {row["Identifier"]: row["Grade"] for row in term.rows("export/moodle.csv")}
+    assert grades["Participant 175"] == "100"
 
 
 # --- the term's total --------------------------------------------------------

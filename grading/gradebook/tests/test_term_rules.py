@@ -13,7 +13,6 @@ from hypothesis import strategies as st
 from grading.commands import export, report
 from grading.commands.term import actions, editions, grades, scheme
 from grading.formats import people, submission_names
-from grading.gradebook.exports.table import Table
 from grading.gradebook.ledger import point_files
 from grading.gradebook.ledger.class_scores import Given, Ledger
 from grading.gradebook.scoring import overrides, points
@@ -86,7 +85,7 @@ def store(out, *found):
         ("format = 1", "\xa0", "is missing"),
         ("lab.2", "lab.3-rfat", '"3-raft"'),
         ("Berlin", "Berlni", "zone: "),
-        ("= 1", "= 2", "newer release"),
+        ("= 1", "= 3", "newer release"),
         ("= 2", "= true", "late.free_days"),
         ("10-12", "02-30", "lab.2.due"),
         ("10-12", "03-29 02:30", "skip"),
@@ -286,7 +285,7 @@ def test_unread_work_is_not_zero(scratch):
         out, a_result("j", "Jane Doe"), a_result("e", "Eva Müller", rejected="damaged")
     )
     ledger = Ledger(scratch)
-    table = Table(term, ledger, grades.books_of(term, ledger))
+    table = grades.table_of(term, ledger)
     assert [row.total for row in table.rows.values()] == [90, None, 0]
     table.publish()
     assert "\"'=<b>" in read(scratch, "term.csv")

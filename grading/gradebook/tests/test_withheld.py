@@ -15,10 +15,12 @@ from grading.gradebook.exports import feedback
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.class_scores import Ledger
 from grading.gradebook.reports import class_page, gradebook, student_page
+from grading.gradebook.scoring import points
 from grading.gradebook.scoring.grades import Doubt
 from grading.gradebook.tests import export_validators as readers
 from grading.gradebook.tests.stored_term import StoredTerm
 from grading.grader.tests.builders import a_book, a_result, read, write
+from grading.results import evidence, results
 
 DOUBT = "late.csv:3 may be outdated"
 HEADER = "Student,ID,Section,Team,Lab 2 (7)\n"
@@ -92,10 +94,10 @@ def test_the_total_is_marked_and_withheld(scratch):
         upload = (1, "Ann", 901, "2020-10-20 12:00:00 Z", "one two")
         term.run("1-a", term.download([upload]))
         ledger = Ledger(str(term.top))
-        books = grades.books_of(ledger.term, ledger)
+        books = grades.table_of(ledger.term, ledger).books
         ((uid, grade),) = books["1-a"].grades.items()
         grade.doubts = [Doubt(DOUBT)]
-        table = grades.Table(ledger.term, ledger, books)
+        table = grades.table_of(ledger.term, ledger)
         table.publish()
         assert DOUBT in term.rows("term.csv")[0]["note"]
         assert DOUBT in table.totals().grades[uid].doubt
@@ -152,3 +154,18 @@ def test_a_members_score_is_not_a_second_submission(team):
     rows = csv.DictReader(io.StringIO(gradebook.gradebook(team).decode()))
     points = [(row["student"], row["all (100)"]) for row in rows]
     assert points == [("Ann", "90"), ("Bob", "45")]
+
+
+@pytest.mark.parametrize("substitute", ["", results.UPGRADED])
+@pytest.mark.parametrize("fault", ["does not build", "lacks a file", "fails a test"])
+def test_an_upgrade_costs_no_points_without_a_doubt(substitute, fault):
+    result = a_result("ann", "Ann", substitute=substitute)
+    if fault == "does not build":
+        result.outcomes = dict.fromkeys(result.outcomes, results.Outcome("not run"))
+    elif fault == "lacks a file":
+        result.missing = list(results.LATER)
+    score = points.score(result)
+    if substitute and fault != "fails a test":
+        assert points.why_blank(result, score) == evidence.NEEDS_UPDATE
+    else:
+        assert points.exported(result, score) < score.most
