@@ -13,7 +13,7 @@ import zipfile
 
 from grading.gradebook.tests.stored_term import Interruption, StoredTerm
 from grading.gradebook.tests.truth.systems import Column, Row, System
-from grading.gradebook.tests.truth.traces import Document, Traces
+from grading.gradebook.tests.truth.traces import Document
 from grading.gradebook.tests.truth.world import (
     STYLE_MAX,
     Deadline,
@@ -80,7 +80,7 @@ def points_in(row: Row, deadline: Deadline) -> str:
 class Desk:
     def __init__(self, world: World, system: System, term: StoredTerm) -> None:
         self.world, self.system, self.term = world, system, term
-        self.traces = Traces()
+        self.traces = system.traces
         self.listed: set[Person] = set()  # those in any list that was given
         self.uploads_by_path: dict[str, Upload] = {}
         self.output = ""  # of the last command
@@ -160,6 +160,11 @@ class Desk:
             self.person_in(row) is person and points_in(row, deadline)
             for row in self.term.rows("term.csv")
         )
+
+    def all_points(self) -> list[list[str]]:
+        """Returns term.csv, without its notes."""
+        self.run("term", "table")
+        return sorted([*row.values()][:-1] for row in self.term.rows("term.csv"))
 
     def read_json(self, deadline: Deadline, file: str) -> dict:
         return json.loads(

@@ -1,5 +1,6 @@
 """An instructor who is truthful, but sometimes forgetful or interrupted."""
 
+import contextlib
 import dataclasses
 import datetime
 import random
@@ -45,6 +46,7 @@ class Grading:
     download: Document
     roster: Document | None
     is_finished: bool = False
+    is_of_section: bool = False
 
     def identified(self) -> set[Upload]:
         """Returns the uploads that it shows with their times or numbers."""
@@ -61,7 +63,7 @@ class Instructor:
         self.lines: dict[tuple[Deadline, str], list[Line]] = defaultdict(list)
         self.gradings: dict[Deadline, list[Grading]] = defaultdict(list)
         self.has_list: set[Deadline] = set()  # the grader has a list of its own
-        self.authors: dict[Deadline, dict[str, str]] = defaultdict(dict)  # who.csv
+        self.authors: dict[Deadline, set[tuple]] = defaultdict(set)  # who.csv
         self.counts: Counter[str] = Counter()
 
     def truth(self) -> Truth:
@@ -89,6 +91,8 @@ class Instructor:
         """is_careful: passes a fresh list, and is not interrupted."""
         if not self.system.available_uploads(deadline):
             return
+        if self.rng.random() < 0.3 and self.grade_sections(deadline):
+            return
         download = self.system.download(deadline)
         if is_careful:
             grading = Grading(download, self.system.list_for_grading(deadline))
@@ -105,11 +109,52 @@ class Instructor:
         if self.rng.random() < 0.3:
             self.grade(deadline, grading)
 
+    def grade_sections(self, deadline: Deadline) -> bool:
+        sections = self.system.sections(deadline)
+        for files in sections:
+            self.gradings[deadline].append(Grading(*files, is_of_section=True))
+            self.grade(deadline, self.gradings[deadline][-1])
+            self.counts["section"] += 1
+        return bool(sections)
+
+    def mix_up(self, deadline: Deadline) -> None:
+        """Grades another deadline's download, with its list if that is accepted, and
+        withdraws it. Neither leaves a trace."""
+        other = self.rng.choice(
+            [one for one in self.world.deadlines if one is not deadline]
+        )
+        if not self.system.available_uploads(other):
+            return
+        before = self.desk.all_points()
+        path, roster = self.system.download(other).path, self.system.list_for_grading(
+            other
+        )
+        for option in ("--roster", roster.path), ():
+            with contextlib.suppress(Refusal):
+                self.desk.run(deadline.name, path, *option)
+                break
+        else:
+            return
+        self.counts["withdrawn download"] += 1
+        is_roster_first = self.desk.is_graded(deadline) and self.rng.random() < 0.3
+        if is_roster_first:
+            self.report_with_list(deadline)
+        self.desk.run("withdraw", deadline.name, path)
+        self.save(deadline, "late.csv", "removes the empty lines")
+        if not is_roster_first and (after := self.desk.all_points()) != before:
+            raise Failure(f"I9: a withdrawn download has changed {before} to {after}")
+
+    def name_authors(self, deadline: Deadline, lines: list[tuple[str, str]]) -> None:
+        self.authors[deadline].update(lines)
+        self.world.record(f"{deadline.name}/who.csv: {lines}")
+        self.desk.write_table(deadline, "who.csv", sorted(self.authors[deadline]))
+
     def grade_older_download(self, deadline: Deadline) -> None:
-        if not self.gradings[deadline]:
+        whole = [one for one in self.gradings[deadline] if not one.is_of_section]
+        if not whole:
             return
         self.counts["older download"] += 1
-        grading = self.rng.choice(self.gradings[deadline])
+        grading = self.rng.choice(whole)
         if self.rng.random() < 0.25:
             grading = Grading(grading.download, self.system.list_for_grading(deadline))
         self.grade(deadline, grading)
@@ -169,8 +214,18 @@ class Instructor:
         else:
             words = ["term", "export", kind]
             self.give_missing_worksheets()
+            if self.system.has_list_per_deadline and self.rng.random() < 0.15:
+                self.pass_a_labs_worksheet(words)
         self.desk.run(*words, roster=self.system.gradebook(column))
         return self.desk.exports(column)
+
+    def pass_a_labs_worksheet(self, words: list[str]) -> None:
+        """Unless it is refused, no import file may have another's participants."""
+        for deadline in filter(self.desk.is_graded, self.world.deadlines[-1:]):
+            self.counts["a lab's worksheet for the total"] += 1
+            with contextlib.suppress(Refusal):
+                self.desk.run(*words, "--roster", self.system.gradebook(deadline).path)
+                self.desk.exports(None)
 
     def give_missing_worksheets(self) -> None:
         if not self.system.has_list_per_deadline:
@@ -182,7 +237,8 @@ class Instructor:
     # --- lines in late.csv, overrides.csv and manual.csv ---
 
     def id_of(self, deadline: Deadline, person: Person) -> str:
-        if self.desk.traces.worksheet(deadline).is_anonymous:
+        worksheet = self.desk.traces.worksheet(deadline)
+        if worksheet.is_anonymous or (not person.has_id and person in worksheet.grades):
             return self.system.key_of(person, deadline)
         return person.student_id
 
@@ -193,6 +249,8 @@ class Instructor:
                 return self.id_of(deadline, person)
         if person not in self.desk.listed:
             self.give_class_list()
+        if not person.has_id:  # a new address would make the name ambiguous
+            return person.student_id
         if self.world.has_namesake(person) or self.rng.random() < 0.5:
             return person.student_id
         return self.rng.choice([person.name, person.name.upper()])
@@ -351,7 +409,7 @@ class Instructor:
     def grade_by_hand(self, deadline: Deadline, person: Person) -> None:
         """Grades a corrected copy of a student's work, or the first upload again."""
         uploads = self.settled_uploads(deadline, person)
-        if not uploads:
+        if not uploads or not person.has_id:
             return
         number = next(self.world.numbers)
         files = random_files(self.rng, number)

@@ -9,6 +9,7 @@ I5  Once all remedies are followed, nothing is withheld (see timeline.py).
 I6  A doubt has a cause (see remedies.py), and a row changes something.
 I7  A report reaches its authors and no one else, and has their true points.
 I8  If a grade differs from its last export, a command has announced the change.
+I9  A withdrawn download changes no grade (see instructor.py).
 """
 
 import re
@@ -16,10 +17,11 @@ import re
 from grading.gradebook.tests.truth.desk import Desk, Export, Failure, points_in
 from grading.gradebook.tests.truth.systems import Column, name_of
 from grading.gradebook.tests.truth.true_grade import Grade, Truth, term_total
-from grading.gradebook.tests.truth.world import Deadline, Person
+from grading.gradebook.tests.truth.world import DOMAIN, Deadline, Person
 
 NOTHING = "handed in nothing"
 STRANGER = "not on the roster"  # the author of an unmatched submission
+DROPPED = "no longer on the roster"
 ROUNDING = 0.006  # exports have two decimals
 
 
@@ -155,6 +157,8 @@ class Check:
 
     def reports(self, export: Export) -> None:
         deadline = export.column
+        if deadline.is_regrouped and not export.has_fresh_list:
+            return  # the export has warned that its list is old
         for path, data in export.reports.items():
             recipients = self.system.recipients(deadline, path)
             if recipients is None:
@@ -267,6 +271,8 @@ class Check:
             person = self.desk.person_in(row)
             if person is None or row["note"].startswith(STRANGER):
                 continue
+            if person.domain != DOMAIN and row["note"].startswith(DROPPED):
+                continue  # the row of the old address
             for deadline in self.graded:
                 if self.is_hidden_elsewhere(row, deadline, person):
                     continue

@@ -54,6 +54,8 @@ REMEDIES = {
     "Moodle's gradebook locks": "adopt_override",
     "Canvas may deduct": "import_first",
     IGNORED: "empty_cell",
+    "the teams have changed": "check_authors",
+    "may be ": "name_addresses",
 }
 Doubts = dict[Column, dict[Person, list[str]]]
 LINE = r"(\w+\.csv):(\d+)"
@@ -80,6 +82,9 @@ class Round:
         self.desk, self.world = instructor.desk, instructor.world
         self.system, self.rng = instructor.system, instructor.rng
         self.to_confirm: list[Person] = []
+        self.regrouped: list[Person] = []  # whose work counts for the right team
+        self.has_wrong_team = False
+        self.newcomers: list[str] = []  # addresses
         self.to_write_off: list[Upload] = []
         self.to_accept: list[Upload] = []  # drafts
         self.edits: dict[Team, Callable[[], None]] = {}
@@ -108,16 +113,18 @@ class Round:
             self.commands[remedy] = action
 
     def confirm(self) -> None:
+        if not self.has_wrong_team:
+            self.to_confirm += self.regrouped
         people = [
             person
             for person in self.to_confirm
             if self.deadline.team_of(person) not in self.edits
         ]
-        if not people:
+        if not people and not self.newcomers:
             return
         self.count("confirm")
         students = [self.instructor.id_of(self.deadline, each) for each in people]
-        self.desk.run("confirm", self.deadline.name, *students)
+        self.desk.run("confirm", self.deadline.name, *students, *self.newcomers)
         confirmed = {
             member for each in people for member in self.deadline.team_of(each)
         }
@@ -211,13 +218,39 @@ class Round:
             self.command("who.csv", self.write_authors)
 
     def write_authors(self) -> None:
-        authors = self.instructor.authors[self.deadline]
-        for submission, upload in self.desk.shown_uploads(self.deadline).items():
-            if self.world.has_namesake(upload.author):
-                authors[submission] = upload.author.student_id
-        rows = [list(row) for row in authors.items()]
-        self.world.record(f"{self.deadline.name}/who.csv: {rows}")
-        self.desk.write_table(self.deadline, "who.csv", rows)
+        lines = [
+            (submission, upload.author.student_id)
+            for submission, upload in self.desk.shown_uploads(self.deadline).items()
+            if self.world.has_namesake(upload.author)
+        ]
+        self.instructor.name_authors(self.deadline, lines)
+
+    def check_authors(self, person: Person, doubt: str) -> None:
+        for submission, names in re.findall(r"(\S+) counts for (.*?)[;:]", doubt):
+            self.check_team(person, submission, names)
+
+    def check_team(self, person: Person, submission: str, names: str) -> None:
+        team = self.system.team_called(self.deadline, submission)
+        if set(self.desk.people_in(names.replace(" and ", "; "))) == set(team):
+            self.regrouped.append(person)
+            return
+        self.count("name a team")
+        self.has_wrong_team = True
+        ids = [self.instructor.id_of(self.deadline, member) for member in team]
+        lines = [(submission, id_) for id_ in ids]
+        self.edits[team] = lambda: self.instructor.name_authors(self.deadline, lines)
+
+    def name_addresses(self, person: Person, doubt: str) -> None:
+        """A true newcomer is confirmed."""
+        line = person.student_id, person.email
+        if ",".join(line) in doubt:
+            self.edit(
+                person,
+                "new address",
+                lambda: self.instructor.name_authors(self.deadline, [line]),
+            )
+        else:
+            self.newcomers.append(person.email)
 
     def wait(self, person: Person, doubt: str) -> None:
         due = self.instructor.truth().due(self.deadline, self.deadline.team_of(person))
@@ -237,7 +270,8 @@ class Round:
         def correct() -> None:
             self.system.zones = [ZONE]
             self.deadline.due = max(self.deadline.due, self.deadline.due_in_system)
-            self.world.record("corrects the profile's zone and course.toml's due date")
+            self.deadline.due_in_system = self.deadline.due
+            self.world.record("corrects the profile's zone and the earlier due date")
             self.desk.write_settings()
             self.instructor.report_with_list(self.deadline)
 

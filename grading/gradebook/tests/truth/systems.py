@@ -21,7 +21,7 @@ import typing
 from collections.abc import Callable
 from pathlib import Path
 
-from grading.gradebook.tests.truth.traces import Document
+from grading.gradebook.tests.truth.traces import Document, Traces
 from grading.gradebook.tests.truth.world import (
     ZONE,
     Deadline,
@@ -87,6 +87,7 @@ class System:
             for person in world.people
         }
         self.numbers = itertools.count(1)
+        self.traces = Traces()
         self.no_team = rng.choice(["", "N/A", "-", "none"])
         self.lists_first_teams = rng.random() < 0.5
 
@@ -94,6 +95,10 @@ class System:
         return self.name
 
     def surprises(self, deadline: Deadline) -> list[Surprise]:
+        return []
+
+    def sections(self, deadline: Deadline) -> list[tuple[Document, Document]]:
+        """Returns each assistant's download and list, if they differ."""
         return []
 
     def receive(self, deadline: Deadline, upload: Upload) -> None:

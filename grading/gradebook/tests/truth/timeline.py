@@ -75,6 +75,8 @@ class Term:
             self.world.now = max(self.world.now, event.time)
             event.action()
         self.finish()
+        if not self.instructor.counts["withdrawn download"]:
+            self.instructor.mix_up(self.rng.choice(self.world.deadlines))
         if self.rng.random() < 0.2:
             self.drop_a_student()
 
@@ -127,6 +129,7 @@ class Term:
         self.maybe(0.08, deadline, range(0, 9), self.instructor.change_late_rules)
         self.maybe(0.08, deadline, range(0, 9), self.instructor.correct_tests)
         self.maybe(0.1, deadline, range(2, 9), self.instructor.make_a_mistake, deadline)
+        self.maybe(0.5, deadline, range(-3, 7), self.instructor.mix_up, deadline)
         self.maybe(0.4, deadline, range(0, 9), self.export_and_resolve, deadline)
 
     # --- events ---

@@ -12,6 +12,7 @@ ZONE = zoneinfo.ZoneInfo("America/New_York")
 FIRST_DUE = datetime.date(2020, 10, 24)  # daylight saving time ends 8 days later
 TESTS_MAX = 40  # the points of the tests `one` and `two`
 STYLE_MAX = 5
+DOMAIN = "example.edu"
 NAMES = [
     ("Ann", "Ames"),
     ("Bob", "Birch"),
@@ -36,6 +37,8 @@ class Person:
     first: str
     last: str
     is_enrolled: bool = True
+    has_id: bool = True  # False: the course system shows only the address
+    domain: str = DOMAIN  # of the address, which may change
 
     @property
     def name(self) -> str:
@@ -43,7 +46,8 @@ class Person:
 
     @property
     def student_id(self) -> str:
-        return str(400100 + self.number)
+        """What the instructor types. Without an id, that is the first address."""
+        return str(400100 + self.number) if self.has_id else f"{self.login}@{DOMAIN}"
 
     @property
     def user_id(self) -> str:
@@ -56,7 +60,7 @@ class Person:
 
     @property
     def email(self) -> str:
-        return f"{self.login}@example.edu"
+        return f"{self.login}@{self.domain}"
 
     def __str__(self) -> str:
         return f"{self.name} #{self.number}"
@@ -95,6 +99,7 @@ class Extension:
     person: Person
     day: datetime.date  # it ends at 23:59
     is_in_system: bool
+    is_due_date: bool = False  # of the student's section
 
 
 class Kind(enum.Enum):
@@ -133,6 +138,7 @@ class Deadline:
     weight: int
     has_style: bool
     teams: dict[Person, str]  # the name of each person's; "": works alone
+    is_regrouped: bool = False  # the course system has other teams by now
     uploads: list[Upload] = dataclasses.field(default_factory=list)  # oldest first
     by_hand: list[Upload] = dataclasses.field(default_factory=list)
     extensions: list[Extension] = dataclasses.field(default_factory=list)

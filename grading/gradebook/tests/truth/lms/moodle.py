@@ -22,6 +22,7 @@ from grading.gradebook.tests.truth.traces import Document
 from grading.gradebook.tests.truth.world import (
     ZONE,
     Deadline,
+    Extension,
     Person,
     Team,
     Upload,
@@ -49,6 +50,10 @@ class Moodle(System):
             self.zones.append(zoneinfo.ZoneInfo(rng.choice(OTHER_ZONES)))
         if rng.random() < 0.3:
             self.use_default_group()
+        has_ids = rng.random() < 0.65
+        for person in world.people:
+            person.has_id = has_ids
+        self.section = world.people  # those whom the downloader sees
         self.participants = {key: self.new_participant(*key) for key in self.cells}
         self.assignments = {each: self.new_assignment(each) for each in self.columns}
         self.current: dict[Deadline, dict[Team, Upload]] = {
@@ -75,9 +80,15 @@ class Moodle(System):
     def new_participant(self, column: Column, person: Person) -> server.Participant:
         """Moodle numbers the participants of each assignment separately."""
         number = 2000 + 10 * self.columns.index(column) + person.number
-        identity = {"ID number": person.student_id, "Email address": person.email}
-        group = self.group(column, person)
-        return server.Participant(number, person.name, identity, group)
+        return server.Participant(number, person.name, {}, self.group(column, person))
+
+    def identity(self, person: Person) -> dict[str, str]:
+        id_ = {"ID number": person.student_id} if person.has_id else {}
+        return id_ | {"Email address": person.email}
+
+    @property
+    def visible(self) -> list[Person]:
+        return [person for person in self.world.enrolled if person in self.section]
 
     def new_assignment(self, column: Column) -> server.Assignment:
         assignment = server.Assignment(
@@ -108,15 +119,28 @@ class Moodle(System):
         """Returns the assignment, with today's students and dates."""
         assignment = self.assignments[column]
         assignment.participants = [
-            self.participants[column, person] for person in self.world.enrolled
+            self.participant(column, one) for one in self.visible
         ]
         if column is not None:
             assignment.due = moment(column.due_in_system, "23:59")
-            for person in self.world.enrolled:
-                extension = column.extension_in_system((person,))
-                until = moment(extension.day, "23:59") if extension else None
-                self.participants[column, person].extension = until
         return assignment
+
+    def participant(self, column: Column, person: Person) -> server.Participant:
+        who = self.participants[column, person]
+        who.identity, who.extension, who.own_due = self.identity(person), None, None
+        extension = column.extension_in_system((person,)) if column else None
+        if extension and extension.is_due_date:
+            who.own_due = moment(extension.day, "23:59")
+        elif extension:
+            who.extension = moment(extension.day, "23:59")
+        return who
+
+    def as_handed_in(self, deadline: Deadline, person: Person) -> server.Participant:
+        """Returns the participant, in the group before any regrouping."""
+        who = self.participants[deadline, person]
+        if not deadline.has_teams:
+            return who
+        return dataclasses.replace(who, group=self.group(deadline, person))
 
     def hints_at_teams(self, deadline: Deadline) -> bool:
         return True
@@ -135,6 +159,9 @@ class Moodle(System):
             Surprise(0.1, range(1, 8), self.override),
             Surprise(0.1, range(2, 8), self.reveal),
             Surprise(0.03, range(-1, 6), self.postpone),
+            Surprise(0.06, range(-4, -3), self.postpone_section),
+            Surprise(0.25, range(6, 8), self.regroup),
+            Surprise(0.2, range(3, 9), self.change_address),
         ]
         if not self.assignments[deadline].has_submit_button:
             return [*surprises, Surprise(0.05, range(-1, 4), self.remove)]
@@ -145,7 +172,7 @@ class Moodle(System):
         ]
 
     def state(self, deadline: Deadline, person: Person) -> State:
-        who = self.participants[deadline, person]
+        who = self.as_handed_in(deadline, person)
         return self.assignments[deadline].submission(who).state
 
     def happen(self, deadline: Deadline, person: Person, event: str) -> None:
@@ -214,9 +241,48 @@ class Moodle(System):
 
     def postpone(self, deadline: Deadline, person: Person) -> None:
         """The instructor forgets course.toml."""
+        if any(extension.is_due_date for extension in deadline.extensions):
+            return  # each row would show the date
         deadline.due_in_system = max(deadline.due, deadline.due_in_system)
         deadline.due_in_system += datetime.timedelta(1)
         self.world.record(f"{deadline.name} is due {deadline.due_in_system} (Moodle)")
+
+    def postpone_section(self, deadline: Deadline, person: Person) -> None:
+        """A group override gives some students, or most, a later due date."""
+        if deadline.extensions:
+            return
+        day = deadline.due + datetime.timedelta(self.rng.randint(1, 3))
+        for member in self.rng.sample(self.world.people, self.rng.randint(2, 3)):
+            deadline.extensions.append(Extension(member, day, True, is_due_date=True))
+            self.world.record(f"{deadline.name}: the section of {member} is due {day}")
+
+    def regroup(self, deadline: Deadline, person: Person) -> None:
+        """Two students swap groups for the next lab. Only an earlier worksheet can
+        show who has worked together."""
+        other = self.rng.choice(self.world.enrolled)
+        is_traced = len(self.traces.worksheet(deadline).grades) == len(
+            self.world.people
+        )
+        if deadline.has_teams and is_traced and self.current[deadline]:
+            one, two = (self.participants[deadline, each] for each in (person, other))
+            one.group, two.group = two.group, one.group
+            deadline.is_regrouped = True
+            self.happen(deadline, person, f"swaps groups with {other}")
+
+    def team_called(self, deadline: Deadline, submission: str) -> Team:
+        for person in self.world.people:
+            if submission == person.student_id:  # it was graded by hand
+                return deadline.team_of(person)
+        number = submission.rpartition("_")[2]
+        id_ = int(number) if number.isdecimal() else DEFAULT_GROUP.id
+        return tuple(
+            one for one in self.world.people if self.group(deadline, one).id == id_
+        )
+
+    def change_address(self, deadline: Deadline, person: Person) -> None:
+        if person is not self.world.people[-1]:  # who may be in no roster yet
+            person.domain = "example.net"
+            self.happen(deadline, person, f"has the new address {person.email}")
 
     # --- grades and reports ---
 
@@ -265,10 +331,22 @@ class Moodle(System):
                 date = file.time.astimezone(ZONE).timetuple()[:6]
                 archive.writestr(zipfile.ZipInfo(path, date), file.text)
         for team, upload in self.current[deadline].items():
-            directory = assignment.directory(self.participants[deadline, team[0]])
-            document.held[f"{document.path}/{directory}"] = upload
+            directory = assignment.directory(self.as_handed_in(deadline, team[0]))
+            if team[0] in self.section:
+                document.held[f"{document.path}/{directory}"] = upload
         self.stamp(document.path)
         return document
+
+    def sections(self, deadline: Deadline) -> list[tuple[Document, Document]]:
+        """The traces hold once the grader has the files of both sections."""
+        is_plain = self.zones == [ZONE] and deadline.due == deadline.due_in_system
+        if deadline.has_teams or not is_plain:
+            return []
+        files, people = [], self.world.people
+        for self.section in people[:2], people[2:]:
+            files.append((self.download(deadline), self.gradebook(deadline)))
+        self.section = people
+        return files if all(download.held for download, _ in files) else []
 
     def first_list(self) -> Document:
         """Returns the participants, whose groups are tutorials."""
@@ -276,8 +354,7 @@ class Moodle(System):
             {
                 "First name": person.first,
                 "Last name": person.last,
-                "ID number": person.student_id,
-                "Email address": person.email,
+                **self.identity(person),
                 "Groups": "Monday",
             }
             for person in self.world.enrolled
@@ -325,8 +402,14 @@ class Moodle(System):
         """Whether a row's lateness does not fit its time and course.toml. A due date
         that lacks a postponement of course.toml fits."""
         assignment, who = self.assignment(deadline), self.participants[deadline, person]
+        dates = {
+            day_of(one.own_due or assignment.due) for one in assignment.participants
+        }
+        if any(one.own_due for one in assignment.participants):
+            if zone is not ZONE or min(dates) < deadline.due in dates:
+                return True
         time = assignment.submission(who).modified
-        if time is None or who.extension:
+        if time is None or who.extension or who.own_due:
             return False
         if assignment.is_late(who):
             return zone is not ZONE or deadline.due_in_system > deadline.due
