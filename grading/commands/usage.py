@@ -289,7 +289,8 @@ COMMANDS = {
             ),
             DRY_RUN.but(help="show what would change, and change nothing"),
         ),
-        "Submissions that were only in this download are moved to DIR/withdrawn.",
+        "Submissions that were only in this download no longer count, and neither does "
+        "the roster that you passed with it.",
     ),
     "merge": Command(
         "Joins the batches that were graded with --batch.",

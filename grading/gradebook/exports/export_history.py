@@ -29,11 +29,12 @@ from pathlib import Path
 from grading.formats import spreadsheet
 from grading.gradebook.exports.grade_column import CANVAS_ID, normalized
 from grading.gradebook.lists.class_list import ClassList
+from grading.gradebook.records import earlier
+from grading.gradebook.records.earlier import UNKNOWN
 from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
-FORMAT = 2  # earlier releases stored a list of [column, student, value]
-UNKNOWN = "?"  # a value that no normalized cell has
+FORMAT = 2
 ZERO = normalized("0")
 
 Cells = dict[str, str]  # normalized values, by the student's key in the class list
@@ -209,9 +210,7 @@ class History:
             ) from None
 
     def _load(self, stored: typing.Any) -> None:
-        if isinstance(stored, list):
-            self._load_unordered(stored)
-            return
+        stored = earlier.export_history(stored, self._cells_of_last_file)
         self.comments = stored["comments"]
         for title, fields in stored["columns"].items():
             column = ColumnHistory(**fields)
@@ -219,16 +218,6 @@ class History:
                 student: Origin(origin) for student, origin in column.origins.items()
             }
             self.columns[title] = column
-
-    def _load_unordered(self, cells: list[list[str]]) -> None:
-        """Earlier releases stored all values, without their order."""
-        columns: dict[str, dict[str, list[str]]] = {}
-        for title, student, value in cells:
-            columns.setdefault(title, {}).setdefault(student, []).append(value)
-        self.comments = columns.pop("comment", {})
-        for title, values in columns.items():
-            files = files_from_values(values, self._cells_of_last_file(title))
-            self.columns[title] = ColumnHistory(files)
 
     def _cells_of_last_file(self, title: str) -> Cells:
         if not os.path.exists(self.last_file):
@@ -269,18 +258,3 @@ class History:
             "comments": self.comments,
         }
         write_whole(self.path, json.dumps(stored, indent=1).encode())
-
-
-def files_from_values(values: dict[str, list[str]], last_file: Cells) -> list[Cells]:
-    """Invents files for each student's unordered values, such that a value is
-    the last one only if it is the only one or is in the last file."""
-    files: list[Cells] = []
-    last_values: Cells = {}
-    for student, exported in values.items():
-        if len(exported) == 1:
-            last_values[student] = exported[0]
-            continue
-        last_values[student] = last_file.get(student, UNKNOWN)
-        earlier = [value for value in exported if value != last_values[student]]
-        files += [{student: value} for value in earlier]
-    return files + [{student: value} for student, value in last_values.items()]

@@ -22,7 +22,7 @@ from pathlib import Path
 from grading.formats.file_tree import JOIN, SOURCE, first
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists import team_names
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import entries
 from grading.gradebook.records.entries import Returned
 from grading.gradebook.reports import doubts, outcomes, student_page
 from grading.gradebook.scoring import points
@@ -261,7 +261,7 @@ class Reports:
         system, book, page = self.system, self.book, f"{result.name}.html"
         uids = sorted(grade.person.uid for grade in book.members[result.name])
         content = [result.label, uids, book.reveal, sentences(book, result, score)]
-        checksum = grading_dir.checksum(ascii(content).encode())
+        checksum = entries.checksum(ascii(content).encode())
         if self.returned.get(page) == checksum and book.with_row.isdisjoint(uids):
             self.unchanged += 1
         elif result.upload in self.shared or would_reach_teammates(

@@ -31,12 +31,12 @@ from grading.gradebook.records import attempts
 from grading.gradebook.records.attempts import Attempts
 from grading.gradebook.records.entries import (
     COPIED,
+    ROSTER,
     Listed,
     Opened,
     Received,
     Withdrawn,
 )
-from grading.gradebook.records.grading_dir import ROSTER
 from grading.gradebook.records.journal import Journal
 from grading.gradebook.settings import term_settings
 from grading.results import results

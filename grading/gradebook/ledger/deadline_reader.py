@@ -20,7 +20,7 @@ from grading.gradebook.ledger.free_days import Used
 from grading.gradebook.ledger.uploads import Stamp
 from grading.gradebook.lists import worksheet
 from grading.gradebook.lists.class_list import ClassList
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import entries
 from grading.gradebook.records.attempts import Attempts
 from grading.gradebook.records.entries import Received
 from grading.gradebook.scoring import doubts, evaluation
@@ -189,7 +189,7 @@ class DeadlineReader:
         """Returns the last worksheet's extensions as decisions; and those that
         are not understood, or that only earlier worksheets had."""
         adopted, others = [], []
-        where = f"{self.book.out}/{grading_dir.ROSTER}"
+        where = f"{self.book.out}/{entries.ROSTER}"
         for uid, texts in self.uploads.extensions.items():
             for text in texts:
                 end = worksheet.end_of(text, self.book.rules.zone)

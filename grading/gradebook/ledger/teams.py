@@ -8,7 +8,7 @@ import json
 
 from grading.gradebook.lists import team_names
 from grading.gradebook.lists.class_list import ClassList
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import entries
 from grading.gradebook.records.entries import COPIED
 
 
@@ -51,7 +51,7 @@ def cells_of(listed: ClassList | None) -> dict[str, str]:
 
 def checksum(listed: ClassList) -> str:
     teams = sorted(cells_of(listed).items()) if listed.has_teams else []
-    return grading_dir.checksum(json.dumps(teams).encode())
+    return entries.checksum(json.dumps(teams).encode())
 
 
 def sets_teams(listed: ClassList, last_checksum: str) -> bool:

@@ -3,16 +3,20 @@
 Those versions kept conclusions in FILES, and changed them in place. entries() turns
 the files into the beginning of a journal. Once that is saved, nothing reads them.
 """
+import collections
+import contextlib
 import dataclasses
 import glob
 import json
 import os
-from collections.abc import Iterable
+import shutil
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from grading.formats import people
 from grading.gradebook.records.entries import (
     COPIED,
+    ROSTER,
     Confirmed,
     Entry,
     Fields,
@@ -21,10 +25,12 @@ from grading.gradebook.records.entries import (
     Received,
     Shown,
     Withdrawn,
+    checksum,
 )
-from grading.gradebook.records.grading_dir import ROSTER, checksum
+from grading.results import results
 from grading.results.results import Result
 from grading.support.errors import Fatal
+from grading.support.storage import read_json
 
 
 class Converter:
@@ -153,3 +159,84 @@ def names_in_runs(out: str) -> set[str]:
         with open(path, encoding="utf-8") as file:
             names.add(json.load(file).get("submission", ""))
     return names
+
+
+def directory_of(lab: str, out: str, move: bool) -> str:
+    """The first release graded into the parent of `out`, a lab's default directory.
+    Returns the one that has the lab's files, after moving them if allowed."""
+    parent, half = Path(out).parent, Path(f"{out}.half")
+    old = read_json(f"{parent}/results.json")
+    if old is None or old["lab"] != lab or os.path.exists(out):
+        return out
+    if not move:
+        return str(parent)
+    half.mkdir(exist_ok=True)  # exists after an interruption
+    # results.json names the lab, so it moves last.
+    for (
+        name
+    ) in "pages index.html gradebook.csv overrides.csv key runs results.json".split():
+        if (parent / name).exists():
+            shutil.move(parent / name, half)
+    half.rename(out)
+    return out
+
+
+# --- what was shown and exported ---------------------------------------------
+
+Cells = dict[str, str]  # as in export_history.py
+UNKNOWN = "?"  # a value that no normalized cell has
+
+
+class Summaries:
+    """Before shown.json, only results.json had the grades that were last shown."""
+
+    def __init__(self, out: str) -> None:
+        self.by_name: dict[str, Fields] = {}
+        with contextlib.suppress(ValueError):  # it is about to be written again
+            self.by_name = results.summary(out).get("submissions", {})
+        self.names_by_key = collections.defaultdict(list)
+        for name, summary in self.by_name.items():
+            for key in summary.get("keys", ()):
+                self.names_by_key[key].append(name)
+
+    def latest(self, names: list[str], keys: set[str]) -> Fields | None:
+        """The most recent submission of a student's team counted."""
+        names = names + [name for key in keys for name in self.names_by_key[key]]
+        own = [self.by_name.get(name, {}) for name in sorted(names, reverse=True)]
+        graded = [summary for summary in own if "points" in summary]
+        if not graded:
+            return None
+        return max(graded, key=lambda summary: summary.get("date", ""))
+
+
+def export_history(
+    stored: Fields | list[list[str]], last_file: Callable[[str], Cells]
+) -> Fields:
+    """Converts a list of all exported values, which has no order. last_file: reads a
+    column of the last import file."""
+    if not isinstance(stored, list):
+        return stored
+    values: dict[str, dict[str, list[str]]] = {}
+    for title, student, value in stored:
+        values.setdefault(title, {}).setdefault(student, []).append(value)
+    comments = values.pop("comment", {})
+    columns = {
+        title: {"files": files_from_values(values[title], last_file(title))}
+        for title in values
+    }
+    return {"comments": comments, "columns": columns}
+
+
+def files_from_values(values: dict[str, list[str]], last_file: Cells) -> list[Cells]:
+    """Invents files for each student's unordered values, such that a value is
+    the last one only if it is the only one or is in the last file."""
+    files: list[Cells] = []
+    last_values: Cells = {}
+    for student, exported in values.items():
+        if len(exported) == 1:
+            last_values[student] = exported[0]
+            continue
+        last_values[student] = last_file.get(student, UNKNOWN)
+        earlier = [value for value in exported if value != last_values[student]]
+        files += [{student: value} for value in earlier]
+    return files + [{student: value} for student, value in last_values.items()]

@@ -1,10 +1,16 @@
 """The entries of a journal. Each is stored as one line of JSON, with its kind."""
 import dataclasses
+import hashlib
 from dataclasses import field
 from typing import Any
 
 Fields = dict[str, Any]
+ROSTER = "roster.csv"  # a copy of the last roster; if it is edited, a new one
 COPIED = "copied"  # as a command: the roster was found as DIR/roster.csv
+
+
+def checksum(data: bytes) -> str:
+    return hashlib.sha256(data).hexdigest()[:12]
 
 
 @dataclasses.dataclass

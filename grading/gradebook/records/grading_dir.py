@@ -5,13 +5,12 @@
     .lock     held while reports are written; in a term, at its top
 """
 import contextlib
-import hashlib
 import json
 import os
-import shutil
 from collections.abc import Iterator
 from typing import IO
 
+from grading.gradebook.records import earlier
 from grading.gradebook.settings import term_settings
 from grading.support import record
 from grading.support.errors import Fatal
@@ -19,35 +18,11 @@ from grading.support.storage import read_json, write_whole
 from handout.labs import TOP
 
 DEFAULT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
-ROSTER = "roster.csv"  # a copy of the last roster; if it is edited, a new one
-# The files that the first release wrote directly into DEFAULT.
-RELEASED = (
-    "runs",
-    "key",
-    "overrides.csv",
-    "results.json",
-    "gradebook.csv",
-    "index.html",
-    "pages",
-)
 
 
 def default(lab: str, move: bool = True) -> str:
-    """Returns a lab's default grading directory. If `move`, the first
-    release's results for this lab are moved into it."""
-    out = os.path.join(DEFAULT, "lab" + lab)
-    old = read_json(os.path.join(DEFAULT, "results.json"))
-    if old is None or old["lab"] != lab or os.path.exists(out):
-        return out
-    if not move:
-        return DEFAULT
-    os.makedirs(out + ".half", exist_ok=True)  # exists after an interruption
-    for name in RELEASED[::-1]:  # results.json names the lab: move it last
-        if name != "results.json" and os.path.exists(os.path.join(DEFAULT, name)):
-            shutil.move(os.path.join(DEFAULT, name), out + ".half")
-    shutil.move(os.path.join(DEFAULT, "results.json"), out + ".half")
-    os.rename(out + ".half", out)
-    return out
+    """Returns a lab's default grading directory. move: files may be moved there."""
+    return earlier.directory_of(lab, os.path.join(DEFAULT, "lab" + lab), move)
 
 
 def lock(out: str) -> IO[bytes]:
@@ -102,7 +77,3 @@ def keep_options(out: str, **given: str | None) -> None:
     new = old | {name: value for name, value in given.items() if value is not None}
     if new != old:
         write_whole(os.path.join(out, "options"), json.dumps(new).encode())
-
-
-def checksum(data: bytes) -> str:
-    return hashlib.sha256(data).hexdigest()[:12]

@@ -16,13 +16,14 @@ from typing import TypeVar
 from grading.gradebook.records import earlier
 from grading.gradebook.records.entries import (
     KINDS,
+    ROSTER,
     Entry,
     Listed,
     Opened,
     Received,
     Withdrawn,
+    checksum,
 )
-from grading.gradebook.records.grading_dir import ROSTER, checksum
 from grading.support.errors import Fatal
 from grading.support.storage import write_changed, write_whole
 

@@ -17,10 +17,9 @@ from pathlib import Path
 from grading.formats import datetimes
 from grading.formats.people import number_of
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.records import grading_dir
+from grading.gradebook.records import earlier, grading_dir
 from grading.gradebook.scoring.grades import Grade, Rated
 from grading.gradebook.scoring.points import NO_MANUAL, Score, number, total_of
-from grading.results import results
 from grading.support import disk_space, record, terminal
 from grading.support.errors import Fatal
 from grading.support.storage import write_changed
@@ -169,43 +168,13 @@ def of_book(book: Book) -> dict[str, Shown]:
     }
 
 
-# --- grades of earlier releases ----------------------------------------------
-
-Summary = dict[str, typing.Any]  # of one submission, in results.json
-
-
-def submissions_by_key(summaries: dict[str, Summary]) -> dict[str, list[str]]:
-    by_key: dict[str, list[str]] = {}
-    for name, summary in summaries.items():
-        for key in summary.get("keys", ()):
-            by_key.setdefault(key, []).append(name)
-    return by_key
-
-
-def latest_summary(
-    grade: Grade, summaries: dict[str, Summary], by_key: dict[str, list[str]]
-) -> Summary | None:
-    """Earlier releases counted the most recent submission of a student's team."""
-    names = [rated.attempt.result.name for rated in grade.attempts]
-    for key in grade.person.keys:
-        names += by_key.get(key, [])
-    graded = [name for name in names if "points" in summaries.get(name, {})]
-    if not graded:
-        return None
-    latest = max(graded, key=lambda name: (summaries[name].get("date", ""), name))
-    return summaries[latest]
-
-
-def shown_by_earlier_release(book: Book) -> dict[str, Shown]:
-    """Earlier releases stored the grades only in results.json."""
-    try:
-        summaries = results.summary(book.out).get("submissions", {})
-    except ValueError:
-        return {}  # it is about to be written again
-    by_key = submissions_by_key(summaries)
+def in_last_reports(book: Book) -> dict[str, Shown]:
+    """For a directory without shown.json."""
+    summaries = earlier.Summaries(book.out)
     grades = {}
     for uid, grade in book.grades.items():
-        summary = latest_summary(grade, summaries, by_key)
+        names = [rated.attempt.result.name for rated in grade.attempts]
+        summary = summaries.latest(names, grade.person.keys)
         if summary is None:
             continue
         parts = {
@@ -222,7 +191,7 @@ def shown_by_earlier_release(book: Book) -> dict[str, Shown]:
 def last_shown(book: Book) -> State:
     if os.path.exists(f"{book.out}/{FILE}"):
         return load(book.out)
-    return State(shown_by_earlier_release(book))
+    return State(in_last_reports(book))
 
 
 # --- comparing ---------------------------------------------------------------
