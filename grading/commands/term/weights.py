@@ -40,7 +40,7 @@ def warning(term: Term) -> str:
     if term.format > 1 or not names:
         return ""
     return (
-        f"warning: in the total, each of these deadlines weighs as much as a whole lab: "
+        "warning: in the total, each of these deadlines weighs as much as a whole lab: "
         f"{', '.join(names)}; set their weights in {term.path}, or set format = "
         f"{FORMAT} to weigh them by their points"
     )

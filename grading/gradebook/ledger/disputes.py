@@ -16,8 +16,8 @@ from grading.gradebook.scoring.grades import Attempt, Decision, Doubt
 
 CLOCK = (
     "the worksheet does not fit the due date, since {cell}: set your Moodle profile to "
-    "the term's time zone and download it again, or correct a due date. If the due "
-    "dates differ on purpose: `confirm` one student"
+    "the term's time zone and download it again, or give the term Moodle's earliest "
+    "due date. If the dates differ on purpose: `confirm` one student"
 )
 STATUS = (
     'the status "{text}" is not understood: download the roster in English, or '

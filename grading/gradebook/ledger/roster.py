@@ -234,7 +234,7 @@ class Roster:
     def _keep_teams(self, results: list[Result], credits: dict[str, Credit]) -> None:
         """Puts everyone into the team of their last upload, so that a team's name
         keeps its meaning in the instructor's files."""
-        names = {}
+        names: dict[str, str] = {}
         for label in (one.label for one in results if one.label in self._teams_of):
             owners, members = credits[label]
             name = self._teams_of[label].name_of(owners[0].uid)

@@ -168,21 +168,24 @@ class Stamper:
         if listed.entry.download and listed.entry.download == self.last.number:
             came_with = set(self.last.labels)
             self._note_file_dates(listed)
-        for uid, row in listed.rows.items():
-            results = self._results_of(listed, uid)
-            newest = most_recent(results)
-            if newest and newest.label in came_with:
-                self._stamp_download(row, newest, results)
-            else:
-                self._stamp_later(row, results)
+        for uid in listed.rows:
+            self._apply_row(listed, uid, came_with)
             self.uploads.received[uid] = self.newest
-            # The group's work may be that of its former members.
-            former = self.members_of[newest.label] if newest else []
-            for owner in {uid, *former}:
-                self._note_row(listed, row, owner, results)
             if listed.is_worksheet:
                 self.uploads.extension[uid] = extensions.get(uid, "")
                 add_once(self.uploads.extensions, uid, extensions.get(uid, ""))
+
+    def _apply_row(self, listed: ClassList, uid: str, came_with: set[str]) -> None:
+        row, results = listed.rows[uid], self._results_of(listed, uid)
+        newest = most_recent(results)
+        if newest and newest.label in came_with:
+            self._stamp_download(row, newest, results)
+        else:
+            self._stamp_later(row, results)
+        # The group's work may be that of its former members.
+        former = self.members_of[newest.label] if newest else []
+        for owner in {uid, *former}:
+            self._note_row(listed, row, owner, results)
 
     def _results_of(self, listed: ClassList, uid: str) -> list[Result]:
         """A worksheet's row describes the work of the student's present group."""

@@ -88,8 +88,9 @@ class Enrollment:
         sources: dict[str, set[object]] = collections.defaultdict(set)
         self._last_listed: dict[str, float] = {}
         for listed in self.lists:
+            source = listed.place if listed.is_worksheet else listed
             for uid in listed.rows:
-                sources[uid].add(listed.place if listed.is_worksheet else listed)
+                sources[uid].add(source)
                 self._last_listed[uid] = listed.entry.time
         groups = collections.defaultdict(list)
         for uid, own in sources.items():

@@ -1,7 +1,7 @@
 """The rules that choose the attempt that counts, and charge for late work.
 
 Each function cites its rule's number in docs/reference/grading-rules.md. Rule 4 is in
-formats/late_rules.py, rule 7 in points.py, and rule 8 in term/table.py.
+settings/late_rules.py, rule 7 in points.py, and rule 8 in exports/table.py.
 """
 import datetime
 import typing
