@@ -161,9 +161,9 @@ def months() -> dict[str, int]:
     }
 
 
-def in_numbers(match: re.Match[str]) -> str:
+@functools.cache
+def in_numbers(word: str) -> str:
     """Replaces October, Oct or Okt by #10#, and translates am and pm."""
-    word = match[0]
     if word in months():
         return f"#{months()[word]}#"
     for half in ("am", "pm"):
@@ -181,7 +181,7 @@ def simple(text: str) -> str:
     text = translations.plain(text)
     text = re.sub(r"(\d) ?[年月년월]", r"\1-", text)
     text = re.sub(r"\b([ap])\. ?m\b\.?", r"\1m", text)
-    text = re.sub(r"[^\W\d_]+", in_numbers, text)
+    text = re.sub(r"[^\W\d_]+", lambda match: in_numbers(match[0]), text)
     text = re.sub(r"\b([ap]m) ?(\d\d?:[\d:]+)", r"\2 \1", text)  # 下午11:41
     text = re.sub(r"(?<!\S)(12 )?noon\b", "12 pm", text)
     return re.sub(r"#\d+#(?=.*#)", "", text)  # "mar." can also be Tuesday

@@ -47,7 +47,7 @@ def decode(path: str, data: bytes) -> tuple[str, str]:
             f"{path} is not UTF-8 and was read as Windows-1252; if "
             f"accents look wrong, {SAVE_AS}"
         )
-    if any(c < " " and c not in "\t\r\n" for c in text):
+    if any(c < " " and c not in "\t\r\n" for c in set(text)):
         raise Fatal(f"{path} is not a text file: {SAVE_AS}")
     return text.replace("\r\n", "\n").replace("\r", "\n"), remark
 

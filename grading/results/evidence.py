@@ -89,17 +89,18 @@ def why_omitted(omission: Omission) -> str:
 def of_tests(result: Result, set_points: Mapping[str, float]) -> Iterator[Gap]:
     foreign = why_foreign(result)
     for test in result.tests:
-        if test.title in set_points:
-            continue
         earned = earns(result, test)
+        if earned or test.title in set_points:
+            continue
         if earned is None:
             yield Gap(why_unjudged(result), test.part, test.title)
-        elif foreign and not earned:
+        elif foreign:
             yield Gap(foreign, test.part, test.title)
 
 
-def of_checks(result: Result, set_points: Mapping[str, float]) -> Iterator[Gap]:
-    open_parts = {gap.part for gap in of_tests(result, set_points)}
+def of_checks(
+    result: Result, set_points: Mapping[str, float], open_parts: set[str]
+) -> Iterator[Gap]:
     for omission in result.omitted:
         is_consequence = omission.finding == findings.NOT_RUN and (
             omission.part in open_parts
@@ -118,4 +119,5 @@ def of_checks(result: Result, set_points: Mapping[str, float]) -> Iterator[Gap]:
 def gaps(result: Result, set_points: Mapping[str, float] | None = None) -> list[Gap]:
     """set_points: the instructor's points for single tests, by title."""
     set_points = set_points or {}
-    return [*of_tests(result, set_points), *of_checks(result, set_points)]
+    in_tests = list(of_tests(result, set_points))
+    return [*in_tests, *of_checks(result, set_points, {gap.part for gap in in_tests})]

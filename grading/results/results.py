@@ -174,7 +174,7 @@ class Result:
     @property
     def label(self) -> str:
         """Identifies this attempt among those with the same name."""
-        return label_of(self.name, f"{self.hash} {self.uploaded} {self.upload}")
+        return label_of(self.name, self.hash, self.uploaded, self.path, self.names)
 
     @property
     def by_hand(self) -> bool:
@@ -261,7 +261,8 @@ FIELDS = {field.name for field in dataclasses.fields(Result)}
 
 
 @functools.cache
-def label_of(name: str, facts: str) -> str:
+def label_of(name: str, hash_: str, uploaded: str, path: str, names: str) -> str:
+    facts = f"{hash_} {uploaded} {submission_names.upload_in(path, names)}"
     digest = hashlib.sha256(facts.encode(errors="replace")).hexdigest()
     return f"{name}@{digest[:6]}"
 

@@ -46,12 +46,14 @@ def refresh_deadline(ledger: Ledger, deadline: Deadline) -> None:
         changes.of_deadline(report.publish(ledger, book))
 
 
-def refresh(term: Term, done: Deadline | None = None) -> None:
+def refresh(
+    term: Term, done: Deadline | None = None, ledger: Ledger | None = None
+) -> None:
     """Announces changed grades and rewrites reports, for all deadlines except
     `done`. An error in one deadline's files does not stop the others."""
     others = [deadline for deadline in term.deadlines if deadline is not done]
     with grading_dir.writing(str(term.top)):
-        ledger = Ledger(str(term.top))
+        ledger = ledger or Ledger(str(term.top))
         failed: dict[str, str] = {}  # by error: the last deadline that had it
         for deadline in graded(others):
             try:
@@ -117,10 +119,22 @@ def writes_reports(args: Namespace) -> bool:
     return args.action != "replay" and not dispatch.is_dry_run(args)
 
 
+def report_again(deadline: Deadline, roster: str | None) -> None:
+    """One ledger serves all deadlines, so that the journals are replayed once."""
+    with grading_dir.writing(deadline.out):
+        ledger = Ledger(deadline.out, Given(roster, deadline.out, "report"))
+        report.show(report.publish(ledger, ledger.book(deadline.out, deadline.number)))
+        start_manual(deadline)
+        refresh(deadline.term, deadline, ledger)
+
+
 def in_term(term: Term, args: Namespace) -> int:
     """Runs a command for one deadline, and then updates the others."""
     deadline = deadline_of(term, args)
     check_corrected(deadline)
+    if args.action == "report" and graded([deadline]):
+        report_again(deadline, args.roster)
+        return 0
     edition = editions.current(term, deadline.lab)
     lab = editions.lab_of(term, edition)
     args.lab, args.out = deadline.number, deadline.out

@@ -95,10 +95,10 @@ class DeadlineReader:
         if not listed.is_worksheet:
             stamper.apply(listed, {})
             return
-        dismissed = self.book.memory.dismissed
+        dismissed, moment = self.book.memory.dismissed, self.clock.moment
         last, first = self.rules_for(listed)
-        cells = worksheet.contradictions(listed, last, dismissed)
-        if cells and not worksheet.contradictions(listed, first, dismissed):
+        cells = worksheet.contradictions(listed, last, dismissed, moment)
+        if cells and not worksheet.contradictions(listed, first, dismissed, moment):
             cells, last = [], first
         self.contradictions |= dict.fromkeys(listed.rows, cells)
         if not cells:

@@ -259,9 +259,10 @@ class Register:
 
     def _learn(self, row: Person, person: Person | None) -> Person:
         """Adds a row's ids and names to its person; None is a new person."""
+        key = signature(row)
         if person is None:
             person = self._add(self._new_uid(row), row)
-        elif signature(row) not in self.known:
+        elif key not in self.known:
             person.keys |= row.keys
             person.names |= row.names
             if (row.names or not person.names) and LOST not in row.name:
@@ -270,7 +271,7 @@ class Register:
         elif row.names and LOST in person.name:
             person.name = row.name
         add_ids(person, row)
-        self.known[signature(row)] = person.uid
+        self.known[key] = person.uid
         return person
 
     def _new_uid(self, row: Person) -> str:

@@ -8,6 +8,7 @@ a status says how late an upload is, so each late row shows Moodle's due date.
 """
 import datetime
 import re
+from collections.abc import Callable
 
 from grading.formats import datetimes
 from grading.formats.columns import Use, titles
@@ -75,8 +76,9 @@ def may_be_due(earliest: float, latest: float, rules: Rules) -> bool:
     return earliest <= with_grace and postponed <= latest
 
 
-def fits_due_date(row: Person, rules: Rules) -> bool:
-    uploaded = datetimes.moment(row.time, rules.zone)
+def fits_due_date(
+    row: Person, uploaded: datetime.datetime | None, rules: Rules
+) -> bool:
     if uploaded is None or row.status.state is None or row.status.unknown:
         return True
     time, late_s = uploaded.timestamp(), row.status.late_s
@@ -107,9 +109,13 @@ def unfit_due_dates(worksheet: ClassList, rules: Rules) -> list[str]:
 
 
 def contradictions(
-    worksheet: ClassList, rules: Rules, dismissed: set[str]
+    worksheet: ClassList,
+    rules: Rules,
+    dismissed: set[str],
+    moment: Callable[[str], datetime.datetime | None],
 ) -> list[str]:
-    """Describes each cell that shows another time zone or due date than ours."""
+    """Describes each cell that shows another time zone or due date than ours.
+    moment: parses an upload's time."""
     if rules.due is None or not rules.charge:
         return []
     extended = extensions(worksheet, rules)
@@ -117,7 +123,7 @@ def contradictions(
     found += [
         f'it calls an upload of "{row.time}" {lateness(row)}'
         for uid, row in worksheet.rows.items()
-        if uid not in extended and not fits_due_date(row, rules)
+        if uid not in extended and not fits_due_date(row, moment(row.time), rules)
     ]
     return [cell for cell in found if cell not in dismissed]
 

@@ -133,8 +133,8 @@ class Doubts:
         """Late work spends free days only if it earns something (rule 5). And the
         best attempt may turn out to be a late one, once this one is judged."""
         assert grade.counted is not None and grade.score is not None
-        is_judged = points.score(grade.counted.attempt.result).total is not None
-        may_lose = self.rules.attempt == "best" and not is_judged
+        result = grade.counted.attempt.result
+        may_lose = self.rules.attempt == "best" and points.score(result).total is None
         if any(grade.score.parts.values()):
             return may_lose and len(grade.attempts) > 1
         return may_lose or bool(grade.counted.days)
