@@ -19,6 +19,7 @@ class Topic(NamedTuple):
     title: str
     reading: str = ""
     page: str = ""  # a path in the course, perhaps with an anchor
+    is_markdown: bool = False  # the title and the reading; otherwise plain text
 
 
 class Due(NamedTuple):
@@ -29,7 +30,7 @@ class Due(NamedTuple):
 
 class Week(NamedTuple):
     number: int
-    monday: datetime.date
+    monday: datetime.date | None  # None: the term has no dates yet
     topics: list[Topic]
     due: list[Due]
 
@@ -41,6 +42,9 @@ class Course:
     rules: list[str] = dataclasses.field(default_factory=list)  # about late work
     # The path of each handout in the site, by the path of its assignment.
     downloads: dict[str, str] = dataclasses.field(default_factory=dict)
+    # The instructor's Markdown around the schedule. None: only a heading is above.
+    above: str | None = None
+    below: str = ""
 
 
 def literal(text: str) -> str:
@@ -104,29 +108,36 @@ def labs(course: Course, files: Files) -> list[str]:
     return ["## Labs", f'<div class="labs">{cards}</div>']
 
 
+def topic_entry(topic: Topic, files: Files) -> str:
+    spans = '<span>{}</span> <span class="dim">{}</span>'
+    if topic.is_markdown:  # within HTML, it is rendered only between blank lines
+        text = f"\n\n{spans.format(topic.title, topic.reading)}\n\n"
+    else:
+        title = link(topic.title, topic.page, files)
+        text = spans.format(title, literal(topic.reading))
+    return f'<div class="topic">{text}</div>'
+
+
 def week_row(week: Week, files: Files) -> str:
-    topics = [
-        f'<div class="topic"><span>{link(topic.title, topic.page, files)}</span> '
-        f'<span class="dim">{literal(topic.reading)}</span></div>'
-        for topic in week.topics
-    ]
+    monday = day(week.monday) if week.monday else ""
+    topics = [topic_entry(topic, files) for topic in week.topics]
     dates = [
         f'<div><span class="tag">{link(f"{due.name} due", due.page, files)}</span> '
         f"<time>{moment(due.when)}</time></div>"
         for due in week.due
     ]
     return (
-        f'<tr><th scope="row">{week.number} <span class="dim">{day(week.monday)}</span>'
+        f'<tr><th scope="row">{week.number} <span class="dim">{monday}</span>'
         f"</th> <td>{' '.join(topics)}</td> <td>{' '.join(dates)}</td></tr>"
     )
 
 
 def schedule(course: Course, files: Files) -> list[str]:
     if not course.weeks:
-        return []
+        return [course.above] if course.above else []
     rows = "\n".join(week_row(week, files) for week in course.weeks)
     return [
-        "## Schedule",
+        "## Schedule" if course.above is None else course.above,
         '<table class="schedule"><thead><tr><th>Week</th> <th><div class="topic">'
         "<span>Topic</span> <span>Reading</span></div></th> <th>Deadline</th></tr>"
         f"</thead>\n<tbody>{rows}</tbody></table>",
@@ -152,6 +163,7 @@ def with_page(course: Course, files: Files) -> Files:
         banner(course, files),
         *labs(course, files),
         *schedule(course, files),
+        course.below,
         *guides(files),
     ]
     return files | {"README.md": "\n\n".join(blocks).encode() + b"\n"}

@@ -6,7 +6,14 @@ from argparse import Namespace
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from grading.commands.term import correction, editions, grades, publish, scheme
+from grading.commands.term import (
+    correction,
+    editions,
+    grades,
+    own_page,
+    publish,
+    scheme,
+)
 from grading.commands.term import upgrade as upgrades
 from grading.commands.term import website, weights
 from grading.commands.term.editions import Edition
@@ -99,7 +106,7 @@ def locked(term: Term, name: str) -> Iterator[None]:
 
 
 def copy_settings(old: str, top: Path) -> None:
-    """Copies an earlier term's settings and tests, but no grades."""
+    """Copies an earlier term's settings, home page and tests, but no grades."""
     source = Path(old).resolve()
     if not (source / FILE).is_file():
         raise Fatal(f"--from {old}: there is no {FILE} in it")
@@ -107,12 +114,15 @@ def copy_settings(old: str, top: Path) -> None:
         check_readable(str(source / kind), 1)
     paths = [*editions.own_paths(source), source / FILE]  # last: it marks a term
     files = {path.relative_to(source): path.read_bytes() for path in paths}
+    old_page = source / own_page.FILE
+    page = old_page.read_bytes() if old_page.exists() else own_page.template()
     make_private(top)
+    write_whole(str(top / own_page.FILE), page)
     for path, data in files.items():
         write_whole(str(top / path), data)
     print(
-        f"change the name and the dates in {top / FILE}, then run in that "
-        f"directory: {COMMAND} term check"
+        f"change the name and the dates in {top / FILE}, update {own_page.FILE}, "
+        f"then run in that directory: {COMMAND} term check"
     )
 
 
@@ -141,7 +151,10 @@ def new(directory: str, old: str | None) -> int:
     for name, value in placeholders.items():
         text = text.replace(f"@{name}@", value)
     write_whole(str(top / FILE), text.encode())
-    print(f"edit {top / FILE}, then run there: {COMMAND} term check")
+    write_whole(str(top / own_page.FILE), own_page.template())
+    print(
+        f"edit {top / FILE} and {own_page.FILE}, then run there: {COMMAND} term check"
+    )
     return 0
 
 
@@ -190,6 +203,7 @@ def state_of(term: Term, draft: Edition) -> str:
 
 
 def check(term: Term, args: Namespace) -> int:
+    own_page.read(term)  # for its errors and warnings
     drafts = [drafted(term, name) for name in term.labs]
     for edition in drafts:
         describe(term, edition)

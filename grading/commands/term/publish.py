@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from grading.commands.term import editions, scheme, weights
+from grading.commands.term import editions, own_page, scheme, weights
 from grading.commands.term.editions import Edition
 from grading.formats import datetimes
 from grading.gradebook.exports.github import cell
@@ -253,7 +253,7 @@ def home_page_inputs(term: Term) -> list[object]:
     dates = [(d.name, str(d.due), d.parts, d.lab.drop) for d in term.deadlines]
     archives = sorted(path.name for path in term.top.glob("handouts/lab*.tar.gz"))
     handouts = record.checksum(archives, f"{term.top}/handouts")
-    return [
+    inputs: list[object] = [
         term.name,
         str(term.start),
         term.weeks,
@@ -261,6 +261,9 @@ def home_page_inputs(term: Term) -> list[object]:
         dates,
         handouts,
     ]
+    if (term.top / own_page.FILE).is_file():
+        inputs.append(record.checksum([own_page.FILE], str(term.top)))
+    return inputs
 
 
 def products(term: Term) -> dict[str, Product]:

@@ -1,10 +1,11 @@
-"""Derives a term's weeks from its deadlines.
+"""Declares the course's plan, and puts topics and deadlines into a term's weeks.
 
-Each topic of the course's plan belongs to some parts. The topics are spread over
-the weeks before the week of the first deadline with one of those parts.
+The instructor's page says which week has which topics. In a term without that page,
+the plan's topics are spread over the weeks before the first deadline that needs them.
 """
 import collections
 import datetime
+from typing import NamedTuple
 
 from grading.gradebook.settings.term_settings import WEEKS_MAX, Deadline, Term
 from handout import assignments, labs, tree
@@ -13,72 +14,82 @@ from handout.manual.home import Due, Topic, Week
 WEEK = datetime.timedelta(weeks=1)
 
 
-def lecture(title: str, reading: str, page: str) -> Topic:
-    return Topic(title, reading, tree.BACKGROUND + page)
+class Lecture(NamedTuple):
+    week: int  # of 14
+    parts: set[str]  # that need it; empty: all parts
+    topic: Topic
 
 
-# The plan of docs/teach/course.md. Every lab needs the first topic. Each topic of
-# the syllabus belongs to a part of labs 1 to 4, so a term without electives has it.
-FIRST = lecture("Sockets and RPC", "Birrell and Nelson 1984", "processes.md")
+def lecture(week: int, parts: str, title: str, reading: str, page: str) -> Lecture:
+    topic = Topic(title, reading, tree.BACKGROUND + page)
+    return Lecture(week, set(parts.split()), topic)
+
+
+# docs/teach/course.md shows this plan. Each topic of the syllabus belongs to a part
+# of labs 1 to 4, so a term without electives has it.
 PLAN = [
-    (
+    lecture(1, "", "Sockets and RPC", "Birrell and Nelson 1984", "processes.md"),
+    lecture(
+        1,
         "I II III",
-        lecture(
-            "MapReduce and GFS",
-            "Dean and Ghemawat 2004; Ghemawat et al. 2003",
-            "mapreduce.md",
-        ),
+        "MapReduce and GFS",
+        "Dean and Ghemawat 2004; Ghemawat et al. 2003",
+        "mapreduce.md",
     ),
-    ("2a 5a", lecture("Clocks", "Lamport 1978", "clocks.md")),
-    ("2a 3b R4 5a", lecture("Snapshots", "Chandy and Lamport 1985", "snapshots.md")),
-    ("2a 3a R1", lecture("Failure detectors", "Burrows 2006", "failure.md")),
-    ("2a 2b", lecture("Primary/backup", "Scales et al. 2010", "primary-backup.md")),
-    ("2b 3b R2", lecture("Linearizability", "Herlihy and Wing 1990", "consistency.md")),
-    ("3a R1", lecture("Paxos", "Lamport 2001", "consensus.md")),
-    ("3a R1", lecture("Raft", "Ongaro and Ousterhout 2014", "raft.md")),
-    ("3b R3", lecture("Replicated state machines", "Schneider 1990", "replication.md")),
-    ("4a", lecture("Sharding", "Chang et al. 2006", "partitioning.md")),
-    (
+    lecture(2, "2a 5a", "Clocks", "Lamport 1978", "clocks.md"),
+    lecture(2, "2a 3b R4 5a", "Snapshots", "Chandy and Lamport 1985", "snapshots.md"),
+    lecture(3, "2a 3a R1", "Failure detectors", "Burrows 2006", "failure.md"),
+    lecture(3, "2a 2b", "Primary/backup", "Scales et al. 2010", "primary-backup.md"),
+    lecture(
+        4, "2b 3b R2", "Linearizability", "Herlihy and Wing 1990", "consistency.md"
+    ),
+    lecture(5, "3a R1", "Paxos", "Lamport 2001", "consensus.md"),
+    lecture(6, "3a R1", "Raft", "Ongaro and Ousterhout 2014", "raft.md"),
+    lecture(
+        7, "3b R3", "Replicated state machines", "Schneider 1990", "replication.md"
+    ),
+    lecture(8, "4a", "Sharding", "Chang et al. 2006", "partitioning.md"),
+    lecture(
+        9,
         "4b 5b",
-        lecture(
-            "Eventual and causal consistency", "DeCandia et al. 2007", "eventual.md"
-        ),
+        "Eventual and causal consistency",
+        "DeCandia et al. 2007",
+        "eventual.md",
     ),
-    (
+    lecture(
+        9,
         "4b 5b",
-        lecture(
-            "Memcache at Facebook",
-            "Nishtala et al. 2013",
-            "eventual.md#case-study-memcache-at-facebook",
-        ),
+        "Memcache at Facebook",
+        "Nishtala et al. 2013",
+        "eventual.md#case-study-memcache-at-facebook",
     ),
-    (
+    lecture(
+        10,
         "4b T1",
-        lecture("Transactions and locking", "Gray and Lamport 2006", "transactions.md"),
+        "Transactions and locking",
+        "Gray and Lamport 2006",
+        "transactions.md",
     ),
-    (
+    lecture(
+        11,
         "T2",
-        lecture(
-            "Spanner at Google",
-            "Corbett et al. 2012",
-            "transactions.md#case-study-spanner-at-google",
-        ),
+        "Spanner at Google",
+        "Corbett et al. 2012",
+        "transactions.md#case-study-spanner-at-google",
     ),
-    (
+    lecture(
+        12,
         "T2",
-        lecture(
-            "Other commit protocols",
-            "Peng and Dabek 2010",
-            "transactions.md#other-commit-protocols",
-        ),
+        "Other commit protocols",
+        "Peng and Dabek 2010",
+        "transactions.md#other-commit-protocols",
     ),
-    (
+    lecture(
+        13,
         "T3 5c",
-        lecture(
-            "The FLP impossibility result",
-            "Fischer et al. 1985",
-            "consensus.md#the-flp-impossibility-result",
-        ),
+        "The FLP impossibility result",
+        "Fischer et al. 1985",
+        "consensus.md#the-flp-impossibility-result",
     ),
 ]
 
@@ -101,8 +112,8 @@ def needed_by(term: Term) -> dict[datetime.date, list[Topic]]:
     first_need: dict[Topic, datetime.date] = {}
     for deadline in term.deadlines:
         due = parts_due(deadline)
-        topics = [topic for parts, topic in PLAN if due.intersection(parts.split())]
-        for topic in FIRST, *topics:
+        topics = [topic for _, parts, topic in PLAN if not parts or due & parts]
+        for topic in topics:
             first_need.setdefault(topic, monday_of(deadline.due.date()))
     needed = collections.defaultdict(list)
     for topic, monday in first_need.items():
@@ -118,6 +129,15 @@ def first_monday(term: Term) -> datetime.date:
     return monday - len(topics) * WEEK
 
 
+def due_weeks(term: Term) -> dict[Topic, int]:
+    """Maps each topic to the week of the first deadline that needs it."""
+    return {
+        topic: (monday - first_monday(term)) // WEEK + 1
+        for monday, topics in needed_by(term).items()
+        for topic in topics
+    }
+
+
 def topics_by_week(term: Term, start: datetime.date) -> dict[int, list[Topic]]:
     """The plan's topics use the weeks that the instructor has not filled."""
     by_week = collections.defaultdict(list)
@@ -131,24 +151,29 @@ def topics_by_week(term: Term, start: datetime.date) -> dict[int, list[Topic]]:
         for position, topic in enumerate(topics if used else []):
             by_week[used[position * len(used) // len(topics)]].append(topic)
         first = last + 1
-    for number, own in term.weeks.items():
-        by_week[number] = [Topic(own.topic, own.reading)]
     return by_week
 
 
-def weeks(term: Term, pages: dict[str, str]) -> list[Week]:
-    """pages: the path of each published lab's assignment, by the lab's name."""
-    if not term.deadlines and not term.weeks:
-        return []
+def weeks(
+    term: Term, pages: dict[str, str], chosen: dict[int, list[Topic]] | None = None
+) -> list[Week]:
+    """pages: the path of each published lab's assignment, by the lab's name.
+    chosen: each week's topics on the instructor's page, if the term has one."""
+    topics = dict(chosen or {})
+    if not term.deadlines and not term.start:
+        return [Week(number, None, topics[number], []) for number in sorted(topics)]
     start = first_monday(term)
-    topics = topics_by_week(term, start)
+    if chosen is None:
+        topics = topics_by_week(term, start)
+    for number, own in term.weeks.items():
+        topics[number] = [*topics.get(number, []), Topic(own.topic, own.reading)]
     due = collections.defaultdict(list)
     for deadline in term.deadlines:
         number = (deadline.due.date() - start) // WEEK + 1
         page = pages.get(deadline.lab.name, "")
         due[number].append(Due(f"Lab {deadline.name}", deadline.due, page))
     numbers = {*topics, *due}
-    numbers.update(range(1, min(max(numbers), WEEKS_MAX)))
+    numbers.update(range(1, min(max(numbers, default=0), WEEKS_MAX)))
     return [
         Week(number, start + (number - 1) * WEEK, topics.get(number, []), due[number])
         for number in sorted(numbers)

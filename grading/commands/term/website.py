@@ -11,7 +11,7 @@ import tarfile
 import zlib
 from pathlib import Path
 
-from grading.commands.term import editions, publish, schedule
+from grading.commands.term import editions, own_links, own_page, publish, schedule
 from grading.commands.term.editions import Edition
 from grading.commands.usage import COMMAND
 from grading.gradebook.settings.term_settings import Term
@@ -92,6 +92,7 @@ def build(term: Term, published: list[Edition]) -> Path:
             "the site needs the packages mkdocs, mkdocs-material, "
             "python3-markdown-it and python3-pygments"
         )
+    home_page = own_page.read(term)
     course = home.Course(clean(term.name), rules=term.late.sentences())
     texts: Files = {}
     archives: Files = {}
@@ -106,11 +107,18 @@ def build(term: Term, published: list[Edition]) -> Path:
         if archive:
             course.downloads[page] = home.DOWNLOADS + archive.name
             archives[course.downloads[page]] = archive.read_bytes()
-    course.weeks = schedule.weeks(term, pages)
     files, secrets = content_of(term, published, texts)
     for page in pages.values():
         files[page] = without_lost_anchors(page, files)
-    files = home.with_page(course, files | archives)
+    files |= archives
+    topics = None
+    if home_page:
+        resolver = own_links.Resolver(home_page, files)
+        course.above = resolver.text(home_page.above)
+        topics = resolver.topics_by_week()
+        course.below = resolver.text(home_page.below)
+    course.weeks = schedule.weeks(term, pages, topics)
+    files = home.with_page(course, files)
     try:
         is_written = website.publish(files, course.name, secrets, term.top / "site")
     except tree.Unusable as error:

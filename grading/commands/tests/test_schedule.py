@@ -85,12 +85,12 @@ def test_a_changed_schedule_or_handout_outdates_the_site(scratch):
 
 def test_the_plan_is_the_manuals():
     manual = Path("docs/teach/course.md").read_text("utf-8")
-    rows = re.findall(r"\| \[(.*?)\]\(\.\./\.\./(handout/.*?)\) \| (.*?) \|", manual)
-    topics = [schedule.FIRST, *(topic for _, topic in schedule.PLAN)]
-    assert [(title.lower(), page, reading) for title, page, reading in rows] == [
-        (topic.title.lower(), topic.page, topic.reading) for topic in topics
+    row = r"(?m)^\| (\d+) \|[ \d]*\| \[(.*?)\]\(\.\./\.\./(handout/.*?)\) \| (.*?) \|"
+    assert re.findall(row, manual) == [
+        (str(week), topic.title, topic.page, topic.reading)
+        for week, _, topic in schedule.PLAN
     ]
-    named = {part for parts, _ in schedule.PLAN for part in parts.split()}
+    named = {part for lecture in schedule.PLAN for part in lecture.parts}
     assert named <= {part for lab in every_lab() for part in lab.parts}
 
 
@@ -112,7 +112,7 @@ def test_a_plan_teaches_the_syllabus_before_it_is_due(week_column, due_column):
             taught |= dict.fromkeys(re.findall(r"handout/[^)]*", row), int(week))
             due |= dict.fromkeys(re.findall(r"\w+", cells[due_column]), int(week))
     assert SYLLABUS <= taught.keys()
-    assert taught[schedule.FIRST.page] < min(due.values())
-    for parts, topic in schedule.PLAN:
-        for part in due.keys() & parts.split():
+    assert taught[schedule.PLAN[0].topic.page] < min(due.values())
+    for _, parts, topic in schedule.PLAN:
+        for part in due.keys() & parts:
             assert taught[topic.page] < due[part], f"{topic.title}, for part {part}"

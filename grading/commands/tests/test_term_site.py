@@ -1,6 +1,7 @@
 """Tests what `term site` publishes and says, with a stand-in for MkDocs."""
 import errno
 import html
+import re
 import shutil
 from unittest import mock
 
@@ -96,3 +97,131 @@ def test_a_link_is_not_replaced_by_the_site(term):
 def test_a_backslash_in_a_name_escapes_nothing():
     text = github.cell(r"R\&D")
     assert "\\" not in text and html.unescape(text) == r"R\&D"
+
+
+# --- the instructor's page ---------------------------------------------------
+
+TABLE = "| week | topic | reading |\n|--:|---|---|\n"
+RAFT = "handout/background/raft.md"
+
+
+def front_page(term):
+    term.run("term", "site")
+    return (term.top / "site/README.md").read_text("utf-8")
+
+
+def new_page(term, *options):
+    term.run("term", "new", f"{term.place}/next", *options)
+    return (term.place / "next/home.md").read_text("utf-8")
+
+
+def test_a_new_page_publishes_the_plan_and_no_placeholder(term):
+    text = new_page(term)
+    term.write("home.md", text)
+    hand_out(term)
+    shown = front_page(term)
+    assert "Primary/backup" in shown and "Lab 1-a due" in shown and ARCHIVE in shown
+    for private in "Staff", "Office hours", "Language models", "<!--", RAFT:
+        assert private in text and private not in shown
+    assert (term.top / "home.md").read_text("utf-8") == text
+
+
+def test_the_next_term_gets_the_page(term):
+    term.write("home.md", "Ours")
+    assert new_page(term, "--from", str(term.top)) == "Ours"
+
+
+def test_a_term_without_a_page_gets_none_but_the_next_one_does(term):
+    assert "MapReduce" in front_page(term) and "Paxos" not in front_page(term)
+    assert not (term.top / "home.md").exists()
+    assert "Paxos" in new_page(term, "--from", str(term.top))
+
+
+def test_an_edit_outdates_the_site(term):
+    term.write("home.md", "Room 1")
+    assert "out of date" not in term.run("term", "site")
+    term.write("home.md", "Room 2")
+    assert "site is out of date" in " ".join(term.run("term", "check").split())
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "windows-1252"])
+def test_a_page_from_windows_is_read(term, encoding):
+    text = f"{TABLE}| 1 | Gödel | |\n".replace("\n", "\r\n")
+    (term.top / "home.md").write_bytes(text.encode(encoding))
+    assert "<span>Gödel</span>" in front_page(term)
+
+
+@pytest.mark.parametrize(
+    "text, shown",
+    [
+        (f"[a]({PAGE})", f'<a href="{PAGE}">a</a>'),
+        (f"[a]({PAGE}#hints)", f'<a href="{PAGE}">a</a>'),  # a newer heading
+        (f'[a](./{ARCHIVE} "title")', f'<a href="{ARCHIVE}">a</a>'),
+        (f"See [a]({RAFT}), [b](handouts/lab2.tar.gz).", "See a, b."),
+        ("[a](https://example.org/a.md)", "[a](https://example.org/a.md)"),
+        ("## Staff\n### Ann\n[a](#staff)", '## Staff\n### Ann\n<a href="#staff">'),
+        ("`<!--` and `a[1](b)`", "`<!--` and `a[1](b)`"),
+        ("```\n# a\n# b\n```", "```\n# a\n# b\n```"),
+        ("a\n<!-- b\nc -->\nd <!-- e -->f", "a\nd f"),
+        (TABLE + "<!-- | 1 | a | -->\n\n2 | b \\| c", "<span>b | c</span>"),
+    ],
+)
+def test_the_page_is_published_with_the_due_dates(term, text, shown):
+    hand_out(term)
+    term.write("home.md", text)
+    page = front_page(term)
+    assert shown in page and page.count("Lab 1-a due") == 1
+
+
+@pytest.mark.parametrize(
+    "text, why",
+    [
+        ("[a](slides 1.pdf)", "not a page for students"),
+        ("[a](hidden/1/a_test.c)", "not a page for students"),
+        ("[a](grading/staff/answers/README.md)", "not a page for students"),
+        ("[a](handout/background/rafd.md)", "not a page for students"),
+        (f"[a]({RAFT}#nothing)", "no such heading"),
+        ("[a](#nothing)", "no such heading"),
+        (f"[a]: {RAFT}", "[text](address)"),
+        (f"<a href='{RAFT}'>a</a>", "[text](address)"),
+        ("![a](me.png)", "image"),
+        ("<!-- private", "-->"),
+        ("<!-- private <!-- too -->", "-->"),
+        ("| week | topic | slides | reading |", "columns"),
+        (TABLE + "| 54 | a | |", "from 1 to 53"),
+        (TABLE + "| 1 | a | b | c |", "three cells"),
+        (TABLE + "| 1 | a | [b](c) |", "not a page for students"),
+    ],
+)
+def test_a_bad_line_is_named_and_leaves_the_old_site(term, text, why):
+    before = front_page(term)
+    text = "<!-- two\nlines -->\n" + text
+    term.write("home.md", text)
+    said = term.run("term", "site", refused=True)
+    assert f"home.md:{len(text.splitlines())}: " in said and why in said
+    assert (term.top / "site/README.md").read_text("utf-8") == before
+
+
+@pytest.mark.parametrize("command", ["check", "site"])
+@pytest.mark.parametrize("week, is_late", [(2, False), (3, True)])
+def test_a_topic_in_the_week_of_its_deadline_is_named(term, command, week, is_late):
+    term.write("home.md", f"{TABLE}| {week} | [MR](handout/background/mapreduce.md)")
+    assert ("home.md:3:" in term.run("term", command)) == is_late
+
+
+@pytest.mark.parametrize(
+    "settings, shown",
+    [("", "Ours"), ('start = "2026-09-09"\nweek.2.topic = "Exam"', "14 Sep Ours Exam")],
+)
+def test_the_settings_add_dates_and_weeks(term, settings, shown):
+    term.write("course.toml", f'format = 2\nname = "T"\nzone = "UTC"\n{settings}')
+    term.write("home.md", TABLE + "| 2 | Ours | |")
+    assert f"2 {shown}" in " ".join(re.sub("<.*?>", " ", front_page(term)).split())
+
+
+def test_a_reading_links_to_its_citation(term, monkeypatch):
+    files = {PAGE: b"# Lab 1", "handout/background/readings.md": b"### Ann 2001"}
+    monkeypatch.setattr(publish, "assignment", lambda *_: files)
+    hand_out(term)
+    term.write("home.md", TABLE + "| 1 | a | Ann 2001; Bob 2002 |")
+    assert 'readings.md#ann-2001">Ann 2001</a>; Bob 2002<' in front_page(term)

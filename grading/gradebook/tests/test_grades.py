@@ -332,6 +332,7 @@ def test_next_year(term):
     term.run("term", "new", f"{term.place}/next", "--from", str(term.top))
     assert {path.name for path in term.place.glob("next/**/*.*")} == {
         "course.toml",
+        "home.md",
         "a_test.c",
     }
 

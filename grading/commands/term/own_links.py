@@ -1,0 +1,103 @@
+"""Checks the links of the instructor's page, and resolves them against the site.
+
+A link to a page or handout that students will get later becomes plain text.
+"""
+import collections
+import os
+import re
+from pathlib import Path
+
+from grading.commands.term.own_page import CODE, Line, Page
+from handout import assignments, labs, tree
+from handout.manual import home, markdown
+from handout.manual.markdown import Files
+
+READINGS = tree.BACKGROUND + "readings.md"
+FOR_STUDENTS = re.compile(rf"(lab\d[^/]*/|docs/learn/|{tree.BACKGROUND}).*\.md")
+HANDOUTS = [f"{home.DOWNLOADS}lab{name}.tar.gz" for name in assignments.NAMES]
+LOCAL = r"""(?![\s<"']*\w+:)"""  # the address that follows has no scheme
+LINK = re.compile(
+    rf'{CODE}|\[(?P<text>[^][]*)\]\({LOCAL}(?P<address>[^)]*?)(?: "[^"]*")?\)'
+)
+# A link that spans lines, a link's definition, or a link in HTML.
+OTHER_LINK = re.compile(rf"(?i)(\]\(|^ *\[[^]]+\]:(?= *\S+[./]\w)|\shref=){LOCAL}")
+IMAGE = re.compile(r"(?i)!\[|<[^>]*\ssrc=")
+
+
+def has_heading(page: bytes, anchor: str) -> bool:
+    return not anchor or anchor in markdown.anchors(page.decode())
+
+
+class Resolver:
+    def __init__(self, page: Page, files: Files) -> None:
+        self.page = page
+        self.files = files  # of the site
+
+    def versions_of(self, path: str) -> list[bytes]:
+        """Returns a page as it is published and as it is installed, where it is."""
+        if not path:
+            lines = [*self.page.above, *self.page.below]
+            return ["\n".join(line.text for line in lines).encode()]
+        if not FOR_STUDENTS.fullmatch(path):
+            return []
+        versions = [self.files[path]] if path in self.files else []
+        if Path(labs.TOP, path).is_file():
+            versions.append(Path(labs.TOP, path).read_bytes())
+        return versions
+
+    def target_of(self, address: str, line: Line) -> str | None:
+        """Returns None if the address is valid, but not published yet."""
+        path, _, anchor = os.path.normpath(address).partition("#")
+        if path in HANDOUTS:
+            return path if path in self.files else None
+        versions = self.versions_of(path)
+        if not versions:
+            line.refuse(
+                f'"{address}" is not a page for students: write a path such as '
+                f"{home.SETUP}, or a full address with https://"
+            )
+        if not any(has_heading(version, anchor) for version in versions):
+            line.refuse(f'"{address}": the page has no such heading')
+        if path and path not in self.files:
+            return None
+        if anchor and has_heading(versions[0], anchor):
+            return f"{path}#{anchor}"
+        return path
+
+    def resolved(self, text: str, line: Line) -> str:
+        """text: the line, or one of its cells."""
+
+        def link(match: re.Match[str]) -> str:
+            if match["address"] is None:
+                return match[0]
+            target = self.target_of(match["address"], line)
+            return (
+                f'<a href="{target}">{match["text"]}</a>' if target else match["text"]
+            )
+
+        if line.is_code:
+            return text
+        if IMAGE.search(re.sub(CODE, "", text)):
+            line.refuse("the site cannot embed an image or other file: link to it")
+        if OTHER_LINK.search(LINK.sub("", text)):
+            line.refuse("write a link within the site on one line, as [text](address)")
+        return LINK.sub(link, text)
+
+    def text(self, lines: list[Line]) -> str:
+        return "\n".join(self.resolved(line.text, line) for line in lines)
+
+    def cited(self, name: str) -> str:
+        """Links a name such as "Lamport 1978" to the list of readings."""
+        anchor = markdown.slug(name)
+        if anchor and has_heading(self.files.get(READINGS, b""), anchor):
+            return f'<a href="{READINGS}#{anchor}">{name}</a>'
+        return name
+
+    def topics_by_week(self) -> dict[int, list[home.Topic]]:
+        by_week = collections.defaultdict(list)
+        for row in self.page.rows:
+            title = self.resolved(row.topic, row.line)
+            names = self.resolved(row.reading, row.line).split("; ")
+            reading = "; ".join(map(self.cited, names))
+            by_week[row.week].append(home.Topic(title, reading, is_markdown=True))
+        return by_week

@@ -1,0 +1,175 @@
+"""Writes and reads TERM/home.md, the instructor's part of the site's home page."""
+import itertools
+import re
+from pathlib import Path
+from typing import NamedTuple, NoReturn
+
+from grading.commands.term import schedule
+from grading.formats import spreadsheet
+from grading.gradebook.settings.term_settings import WEEKS_MAX, Term
+from grading.support import terminal
+from grading.support.errors import Fatal
+from grading.support.text import clean
+
+FILE = "home.md"
+HEADER = "| week | topic | reading |"
+TEMPLATE = """\
+<!-- Your part of the site's home page; the manual's page is teach/term.md.
+Comments like this one, and headings with nothing below them, are not published. -->
+
+## Staff
+
+<!-- Names and addresses, such as: - Ann Lee, instructor, <ann@example.edu> -->
+
+## Office hours
+
+<!-- Times and rooms. -->
+
+## Schedule
+
+<!-- This is the plan for 14 weeks. Renumber, add and delete rows to fit your term.
+The site adds the dates and deadlines from course.toml. -->
+
+{header}
+|--:|---|---|
+{rows}
+
+## Language models
+
+<!-- Your policy. The manual has three to choose from, in teach/language-models.md. -->
+"""
+CODE = r"(?ms:^```.*?^```)|`[^`\n]+`"
+COMMENT = re.compile(rf"{CODE}|(?P<comment>(?s:<!--.*?(?:-->|(?=<!--)|\Z)))")
+
+
+class Line(NamedTuple):
+    place: str  # "fall/home.md:12"
+    text: str
+    is_code: bool
+
+    def refuse(self, why: str) -> NoReturn:
+        raise Fatal(clean(f"{self.place}: {why}"))
+
+
+class Row(NamedTuple):
+    line: Line
+    week: int
+    topic: str
+    reading: str
+
+
+class Page(NamedTuple):
+    above: list[Line]
+    rows: list[Row]  # of the schedule
+    below: list[Line]
+
+
+def template() -> bytes:
+    rows = [
+        f"| {week} | [{topic.title}]({topic.page}) | {topic.reading} |"
+        for week, _, topic in schedule.PLAN
+    ]
+    return TEMPLATE.format(header=HEADER, rows="\n".join(rows)).encode()
+
+
+def text_of(path: Path) -> str:
+    advice = "save it as text in UTF-8"
+    try:
+        text, warning = spreadsheet.decode(str(path), path.read_bytes())
+    except Fatal as error:
+        message = str(error).replace(spreadsheet.SAVE_AS, advice)
+        raise Fatal(message.replace("a CSV file", "Markdown")) from None
+    terminal.say(warning.replace(spreadsheet.SAVE_AS, advice))
+    return text
+
+
+def lines_of(path: Path) -> list[Line]:
+    """Returns the lines without their comments."""
+    text = text_of(path)
+
+    def blanked(match: re.Match[str]) -> str:
+        if not match["comment"]:
+            return match[0]
+        if not match[0].endswith("-->"):
+            number = text.count("\n", 0, match.start()) + 1
+            raise Fatal(f"{path}:{number}: this comment is not closed: add -->")
+        return "\n" * match[0].count("\n")
+
+    lines, is_code = [], False
+    pairs = zip(text.split("\n"), COMMENT.sub(blanked, text).split("\n"))
+    for number, (written, public) in enumerate(pairs, 1):
+        is_code ^= public.startswith("```")
+        if public.strip() or public == written:
+            lines.append(Line(f"{path}:{number}", public, is_code))
+    return lines
+
+
+def heading_level(line: Line) -> int:
+    """Returns 0 for a line that is not a heading."""
+    marks = re.match("#+(?= )", line.text)
+    return len(marks[0]) if marks and not line.is_code else 0
+
+
+def without_empty_sections(lines: list[Line]) -> list[Line]:
+    kept = []
+    next_level = 1  # the end of the page ends every section
+    for line in reversed(lines):
+        if 0 < next_level <= heading_level(line):
+            continue
+        kept.append(line)
+        if line.text.strip():
+            next_level = heading_level(line)
+    return kept[::-1]
+
+
+def cells_of(text: str) -> list[str]:
+    inner = text.strip().removeprefix("|").removesuffix("|")
+    return [cell.strip().replace(r"\|", "|") for cell in re.split(r"(?<!\\)\|", inner)]
+
+
+def row_of(line: Line) -> Row:
+    week, topic, reading, *surplus = *cells_of(line.text), "", ""
+    if any(surplus):
+        line.refuse(r"a row has three cells; within a cell, write | as \|")
+    if week not in map(str, range(1, WEEKS_MAX + 1)):
+        line.refuse(f'"{week}" is not a week\'s number, from 1 to {WEEKS_MAX}')
+    return Row(line, int(week), topic, reading)
+
+
+def begins_schedule(line: Line) -> bool:
+    return not line.is_code and bool(re.match(r"(?i)[|\s]*week\s*\|", line.text))
+
+
+def continues_table(line: Line) -> bool:
+    return "|" in line.text or not line.text.strip()
+
+
+def read(term: Term) -> Page | None:
+    """Returns None if the term has no page. Warns of topics that come too late."""
+    path = term.top / FILE
+    if not path.exists() and not path.is_symlink():
+        return None
+    lines = without_empty_sections(lines_of(path))
+    header = next(filter(begins_schedule, lines), None)
+    if header is None:
+        return Page([*lines, Line(str(path), "\n## Schedule", False)], [], [])
+    if cells_of(header.text.lower()) != cells_of(HEADER):
+        header.refuse(f"the schedule's columns must be {HEADER}")
+    start = lines.index(header)
+    rest = lines[start + 1 :]
+    table = list(itertools.takewhile(continues_table, rest))
+    rows = [row_of(line) for line in table if re.search(r"[^-|:\s]", line.text)]
+    warn_of_late_topics(term, rows)
+    return Page(lines[:start], rows, rest[len(table) :])
+
+
+def warn_of_late_topics(term: Term, rows: list[Row]) -> None:
+    """Recognizes a topic by the link to its notes, since titles may be edited."""
+    rows = sorted(rows, key=lambda row: row.week)
+    for topic, due in schedule.due_weeks(term).items():
+        first = next((row for row in rows if f"({topic.page})" in row.topic), None)
+        if first and first.week >= due:
+            terminal.say(
+                f'{first.line.place}: "{topic.title}" is in week {first.week}, but a '
+                f"deadline in week {due} needs it: move the row or the deadline"
+            )
