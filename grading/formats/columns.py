@@ -1,5 +1,5 @@
 """Says of every column and status in a class list what it is evidence of, or why it
-changes no grade. docs/reference/class-lists.md is generated from these tables.
+changes no grade.
 
 Titles and words are in English and lower case (formats/translations.py). `...` in a
 title, and `{}` in a status, stand for any text.
@@ -20,15 +20,15 @@ class Use(enum.Enum):
     NUMBER = "the student's number in this assignment"
     ROLE = "whether the person is staff"
     TEAM = "the team"
-    STATUS = "the state of the work: see below"
+    STATUS = "the state of the work"
     TIME = "the time of the current upload"
     LATENESS = "how late the upload is, after any extension"
-    LATE = "whether the upload is late: see below"
+    LATE = "whether the upload is late"
     DUE = "the student's own due date"
     GRADE = "the grade in the LMS, possibly entered by hand"
     MAXIMUM = "the maximum that points are scaled to"
     SCALE = "the assignment uses a scale instead of points, so the export is refused"
-    LOCK = "whether the gradebook locks or overrides the grade: see below"
+    LOCK = "whether the gradebook locks or overrides the grade"
     COMMENT = "a comment, possibly entered by hand"
 
 

@@ -3,7 +3,7 @@
     markdown    finds links, headings and code in a page
     commands    resolves the commands that a page prints
     pages       `make pages-check`
-    reference   generates the reference of commands
+    reference   updates the generated tables
     headers     turns a C header into a page
     home        writes the site's front page
     content     collects a term's pages, in the release that it handed out
