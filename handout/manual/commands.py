@@ -15,8 +15,8 @@ PREFIXES = ("$", "do", "until", "time", "sudo", "grading/make/with-conda")
 # For each program, the sources that contain its subcommands and options.
 PROGRAMS = {
     "linear": ("grading/linear/program/",),
-    "grading/grade": ("grading/grade",),
-    "course-grade": ("grading/grade",),
+    "grading/grade": ("grading/commands/",),
+    "course-grade": ("grading/commands/",),
     **{lab.build["program"]: (lab.folder,) for lab in labs.LABS.values()},
 }
 
