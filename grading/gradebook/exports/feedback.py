@@ -6,11 +6,8 @@ which must be the same as in the system's download. A report has its authors' co
 one that could reach anyone else is left out. So is one that was returned before.
 """
 import collections
-import contextlib
 import html
 import io
-import itertools
-import os
 import re
 import sys
 import tarfile
@@ -249,7 +246,7 @@ class Reports:
         self.system, self.book = system, book
         self.files: dict[str, bytes] = {}  # by their paths in the zip
         self.left_out: dict[str, list[str]] = collections.defaultdict(list)  # by reason
-        self.unchanged = 0
+        self.new: dict[str, bytes] = {}  # those that were not returned yet
         self.entry = Returned(system, {})
         self.shared = shared_uploads(system, book)
         self.returned: dict[str, str] = {}
@@ -257,25 +254,33 @@ class Reports:
             self.returned |= entry.reports if entry.system == system else {}
 
     def add(self, result: Result, score: Score) -> None:
-        """If a student's points have not reached the LMS, neither has the report."""
         system, book, page = self.system, self.book, f"{result.name}.html"
-        uids = sorted(grade.person.uid for grade in book.members[result.name])
-        content = [result.label, uids, book.reveal, sentences(book, result, score)]
-        checksum = entries.checksum(ascii(content).encode())
-        if self.returned.get(page) == checksum and book.with_row.isdisjoint(uids):
-            self.unchanged += 1
-        elif result.upload in self.shared or would_reach_teammates(
+        if result.upload in self.shared or would_reach_teammates(
             system, book, result, score
         ):
             self.left_out["teammates would see them"].append(page)
         elif own := report_files(system, book, result, score):
             self.files |= own
-            self.entry.reports[page] = checksum
+            self._add_if_new(result, score, own)
         else:
             reason = NO_ADDRESS.get(
                 system, "their uploads' names or formats do not fit"
             )
             self.left_out[reason].append(page)
+
+    def _add_if_new(
+        self, result: Result, score: Score, files: dict[str, bytes]
+    ) -> None:
+        """If a student's points have not reached the LMS, neither has the report."""
+        book = self.book
+        uids = sorted(grade.person.uid for grade in book.members[result.name])
+        content = [result.label, uids, book.reveal, sentences(book, result, score)]
+        checksum = entries.checksum(ascii(content).encode())
+        if self.returned.get(result.name) != checksum or book.with_row.intersection(
+            uids
+        ):
+            self.new |= files
+            self.entry.reports[result.name] = checksum
 
 
 def collect(system: str, book: Book) -> Reports:
@@ -287,14 +292,6 @@ def collect(system: str, book: Book) -> Reports:
         ):
             collected.add(result, score)
     return collected
-
-
-def set_aside(path: Path, directory: Path) -> None:
-    """Keeps the last zip, in case it was not uploaded."""
-    if path.exists():
-        directory.mkdir(exist_ok=True)
-        names = (directory / f"{path.stem}-{n}.zip" for n in itertools.count(1))
-        path.rename(next(name for name in names if not name.exists()))
 
 
 def may_be_misread(book: Book, paths: typing.Iterable[str]) -> bool:
@@ -310,37 +307,43 @@ def may_be_misread(book: Book, paths: typing.Iterable[str]) -> bool:
     )
 
 
-def reports(system: str, out: str, book: Book) -> list[str]:
-    path = os.path.join(out, "export", f"{system}-reports.zip")
-    collected = collect(system, book)
-    files = collected.files
-    if not collected.returned.keys() <= collected.entry.reports.keys():
-        set_aside(Path(path), Path(out, "returned"))
-    if collected.unchanged:
-        say(
-            f"not returned again: {plural(collected.unchanged, 'unchanged report')}; "
-            f"the earlier zips are in {out}/returned/"
-        )
-    for reason, pages in collected.left_out.items():
-        say(
-            f"reports are left out, since {reason}; send them yourself from "
-            f"{book.out}/pages/: {terminal.listing(pages)}"
-        )
+def write_zip(path: str, files: dict[str, bytes]) -> None:
     if not files:
-        say("no reports were written")
-        with contextlib.suppress(FileNotFoundError):
-            os.remove(path)  # it has old points
-        return []
-    if system == "moodle" and may_be_misread(book, files):
-        say(
-            "upload the reports only to Moodle 4.4 or later: an earlier one may take "
-            "these groups' numbers for those of other students"
-        )
+        Path(path).unlink(missing_ok=True)  # it has old points
+        return
     packed = io.BytesIO()
     with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
         for name, data in files.items():
             archive.writestr(name, data)
     write_whole(path, packed.getvalue())
+
+
+def reports(system: str, out: str, book: Book) -> list[str]:
+    path = f"{out}/export/{system}-reports.zip"
+    whole = f"{out}/export/{system}-all-reports.zip"
+    collected = collect(system, book)
+    for reason, pages in collected.left_out.items():
+        say(
+            f"reports are left out, since {reason}; send them yourself from "
+            f"{book.out}/pages/: {terminal.listing(pages)}"
+        )
+    if system == "moodle" and may_be_misread(book, collected.files):
+        say(
+            "upload the reports only to Moodle 4.4 or later: an earlier one may take "
+            "these groups' numbers for those of other students"
+        )
+    unchanged = len(collected.files) - len(collected.new)
+    write_zip(whole, collected.files if unchanged else {})
+    write_zip(path, collected.new)
+    if unchanged:
+        say(
+            f"left out as exported before: {plural(unchanged, 'report')}; if you have "
+            f"not returned any yet, upload {whole} instead"
+        )
+    elif not collected.new:
+        say("no reports were written")
+    if not collected.new:
+        return []
     book.received.journal.add(collected.entry)
     book.received.journal.save()
     return [path]

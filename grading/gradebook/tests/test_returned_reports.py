@@ -36,7 +36,10 @@ def exported(term, anns_points=""):
 def test_a_late_upload_sends_no_other_report_again(term):
     hand_in(term, "birchbob_LATE_2_9", "one")
     assert exported(term, 10) == ["birchbob"]
-    assert authors(term.top / OUT / "returned/canvas-reports-1.zip") == ["amesann"]
+    assert authors(term.top / OUT / "export/canvas-all-reports.zip") == [
+        "amesann",
+        "birchbob",
+    ]
 
 
 def test_an_export_that_was_not_imported_is_repeated(term):
