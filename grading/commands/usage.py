@@ -157,7 +157,7 @@ UPGRADE = Argument(
     help="move the lab to the installed version of the course",
 )
 FROM = Argument(
-    "--from", metavar="TERM", help="copy this term's settings and tests, but no grades"
+    "--from", metavar="TERM", help="copy this term's settings, home page and tests"
 )
 
 # --- commands ----------------------------------------------------------------
@@ -355,7 +355,7 @@ ASSIGNMENT = Argument(
 TERM_SUMMARY = "Manages a term: a directory with your dates, tests and grades."
 TERM_COMMANDS = {
     "new": Command(
-        "Creates a term, with a course.toml to edit.",
+        "Creates a term, with a course.toml and a home.md to edit.",
         (Argument("directory", metavar="DIR", help="a new or empty directory"), FROM),
     ),
     "check": Command("Checks the settings, and shows the deadlines.", (TERM,)),
