@@ -259,6 +259,8 @@ class Reports:
             system, book, result, score
         ):
             self.left_out["teammates would see them"].append(page)
+        elif system != "moodle" and result.label in book.people.regrouped:
+            self.left_out["their teams have changed"].append(page)
         elif own := report_files(system, book, result, score):
             self.files |= own
             self._add_if_new(result, score, own)
@@ -337,7 +339,7 @@ def reports(system: str, out: str, book: Book) -> list[str]:
     write_zip(path, collected.new)
     if unchanged:
         say(
-            f"left out as exported before: {plural(unchanged, 'report')}; if you have "
+            f"not exported again: {plural(unchanged, 'report')}; if you have "
             f"not returned any yet, upload {whole} instead"
         )
     elif not collected.new:

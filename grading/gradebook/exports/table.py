@@ -179,10 +179,14 @@ class Table:
         return f"{row.person.name}, {label}: ({weighted_sum}) / {weights} = {total}"
 
     def source_of(self, book: Book) -> str:
-        """Names the last download and roster, with the times of their arrival."""
-        inputs = [
-            (one.paths[0], one.seen) for one in book.received.arrivals if one.paths
-        ][-1:]
+        """Names each submission's last download, and the roster, with their times."""
+        last = {
+            label.rpartition("@")[0]: (one.paths[0], one.seen)
+            for one in book.received.arrivals
+            for label in one.labels
+            if one.paths
+        }
+        inputs = sorted(set(last.values()), key=lambda pair: pair[1])
         if sheet := book.people.sheet:
             inputs.append((sheet.path, sheet.entry.time or sheet.entry.saved_ns / 1e9))
         names = [

@@ -6,6 +6,7 @@
 
 A command's download and roster count at once, but only keep() writes them.
 """
+import dataclasses
 import os
 import typing
 from collections.abc import Iterable
@@ -36,6 +37,7 @@ from grading.gradebook.records.entries import (
     Opened,
     Received,
     Withdrawn,
+    checksum,
 )
 from grading.gradebook.records.journal import Journal
 from grading.gradebook.settings import term_settings
@@ -111,11 +113,18 @@ class Ledger:
             copied[place].time = now  # it was put there for this download
         if copied:
             self.enrollment = Enrollment(self.home, self.journals)
+        for out in copied:
+            self._tie_to_download(*self.enrollment.given_for(out)[-2:])
         self._listed_before = self.listed
         if given.path:
             entry = self._add_roster(place, given.path, given.command)
             entry.time, entry.download = now, number
             self._adopt(place, entry)
+
+    def _tie_to_download(self, *lists: ClassList) -> None:
+        """An edit that leaves a roster's teams alone is withdrawn with that roster."""
+        if teams.checksum(lists[0]) == teams.checksum(lists[-1]):
+            lists[-1].entry.download = lists[0].entry.download
 
     def _has_history(self) -> bool:
         return any(journal.exists for journal in self.journals.values())
@@ -125,13 +134,24 @@ class Ledger:
         return copy.exists() and (last is None or copy.read_bytes() != last.data)
 
     def _add_roster(self, place: str, path: str, command: str) -> Listed:
-        entry = self.journals[place].add_roster(path, command, self._now())
+        data = Path(path).read_bytes()
         rules, _ = lateness.read(f"{place}/late.csv", self._deadline_at(place))
-        entry.rules = rules.stored()
+        entry = Listed(checksum(data), path, os.stat(path).st_mtime_ns, command)
+        entry.time, entry.rules = self._now(), rules.stored()
+        self.journals[place].add_roster(entry, data)
         return entry
 
     def withdraw(self, out: str, number: int) -> None:
-        self.journals[self._place_of(out)].add(Withdrawn(number))
+        """The term's first roster stays the term's if other deadlines rest on it."""
+        place = self._place_of(out)
+        is_used = any(
+            results.any_in(one.out) for one in self.deadlines if one.out != place
+        )
+        for first in self.enrollment.lists[:1] if is_used else ():
+            if (first.place, first.entry.download) == (place, number):
+                entry = dataclasses.replace(first.entry, command=COPIED, download=0)
+                self.journals[self.home].add_roster(entry, first.data)
+        self.journals[place].add(Withdrawn(number))
         self.enrollment = Enrollment(self.home, self.journals)
         self._books.clear()
 
@@ -234,23 +254,20 @@ class Ledger:
             return False
         return cells == teams.cells_of(self.enrollment.of_term_at(0))
 
-    def _are_teams_in_doubt(self, out: str, lab: str) -> bool:
-        """Asks the grades as they are without the new list."""
+    def _answers_doubt(self, out: str, lab: str) -> bool:
+        """Whether `report` was given a roster while the teams were in doubt."""
+        if not self.new or (self.new.place, self.new.entry.command) != (out, "report"):
+            return False
         grades = Ledger(self.home).book(out, lab).grades.values()
         doubts = (doubt for grade in grades for doubt in grade.doubts)
         return any(disputes.TEAMS_ID in doubt.evidence for doubt in doubts)
 
     def _roster(self, place: str, lab: str, received: Attempts) -> Roster:
         first, opening = self._first_teams(place, received), self._opening(place)
-        new = self.new
-        if (
-            first.is_inherited
-            and new
-            and (new.place, new.entry.command) == (place, "report")
-        ):
-            new.entry.ends_teams = self._are_teams_in_doubt(place, lab)
         lists = self.enrollment.given_for(place)
         history = teams.replay(first, lists, opening.teams_checksum)
+        if history[-1].is_inherited and self._answers_doubt(place, lab):
+            lists[-1].entry.ends_teams, history = True, [Teams({})]
         return Roster(place, self.enrollment, opening, history)
 
     # --- one deadline's grades ---

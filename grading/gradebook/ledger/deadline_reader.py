@@ -89,21 +89,39 @@ class DeadlineReader:
         last = rules.restored(successors[0].entry.rules) if successors else rules
         return [last, last.restored(listed.entry.rules)]
 
+    def check(self, listed: ClassList, rules: Rules) -> list[str]:
+        sections = [
+            one for one in self.people.lists if one.rows.keys().isdisjoint(listed.rows)
+        ]
+        cells = worksheet.contradictions(listed, sections, rules, self.clock.moment)
+        return [cell for cell in cells if cell not in self.book.memory.dismissed]
+
     def apply(self, stamper: uploads.Stamper, listed: ClassList) -> None:
         """The times of a worksheet that has never fit the due date may be in any
         zone, and are not used."""
         if not listed.is_worksheet:
             stamper.apply(listed, {})
             return
-        dismissed, moment = self.book.memory.dismissed, self.clock.moment
         last, first = self.rules_for(listed)
-        cells = worksheet.contradictions(listed, last, dismissed, moment)
-        if cells and not worksheet.contradictions(listed, first, dismissed, moment):
+        cells = self.check(listed, last)
+        if cells and not self.check(listed, first):
             cells, last = [], first
         self.contradictions |= dict.fromkeys(listed.rows, cells)
         if not cells:
             stamper.apply(listed, worksheet.extensions(listed, last))
-        elif listed.entry.checksum == self.people.opening.unchecked_roster:
+        if (
+            listed is self.people.lists[0]
+            and listed.entry.checksum == self.people.opening.roster
+        ):
+            self.review_opening(listed, is_wrong=bool(cells))
+
+    def review_opening(self, listed: ClassList, is_wrong: bool) -> None:
+        """The journal began with this worksheet's times, less the withdrawn ones."""
+        people, withdrawn = self.people, self.received.withdrawn
+        self.uploads.times = uploads.at_opening(
+            people.opening, people.register, withdrawn
+        ).times
+        if is_wrong:
             self.uploads.forget({row.time for row in listed.students})
             self.uploads.extensions.clear()
 

@@ -11,7 +11,8 @@ from grading.formats.columns import Word
 from grading.gradebook.ledger.authors import authors_of
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists.class_list import ClassList
-from grading.gradebook.scoring.doubts import REOPENED
+from grading.gradebook.lists.enrollment import uids_in
+from grading.gradebook.scoring.doubts import REOPENED, UNSEEN
 from grading.gradebook.scoring.grades import Attempt, Decision, Doubt
 
 CLOCK = (
@@ -28,7 +29,7 @@ REMOVED = (
     "was removed: set the total to 0 or leave it, and `confirm`"
 )
 TEAMS = (
-    "the teams are those of the term's roster, but {fact}: pass `report` this "
+    "the teams are those of an earlier roster, but {fact}: pass `report` this "
     "deadline's teams, or a roster without teams; or `confirm` one student"
 )
 PERSONAL = "their members have handed in under their own names"
@@ -85,6 +86,15 @@ def of_rows(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
         if doubt := of_row(book, uid, attempts_of[uid]):
             team = book.people.members([book.people.people[uid]])
             yield from ((member.uid, doubt) for member in team)
+
+
+def of_other_sections(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
+    """A download has only the students of its worksheet."""
+    people = book.people
+    seen = uids_in(people.lists) | {uid for one in attempts for uid in one.members}
+    if any(listed.is_worksheet for listed in people.lists):
+        for uid in people.listed - seen:
+            yield uid, Doubt(UNSEEN, evidence=(f"{uid} has no row",))
 
 
 def of_anonymity(
@@ -193,7 +203,7 @@ def of_newcomer(book: Book, uid: str, others: set[str]) -> Doubt:
     text = NEWCOMER.format(
         names=names_of(book, first, " or "), lines=" or ".join(lines)
     )
-    return Doubt(text, evidence=(f"{uid} is new",))
+    return Doubt(text, evidence=(f"{uid} is new", f"{uid} has no row"))
 
 
 def names_of(book: Book, uids: list[str], separator: str) -> str:
@@ -211,6 +221,7 @@ def find(
     found += [*of_regrouping(book, attempts), *of_newcomers(book, attempts, decisions)]
     if own := book.people.own_list:
         found += [*of_anonymity(book, own, decisions), *of_rows(book, attempts)]
+    found += of_other_sections(book, attempts)
     disputes: dict[str, Doubt] = {}
     dismissed = book.memory.dismissed
     for uid, doubt in found:

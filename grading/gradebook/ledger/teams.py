@@ -20,7 +20,7 @@ class Teams:
     ) -> None:
         self.cells, self.since = cells, since
         self._members = members_by_team(cells)
-        # They are the term's teams, which may not be this deadline's.
+        # They are the term's teams, or another roster's, and may not apply.
         self.is_inherited = is_inherited and bool(self._members)
 
     @property
@@ -69,12 +69,21 @@ def with_list(history: list[Teams], listed: ClassList) -> list[Teams]:
     return history if new.cells == old.cells else [*history, new]
 
 
+def without_teams(history: list[Teams], listed: ClassList) -> list[Teams]:
+    """A roster without teams may be meant to correct them, or only to add a student."""
+    if listed.entry.ends_teams:
+        return [Teams({})]
+    if len(history) > 1:
+        return history
+    return [Teams(history[0].cells, is_inherited=True)]
+
+
 def replay(first: Teams, lists: list[ClassList], last_checksum: str) -> list[Teams]:
     """Returns the teams, oldest first."""
     history = [first]
     for listed in lists:
-        if listed.entry.ends_teams and history[-1].is_inherited:
-            history = [Teams({})]
+        if listed.entry.command == "report" and not listed.has_teams:
+            history = without_teams(history, listed)
         if listed.has_teams and sets_teams(listed, last_checksum):
             history = with_list(history, listed)
         last_checksum = checksum(listed)

@@ -165,7 +165,7 @@ class Stamper:
     def apply(self, listed: ClassList, extensions: dict[str, str]) -> None:
         self.clock.now = listed.entry.time
         came_with = set()
-        if listed.entry.download and listed.entry.download == self.last.number:
+        if listed.entry.download and listed.entry.time == self.last.time:
             came_with = set(self.last.labels)
             self._note_file_dates(listed)
         for uid in listed.rows:

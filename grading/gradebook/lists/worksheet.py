@@ -90,28 +90,39 @@ def fits_due_date(
     return may_be_due(time - late_s.stop, time + MINUTE_S - late_s.start, rules)
 
 
-def unfit_due_dates(worksheet: ClassList, rules: Rules) -> list[str]:
-    """If no date has our time of day, the zone may differ. And if some students have
-    our due date, an earlier one is not just a postponement that Moodle lacks."""
+def later_by(worksheet: ClassList, rules: Rules) -> dict[str, datetime.timedelta]:
+    """Returns how far each of the worksheet's due dates is after ours."""
     assert rules.due is not None
     ours = rules.due.astimezone(rules.zone).replace(second=0, tzinfo=None)
-    grace = datetime.timedelta(minutes=rules.grace_minutes)
-    later_by = {
+    return {
         text: due.replace(tzinfo=None) - ours
-        for text in due_dates(worksheet).values()
+        for text in dict.fromkeys(due_dates(worksheet).values())
         if (due := datetimes.moment(text, rules.zone))
     }
-    if all(span % DAY > grace for span in later_by.values()):
-        return list(later_by)
-    if any(span.days == 0 and span <= grace for span in later_by.values()):
-        return [text for text, span in later_by.items() if span.days < 0]
+
+
+def unfit_due_dates(
+    worksheet: ClassList, sections: list[ClassList], rules: Rules
+) -> list[str]:
+    """If no date has our time of day, the zone may differ. And if some students have
+    our due date, an earlier one is not just a postponement that Moodle lacks."""
+    own, grace = later_by(worksheet, rules), datetime.timedelta(
+        minutes=rules.grace_minutes
+    )
+    if all(span % DAY > grace for span in own.values()):
+        return list(own)
+    spans = [
+        span for one in (worksheet, *sections) for span in later_by(one, rules).values()
+    ]
+    if any(span.days == 0 and span <= grace for span in spans):
+        return [text for text, span in own.items() if span.days < 0]
     return []
 
 
 def contradictions(
     worksheet: ClassList,
+    sections: list[ClassList],  # the worksheets of other students
     rules: Rules,
-    dismissed: set[str],
     moment: Callable[[str], datetime.datetime | None],
 ) -> list[str]:
     """Describes each cell that shows another time zone or due date than ours.
@@ -119,13 +130,14 @@ def contradictions(
     if rules.due is None or not rules.charge:
         return []
     extended = extensions(worksheet, rules)
-    found = [f'its due date is "{text}"' for text in unfit_due_dates(worksheet, rules)]
+    unfit = unfit_due_dates(worksheet, sections, rules)
+    found = [f'its due date is "{text}"' for text in unfit]
     found += [
         f'it calls an upload of "{row.time}" {lateness(row)}'
         for uid, row in worksheet.rows.items()
         if uid not in extended and not fits_due_date(row, moment(row.time), rules)
     ]
-    return [cell for cell in found if cell not in dismissed]
+    return found
 
 
 def lateness(row: Person) -> str:

@@ -74,8 +74,7 @@ class Converter:
         if stored.get("drafts") or stored.get("submitted"):
             # Version 7.0 has checked it. Any worksheet fits rules without a penalty.
             listed.rules = {"percent_a_day": 0, "last_day": None}
-        else:
-            self.opening.unchecked_roster = adopted
+        self.opening.roster = adopted
         self.entries.append(listed)
 
     def decided(self, stored: Fields) -> None:

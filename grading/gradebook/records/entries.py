@@ -30,7 +30,7 @@ class Opened(Entry):
     numbers: dict[str, str] = field(default_factory=dict)  # Moodle's, by uid
     owners: dict[str, str] = field(default_factory=dict)  # uids, by label
     uploads: Fields = field(default_factory=dict)  # of an uploads.Uploads
-    unchecked_roster: str = ""  # `uploads` has its times, in whatever zone
+    roster: str = ""  # the checksum of the last one whose times `uploads` has
     downloads: list[int] = field(default_factory=list)  # that all this came with
     has_undated_lines: bool = False  # what the instructor made them for is unknown
 

@@ -40,16 +40,24 @@ class Journal:
 
     def __init__(self, out: str) -> None:
         self.out, self.path = out, f"{out}/{FILE}"
-        self.exists = os.path.exists(self.path)
-        self._text = Path(self.path).read_bytes() if self.exists else b""
+        self._text = self._read()
+        self.exists = bool(self._text)
         lines = enumerate(self._text.splitlines(), 1)
-        self.entries = [self._parse(*line) for line in lines]
+        self.entries = [self._parse(number, line) for number, line in lines if line]
         self._stored = len(self.entries)
         self._new_rosters: dict[str, bytes] = {}  # by checksum
         if not self.exists:
             self.entries = earlier.entries(out)
             for entry in self.all(Listed):
                 self._new_rosters[entry.checksum] = Path(out, ROSTER).read_bytes()
+
+    def _read(self) -> bytes:
+        has_rosters = any(Path(self.out, ROSTERS).glob("[0-9a-f]" * 12 + ".csv"))
+        if os.path.exists(self.path):
+            return Path(self.path).read_bytes()
+        if has_rosters:
+            raise Fatal(f"{self.path} is missing: {RESTORE}")
+        return b""
 
     def _parse(self, number: int, line: bytes) -> Entry:
         try:
@@ -120,12 +128,9 @@ class Journal:
         self.add(dataclasses.replace(download, number=number), at)
         return number
 
-    def add_roster(self, path: str, command: str, at: float) -> Listed:
-        data = Path(path).read_bytes()
-        entry = Listed(checksum(data), path, os.stat(path).st_mtime_ns, command)
+    def add_roster(self, entry: Listed, data: bytes) -> None:
         self._new_rosters[entry.checksum] = data
-        self.add(entry, at)
-        return entry
+        self.entries.append(entry)
 
     def save(self, until: int | None = None) -> None:
         """until: the index of the first entry that is not to be stored yet."""
@@ -135,6 +140,8 @@ class Journal:
         ]
         if not lines:
             return
+        if not os.path.exists(self.path):
+            write_whole(self.path, b"")  # or after a kill it would seem to be lost
         for name, data in self._new_rosters.items():
             write_changed(f"{self.out}/{ROSTERS}/{name}.csv", data)
         self._text = b"\n".join([*self._text.splitlines(), *lines, b""])

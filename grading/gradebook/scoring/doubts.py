@@ -29,6 +29,7 @@ MISSING_UPLOAD = (
 LISTED = MISSING_UPLOAD.format("a roster shows an upload that is not graded")
 HISTORY = MISSING_UPLOAD.format("Gradescope's history shows an upload to activate")
 CAME_AGAIN = MISSING_UPLOAD.format("the files of an earlier attempt came again")
+UNSEEN = MISSING_UPLOAD.format("no worksheet of this deadline shows the student's work")
 REOPENED = MISSING_UPLOAD.format("the attempt was reopened before it was graded")
 UNCLEAR = "may own a submission: see who.csv"
 GROUPS = "may be in a group: pass the list of groups with --roster"

@@ -289,7 +289,7 @@ def test_an_earlier_release_did_not_record_what_a_line_was_for(course):
     course.canvas(50, "none")
     course.canvas(51, "one two")
     course.decide("overrides", "901,,0,damaged,,")
-    os.remove(course.term.top / "grades/lab1-a/journal.jsonl")
+    course.term.write("grades/lab1-a/journal.jsonl", "")
     assert course.exported() == {}
 
 
@@ -520,7 +520,7 @@ def test_a_strangers_work_may_be_of_a_student_whom_the_worksheet_lacks(course):
     course.run("term", "table", *course.roster("name\nAnn Ames\nBea Bell\n"))
     course.run("1-a", course.download({"red_8_assignsubmission_file/app_wc.c": "one"}))
     output = course.run("export", "1-a", "moodle")
-    assert "matches no student: see who.csv): Bea Bell" in output
+    assert "if it is gone): Bea Bell" in output
 
 
 def test_a_listed_upload_that_is_gone_can_be_dismissed(course):

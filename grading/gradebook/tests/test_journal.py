@@ -12,6 +12,7 @@ from grading.gradebook.tests.stored_term import StoredTerm
 OUT = "grades/lab1-a"
 EARLIER = Path(__file__).parent / "data/terms-c2f31ce5/canvas"
 ROSTER = "name,id,team\nAnn Ames,901,{0}\nBob Birch,902,{0}\nCy Cole,903,\n"
+NO_TEAMS = ROSTER.format("").replace("team", "note")
 FIRST = (11, "Ann Ames", 901, "2020-10-20 12:00:00 Z", "one two")
 SECOND = (12, "Bob Birch", 902, "2020-10-21 12:00:00 Z", "one")
 
@@ -107,3 +108,35 @@ def test_a_damaged_input_is_named(term, pattern, damage):
     before = term.files()
     assert str(path) in term.run("report", "1-a", refused=True)
     assert term.files() == before
+
+
+def test_a_lost_journal_is_noticed(term):
+    term.run(*grading(term, FIRST, ""))
+    os.remove(term.top / OUT / "journal.jsonl")
+    assert "journal.jsonl is missing" in term.run("report", "1-a", refused=True)
+
+
+def test_a_roster_that_was_only_saved_again_is_withdrawn_too(term):
+    term.run(*grading(term, SECOND, "red"))
+    term.write(f"{OUT}/roster.csv", ROSTER.format("red").replace("\n", "\r\n"))
+    term.run("withdraw", "1-a", "1")
+    term.run(
+        "1-a", term.download([FIRST]), "--roster", term.write("../l.csv", NO_TEAMS)
+    )
+    assert points(term) == ["40", "0", "0"]
+
+
+def test_a_roster_without_teams_questions_them(term):
+    term.run(*grading(term, FIRST, "red"))
+    for expected in ["", "", "0"], ["40", "0", "0"]:
+        term.run("report", "1-a", "--roster", term.write("../l.csv", NO_TEAMS))
+        assert points(term) == expected
+
+
+def test_a_withdrawal_leaves_the_teams_of_other_deadlines(term):
+    term.run(*grading(term, FIRST, "red"))
+    term.run("1-b", term.download([SECOND]))
+    term.run("confirm", "1-b", "901")
+    term.run("withdraw", "1-a", "1")
+    term.run("term", "table")
+    assert [row["lab 1-b (40)"] for row in term.rows("term.csv")] == ["10", "10", "0"]

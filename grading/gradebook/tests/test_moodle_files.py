@@ -375,6 +375,21 @@ def test_each_section_has_a_worksheet_of_its_own(term):
     assert "no longer" not in term.run("term", "table")
 
 
+def test_a_section_that_is_not_graded_has_no_grades(term):
+    moodle = Assignment(term, "5.1/sections", "02-02")
+    moodle.run("term", "table", *moodle.roster("../plain/worksheet-1"))
+    moodle.grade()
+    assert (final_points(term)["Cy"], final_points(term)["Dee"]) == ("0", "")
+
+
+def test_an_earlier_due_date_is_noticed_in_another_sections_worksheet(term):
+    moodle = Assignment(term, "5.1/section-dates", "02-05")
+    for others in "Ann|Bob", "Cy|Dee|Éva|Kim":
+        section = moodle.edited("worksheet-1", f'.*"({others}) .*\n', "")
+        moodle.grade(worksheet=section)
+    assert moodle.exported(section) == {}
+
+
 def test_each_row_has_its_own_due_date(term):
     moodle = Assignment(term, "5.1/section-dates", "02-02")
     moodle.grade()

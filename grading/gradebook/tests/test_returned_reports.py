@@ -50,3 +50,11 @@ def test_a_report_may_change_without_its_points(term):
     assert exported(term, 10) == []
     term.write(f"{OUT}/overrides.csv", "student,test,points,reason,by,date\n1,,,neat,,")
     assert exported(term, 10) == ["amesann"]
+
+
+def test_a_report_does_not_go_to_a_team_that_has_changed(term):
+    for bobs_team in "blue", "red":
+        groups = f"name,canvas_user_id,team\nAnn Ames,1,red\nBob Birch,2,{bobs_team}"
+        term.run("1-a", f"{term.place}/in", "--roster", term.write("../g.csv", groups))
+    term.run("confirm", "1-a", "Ann Ames")
+    assert exported(term) == []

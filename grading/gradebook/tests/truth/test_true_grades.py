@@ -45,7 +45,7 @@ EXPECTED = [
     "doubt: until you empty their cells",
     "doubt: Canvas may deduct",
     "doubt: Moodle's gradebook locks",
-    "doubt: the teams are those of the term's roster",
+    "doubt: the teams are those of an earlier roster",
     "doubt: the work is a draft",
     "doubt: the work is anonymous",
     "doubt: the worksheet does not fit the due date",
