@@ -151,6 +151,20 @@ static void node_is_deaf(struct cluster *c)
     cluster_start(c, "s1", "deaf");
 }
 
+static void wait_for_s2(struct cluster *c, FILE *out)
+{
+    while (!cluster_has_ended(c, "s2")) // ends: s2 has been sent SIGTERM
+        clock_sleep_ms(1);
+    fputs("s2: has ended\n", out);
+}
+
+static void only_one_node_is_deaf(struct cluster *c)
+{
+    node_is_deaf(c);
+    cluster_start(c, "s2", "stops");
+    cluster_describe(c, wait_for_s2);
+}
+
 static void node_litters(struct cluster *c)
 {
     cluster_start(c, "s1", "litters");
@@ -632,6 +646,7 @@ static const struct cluster_role roles[] = {
     {"spins", ALLOW_KILL, .serves = true},
     {.name = "grows", .serves = true},
     {.name = "babbles", .serves = true},
+    {.name = "stops", .serves = true},
     {.name = "killed", .serves = true},
     {.name = "cancelled", .serves = true},
     {.name = NULL},
@@ -670,6 +685,8 @@ static const struct a_case cases[] = {
 #endif
     {"a node is deaf", node_is_deaf, "s1 did not exit after SIGTERM"},
     {"where a deaf node stands is told", node_is_deaf, " (wait_for_signal)"},
+    {"our own SIGTERM is not from outside", only_one_node_is_deaf,
+     FOUND("waited")},
     {"a node litters", node_litters,
      "at the end of the test: a node has left 'stray' in its working folder"},
     {"a node hoards", node_hoards,
@@ -823,8 +840,8 @@ static struct process *start_case(const struct a_case *a)
     char *output = in_tmp("output");
     const char *argv[] = {own, NULL};
     // These wait for all of their time.
-    bool is_slow =
-        a->run == node_is_deaf || strncmp(a->name, "starved:", 8) == 0;
+    bool is_slow = a->run == node_is_deaf || a->run == only_one_node_is_deaf ||
+                   strncmp(a->name, "starved:", 8) == 0;
     const char *scale = is_slow ? "LAB_TIME_SCALE=0.1" : NULL;
     const char *sandbox =
         is_in_sandbox(a) ? "LAB_SANDBOX=1000000" : "LAB_SANDBOX=";

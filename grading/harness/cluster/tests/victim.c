@@ -175,6 +175,8 @@ static int serve(const char *command, const char *name, bool control_only)
     if (status < 0) {
         wait_for_signal(command);
         status = strcmp(command, "fails") == 0 ? 9 : 0;
+        if (strcmp(command, "stops") == 0)
+            status = 128 + process_interrupted();
         if (strcmp(command, "clings") == 0)
             _exit(0);
     }

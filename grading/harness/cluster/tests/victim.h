@@ -12,6 +12,7 @@
 //     unsolved  calls what nobody has written yet
 //     idles     the same, of something that does nothing until then
 //     fails     ends in order, but with status 9
+//     stops     ends in order, with the signal in its status
 //     spins     computes without end
 //     grows     allocates without end
 //     babbles   prints without end
