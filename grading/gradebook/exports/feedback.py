@@ -208,7 +208,10 @@ def report_files(
 
 def is_withheld(book: Book, result: Result, score: Score) -> bool:
     """Whether a report's total is in doubt. A report that has no total yet, such
-    as one without manual points, is returned and says that it is not final."""
+    as one without manual points, is returned and says that it is not final,
+    unless there is evidence of other work or other authors."""
+    if any(one.evidence for grade in book.members[result.name] for one in grade.doubts):
+        return True
     return score.total is not None and bool(doubts.of_submission(book, result, score))
 
 

@@ -8,8 +8,10 @@ import re
 from collections.abc import Iterator
 
 from grading.formats.columns import Word
+from grading.formats.people import Person
 from grading.gradebook.ledger.authors import authors_of
 from grading.gradebook.ledger.book import Book
+from grading.gradebook.lists import team_names
 from grading.gradebook.lists.class_list import ClassList
 from grading.gradebook.lists.enrollment import uids_in
 from grading.gradebook.scoring.doubts import REOPENED, UNSEEN
@@ -58,6 +60,13 @@ def of_clock(book: Book, by_uid: dict[str, list[str]]) -> Iterator[Dispute]:
             yield from ((member.uid, doubt) for member in team)
 
 
+def shows_nothing(row: Person | None, attempt: Attempt) -> bool:
+    """After a regrouping, an author's row is about another group's work."""
+    if row is None or attempt.group not in ("", team_names.key_of(row.team)):
+        return False
+    return row.status.state is Word.NOTHING
+
+
 def of_row(book: Book, uid: str, attempts: list[Attempt]) -> Doubt | None:
     rows, received = book.people.rows, book.uploads.received.get(uid, 0)
     status = rows[uid].status
@@ -70,9 +79,7 @@ def of_row(book: Book, uid: str, attempts: list[Attempt]) -> Doubt | None:
         f"{attempt.label} removed"
         for attempt in attempts
         if not attempt.by_hand and attempt.result.seen.first <= received
-        if all(
-            u in rows and rows[u].status.state is Word.NOTHING for u in attempt.owners
-        )
+        if all(shows_nothing(rows.get(owner), attempt) for owner in attempt.owners)
     ]
     return Doubt(REMOVED, evidence=tuple(removed)) if removed else None
 
@@ -98,15 +105,17 @@ def of_other_sections(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
 
 
 def of_anonymity(
-    book: Book, own: ClassList, decisions: list[Decision]
+    book: Book, own: ClassList, attempts: list[Attempt], decisions: list[Decision]
 ) -> Iterator[Dispute]:
-    """Any anonymous work may be a named student's, and so may their lines."""
+    """Any anonymous work may be a named student's, and so may their lines and an
+    archive that was graded by hand."""
     people = book.people.people
     named = {uid for uid, person in people.items() if not person.is_anonymous}
     if not own.is_anonymous or not named.isdisjoint(own.rows):
         return
     has_named_line = any(line.is_about(named) for line in decisions)
-    for uid in people if has_named_line else named:
+    has_named_work = any(named.intersection(one.members) for one in attempts)
+    for uid in people if has_named_line or has_named_work else named:
         yield uid, Doubt(HIDDEN)
 
 
@@ -220,7 +229,10 @@ def find(
     found = [*of_clock(book, clock), *of_teams(book, attempts, decisions)]
     found += [*of_regrouping(book, attempts), *of_newcomers(book, attempts, decisions)]
     if own := book.people.own_list:
-        found += [*of_anonymity(book, own, decisions), *of_rows(book, attempts)]
+        found += [
+            *of_anonymity(book, own, attempts, decisions),
+            *of_rows(book, attempts),
+        ]
     found += of_other_sections(book, attempts)
     disputes: dict[str, Doubt] = {}
     dismissed = book.memory.dismissed

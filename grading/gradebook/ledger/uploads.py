@@ -13,6 +13,7 @@ import typing
 from grading.formats import datetimes
 from grading.formats.columns import Word
 from grading.formats.people import Person
+from grading.gradebook.ledger import teams
 from grading.gradebook.lists import team_names
 from grading.gradebook.lists.class_list import ClassList, Register
 from grading.gradebook.records.entries import Opened, Received
@@ -138,7 +139,8 @@ class Stamper:
         self.uploads = uploads
         self.clock = clock
         self.results: dict[str, Result] = {}  # by label, as they were seen so far
-        self.members_of: dict[str, list[str]] = {}  # by label, if it is a group's
+        self.group_of: dict[str, str] = {}  # by label
+        self.ever_in: dict[str, set[str]] = collections.defaultdict(set)  # by group
         self.by_owner: dict[str, list[Result]] = collections.defaultdict(list)
         self.by_group: dict[str, list[Result]] = collections.defaultdict(list)
         self.last = Received("", [], 0)
@@ -152,7 +154,8 @@ class Stamper:
         if label not in self.results:
             own = self.results[label] = copy.copy(result)
             own.seen = Seen(result.seen.first, 0)
-            self.members_of[label] = owners if group else []
+            self.group_of[label] = group
+            self.ever_in[group].update(owners)
             self.by_group[group].append(own)
             for uid in owners:
                 self.by_owner[uid].append(own)
@@ -174,6 +177,8 @@ class Stamper:
             if listed.is_worksheet:
                 self.uploads.extension[uid] = extensions.get(uid, "")
                 add_once(self.uploads.extensions, uid, extensions.get(uid, ""))
+        if listed.is_worksheet:
+            self._note_for_former_members(listed)
 
     def _apply_row(self, listed: ClassList, uid: str, came_with: set[str]) -> None:
         row, results = listed.rows[uid], self._results_of(listed, uid)
@@ -182,16 +187,22 @@ class Stamper:
             self._stamp_download(row, newest, results)
         else:
             self._stamp_later(row, results)
-        # The group's work may be that of its former members.
-        former = self.members_of[newest.label] if newest else []
-        for owner in {uid, *former}:
-            self._note_row(listed, row, owner, results)
+        self._note_row(listed, row, uid, results)
+
+    def _note_for_former_members(self, listed: ClassList) -> None:
+        """A group's upload may be the work of students who have left it."""
+        groups = teams.members_by_team(teams.cells_of(listed))
+        for group, members in groups.items():
+            row = listed.rows[min(members)]
+            for uid in self.ever_in[group] - members:
+                self._note_row(listed, row, uid, self.by_group[group])
+            self.ever_in[group] |= members
 
     def _results_of(self, listed: ClassList, uid: str) -> list[Result]:
         """A worksheet's row describes the work of the student's present group."""
         if not listed.is_worksheet or not listed.has_teams:
             return self.by_owner[uid]
-        own = [one for one in self.by_owner[uid] if not self.members_of[one.label]]
+        own = [one for one in self.by_owner[uid] if not self.group_of[one.label]]
         group = team_names.key_of(listed.rows[uid].team)
         return own + self.by_group[group] if group else own
 

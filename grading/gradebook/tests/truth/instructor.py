@@ -138,7 +138,8 @@ class Instructor:
         self.counts["withdrawn download"] += 1
         is_roster_first = self.desk.is_graded(deadline) and self.rng.random() < 0.3
         if is_roster_first:
-            self.report_with_list(deadline)
+            with contextlib.suppress(Refusal):  # a stranger may be a line's namesake
+                self.report_with_list(deadline)
         self.desk.run("withdraw", deadline.name, path)
         self.save(deadline, "late.csv", "removes the empty lines")
         if not is_roster_first and (after := self.desk.all_points()) != before:
