@@ -126,7 +126,7 @@ class Table:
     ) -> float | None:
         """Rule 8: the weighted mean of the percentages. Missing work counts as 0.
         After an export, what Canvas has deducted counts too."""
-        if not weights or (person.is_anonymous and len(self.books) > 1):
+        if not weights or self._is_incomplete(person):
             return None
         weighted_sum = 0.0
         for name, weight in weights.items():
@@ -137,6 +137,11 @@ class Table:
             share = points / self.most[name] if charged is None else charged
             weighted_sum += weight * share
         return 100 * weighted_sum / sum(weights.values())
+
+    def _is_incomplete(self, person: Person) -> bool:
+        """An anonymous participant is known in only one deadline."""
+        has_rows = [person.uid in book.people.rows for book in self.books.values()]
+        return person.is_anonymous and has_rows != [True]
 
     def _notes(self, person: Person, grades: dict[str, Grade]) -> list[str]:
         notes = []
@@ -330,6 +335,8 @@ class Table:
         nothing = Attempts(self.ledger.journals[home], TOTAL, [])
         book = Book(TOTAL, self.roster, Rules(), None, home, nothing)
         for uid, row in self.rows.items():
+            if self._is_incomplete(row.person):
+                continue
             doubt = self._doubt(row)
             total = Grade(row.person, doubts=[Doubt(doubt)] if doubt else [])
             book.grades[uid] = total

@@ -84,7 +84,7 @@ def fits_due_date(
     time, late_s = uploaded.timestamp(), row.status.late_s
     assert rules.due is not None
     if not row.status.is_late:
-        return rules.days_late(rules.due, uploaded - datetime.timedelta(minutes=1)) == 0
+        return rules.days_late(rules.due, uploaded) == 0
     if late_s is None:
         return may_be_due(0, time + MINUTE_S, rules) and uploaded >= rules.due
     return may_be_due(time - late_s.stop, time + MINUTE_S - late_s.start, rules)

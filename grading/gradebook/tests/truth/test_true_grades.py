@@ -14,7 +14,7 @@ from grading.gradebook.tests.stored_term import StoredTerm
 from grading.gradebook.tests.truth.desk import Failure
 from grading.gradebook.tests.truth.timeline import Term
 
-DEFAULT_SEEDS = range(295, 311)  # terms with many kinds of doubts
+DEFAULT_SEEDS = [*range(827, 843), 1073]  # terms with many kinds of doubts
 MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 # The default terms must contain these, or the test would pass without effort.
 EXPECTED = [
@@ -60,9 +60,11 @@ EXPECTED = [
 ]
 
 
-def seeds() -> range:
-    first = int(os.environ.get("SEED") or DEFAULT_SEEDS.start)
-    return range(first, first + int(os.environ.get("TERMS") or len(DEFAULT_SEEDS)))
+def seeds() -> list[int]:
+    first, count = os.environ.get("SEED"), os.environ.get("TERMS")
+    if not first and not count:
+        return DEFAULT_SEEDS
+    return [int(first or 1) + i for i in range(int(count or len(DEFAULT_SEEDS)))]
 
 
 def failure_report(seed: int, term: Term, error: Exception) -> str:
