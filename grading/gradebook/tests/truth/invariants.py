@@ -104,7 +104,8 @@ class Check:
         if self.world.late.charge or column is None:
             return False
         shown = self.system.shown(column, person)
-        if f"{points:.2f}" not in self.system.cells[column, person].exported:
+        exported = self.system.cells[column, person].exported
+        if f"{points:.2f}" not in exported or shown == exported[-1]:
             return False
         is_lower = shown not in ("", "EX") and float(shown) < points
         return is_lower and self.system.was_late(column, person)
