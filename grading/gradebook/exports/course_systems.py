@@ -245,7 +245,8 @@ class ImportFile:
     ) -> None:
         """Notes the share of the maximum that the course system's late policy has left
         of these points."""
-        if self._may_be_charged(grade):
+        is_lower = is_there and self._cell(row) != self.values[self._student(row)]
+        if self._may_be_charged(grade) or (is_lower and self.system.has_late_policy):
             shown = parse_number(self._cell(row)) or 0
             share = shown / (self.sheet.maximum(row) or score.most)
             self.book.charged[grade.person.uid] = share if is_there else None
