@@ -1,7 +1,7 @@
 """Applies the findings of one submission's checks to its outcomes.
 
 A check runs for a part only while the part has points to lose there. Each step that
-is left out is recorded, so that records/evidence.py can tell whether a grade is
+is left out is recorded, so that results/evidence.py can tell whether a grade is
 final. grading/harness/runner/grade.c has the same steps.
 """
 from grading.grader.judging import repeats, runs

@@ -64,7 +64,7 @@ def test_a_python_without_the_library_finds_debians():
             sys.executable,
             "-BSc",
             f"""
-from grading.grader.base import libraries
+from grading.support import libraries
 libraries.DEBIAN = {yaml.__path__[0]!r} + "/.."
 assert libraries.load("yaml", "").safe_load("[1]") == [1]""",
         ],
