@@ -24,6 +24,7 @@ from grading.support.storage import write_whole
 from handout import texts, tree
 
 CHANGES = "grading/harness/check/term.def"
+WEIGHT = "weight among the labs"  # a column's title
 
 
 def parts_of(deadline: Deadline, edition: Edition) -> list[str]:
@@ -47,14 +48,28 @@ def worth(deadline: Deadline, edition: Edition) -> str:
     return f"{total:g}"
 
 
-def announcement(term: Term, edition: Edition) -> str:
-    """Returns the term's dates and rules, in Markdown."""
-    rows = [
-        f"| lab {deadline.name} | {', '.join(parts_of(deadline, edition))} | "
-        f"{datetimes.said(deadline.due)} | {cell(worth(deadline, edition))} | "
-        f"{rounded(weights.of_deadline(deadline, edition))} |"
+def table_of_deadlines(term: Term, edition: Edition) -> list[str]:
+    """In format 1, a lab that was handed out without weights stays as it was."""
+    rows = [["hand in", "parts", "due", "points", WEIGHT]]
+    rows += [
+        [
+            f"lab {deadline.name}",
+            ", ".join(parts_of(deadline, edition)),
+            datetimes.said(deadline.due),
+            cell(worth(deadline, edition)),
+            rounded(weights.of_deadline(deadline, edition)),
+        ]
         for deadline in term.deadlines_of(term.labs[edition.name])
     ]
+    last = editions.latest(term, edition.name)
+    if term.format == 1 and last and last.told and WEIGHT not in last.told:
+        rows = [row[:-1] for row in rows]
+    head, *lines = (f"| {' | '.join(row)} |" for row in rows)
+    return [head, "|---" * len(rows[0]) + "|", *lines]
+
+
+def announcement(term: Term, edition: Edition) -> str:
+    """Returns the term's dates and rules, in Markdown."""
     rules = term.late.sentences()
     if edition.safety_cap is not None:
         rules.append(
@@ -65,9 +80,7 @@ def announcement(term: Term, edition: Edition) -> str:
         [
             f"Course: {cell(term.name)}",
             "",
-            "| hand in | parts | due | points | weight among the labs |",
-            "|---|---|---|---|---|",
-            *rows,
+            *table_of_deadlines(term, edition),
             "",
             " ".join(rules),
         ]

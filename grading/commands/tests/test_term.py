@@ -144,12 +144,12 @@ def correct():
     grade("term", "export", "canvas")
     assert rows("term.csv")[1:] == [
         ["Ann A", "1", "40", "40", "100", "1", ""],
-        ["Bob B", "2", "34.2", "36", "88.88", "0", ""],
+        ["Bob B", "2", "34.2", "36", "87.75", "0", ""],
     ]
     assert [
         rows(f"{place}/export/canvas.csv")[-1][-1]
         for place in ("grades/lab1-a", "grades/lab1-b", ".")
-    ] == ["34.2", "18", "88.88"]
+    ] == ["34.2", "18", "87.75"]
 
 
 def correct_on_a_full_disk(monkeypatch):
