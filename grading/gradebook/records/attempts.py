@@ -4,6 +4,7 @@ An attempt waits if it was received and has no result. A result is ignored if on
 withdrawn downloads had it.
 """
 import copy
+import functools
 import itertools
 from collections.abc import Iterable
 
@@ -108,12 +109,19 @@ class Attempts:
     def arrival_time(self, result: Result) -> float:
         return self.arrivals_of[result.label][0].time
 
+    @functools.cached_property
+    def _download_times(self) -> dict[int, tuple[float, float]]:
+        """By number: when a download first came, and when it was made at the latest."""
+        return {
+            one.number: (one.time, min([one.time, *one.saved.values()]))
+            for one in reversed(self.arrivals)
+            if one.number
+        }
+
     def last_without(self, result: Result) -> float:
         """Returns the time of the last download before the result's first, or 0."""
-        times = (one.time for one in self.journal.valid(Received) if one.number)
-        return max(
-            (time for time in times if time < self.arrival_time(result)), default=0
-        )
+        times, first = self._download_times.values(), self.arrival_time(result)
+        return max((made for came, made in times if came < first), default=0)
 
 
 def of_lab(out: str, lab: str) -> Attempts:

@@ -39,6 +39,12 @@ class Dating:
                 attempt = self.by_label[label]
                 attempt.set_time(line.value, self.deadline.rules.zone)
                 attempt.by_hand = False  # it inherits no other attempt's time
+                attempt.is_draft |= self._is_at_a_draft(attempt)
+
+    def _is_at_a_draft(self, attempt: Attempt) -> bool:
+        """One upload has two names if Moodle has revealed its author in between."""
+        others = self.attempts_of[attempt.members[0]]
+        return any(one.is_draft and one.time == attempt.time for one in others)
 
     def _find_attempt(self, line: Decision) -> None:
         assert line.people is not None
