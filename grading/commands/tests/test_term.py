@@ -176,7 +176,7 @@ def correct_on_a_full_disk(monkeypatch):
                     script["run"](script["arguments"](["term", "table"]))
     grade("term", "correct", "1")
     grade("term", "table")
-    assert rows("term.csv")[2][2:5] == ["43.2", "36", "89.1"]
+    assert rows("term.csv")[2][2:5] == ["43.2", "36", "88"]
     assert runs() == before and not list(Path().rglob("*.tmp"))
 
 

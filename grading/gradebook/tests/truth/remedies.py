@@ -373,6 +373,8 @@ class Round:
         if twice:
             upload = self.same_files_before(upload, twice[2])
         is_current = upload in self.system.available_uploads(self.deadline)
+        if label.startswith("Participant"):  # a new download may have the real name
+            is_current &= self.desk.traces.worksheet(self.deadline).is_anonymous
         if self.system.has_list_per_deadline and is_current and self.rng.random() < 0.7:
             self.download_again(person, doubt)
         elif not self.copy_extensions(person):
