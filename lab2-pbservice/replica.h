@@ -21,9 +21,9 @@
 //      is ineligible: it does nothing in that view.
 //  R2  A new backup counts as having no data, whatever it had before, until the
 //      state transfer is complete: it cannot know which operations it missed.
-//  R3  A primary acknowledges a view when its backup is up to date (or silent,
-//      or if it serves alone), and serves clients when it has learned that the
-//      view is acknowledged, but not while its backup is silent.
+//  R3  A primary acknowledges a view when its backup is up to date (or silent),
+//      and serves clients when it has learned that the view is acknowledged,
+//      but not while its backup is silent.
 //  R4  A forward or a transfer is valid only if both servers are in the same
 //      view and the sender is its primary.
 //  R5  The backup applies each batch once, in the order of their numbers.
@@ -55,7 +55,7 @@ struct replica {
                               // replica_backup_synced, replica_backup_silent
     bool acknowledged; // the view service has said that `view` is acknowledged
     bool superseded;   // the backup knows a newer view: replica_superseded
-    bool alone;        // no backup has to acknowledge batches: replica_go_alone
+    bool alone;        // the view has no backup to acknowledge batches
 };
 
 void replica_init(struct replica *r, const char *me);
@@ -69,11 +69,9 @@ bool replica_is_primary(const struct replica *r);
 bool replica_serves(const struct replica *r);
 
 // Results of the state transfer in `view`, ignored in any other view. synced:
-// the backup has the data. go_alone: the state is too large to send, so the
-// primary serves without a backup. silent: the backup does not respond; the
-// primary acknowledges the view, so that the backup can be replaced.
+// the backup has the data. silent: the backup does not respond; the primary
+// acknowledges the view, so that the backup can be replaced.
 void replica_backup_synced(struct replica *r, uint64_t view);
-void replica_go_alone(struct replica *r, uint64_t view);
 void replica_backup_silent(struct replica *r, uint64_t view);
 
 enum replica_verdict {
@@ -83,9 +81,10 @@ enum replica_verdict {
     REPLICA_STALE,   // refused: the sender's view is over
 };
 
-// What a server does with a forward. Number 0 is a question without a batch: is
-// this server there, and in this view? Yes is REPLICA_APPLIED. A sender that is
-// not the primary of our view gets REPLICA_STALE.
+// What a server does with a forward or a transfer. Number 0 is a question
+// without a batch: is this server there, and in this view? Yes is
+// REPLICA_APPLIED. Both return REPLICA_STALE if the sender is not the primary
+// of our view, or if this server is not its backup (an idle one, say).
 enum replica_verdict replica_check_forward(const struct replica *r,
                                            uint64_t view, const char *sender,
                                            uint64_t number);
@@ -97,5 +96,7 @@ void replica_installed(struct replica *r, uint64_t applied);
 
 // The backup of `view` has said that there is a newer view.
 void replica_superseded(struct replica *r, uint64_t view);
+
+#include "common/compat/lab2.h" // IWYU pragma: export
 
 #endif

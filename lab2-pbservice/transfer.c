@@ -11,7 +11,6 @@
 #include "common/kv/machine.h"
 #include "common/rpc/rpc.h"
 #include "common/rpc/server.h"
-#include "common/rpc/transport.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
@@ -22,25 +21,20 @@
 enum {
     QUESTION_TICKS = 4,  // for the reply of a backup that is there
     TRANSFER_TICKS = 40, // for a transfer, and more if it is large
-    // A transfer must fit into a frame, with the other fields of the message.
-    STATE_BYTES_MAX = RPC_FRAME_MAX - 1024,
 };
 
 // --- The primary -----------------------------------------------------------
 
 // SOLUTION BEGIN 2b
-// The whole state, packed: owned. NULL: it is too large for a message.
+// The whole state, packed: owned.
 static uint8_t *pack_state_locked(struct server *s, size_t *size)
 {
     mutex_assert_held(&s->lock);
     Kv__State state = KV__STATE__INIT;
     kv_fill(s->kv, &state);
     *size = kv__state__get_packed_size(&state);
-    uint8_t *bytes = NULL;
-    if (*size <= STATE_BYTES_MAX) {
-        bytes = xmalloc(*size + 1);
-        kv__state__pack(&state, bytes);
-    }
+    uint8_t *bytes = xmalloc(*size + 1);
+    kv__state__pack(&state, bytes);
     kv_unfill(&state);
     return bytes;
 }
@@ -52,16 +46,8 @@ static void send_state_locked(struct server *s)
     request.view = s->replica.view.number;
     request.applied = s->replica.applied;
     request.state.data = pack_state_locked(s, &request.state.len);
-    if (request.state.data == NULL) {
-        log_error("primary",
-                  "a state of %zu bytes is too large for a transfer: no backup "
-                  "in view %" PRIu64,
-                  request.state.len, request.view);
-        replica_go_alone(&s->replica, request.view);
-    } else if (call_backup_locked(s, "Transfer", &request.base,
-                                  TRANSFER_TICKS)) {
+    if (call_backup_locked(s, "Transfer", &request.base, TRANSFER_TICKS))
         replica_backup_synced(&s->replica, request.view);
-    }
     free(request.state.data);
 }
 

@@ -188,7 +188,6 @@ static void a_view_is_acknowledged_when_its_backup_is_up_to_date(void *arg)
     ck_assert(!replica_serves(&s2));
     REPORT(replica_backup_synced, 1); // results of an earlier view
     REPORT(replica_backup_silent, 1);
-    REPORT(replica_go_alone, 1);
     expect_state(PRIMARY_SYNCING);
     ck_assert_uint_eq(s2.ping, 1);
     REPORT(replica_backup_synced, 2);
@@ -204,21 +203,6 @@ static void a_view_is_acknowledged_when_its_backup_is_up_to_date(void *arg)
     ck_assert_uint_eq(s2.ping, 2);
 }
 
-// A state that is too large leaves no backup.
-static void expect_to_go_alone(void)
-{
-    begin_as_primary();
-    adopt(2, "s2", "s3", false);
-    REPORT(replica_go_alone, 2);
-    adopt(2, "s2", "s3", true);
-    ck_assert(replica_serves(&s2));
-    ck_assert(s2.alone);
-    adopt(3, "s2", "s4", false); // a new view, a new try
-    expect_state(PRIMARY_SYNCING);
-    REPORT(replica_backup_synced, 3);
-    ck_assert(!s2.alone);
-}
-
 static void an_unreachable_backup_can_be_replaced(void *arg)
 {
     begin_as_primary();
@@ -231,7 +215,6 @@ static void an_unreachable_backup_can_be_replaced(void *arg)
     adopt(3, "s2", "", false);
     adopt(3, "s2", "", true);
     ck_assert(replica_serves(&s2));
-    expect_to_go_alone();
 }
 
 static void expect_old_views_ignored(void)
@@ -364,7 +347,7 @@ static const struct graded_test tests[] = {
     GRADED("2.5", 1, GRADED_PROGRESS, "an unreachable backup can be replaced",
            an_unreachable_backup_can_be_replaced,
            "A primary whose new backup does not respond acknowledges the view, "
-           "and serves no client. One whose state is too large serves alone."),
+           "and serves no client."),
     GRADED("2.5", 1, GRADED_SAFETY, "a demoted server counts as empty",
            a_demoted_server_counts_as_empty,
            "A new backup counts as empty, whatever it held before."),
