@@ -5,6 +5,7 @@
 // STAFF END
 #include "lab3-paxos/engine.h"
 
+#include "common/rpc/node.h"
 #include "common/runtime/err.h"
 #include "common/runtime/unlocked.h"
 #include "lab3-paxos/paxos.h"
@@ -53,6 +54,11 @@ static void stop(void *paxos)
 static void free_paxos(void *paxos)
 {
     paxos_free(paxos);
+}
+
+int64_t engine_tick_ms(const struct engine *e, int64_t tick_ms)
+{
+    return e->node == NULL ? tick_ms : node_tick_ms(e->node, tick_ms);
 }
 
 int engine_new(struct node *n, const struct engine_spec *spec,

@@ -104,4 +104,7 @@ struct engine {
 int engine_new(struct node *n, const struct engine_spec *spec,
                struct engine *out);
 
+// The unit for waits on other replicas: `tick_ms`, or more on a slow network.
+int64_t engine_tick_ms(const struct engine *e, int64_t tick_ms);
+
 #endif

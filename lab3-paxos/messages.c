@@ -6,8 +6,11 @@
 
 #include <inttypes.h>
 
+#include "common/rpc/node.h"
 #include "common/rpc/rpc.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/log.h"
+#include "common/runtime/unlocked.h"
 #include "lab3-paxos/paxos_private.h"
 
 // --- The Done vector -------------------------------------------------------
@@ -64,6 +67,50 @@ void message_init_locked(struct message *m, struct paxos *p, int64_t instance,
     m->request.value.data = (uint8_t *)value.data;
     m->request.value.len = value.size;
     m->request.done = &m->done;
+}
+
+int64_t message_timeout_ms(const struct paxos *p, unsigned failures,
+                           size_t bytes)
+{
+    // Without the lag, each instance would begin with rounds that time out.
+    int64_t lag_ms = node_tick_ms(p->node, p->tick_ms) - p->tick_ms;
+    return backoff_timeout_ms(failures, bytes, p->tick_ms) + 2 * lag_ms;
+}
+
+struct timed_gather {
+    struct node *node;
+    int64_t began_ms;
+    int64_t deadline_ms;
+    bool is_small; // its messages: a vote takes one round trip
+    bool (*each)(void *arg, size_t i, struct rpc_answer *answer);
+    void *arg;
+};
+
+static bool time_answer(void *gather, size_t i, struct rpc_answer *answer)
+{
+    const struct timed_gather *g = gather;
+    if (answer->outcome == RPC_OK && g->is_small &&
+        clock_now_ms() <= g->deadline_ms)
+        node_note_round_trip(g->node, clock_now_ms() - g->began_ms);
+    return g->each(g->arg, i, answer);
+}
+
+void message_gather(struct paxos *p, const char *method,
+                    const struct message *m, size_t bytes, int64_t deadline_ms,
+                    bool (*each)(void *arg, size_t i,
+                                 struct rpc_answer *answer),
+                    void *arg)
+{
+    unlocked_check("message_gather", NULL, __builtin_return_address(0));
+    struct timed_gather g = {.node = p->node,
+                             .began_ms = clock_now_ms(),
+                             .deadline_ms = deadline_ms,
+                             .is_small = bytes < RPC_TICK_BYTES,
+                             .each = each,
+                             .arg = arg};
+    const struct rpc_method rpc = {&px__paxos__descriptor, method};
+    rpc_gather(p->node, p->others, p->count - 1, &rpc, &m->request.base,
+               deadline_ms, time_answer, &g);
 }
 
 // Could a peer have sent this vote?

@@ -2,6 +2,8 @@
 #ifndef LAB3_MESSAGES_H
 #define LAB3_MESSAGES_H
 
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"
@@ -21,6 +23,17 @@ struct message {
 // Fills in a request, which borrows `value`. Do not move or copy *m afterward.
 void message_init_locked(struct message *m, struct paxos *p, int64_t instance,
                          uint64_t ballot, struct slice value);
+
+// For a Prepare or an Accept, these two stand for backoff_timeout_ms, and for
+// rpc_gather to p->others. They also measure round trips, and extend the
+// timeout on a slow network. `bytes` is as in backoff.h.
+int64_t message_timeout_ms(const struct paxos *p, unsigned failures,
+                           size_t bytes);
+void message_gather(struct paxos *p, const char *method,
+                    const struct message *m, size_t bytes, int64_t deadline_ms,
+                    bool (*each)(void *arg, size_t i,
+                                 struct rpc_answer *answer),
+                    void *arg);
 
 // Returns the vote in another peer's answer (borrowed), or NULL if it is
 // missing or invalid. First takes the lock and merges that peer's Done vector

@@ -122,8 +122,6 @@ struct round {
     int64_t began_ms;
     int64_t latest_ms;   // the deadline of the round,
     int64_t deadline_ms; // and of the phase
-    int64_t asked_ms;    // when the phase began
-    bool is_small;       // its messages: a vote takes one round trip
 };
 
 // Another peer has answered, or has not in time. `i`: its place in p->others,
@@ -132,9 +130,6 @@ struct round {
 static bool on_answer(void *round, size_t i, struct rpc_answer *answer)
 {
     struct round *r = round;
-    if (answer->outcome == RPC_OK && r->is_small &&
-        clock_now_ms() <= r->deadline_ms)
-        node_note_round_trip(r->paxos->node, clock_now_ms() - r->asked_ms);
     const Px__Vote *vote = message_read_vote(r->paxos, answer);
     unsigned peer = (unsigned)(i < r->paxos->me ? i : i + 1);
     enum proposer_state phase = r->proposer.state;
@@ -152,18 +147,11 @@ static void ask_others_locked(struct round *r, const char *method,
     message_init_locked(&m, p, r->instance->number, r->proposer.ballot, value);
     r->deadline_ms =
         clock_now_ms() +
-        backoff_timeout_ms(r->instance->backoff.failures, bytes, p->tick_ms);
-    // Not required by the assignment: on a slow network, each instance would
-    // otherwise begin with rounds that time out.
-    r->deadline_ms += 2 * (node_tick_ms(p->node, p->tick_ms) - p->tick_ms);
-    r->asked_ms = clock_now_ms();
-    r->is_small = bytes < RPC_TICK_BYTES;
+        message_timeout_ms(p, r->instance->backoff.failures, bytes);
     if (r->deadline_ms > r->latest_ms)
         r->deadline_ms = r->latest_ms;
-    struct rpc_method rpc = {&px__paxos__descriptor, method};
     mutex_unlock(&p->lock); // 1.4: they may be asking us
-    rpc_gather(p->node, p->others, p->count - 1, &rpc, &m.request.base,
-               r->deadline_ms, on_answer, r);
+    message_gather(p, method, &m, bytes, r->deadline_ms, on_answer, r);
     mutex_lock(&p->lock);
 }
 

@@ -165,9 +165,7 @@ static int64_t patience_ms(struct rsm *r, int64_t highest)
 {
     if (r->behind && highest > r->next)
         return 0;
-    int64_t ms = PATIENCE_TICKS * r->tick_ms;
-    if (r->log.node != NULL) // a slow network makes each round longer
-        ms = PATIENCE_TICKS * node_tick_ms(r->log.node, r->tick_ms);
+    int64_t ms = PATIENCE_TICKS * engine_tick_ms(&r->log, r->tick_ms);
     return ms + (int64_t)random_below(&r->random, (uint64_t)ms + 1);
 }
 
