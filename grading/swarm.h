@@ -92,6 +92,14 @@ struct swarm_promise {
     // If the generator plays the clients: calls between two groups may take so
     // many ticks for the whole run.
     int far_ticks;
+
+    // ALLOW_...: faults of the roles that only a later part has to survive.
+    unsigned spared;
+    // Each simulated storm is of one kind. Servers fail and return at a fixed
+    // period, so roles change and change back. Some requests are held back for
+    // whole periods, and arrive when their receiver waits for a newer one like
+    // them.
+    bool holds_back;
 };
 
 // --- The clients -----------------------------------------------------------

@@ -16,6 +16,7 @@ enum {
     ROAMING_MAX = 7,         // ticks, the mean stay of a client that roams
     FIRST_CALLS = 31,        // ticks in which most methods are called once
     LASTING_DRAWS = 50,
+    PERIODS_MAX = 3, // for which a request is held back
     // Sources, besides those for slowness, roaming and extra kinds.
     METHODS_MAX = 4,
     OTHERS_MAX = 6,
@@ -116,12 +117,13 @@ static uint64_t partners_of(const struct swarm *s, enum partners partners,
     return s->servers | s->clients;
 }
 
-static bool was_called(struct count_page *page, int method, uint64_t callers)
+static uint64_t count_calls(struct count_page *page, int method,
+                            uint64_t callers)
 {
+    uint64_t calls = 0;
     for (EACH_NODE(i, callers))
-        if (count_at(page, i, method)->arrived > 0)
-            return true;
-    return false;
+        calls += count_at(page, i, method)->arrived;
+    return calls;
 }
 
 // The nodes announce the methods of their services' descriptors. Each name gets
@@ -141,9 +143,11 @@ static void draw_method(struct swarm *s, const struct source *from,
             const char *name = count_method_name(page, m);
             uint64_t ticket =
                 random_mix(from->pattern.key, random_hash(name, strlen(name)));
+            uint64_t calls = count_calls(page, m, callers);
+            if (from->focus == ON_RAREST_METHOD)
+                ticket = UINT64_MAX - calls;
             if (name[0] == '\0' || ticket <= highest ||
-                (from->focus == ON_CALLED_METHOD &&
-                 !was_called(page, m, callers)))
+                (from->focus != ON_ANY_METHOD && calls == 0))
                 continue;
             highest = ticket;
             snprintf(f->method, sizeof f->method, "%s", name);
@@ -348,6 +352,49 @@ void mix_draw(struct swarm *s, int storm_ticks)
         draw_extra(s, (enum fault_kind)kind, storm_ticks);
 }
 
+// A partition would drop the requests that are held back, so a server pauses,
+// or loses its own requests.
+static struct source draw_role_changes(const struct swarm *s,
+                                       struct random *dice)
+{
+    struct source from = {
+        .pattern = {.direction = CALLS_OUT, .percent = 100},
+        .candidates = kind_victims(s, KIND_PAUSE, s->servers & ~s->gone),
+        .is_periodic = true,
+        .next_tick = s->tick + TIMEOUT,
+    };
+    from.pattern.kind =
+        dice_percent(dice, 50) ? KIND_PAUSE : KIND_LOSE_REQUESTS;
+    from.aim = dice_percent(dice, 70) ? AIM_SAME : AIM_BUSIEST;
+    if (from.aim == AIM_SAME)
+        from.candidates = dice_one_of(dice, from.candidates);
+    from.mean_ticks = dice_between(dice, TIMEOUT, DURATION_MAX);
+    from.mean_gap = dice_between(dice, TIMEOUT, GAP_MAX);
+    return from;
+}
+
+int mix_draw_held_back(struct swarm *s)
+{
+    struct random dice = dice_for(s->c, "held back", (uint64_t)s->round);
+    struct source changes = draw_role_changes(s, &dice);
+    int period = changes.mean_ticks + changes.mean_gap;
+    int periods = dice_scaled(&dice, 1, PERIODS_MAX);
+    struct source late = draw_unreliable(s, &dice);
+    late.pattern.kind = KIND_LATE;
+    late.pattern.percent = dice_between(&dice, 40, 90);
+    late.pattern.message_ticks =
+        periods * period + dice_scaled(&dice, 0, TIMEOUT);
+    late.next_tick = changes.next_tick;
+    if (dice_percent(&dice, 60)) { // a change of roles has messages of its own
+        late.focus = ON_RAREST_METHOD;
+        late.partners = PARTNERS_SERVERS;
+    }
+    s->source_count = 0;
+    add_source(s, late);
+    add_source(s, changes);
+    return TIMEOUT + (periods + 1) * period;
+}
+
 // Mostly the whole group of `one`, unless a fault of messages would then have
 // none to affect.
 static uint64_t draw_in_group(struct swarm *s, const struct source *from,
@@ -392,8 +439,12 @@ struct fault mix_next(struct swarm *s, struct source *from)
     f.ticks = from->mean_ticks == FOREVER
                   ? FOREVER
                   : dice_between(&dice, 0, 2 * from->mean_ticks);
-    from->next_tick =
-        s->tick + f.ticks + dice_between(&dice, 0, 2 * from->mean_gap);
+    int gap = dice_between(&dice, 0, 2 * from->mean_gap);
+    if (from->is_periodic) {
+        f.ticks = from->mean_ticks;
+        gap = from->mean_gap;
+    }
+    from->next_tick = s->tick + f.ticks + gap;
     f.key = random_next(&dice);
     from->candidates &=
         s->servers | s->clients; // a group may have been stopped

@@ -43,6 +43,8 @@ uint64_t nodes_running(struct swarm *s, uint64_t set)
 
 uint64_t nodes_allowing(const struct swarm *s, uint64_t set, unsigned allows)
 {
+    if ((allows & s->promise->spared) != 0)
+        return 0;
     uint64_t allowing = 0;
     for (EACH_NODE(i, set))
         if ((cluster_allows(s->c, name_of(s, i)) & allows) == allows)

@@ -39,10 +39,13 @@ void swarm_storm(struct swarm *s)
         s->promise->storm_ticks > 0 ? s->promise->storm_ticks : STORM_MAX;
     int least = swarm_plays_clients(s) ? OUTAGE_MIN : STORM_MIN;
     int ticks = phase_ticks(s, "storm", least, most);
+    if (s->promise->holds_back && ticks > 0 && world_is_simulated())
+        ticks = mix_draw_held_back(s);
+    else
+        mix_draw(s, ticks);
     s->has_habits = true;
     cluster_log(s->c, "a storm of %d ticks begins", ticks);
     rely_on(s, 0);
-    mix_draw(s, ticks);
     swarm_pass(s, ticks);
 }
 

@@ -162,7 +162,12 @@ enum partners {
     PARTNERS_OTHERS, // the servers that are not victims: for extra kinds
 };
 
-enum focus_on { ON_ALL_METHODS, ON_CALLED_METHOD, ON_ANY_METHOD };
+enum focus_on {
+    ON_ALL_METHODS,
+    ON_CALLED_METHOD,
+    ON_ANY_METHOD,
+    ON_RAREST_METHOD, // of the called ones
+};
 
 // A series of similar faults, one after the other. Sources run independently,
 // so their faults overlap.
@@ -176,6 +181,7 @@ struct source {
     uint64_t candidates; // for victims
     int mean_ticks;      // of a fault
     int mean_gap;        // between two faults, in ticks
+    bool is_periodic;    // each fault and gap takes exactly its mean
     uint64_t count;      // faults so far
     int next_tick;
 };
@@ -352,6 +358,8 @@ void faults_end_using(struct swarm *s, uint64_t nodes);
 
 // Replaces the sources with those of this round's storm.
 void mix_draw(struct swarm *s, int storm_ticks);
+// The same for swarm_promise.holds_back. Returns the storm's ticks.
+int mix_draw_held_back(struct swarm *s);
 // Draws the next fault of a source, and the time of the one after it.
 struct fault mix_next(struct swarm *s, struct source *from);
 // The node that matters most usually makes the most calls: the one of `nodes`
