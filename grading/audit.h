@@ -7,7 +7,7 @@
 // the history. A wrong answer replaces the first failure. In any other case the
 // first failure is reported, and its logs and traces end where it occurred.
 //
-// An audit only ends faults. It restarts no node, since the test's part may not
+// An audit restarts no node, since the test's part may not
 // ask for recovery yet. Check's own assertions end a test without an audit.
 // With LAB_NO_AUDIT=1 in the environment, tests and searches end at their first
 // failure.
@@ -37,6 +37,11 @@ struct auditor {
 
 // Replaces the test's auditor by a copy of this one. NULL: there is no audit.
 void audit_with(struct cluster *c, const struct auditor *auditor);
+
+// A replica with wrong data may only make the service hang, until it takes
+// over. After this call, a simulated audit runs the auditor's read_back a
+// second time, while the server that the clients have called most is paused.
+void audit_with_failover(struct cluster *c);
 
 // --- For an auditor that keeps its own history -------------------------------
 

@@ -26,6 +26,8 @@ struct audit {
     struct trial_notes *notes; // of the first failure
     int64_t begun_ns;
     int64_t deadline_ms;
+    uint64_t calls[NAMES_MAX]; // of clients to each node, before the audit
+    bool has_failed_over;
     bool is_judging;
     struct {
         char *path;
@@ -37,6 +39,12 @@ struct audit {
 void audit_with(struct cluster *c, const struct auditor *auditor)
 {
     c->auditor = auditor != NULL ? *auditor : (struct auditor){.arg = NULL};
+    c->audit_fails_over = false;
+}
+
+void audit_with_failover(struct cluster *c)
+{
+    c->audit_fails_over = true;
 }
 
 void audit_observe(struct cluster *c,
@@ -120,17 +128,67 @@ static void end_faults(struct cluster *c)
     }
 }
 
+static uint64_t count_client_calls(struct cluster *c,
+                                   const struct member *server)
+{
+    uint64_t calls = 0;
+    for (const struct member *m = c->members; m < c->members + c->count; m++)
+        if (m->role != NULL && m->role->clerks)
+            calls += cluster_ran(c, m->name, server->name, NULL);
+    return calls;
+}
+
+static bool may_fail_over(struct cluster *c, const struct member *m)
+{
+    return c->audit_fails_over && world_is_simulated() && m->role != NULL &&
+           m->role->serves && (m->role->allows & ALLOW_PAUSE) != 0 &&
+           member_runs(c, m);
+}
+
+// The server that clients have called most during the audit, or NULL.
+static const struct member *find_busiest(struct cluster *c)
+{
+    const struct member *busiest = NULL;
+    uint64_t most = 0;
+    for (const struct member *m = c->members; m < c->members + c->count; m++) {
+        if (!may_fail_over(c, m))
+            continue;
+        uint64_t calls = count_client_calls(c, m) - c->audit->calls[m->number];
+        if (calls > most) {
+            busiest = m;
+            most = calls;
+        }
+    }
+    return busiest;
+}
+
+static int64_t reading_deadline_ms(void)
+{
+    int ticks = world_is_simulated() ? AUDIT_SIMULATED_TICKS : AUDIT_TICKS;
+    return clock_now_ms() + ticks * cluster_tick_ms();
+}
+
+static void read_after_failover(struct cluster *c)
+{
+    c->audit->has_failed_over = true;
+    c->audit->deadline_ms = reading_deadline_ms();
+    const struct member *busiest = find_busiest(c);
+    if (busiest == NULL)
+        return;
+    cluster_pause(c, busiest->name);
+    c->auditor.read_back(c->auditor.arg);
+}
+
 void audit_failure(struct cluster *c, struct failure first)
 {
     if (!is_wanted(c))
         return;
-    int ticks = world_is_simulated() ? AUDIT_SIMULATED_TICKS : AUDIT_TICKS;
     c->audit = xmalloc(sizeof *c->audit);
     *c->audit = (struct audit){
         .first = first,
         .notes = trial_take_notes(),
         .begun_ns = clock_now_ns(),
-        .deadline_ms = clock_now_ms() + ticks * cluster_tick_ms(),
+        .deadline_ms = reading_deadline_ms(),
     };
     if (c->story != NULL)
         note_logs(c);
@@ -138,6 +196,9 @@ void audit_failure(struct cluster *c, struct failure first)
     cluster_log(c, "audit: end all faults, and read the data back");
     end_faults(c);
     clients_observe(c, false);
+    for (const struct member *m = c->members; m < c->members + c->count; m++)
+        if (may_fail_over(c, m))
+            c->audit->calls[m->number] = count_client_calls(c, m);
     c->auditor.read_back(c->auditor.arg);
     audit_go_on(c);
 }
@@ -145,6 +206,8 @@ void audit_failure(struct cluster *c, struct failure first)
 void audit_go_on(struct cluster *c)
 {
     struct audit *a = c->audit;
+    if (!a->has_failed_over)
+        read_after_failover(c);
     if (!a->is_judging && c->auditor.judge != NULL) {
         a->is_judging = true;
         clients_observe(c, true);

@@ -101,6 +101,7 @@ struct cluster {
     void (*judge)(void *arg); // cluster_judge_first; NULL: none
     void *judge_arg;
     struct auditor auditor;
+    bool audit_fails_over;
     void (*observe)(const struct observed *operation); // NULL: none
     struct audit *audit;                               // NULL: none has begun
     // The nodes that the current wait has asked, and its last method.

@@ -240,6 +240,7 @@ void store_audit_begin(struct cluster *c)
     linear_history_init(&store.history);
     audit_observe(c, observe);
     audit_with(c, &(struct auditor){read_back, judge, NULL});
+    audit_with_failover(c);
 }
 
 void store_audit_add(const struct store_client *kind)
