@@ -488,8 +488,13 @@ static void a_job_that_cannot_be_done_fails(struct cluster *c)
     start_workers(c, "w1");
     eventually(c, has_failed(c) || maps_left(c) == 1, SOON,
                "w1 has tried all map tasks but one");
-    if (!has_failed(c))
-        cluster_fail(c, "map tasks count as done, and %s is gone", inputs[1]);
+    if (!has_failed(c)) {
+        cluster_log(c, "map tasks count as done, although their input is gone");
+        cluster_release(c, "w2");
+        eventually(c, cluster_has_ended(c, "master"), SOON, "the job fails");
+        cluster_fail_answer(c, "the job has ended with status 0, although w1 "
+                               "has reported that it cannot read its input");
+    }
     char why[2 * DIGITS];
     char wanted[2 * DIGITS];
     read_failure(c, why, sizeof why);

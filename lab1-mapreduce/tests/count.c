@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/shell.h"
 #include "lab1-mapreduce/tests/files.h"
 
@@ -98,11 +99,13 @@ void expect_word_counts(const char *folder, const char *const *files,
         qsort(got.all, got.count, sizeof got.all[0], by_text);
     for (size_t i = 0; i < wanted.count; i++)
         ck_assert_msg(i < got.count && strcmp(got.all[i], wanted.all[i]) == 0,
-                      "the output should have the line '%s', and there is '%s'",
-                      wanted.all[i], i < got.count ? got.all[i] : "nothing");
+                      "the output should have the line %s, and there is %s",
+                      unit_quoted(slice_text(wanted.all[i])),
+                      i < got.count ? unit_quoted(slice_text(got.all[i]))
+                                    : "nothing");
     ck_assert_msg(got.count == wanted.count,
                   "the output has a line too many: "
-                  "'%s'",
+                  "'%.60s'",
                   got.count > wanted.count ? got.all[wanted.count] : "");
     release(&words);
     release(&wanted);

@@ -1,4 +1,6 @@
-// Part III: a job under generated faults (grading/swarm.h).
+// Jobs with generated input, and under generated faults (grading/swarm.h).
+#include <stdio.h>
+
 #include "grading/harness/check/rule.h"
 #include "grading/swarm.h"
 #include "lab1-mapreduce/api.pb-c.h"
@@ -21,8 +23,18 @@ static struct swarm_promise promise(void)
     };
 }
 
+// In part II no worker fails, but messages are lost and late.
+static struct swarm_promise promise_of_part_two(void)
+{
+    struct swarm_promise promised = promise();
+    promised.groups[1].needs = SWARM_ALL;
+    promised.spared = ALLOW_KILL | ALLOW_PAUSE | ALLOW_SOCKET;
+    return promised;
+}
+
 enum {
     WORKERS = 4,
+    TEXT_BYTES = 40 << 10,
 };
 
 static const char *const workers[WORKERS] = {"w1", "w2", "w3", "w4"};
@@ -86,9 +98,8 @@ static uint32_t start_job(struct cluster *c, const char *app)
     return (uint32_t)reduces;
 }
 
-static void finish_job(struct cluster *c)
+static void finish_job(struct cluster *c, struct swarm_promise promised)
 {
-    const struct swarm_promise promised = promise();
     struct progress p = {.c = c};
     struct swarm *s = swarm_begin(c, &promised,
                                   (struct swarm_work){.arg = &p,
@@ -115,21 +126,63 @@ static void finish_job(struct cluster *c)
 static void word_count_survives(struct cluster *c)
 {
     start_job(c, "wc");
-    finish_job(c);
+    finish_job(c, promise());
     unit_answers_begin();
     expect_word_counts("files/out", inputs, 2);
     unit_answers_end();
 }
 
-static void survives_generated_faults(struct cluster *c)
+static void build_index(struct cluster *c, struct swarm_promise promised)
 {
     uint32_t reduces = start_job(c, "index");
-    finish_job(c);
+    finish_job(c, promised);
     char *why =
         sequential_run(&app_index, NULL, inputs, 2, reduces, "files/oracle");
     ck_assert_msg(why == NULL, "%s", why);
     unit_answers_begin();
     expect_same_output("files/out", "files/oracle");
+    unit_answers_end();
+}
+
+static void survives_generated_faults(struct cluster *c)
+{
+    build_index(c, promise());
+}
+
+static void survives_an_unreliable_network(struct cluster *c)
+{
+    build_index(c, promise_of_part_two());
+}
+
+// Any bytes, between runs of one letter. Short runs make frequent words.
+static void write_any_text(struct cluster *c, const char *name)
+{
+    int longest = swarm_draw(c, "letters in a row", 1, TEXT_BYTES);
+    int blanks = swarm_draw(c, "blanks for each other byte", 0, 64);
+    FILE *file = fopen(name, "we");
+    ck_assert_msg(file != NULL, "the test cannot open %s", name);
+    for (uint64_t size = 0; size < TEXT_BYTES; size++) {
+        bool is_blank = cluster_random(c, (uint64_t)blanks + 1) > 0;
+        fputc(is_blank ? ' ' : (int)cluster_random(c, 256), file);
+        uint64_t letters = cluster_random(c, (uint64_t)longest + 1);
+        for (uint64_t i = 0; i < letters; i++)
+            fputc('a', file);
+        size += letters;
+    }
+    ck_assert_msg(fclose(file) == 0, "the test cannot write %s", name);
+}
+
+static void any_text_is_counted(struct cluster *c)
+{
+    write_any_text(c, inputs[0]);
+    write_any_text(c, inputs[1]);
+    cluster_start(c, "w1",
+                  "local --app wc --out files/out --split %d --reduces 2 %s %s",
+                  swarm_draw(c, "bytes of a task", TEXT_BYTES / 8, TEXT_BYTES),
+                  inputs[0], inputs[1]);
+    cluster_expect_exit(c, "w1", 0, SOON);
+    unit_answers_begin();
+    expect_word_counts("files/out", inputs, 2);
     unit_answers_end();
 }
 
@@ -146,6 +199,18 @@ int main(int argc, char **argv)
             "III", 60, "master w1 w2 w3 w4", "3.6", 0, GRADED_SAFETY,
             "word count survives generated faults", word_count_survives,
             "The same holds for the application of part I.", .generated = true),
+        CLUSTER_TEST(
+            "I", 60, "w1", "1.1", 0, GRADED_SAFETY, "any text is counted",
+            any_text_is_counted,
+            "The counts are right for any bytes, and for words of any length.",
+            .published_seeds = 20),
+        CLUSTER_TEST("II", 60, "master w1 w2 w3 w4", "2.6", 0, GRADED_SAFETY,
+                     "reports survive generated faults",
+                     survives_an_unreliable_network,
+                     "The output is correct although requests and reports are "
+                     "lost, late and repeated.",
+                     .generated = true, .published_seeds = 100),
     };
-    return cluster_main(argc, argv, "lab1 swarm", &lab1, tests, 2);
+    return cluster_main(argc, argv, "lab1 swarm", &lab1, tests,
+                        sizeof tests / sizeof *tests);
 }
