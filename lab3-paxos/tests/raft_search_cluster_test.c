@@ -17,6 +17,14 @@ static const struct cluster_search faults = {
     .stall_ticks = 2,
 };
 
+// A server that restarts before part R3 has lost its vote and its log.
+static struct cluster_search faults_with(enum cluster_crashes crashes)
+{
+    struct cluster_search chosen = faults;
+    chosen.crashes = crashes;
+    return chosen;
+}
+
 // Waits until all servers follow one leader. Fails if a term has two leaders.
 static void watch_for_leader(struct terms *terms)
 {
@@ -53,7 +61,7 @@ static void expect_same_state(struct cluster *c)
 
 // Both followers resume after their election timeouts have expired. Messages
 // are so slow that each requests votes before the other's request arrives.
-static void two_servers_are_candidates_at_once(struct cluster *c)
+static void elect_one_of_two(struct cluster *c, struct cluster_search chosen)
 {
     static const char *const names[] = {"s1", "s2", "s3"};
     static struct terms terms;
@@ -67,9 +75,7 @@ static void two_servers_are_candidates_at_once(struct cluster *c)
                                              .delay_percent = 100,
                                              .delay_min_ticks = 4,
                                              .delay_max_ticks = 4});
-    struct cluster_search restarts = faults;
-    restarts.crashes = CRASHES_RESTARTS; // a quorum needs both
-    cluster_search_begin(c, &restarts);
+    cluster_search_begin(c, &chosen);
     for (size_t i = 0; i < 3; i++)
         if (strcmp(names[i], before.leader) != 0)
             cluster_resume(c, names[i]);
@@ -82,6 +88,16 @@ static void two_servers_are_candidates_at_once(struct cluster *c)
         cluster_mark(c, "a new term");
     if (await_leader(c, NULL).term > before.term + 1)
         cluster_mark(c, "a term without a leader");
+}
+
+static void two_servers_are_candidates_at_once(struct cluster *c)
+{
+    elect_one_of_two(c, faults_with(CRASHES_NONE));
+}
+
+static void one_of_two_candidates_restarts(struct cluster *c)
+{
+    elect_one_of_two(c, faults_with(CRASHES_RESTARTS)); // a quorum needs both
 }
 
 static void the_leader_restarts(struct cluster *c)
@@ -108,8 +124,7 @@ static void the_leader_restarts(struct cluster *c)
 // and its new entries must be overwritten.
 static void the_leader_is_cut_off(struct cluster *c)
 {
-    struct cluster_search restarts = faults;
-    restarts.crashes = CRASHES_RESTARTS; // a quorum needs both others
+    const struct cluster_search no_crashes = faults_with(CRASHES_NONE);
     begin_raft(c);
     struct raft_view before = await_leader(c, NULL);
     start_direct(c, "d1", before.leader);
@@ -117,7 +132,7 @@ static void the_leader_is_cut_off(struct cluster *c)
     cluster_partition(c, before.leader, others(before.leader, 3), CUT_SILENT);
     kv_begin_append(c, "d1", "other", "x"); // it may run, later
     await_leader(c, before.leader);
-    cluster_search_begin(c, &restarts);
+    cluster_search_begin(c, &no_crashes);
     kv_append(c, "c2", "k", "2");
     kv_expect(c, "c1", "k", "12");
     cluster_heal(c);
@@ -134,8 +149,7 @@ static void the_leader_is_cut_off(struct cluster *c)
 // the new leader before it has committed anything.
 static void the_power_fails(struct cluster *c)
 {
-    struct cluster_search no_crashes = faults;
-    no_crashes.crashes = CRASHES_NONE;
+    const struct cluster_search no_crashes = faults_with(CRASHES_NONE);
     static struct terms terms;
     terms = (struct terms){.cluster = c};
     begin_raft(c);
@@ -245,8 +259,9 @@ static void one_client_after_the_other(struct cluster *c)
 
 static void two_clients_at_once(struct cluster *c)
 {
+    const struct cluster_search no_crashes = faults_with(CRASHES_NONE);
     start(c);
-    search_at_once(c, &faults);
+    search_at_once(c, &no_crashes);
 }
 
 // --- The registry ----------------------------------------------------------
@@ -260,6 +275,9 @@ static const struct cluster_test tests[] = {
     WORLD("R1", "1.3", "two servers are candidates at once",
           two_servers_are_candidates_at_once,
           "No term has two leaders, whatever fault occurs.", "a new term"),
+    WORLD("R3", "1.3", "one of two candidates restarts",
+          one_of_two_candidates_restarts,
+          "No term has two leaders, whenever a server restarts.", "a new term"),
     WORLD("R3", "1.3", "the leader restarts", the_leader_restarts,
           "A server that restarts votes once in a term, and keeps its log.",
           "a new term"),
@@ -277,7 +295,7 @@ static const struct cluster_test tests[] = {
           four_servers_commit_before_the_vote,
           "A candidate that lacks a committed entry gets no majority.",
           "lose-reply Raft.RequestVote"),
-    WORLD("R2", "2.2", "one client after the other", one_client_after_the_other,
+    WORLD("R3", "3.1", "one client after the other", one_client_after_the_other,
           "Each client sees all earlier writes, whatever fault occurs.",
           "a new term"),
     WORLD("R2", "2.2", "two clients at once", two_clients_at_once,

@@ -147,9 +147,9 @@ void watch_terms(void *terms)
                           "term of the leader %s", names[i]);
         char *known = t->leaders[v.term];
         if (known[0] != '\0' && strcmp(known, names[i]) != 0)
-            cluster_fail(t->cluster,
-                         "%s and %s were both leaders of term %" PRIu64, known,
-                         names[i], v.term);
+            cluster_fail_answer(t->cluster,
+                                "%s and %s were both leaders of term %" PRIu64,
+                                known, names[i], v.term);
         t->seen += known[0] == '\0';
         snprintf(known, NAME_SIZE, "%s", names[i]);
     }

@@ -36,9 +36,9 @@ static int start_drawn_servers(struct cluster *c)
     return servers;
 }
 
-static void run_swarm(struct cluster *c, const char *clients, struct load *l)
+static void run_swarm(struct cluster *c, struct swarm_promise promised,
+                      const char *clients, struct load *l)
 {
-    struct swarm_promise promised = promise;
     promised.clients = clients;
     static struct watch watch;
     watch = (struct watch){.terms.cluster = c};
@@ -51,13 +51,42 @@ static void run_swarm(struct cluster *c, const char *clients, struct load *l)
 
 static void survives_generated_faults(struct cluster *c)
 {
-    run_swarm(c, SWARM_CLIENTS, begin_drawn_clients(c, start_drawn_servers(c)));
+    run_swarm(c, promise, SWARM_CLIENTS,
+              begin_drawn_clients(c, start_drawn_servers(c)));
+}
+
+// Before part R4 the log only grows, so there are no bounds.
+static void run_without_snapshots(struct cluster *c, unsigned spared)
+{
+    struct swarm_promise promised = promise;
+    promised.bounds = (struct swarm_bounds){0};
+    promised.spared = spared;
+    promised.holds_back = swarm_draws(c, "messages are held back", 25);
+    start_on_raft_with(c, swarm_draws(c, "five servers", 35) ? 5 : 3,
+                       " --log-bytes 67108864");
+    const char *servers =
+        cluster_starts(c, "s5") > 0 ? "s5,s4,s3,s2,s1" : "s3,s2,s1";
+    start_clerks(c, "c1 c2 c9", servers);
+    run_swarm(c, promised, "c1 c2",
+              load_begin(c, &(struct load_spec){.clients = "c1 c2",
+                                                .reader = "c9",
+                                                .rest = 8}));
+}
+
+static void logs_survive(struct cluster *c)
+{
+    run_without_snapshots(c, ALLOW_RESTART | ALLOW_RESTART_EMPTY);
+}
+
+static void disks_survive(struct cluster *c)
+{
+    run_without_snapshots(c, 0);
 }
 
 static void recovers(struct cluster *c)
 {
     start_drawn_servers(c);
-    run_swarm(c, SWARM_USERS, begin_played_clients(c));
+    run_swarm(c, promise, SWARM_USERS, begin_played_clients(c));
 }
 
 int main(int argc, char **argv)
@@ -74,6 +103,16 @@ int main(int argc, char **argv)
                      "After any faults the rate of answers comes back, "
                      "although clients are many, give up, or crash.",
                      .generated = true),
+        CLUSTER_TEST("R2", 60, SWARM_NODES, "2.4", 0, GRADED_SAFETY,
+                     "logs survive generated faults", logs_survive,
+                     "The store is linearizable under any faults but restarts.",
+                     .generated = true, .published_seeds = 20),
+        CLUSTER_TEST(
+            "R3", 60, SWARM_NODES, "3.1", 0, GRADED_SAFETY,
+            "disks survive generated faults", disks_survive,
+            "The store is linearizable however its servers crash and restart.",
+            .generated = true, .published_seeds = 20),
     };
-    return cluster_main(argc, argv, "raft swarm", &lab3_on_raft, tests, 2);
+    return cluster_main(argc, argv, "raft swarm", &lab3_on_raft, tests,
+                        sizeof tests / sizeof *tests);
 }

@@ -20,6 +20,7 @@ enum {
 };
 
 static unsigned count; // servers
+static enum scope scope;
 
 static void (*on_violation)(void); // NULL: none
 
@@ -208,7 +209,7 @@ static void check_completeness(unsigned i)
                     i, (int)index);
 }
 
-static void check_leader(unsigned i, uint64_t digest)
+static void check_election(unsigned i)
 {
     const struct raft *r = &servers[i].raft;
     if (r->current_term >= TERM_MAX)
@@ -223,6 +224,12 @@ static void check_leader(unsigned i, uint64_t digest)
         had.leaders++;
         check_completeness(i);
     }
+}
+
+static void check_leader(unsigned i, uint64_t digest)
+{
+    const struct raft *r = &servers[i].raft;
+    check_election(i);
     struct life *life = &lives[i];
     uint64_t last_index = raft_log_last_index(&r->log);
     if (life->led_term == r->current_term) // Leader Append-Only
@@ -322,13 +329,25 @@ static void check_server(unsigned i)
         check_leader(i, digest);
 }
 
+void figure3_commit_log(unsigned i)
+{
+    struct raft *r = &servers[i].raft;
+    r->commit_index = raft_log_last_index(&r->log);
+    check_log(i);
+}
+
 void figure3_check(unsigned i)
 {
+    if (scope == SCOPE_ELECTIONS) {
+        if (servers[i].raft.role == RAFT_LEADER)
+            check_election(i);
+        return;
+    }
     uint64_t before = highest;
     check_server(i);
     note_rejoining(i);
     apply(i);
-    if (highest > before)
+    if (highest > before && scope >= SCOPE_CRASHES)
         check_durable(i);
 }
 
@@ -357,8 +376,9 @@ static void step(bool faults)
 
 // --- Runs ------------------------------------------------------------------
 
-void figure3_begin(void (*before_failure)(void))
+void figure3_begin(enum scope of_run, void (*before_failure)(void))
 {
+    scope = of_run;
     on_violation = before_failure;
     memset(known, 0,
            ((longest > highest ? longest : highest) + 1) * sizeof known[0]);
@@ -370,7 +390,7 @@ void figure3_begin(void (*before_failure)(void))
 void figure3_run(uint64_t seed)
 {
     count = seed % 3 == 0 ? 5 : 3;
-    figure3_begin(NULL);
+    figure3_begin(SCOPE_SNAPSHOTS, NULL);
     faulty_begin(count, seed);
     on_restart = figure3_forget;
     for (int i = 0; i < FAULTS_MS; i++)

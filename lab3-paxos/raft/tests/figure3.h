@@ -34,8 +34,18 @@ enum {
     FIGURE3_STATE_BYTES = 32, // of a snapshot, at least
 };
 
+// What a run uses. Each scope includes the earlier ones, and is one part.
+enum scope {
+    SCOPE_ELECTIONS, // only who becomes leader is checked
+    SCOPE_LOGS,      // the disks are not checked
+    SCOPE_CRASHES,
+    SCOPE_SNAPSHOTS,
+};
+
 // Forgets the last run. `before_failure` is called at a violation; may be NULL.
-void figure3_begin(void (*before_failure)(void));
+void figure3_begin(enum scope of_run, void (*before_failure)(void));
+void figure3_commit_log(
+    unsigned i);                 // its entries were committed before the run
 void figure3_check(unsigned i);  // after any change; also applies its entries
 void figure3_forget(unsigned i); // it has restarted
 

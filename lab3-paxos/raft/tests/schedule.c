@@ -7,12 +7,10 @@
 #include "lab3-paxos/raft/election.h"
 #include "lab3-paxos/raft/snapshot.h"
 #include "lab3-paxos/raft/tests/faulty.h"
-#include "lab3-paxos/raft/tests/figure3.h"
 #include "lab3-paxos/raft/tests/servers.h"
 
 enum {
     EVENTS = 300,
-    PLAIN = 100, // first runs, without snapshots
     SERVERS = 5,
     CALLS = 24,                   // under way in all
     OPEN = APPENDS_IN_FLIGHT + 1, // from one server to another
@@ -25,6 +23,7 @@ static bool notes_calls;
 #define CORE(function, ...)                                                    \
     (notes_calls ? noted_##function(__VA_ARGS__) : function(__VA_ARGS__))
 
+static enum scope scope;
 static unsigned schedule; // its number
 static unsigned count;    // of servers
 static unsigned active;   // the server that most events are about
@@ -135,6 +134,8 @@ static void close_call(struct call *c, const ProtobufCMessage *reply)
     if (!c->is_open)
         return;
     c->is_open = false;
+    if (scope == SCOPE_ELECTIONS && c->request.call == RAFT_APPEND_ENTRIES)
+        return; // it is not the request that part R2's code has made
     CORE(raft_on_reply, raft_of(c->from), c->to, &c->request, reply, now_ms);
     figure3_check(c->from);
 }
@@ -195,6 +196,9 @@ static void split(struct call *c)
         c->entries = q->append.n_entries;
         if (splits && c->entries > 1)
             q->append.n_entries = 1;
+        if (scope == SCOPE_ELECTIONS) // a bare heartbeat
+            q->append.n_entries = q->append.prev_log_index =
+                q->append.prev_log_term = q->append.leader_commit = 0;
     } else if (q->call == RAFT_INSTALL_SNAPSHOT && odds.splits > 0 &&
                q->snapshot.data.len > PIECE) {
         q->snapshot.data.len = PIECE;
@@ -310,7 +314,8 @@ static void act(unsigned i)
     for (unsigned to = 0; to < count; to++)
         if ((reached & server_bit(to)) != 0 && happens(800))
             call(i, to);
-    figure3_read(i, happens(200));
+    if (scope >= SCOPE_LOGS)
+        figure3_read(i, happens(200));
 }
 
 static void draw_event(void)
@@ -344,7 +349,7 @@ static void draw_odds(void)
     odds.turns = one_of(100, 250, 600);
     odds.crashes = one_of(0, 40, 250);
     odds.commands = one_of(50, 300, 700);
-    odds.snapshots = schedule > PLAIN ? one_of(0, 50, 400) : 0;
+    odds.snapshots = scope == SCOPE_SNAPSHOTS ? one_of(0, 50, 400) : 0;
     odds.late_steps = one_of(20, 100, 300);
     odds.delays = one_of(10, 80, 250);
     odds.losses = one_of(0, 20, 100);
@@ -358,17 +363,34 @@ static void draw_odds(void)
         odds.delays = 400;
         odds.vote_crashes = one_of(0, 700, 1000);
     }
+    if (scope < SCOPE_CRASHES)
+        odds.crashes = odds.vote_crashes = 0;
+    if (scope < SCOPE_LOGS)
+        odds.commands = 0;
+}
+
+// Logs as two earlier leaders may have left them. A bare majority has the
+// committed entries, so none of the other servers may be elected.
+static void draw_logs(void)
+{
+    static const char *const behind[] = {"1", "1 2", "1 1 1", "1 1 1 1 1"};
+    for (unsigned i = 0; i < count; i++) {
+        raft_of(i)->current_term = 2;
+        load(i, i <= count / 2 ? "1 2 2" : behind[below(4)]);
+    }
+    figure3_commit_log(0);
 }
 
 static void repeat_with_notes(void)
 {
     notes_calls = true;
-    schedule_run(schedule);
+    schedule_run(scope, schedule);
 }
 
-void schedule_run(unsigned number)
+void schedule_run(enum scope of_run, unsigned number)
 {
     static const unsigned counts[] = {3, 3, 3, 4, SERVERS, SERVERS};
+    scope = of_run;
     schedule = number;
     count = counts[number % (sizeof counts / sizeof counts[0])];
     random_init(&chance, number);
@@ -384,8 +406,10 @@ void schedule_run(unsigned number)
     if (!notes_calls)
         unit_scenario_mute();
     unit_step("schedule %u", number);
-    figure3_begin(notes_calls ? NULL : repeat_with_notes);
+    figure3_begin(scope, notes_calls ? NULL : repeat_with_notes);
     draw_odds();
+    if (scope == SCOPE_ELECTIONS && happens(300))
+        draw_logs();
     give_turn(0);
     for (int event = 0; event < EVENTS; event++)
         draw_event();

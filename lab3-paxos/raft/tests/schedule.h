@@ -8,7 +8,9 @@
 #ifndef LAB3_RAFT_TESTS_SCHEDULE_H
 #define LAB3_RAFT_TESTS_SCHEDULE_H
 
+#include "lab3-paxos/raft/tests/figure3.h"
+
 // Runs three, four or five servers. A number always stands for the same run.
-void schedule_run(unsigned number);
+void schedule_run(enum scope of_run, unsigned number);
 
 #endif
