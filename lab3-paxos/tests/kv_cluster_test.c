@@ -1029,6 +1029,11 @@ static void idle_servers_send_nothing(struct cluster *c)
     "s1 s2 s3 s4 s5 c1 c2 d1 d2 d3 m1 m2 m3 m4 m5 m6 m7 m8 m9 m10 m11 m12 "    \
     "m13 m14 m15 m16"
 #define TEST(...) WEIGHTED_CLUSTER_TEST("3b", 40, NODES, __VA_ARGS__)
+// It has points only in the open form. In both forms, its seeds can cap the
+// part.
+#define OPEN_TEST(section, weight, ...)                                        \
+    CLUSTER_TEST("3b", 40, NODES, section, 0, __VA_ARGS__,                     \
+                 OPEN_WEIGHT(weight), .published_seeds = 3)
 
 static const struct cluster_test tests[] = {
     TEST("2.1", 1, GRADED_SAFETY, "values are kept", values_are_kept,
@@ -1062,11 +1067,11 @@ static const struct cluster_test tests[] = {
          "a server that resumes returns no stale value",
          a_server_that_resumes_returns_no_stale_value,
          "A server that was paused answers with the operations of that time."),
-    TEST("2.2", 1, GRADED_SAFETY, "a repeated Get returns the new value",
-         a_repeated_get_returns_the_new_value,
-         "A server does not mistake a client's earlier Get for its new one. A "
-         "Get that waits behind another request returns no stale value.",
-         .form = FORM_OPEN),
+    OPEN_TEST(
+        "2.2", 1, GRADED_SAFETY, "a repeated Get returns the new value",
+        a_repeated_get_returns_the_new_value,
+        "A server does not mistake a client's earlier Get for its new one. A "
+        "Get that waits behind another request returns no stale value."),
     TEST("2.2", 1, GRADED_SAFETY, "clients write at all servers at once",
          clients_write_at_all_servers_at_once,
          "Servers that get requests at the same time run each operation once, "
@@ -1088,12 +1093,12 @@ static const struct cluster_test tests[] = {
          "A server that has missed many slots recovers them promptly, without "
          "a client's request.",
          .form = FORM_GUIDED),
-    TEST("2.3", 2, GRADED_SAFETY, "missed operations are recovered",
-         missed_operations_are_recovered,
-         "A server whose requests have timed out in a partition can still "
-         "learn all that it has missed, in time. An operation that has timed "
-         "out runs at all servers, or at none.",
-         .form = FORM_OPEN),
+    OPEN_TEST(
+        "2.3", 2, GRADED_SAFETY, "missed operations are recovered",
+        missed_operations_are_recovered,
+        "A server whose requests have timed out in a partition can still "
+        "learn all that it has missed, in time. An operation that has timed "
+        "out runs at all servers, or at none."),
     TEST("2.4", 2, GRADED_SAFETY, "a minority gives no answers",
          a_minority_gives_no_answers,
          "Servers without a quorum answer no client until they have one."),

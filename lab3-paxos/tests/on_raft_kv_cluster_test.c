@@ -8,6 +8,8 @@ int main(int argc, char **argv)
 {
     static const char *const of_paxos[] = {
         "a server that resumes returns no stale value",
+        "a repeated Get returns the new value",
+        "missed operations are recovered",
         "a write is seen without its Decide",
         "a server recovers a lost decision",
         "a crashed server's gap is filled",

@@ -423,9 +423,11 @@ static void a_gid_has_64_bits(struct cluster *c)
 
 #define NODES                                                                  \
     MASTERS " " GROUP_A " " GROUP_B " " GROUP_C " z1 z2 z3 adm k1 k2 k3 d1 d2"
+// They have points only in the open form. In both forms, a seed can cap the
+// part.
 #define TEST(section, weight, ...)                                             \
-    WEIGHTED_CLUSTER_TEST("4b", 90, NODES, section, weight, GRADED_SAFETY,     \
-                          __VA_ARGS__, .form = FORM_OPEN)
+    CLUSTER_TEST("4b", 90, NODES, section, 0, GRADED_SAFETY, __VA_ARGS__,      \
+                 OPEN_WEIGHT(weight), .published_seeds = 1)
 
 static const struct cluster_test tests[] = {
     TEST("2.4", 2, "a shard has one owner at a time",
@@ -437,12 +439,12 @@ static const struct cluster_test tests[] = {
          a_shard_survives_the_crash_of_its_first_receiver,
          "A shard is not lost with the only server of its new group that has "
          "received it."),
-    WEIGHTED_CLUSTER_TEST(
-        "4b", 90, NODES, "2.4", 1, GRADED_PROGRESS,
-        "a move outlasts deleted sockets", a_move_outlasts_deleted_sockets,
-        "A shard arrives, though the servers that send and receive it "
-        "lose their sockets.",
-        .form = FORM_OPEN),
+    CLUSTER_TEST("4b", 90, NODES, "2.4", 0, GRADED_PROGRESS,
+                 "a move outlasts deleted sockets",
+                 a_move_outlasts_deleted_sockets,
+                 "A shard arrives, though the servers that send and receive it "
+                 "lose their sockets.",
+                 OPEN_WEIGHT(1)),
     TEST("2.4", 1, "a move outlasts lost replies", a_move_outlasts_lost_replies,
          "A shard arrives with all its sessions, though for a long time all "
          "replies between the groups are lost."),
