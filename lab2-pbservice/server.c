@@ -186,6 +186,17 @@ static void inspect_status(Pb__ServerInspect_Service *service,
 
 // --- Start and stop --------------------------------------------------------
 
+// The state machine of group commit. A state transfer may have replaced s->kv
+// by a new one, which has no limit yet.
+static bool run_operation_locked(void *server, struct slice operation,
+                                 struct buf *reply)
+{
+    struct server *s = server;
+    mutex_assert_held(&s->lock);
+    kv_limit(s->kv, SERVER_STATE_BYTES_MAX);
+    return kv_run(s->kv, operation, reply);
+}
+
 static struct server *server_new(struct node *n, const char *viewd,
                                  int64_t tick_ms)
 {
@@ -206,10 +217,9 @@ static struct server *server_new(struct node *n, const char *viewd,
     cond_init(&s->changed);
     replica_init(&s->replica, node_name(n));
     s->kv = kv_new();
-    kv_limit(s->kv, SERVER_STATE_BYTES_MAX);
     const struct group_commit_spec spec = {
         .lock = &s->lock,
-        .machine = {kv_run, s->kv},
+        .machine = {run_operation_locked, s},
         .commit = commit_batch,
         .owner = s,
     };
