@@ -5,10 +5,12 @@
 #include "common/runtime/postmortem.h"
 
 #include <signal.h>
+#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -90,6 +92,17 @@ void postmortem_explain(const char *cause)
         snprintf(line, sizeof line, "%.*s\n", POSTMORTEM_CAUSE_MAX - 1, cause);
     ssize_t written = write(STDERR_FILENO, line, (size_t)size);
     (void)written; // there is no other place to report to
+}
+
+void postmortem_abort(const char *format, ...)
+{
+    char cause[POSTMORTEM_CAUSE_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(cause, sizeof cause, format, arguments);
+    va_end(arguments);
+    postmortem_explain(cause);
+    abort();
 }
 
 #ifdef WITH_SANITIZER

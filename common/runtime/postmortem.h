@@ -70,4 +70,9 @@ void postmortem_detail(const char *cause);
 // Notes the crash of the calling thread (stack.h), with that cause.
 void postmortem_note_stack(int signal);
 
+// A failed assertion with a message. For given code that cannot go on with the
+// state that the student's code has left: name the fields and their values.
+_Noreturn void postmortem_abort(const char *format, ...)
+    __attribute__((format(printf, 1, 2)));
+
 #endif

@@ -11,6 +11,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/journal.h"
 #include "common/runtime/log.h"
+#include "common/runtime/postmortem.h"
 #include "lab3-paxos/raft/durable.h"
 #include "lab3-paxos/raft/snapshot.h"
 #include "lab3-paxos/raft/state.h"
@@ -190,10 +191,28 @@ uint64_t storage_bytes(const struct storage *s)
 
 // --- Writing ---------------------------------------------------------------
 
+// The entries to write must be in the log.
+static void assert_in_log(const struct unsaved *u, const struct raft_log *log)
+{
+    if (u->first_index > u->last_index + 1)
+        postmortem_abort("durable.changed_index is %" PRIu64
+                         ", but the log ends at index %" PRIu64
+                         "; durable_log_changed must lower it whenever entries "
+                         "are replaced",
+                         u->first_index, u->last_index);
+    if (u->first_index <= log->snapshot_index)
+        postmortem_abort(
+            "durable.changed_index is %" PRIu64
+            ", but must be above log.snapshot_index, which is %" PRIu64
+            "; see durable_log_changed and durable_load_*",
+            u->first_index, log->snapshot_index);
+}
+
 void storage_begin(struct storage *s, struct raft *r)
 {
     s->unsaved = durable_next(r);
     const struct unsaved *u = &s->unsaved;
+    assert_in_log(u, &r->log);
     if (u->snapshot_index != 0)
         s->snapshot = entry_hold(r->log.snapshot);
     s->count = (size_t)(u->last_index + 1 - u->first_index);
