@@ -27,7 +27,9 @@ struct stack_note {
     // Where that mutex, or a misused one, was locked. Otherwise, in a
     // simulation, where the thread has locked one that it holds.
     uint32_t locked_at;
-    uint32_t frames[STACK_FRAMES]; // offsets, innermost first; 0 ends the list
+    // Offsets, innermost first; 0 ends the list. After a crash, a second such
+    // list follows: the functions that returned last (recent.h), latest first.
+    uint32_t frames[STACK_FRAMES];
     char name[16];
     char waits_for[16]; // "a condition"; "": unknown
     char handles[64];   // "Echo.Say"; "": it is not in a handler

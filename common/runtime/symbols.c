@@ -11,7 +11,7 @@ enum {
 };
 
 // The tree may have been built at another path, so look for its directories.
-static const char *from_root(const char *path)
+const char *symbols_from_root(const char *path)
 {
     const char *found = path;
     for (const char *at = strchr(path, '/'); at != NULL;
@@ -23,6 +23,12 @@ static const char *from_root(const char *path)
             found = at + 1;
     }
     return found;
+}
+
+bool symbols_is_in_tree(const char *file)
+{
+    return strncmp(file, "lab", 3) == 0 || strncmp(file, "common/", 7) == 0 ||
+           strncmp(file, "grading/", 8) == 0;
 }
 
 // Returns NULL if addr2line cannot be started.
@@ -69,7 +75,7 @@ static bool read_symbol(FILE *in, size_t *addresses, struct symbol *out)
         return true;
     *colon = '\0';
     out->line = (int)strtol(colon + 1, NULL, 10);
-    snprintf(out->file, sizeof out->file, "%.127s", from_root(place));
+    snprintf(out->file, sizeof out->file, "%.127s", symbols_from_root(place));
     snprintf(out->function, sizeof out->function, "%.*s",
              (int)strcspn(function, "\n") % (int)sizeof out->function,
              function);
@@ -81,7 +87,7 @@ static int nearness(const struct symbol *s)
 {
     if (strncmp(s->file, "lab", 3) == 0)
         return 2;
-    return s->file[0] != '/' && s->file[0] != '\0';
+    return symbols_is_in_tree(s->file);
 }
 
 void symbols_find(const char *program, const uint32_t *offsets, size_t count,

@@ -4,6 +4,7 @@
 #ifndef COMMON_RUNTIME_SYMBOLS_H
 #define COMMON_RUNTIME_SYMBOLS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -22,5 +23,9 @@ void symbols_find(const char *program, const uint32_t *offsets, size_t count,
 // its own. Returns how many frames it wrote, at most `max`.
 size_t symbols_find_stack(const char *program, const uint32_t *offsets,
                           size_t count, struct symbol *out, size_t max);
+
+// Returns the end of `path` that a symbol's `file` would have.
+const char *symbols_from_root(const char *path);
+bool symbols_is_in_tree(const char *file);
 
 #endif

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unwind.h>
 
+#include "common/runtime/recent.h"
 #include "common/runtime/stack.h"
 
 // The linker defines these.
@@ -69,6 +70,18 @@ static _Unwind_Reason_Code add_frame(struct _Unwind_Context *frame, void *walk)
                : _URC_END_OF_STACK;
 }
 
+static void add_recent_functions(struct walk *w)
+{
+    w->count++; // the 0 that ends the stack
+    for (unsigned age = 0; age < RECENT_MAX && w->count < STACK_FRAMES; age++) {
+        // Like a return address, the offset is one byte past the code it means.
+        uintptr_t address = (uintptr_t)recent_function(age) + 1;
+        uint32_t offset = w->offset_of((const void *)address);
+        if (offset != 0 && !has_frame(w, offset))
+            w->note->frames[w->count++] = offset;
+    }
+}
+
 // backtrace() would allocate memory, and the crash may be inside malloc.
 void stack_unwind(struct stack_note *note,
                   uint32_t (*offset_of)(const void *address))
@@ -86,6 +99,8 @@ void stack_unwind(struct stack_note *note,
     }
     walking = NULL;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (note->signal != 0)
+        add_recent_functions(&w);
 }
 
 void stack_unwind_recover(void)
