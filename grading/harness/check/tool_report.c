@@ -1,0 +1,189 @@
+// tool_report.c - all of these tools print a line that begins the report, and
+// then stacks, each below a line that says what happened there.
+#include "grading/harness/check/tool_report.h"
+
+#include <dirent.h>
+#include <regex.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/alloc.h"
+#include "common/runtime/sanitizer.h"
+#include "grading/harness/check/source.h"
+
+enum {
+    STACKS_SHOWN = 2, // the error; the free, the allocation or the other access
+    INDENT = 2,
+    LINE_BYTES = 4200,
+};
+
+static const struct tool {
+    const char *name;
+    const char *mark; // in a report's first line, before the kind of error
+} tools[] = {
+    {"valgrind", "VALGRIND-BEGIN"},
+    {"AddressSanitizer", "ERROR: AddressSanitizer: "},
+    {"LeakSanitizer", "ERROR: LeakSanitizer: "},
+    {"ThreadSanitizer", "WARNING: ThreadSanitizer: "},
+    {"ThreadSanitizer", "ERROR: ThreadSanitizer: "},
+    {"UndefinedBehaviorSanitizer", ": runtime error: "},
+};
+
+static const char MARGIN[] = "^(==[0-9]+==)? *";
+static const char FRAME[] = "^(#[0-9]+ (0x[0-9a-f]+ in )?|(at|by) 0x[^ ]+ )";
+static const char END[] = "^(VALGRIND-END|SUMMARY: |Thread T.* created by)";
+// Addresses (except small ones, such as NULL), registers and process ids.
+static const char NOISE[] = "( at| on| on address)? 0x[[:xdigit:]]{5,}"
+                            "|( at | \\()pc .*| \\(pid=.*";
+
+// --- Lines ------------------------------------------------------------------
+
+// Removes the first match of `pattern`; returns false if there is no match.
+static bool remove_match(char *text, const char *pattern)
+{
+    regex_t compiled;
+    regmatch_t match;
+    if (regcomp(&compiled, pattern, REG_EXTENDED) != 0)
+        abort();
+    bool is_found = regexec(&compiled, text, 1, &match, 0) == 0;
+    regfree(&compiled);
+    if (is_found)
+        memmove(text + match.rm_so, text + match.rm_eo,
+                strlen(text + match.rm_eo) + 1);
+    return is_found;
+}
+
+// Reads a report's next line, without its margin. False: the report has ended.
+static bool read_line(FILE *in, char line[LINE_BYTES])
+{
+    if (fgets(line, LINE_BYTES, in) == NULL)
+        return false;
+    line[strcspn(line, "\n")] = '\0';
+    remove_match(line, MARGIN);
+    return !remove_match(line, END);
+}
+
+static const char *without_noise(char *text)
+{
+    while (remove_match(text, NOISE)) // ends: the text gets shorter
+        continue;
+    return text;
+}
+
+// --- Stacks -----------------------------------------------------------------
+
+// `text` is "FUNCTION FILE:LINE" or "FUNCTION (FILE:LINE)". Frames of the tool
+// and of the system's libraries are left out.
+static void add_frame(struct source_stack *s, const char *text)
+{
+    struct symbol at;
+    char path[LINE_BYTES];
+    if (s->count == SOURCE_FRAMES || sscanf(text, "%63s%*[ (]%4096[^:]:%d",
+                                            at.function, path, &at.line) != 3)
+        return;
+    snprintf(at.file, sizeof at.file, "%.127s", symbols_from_root(path));
+    if (symbols_is_in_tree(at.file))
+        s->frames[s->count++] = at;
+}
+
+static void print_stacks(FILE *out, FILE *in, bool quotes)
+{
+    char line[LINE_BYTES];
+    bool has_line = read_line(in, line);
+    for (int i = 0; i < STACKS_SHOWN && has_line; i++) {
+        char heading[LINE_BYTES] = "";
+        while (has_line && !remove_match(line, FRAME)) {
+            snprintf(heading, sizeof heading, "%s", line);
+            has_line = read_line(in, line);
+        }
+        if (heading[0] != '\0')
+            fprintf(out, "%s\n", without_noise(heading));
+
+        struct source_stack stack = {.has_crashed = i == 0};
+        bool is_frame = has_line;
+        while (is_frame) {
+            add_frame(&stack, line);
+            has_line = read_line(in, line);
+            is_frame = has_line && remove_match(line, FRAME);
+        }
+        source_mark(&stack);
+        source_print_short(out, INDENT, &stack, quotes);
+    }
+}
+
+// --- Reports ----------------------------------------------------------------
+
+// Reads up to a report's first line, and returns its tool, or NULL.
+static const struct tool *skip_to_report(FILE *in, char line[LINE_BYTES])
+{
+    while (fgets(line, LINE_BYTES, in) != NULL)
+        for (size_t i = 0; i < sizeof tools / sizeof *tools; i++)
+            if (strstr(line, tools[i].mark) != NULL)
+                return &tools[i];
+    return NULL;
+}
+
+// `node` is NULL for the test's own output.
+static char *shorten(const char *path, const char *node, bool is_kept)
+{
+    FILE *in = fopen(path, "re");
+    if (in == NULL)
+        return NULL;
+    char line[LINE_BYTES];
+    const struct tool *tool = skip_to_report(in, line);
+    if (tool == NULL) {
+        fclose(in);
+        return NULL;
+    }
+    char *kind = strstr(line, tool->mark) + strlen(tool->mark);
+    kind[strcspn(kind, "\n")] = '\0';
+
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    fprintf(out, "%s found an error", tool->name);
+    if (node != NULL)
+        fprintf(out, " in %s", node);
+    if (kind[0] != '\0')
+        fprintf(out, ": %s", without_noise(kind));
+    fputc('\n', out);
+    print_stacks(out, in, is_kept);
+    if (node == NULL)
+        fputs("whole report: add V=1\n", out);
+    else if (is_kept)
+        fprintf(out, "whole report: %s\n", path);
+    fclose(out);
+    fclose(in);
+    return text;
+}
+
+static char *find_in_logs(const char *folder, bool is_kept)
+{
+    char *directory = xasprintf("%s/log", folder);
+    struct dirent **logs = NULL;
+    int count = scandir(directory, &logs, NULL, alphasort);
+    char *text = NULL;
+    for (int i = 0; i < count; i++) {
+        char *path = xasprintf("%s/%s", directory, logs[i]->d_name);
+        if (text == NULL)
+            text = shorten(path, logs[i]->d_name, is_kept);
+        free(path);
+        free(logs[i]);
+    }
+    free(logs);
+    free(directory);
+    return text;
+}
+
+char *tool_report_find(const char *folder, const char *output, bool is_kept)
+{
+#ifndef WITH_SANITIZER
+    if (!RUNNING_ON_VALGRIND)
+        return NULL;
+#endif
+    char *text = find_in_logs(folder, is_kept);
+    if (text == NULL && output != NULL)
+        text = shorten(output, NULL, is_kept);
+    return text;
+}
