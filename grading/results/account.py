@@ -16,6 +16,13 @@ class Entry(NamedTuple):
     earned: float  # all its points while it is not judged
 
 
+def cheapest(entries: list[Entry]) -> Entry | None:
+    """Returns None if one of the tests has failed."""
+    if not entries or any(entry.has_failed for entry in entries):
+        return None
+    return min(entries, key=lambda entry: entry.points)
+
+
 @dataclasses.dataclass
 class Account:
     entries: list[Entry]
@@ -27,24 +34,31 @@ class Account:
         return shares.total(entry.earned for entry in self.entries)
 
     @property
-    def cheapest(self) -> str | None:
-        """The title of the cheapest safety test; None if one has failed."""
-        safety = [entry for entry in self.entries if entry.is_safety]
-        if not safety or any(entry.has_failed for entry in safety):
-            return None
-        return min(safety, key=lambda entry: entry.points).title
+    def most(self) -> float:
+        return shares.total(entry.points for entry in self.entries)
 
     @property
-    def is_above_cap(self) -> bool:
-        if self.cap_percent is None or self.is_capped:
-            return False
-        most = shares.total(entry.points for entry in self.entries)
-        return self.earned > shares.percent_of(most, self.cap_percent)
+    def cap(self) -> float:
+        if self.cap_percent is None:
+            return self.most
+        return shares.percent_of(self.most, self.cap_percent)
+
+    def payer(self, price: Price) -> Entry | None:
+        """Returns the test that NOT_FULL or CHEAPEST in a price would cost now."""
+        if Price.CHEAPEST in price:
+            return cheapest([entry for entry in self.entries if entry.is_safety])
+        payer = cheapest(self.entries)
+        if Price.NOT_FULL not in price or payer is None:
+            return None
+        is_capped = self.is_capped or Price.CAP in price
+        if is_capped and shares.total([self.cap, payer.points]) <= self.most:
+            return None
+        return payer
 
     def can_lose(self, price: Price) -> bool:
         """Whether a finding of a check with this price would cost points."""
         if Price.TEST in price and self.earned > 0:
             return True
-        if Price.CAP in price and self.is_above_cap:
+        if Price.CAP in price and not self.is_capped and self.earned > self.cap:
             return True
-        return Price.CHEAPEST in price and self.cheapest is not None
+        return self.payer(price) is not None

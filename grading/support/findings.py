@@ -62,12 +62,14 @@ class Price(enum.Flag):
     FREE = 0
     TEST = enum.auto()
     REPEAT = enum.auto()
-    CHEAPEST = enum.auto()
+    NOT_FULL = enum.auto()
     CAP = enum.auto()
     STOP = enum.auto()
     WITHHOLD = enum.auto()
     UNCHECKED = enum.auto()
     UNSAFE = enum.auto()
+    # Only for releases up to 7.0: the part's cheapest safety test, if all have passed.
+    CHEAPEST = enum.auto()
     # Only for releases before 7.0: like STOP, but for all steps and parts of the
     # check.
     ABANDON = enum.auto()

@@ -11,7 +11,7 @@ COLUMNS = [step for step in Step if step is not Step.TWIN]
 WORDS = {
     Price.TEST: "test",
     Price.REPEAT: "if repeated",
-    Price.CHEAPEST: "cheapest",
+    Price.NOT_FULL: "not full",
     Price.CAP: "**cap**",
     Price.WITHHOLD: "withheld",
     Price.UNCHECKED: "not checked",

@@ -35,7 +35,7 @@ def rank_of(price: Price) -> int:
         return 3
     if Price.WITHHOLD in price:
         return 2
-    return 1 if price & (Price.TEST | Price.CHEAPEST) else 0
+    return 1 if Price.TEST in price else 0
 
 
 @dataclasses.dataclass

@@ -53,9 +53,8 @@ class Tally:
     def charge(self, probe: Probe, row: Record) -> None:
         step, part = probe.step, probe.test.part
         price = self.table.price(row["finding"], step)
-        cheapest = self.account(part).cheapest
-        if Price.CHEAPEST in price and cheapest is not None:
-            self.deduct(cheapest, probe, row)
+        if payer := self.account(part).payer(price):
+            self.deduct(payer.title, probe, row)
         twin = self.work.outcomes.get(probe.twin)
         if Price.TEST in price and twin is not None and twin.word == "pass":
             self.deduct(probe.twin, probe, row)

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from grading.commands import autograde
+from grading.grader.intake import lab_releases
 from grading.grader.intake.lab_releases import INSPECT, TOP
 from grading.grader.judging import memory_check, runs
 from grading.grader.tests.standin import course
@@ -109,6 +110,20 @@ SUBMISSIONS = {
             "sim:seeds-second:1": ["wrong_answer"],
         }
     ),
+    "one-cause": course.answer(
+        {
+            "sim:search-first:1": ["not_simulated"],
+            "seeds:search-generated:1": ["not_simulated"],
+            "memory:search-safe:1": ["not_simulated"],
+            "real:memory-unit:1": ["failed_check"],
+            "memory:memory-safe:1": ["not_simulated"],
+            "real:other-live:1": ["waited"],
+            "sim:other-first:1": ["failed_check"],
+            "memory:safety-safe:1": ["memory_error"],
+            "sim:twin-first:1": ["unwritten"],
+            "seeds:twin-generated:1": ["unwritten"],
+        }
+    ),
     **{name: course.answer({}, code) for name, code in CODE.items()},
     **{
         f"random-{seed}": course.answer(random_endings(random.Random(seed)))
@@ -135,6 +150,10 @@ def by_the_grader(standin, tmp_path_factory):
     assert run.returncode == 1, run.stdout + run.stderr  # some are withheld
     for line in run.stdout.splitlines():
         assert evidence.RAISED not in line or line.startswith(findings.NOT_RUN)
+    return points_in(place)
+
+
+def points_in(place):
     graded = json.loads((place / "results.json").read_bytes())["submissions"]
     return {
         name: {part: of["points"] for part, of in about["parts"].items()}
@@ -179,19 +198,19 @@ def test_make_points_and_the_grader_agree(name, standin, by_the_grader, tmp_path
 
 
 def expected_points(price, test_points):
-    """Of a part with 12 points, whose cheapest safety test has 2."""
+    """Of a part with 12 points, whose cheapest test has 1."""
     if Price.CAP in price:
         return min(9, 12 - test_points * (Price.TEST in price))
     if Price.WITHHOLD in price:
         return None
-    return 12 - test_points * (Price.TEST in price) - 2 * (Price.CHEAPEST in price)
+    return 12 - test_points * (Price.TEST in price) - (Price.NOT_FULL in price)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("finding", TABLE.rules)
 def test_the_grader_charges_what_the_table_says(finding, by_the_grader):
     steps = dict(zip(PARTS, Step))
-    paying = {"safety": 2, "other": 1, "search": 0, "seeds": 0, "memory": 2}
+    paying = {"safety": 2, "other": 1, "search": 0, "seeds": 0, "memory": 0}
     for part, points in paying.items():
         price = TABLE.price(finding, steps[part])
         assert by_the_grader[finding][part] == expected_points(price, points), part
@@ -206,9 +225,36 @@ def test_a_wait_counts_at_once_if_the_twin_waits_too(by_the_grader):
 
 
 @pytest.mark.slow
+def test_checks_do_not_add_to_a_loss(by_the_grader):
+    points = dict(search=9, memory=3, other=11, safety=11, twin=11, seeds=12)
+    assert by_the_grader["one-cause"] == points
+
+
+@pytest.mark.slow
+def test_version_7_keeps_its_prices(standin, tmp_path):
+    """Its own grader, and today's on its stored results and on its handout."""
+    points = dict(search=9, memory=1, other=9, safety=10, twin=10, seeds=12)
+    old = lab_releases.export(lab_releases.commit_of("c2f31ce5"), str(tmp_path))
+    then, now, work = tmp_path / "then", tmp_path / "now", tmp_path / "class"
+    workbench.lay(SUBMISSIONS["one-cause"], f"{work}/ann")
+    course.write_course(then, TESTS, old)
+    course.grade(then, 1, work, "--out", then / "out", "--no-sandbox", checkout=old)
+    assert points_in(then / "out") == {"ann": points}
+
+    (then / "out/results.json").unlink()
+    course.grade(standin, "report", 1, "--out", then / "out")
+    assert points_in(then / "out") == {"ann": points}
+
+    course.write_course(now, TESTS)
+    workbench.lay({findings.FILE: Path(old, findings.FILE).read_bytes()}, now)
+    course.grade(now, 1, work, "--out", now / "out", "--no-sandbox")
+    assert points_in(now / "out") == {"ann": points}
+
+
+@pytest.mark.slow
 def test_findings_of_the_build_are_charged(by_the_grader):
     assert set(by_the_grader["constructor"].values()) == {3}
-    assert set(by_the_grader["sanitizer"].values()) == {10}
+    assert set(by_the_grader["sanitizer"].values()) == {11}
 
 
 @pytest.mark.slow
@@ -240,7 +286,7 @@ def test_make_test_and_the_autograder_agree(name, standin, tmp_path):
 # --- the tables themselves ---------------------------------------------------
 
 CHECKS = Step.SEARCH, Step.SEEDS, Step.MEMORY
-COSTS = Price.TEST | Price.CHEAPEST | Price.CAP
+COSTS = Price.TEST | Price.CHEAPEST | Price.NOT_FULL | Price.CAP
 
 
 @pytest.mark.parametrize("step", CHECKS)

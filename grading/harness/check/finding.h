@@ -51,15 +51,17 @@ enum price {
     // A busy machine can cause the finding, so the rest of the price applies
     // only if the twin or RULE_REPEATS_FAILING further runs fail too.
     PRICE_REPEAT = 1 << 1,
-    PRICE_CHEAPEST = 1 << 2, // the part's cheapest safety test, if all passed
-    PRICE_CAP = 1 << 3,      // the part is capped (term_wrong_answer_cap)
+    // The part's cheapest test, unless a test or the cap costs that much
+    // anyway.
+    PRICE_NOT_FULL = 1 << 2,
+    PRICE_CAP = 1 << 3, // the part is capped (term_wrong_answer_cap)
     // The test's other repetitions are left out; in a check, the part's other
     // runs.
     PRICE_STOP = 1 << 4,
     PRICE_WITHHOLD = 1 << 5,  // the points are unknown, if they could change
     PRICE_UNCHECKED = 1 << 6, // nothing, but the step is reported as not run
-    // A term's safety_cap applies, if the test that pays is one of safety. Only
-    // the grader knows that setting.
+    // A term's safety_cap applies, if the test is one of safety. Only the
+    // grader knows that setting.
     PRICE_UNSAFE = 1 << 7,
 };
 

@@ -34,7 +34,7 @@ static int rank_of(unsigned price)
         return 3;
     if ((price & PRICE_WITHHOLD) != 0)
         return 2;
-    return (price & (PRICE_TEST | PRICE_CHEAPEST)) != 0;
+    return (price & (PRICE_TEST | PRICE_NOT_FULL)) != 0;
 }
 
 bool points_charge(struct test *test, enum finding finding)
@@ -70,33 +70,6 @@ const struct build_finding *points_find_build(const struct run *run,
 bool points_are_lost(const struct test *test)
 {
     return (test->price & PRICE_TEST) != 0 || test->lost_to != NULL;
-}
-
-// NULL if the part has no safety test, or has lost one.
-static struct test *find_cheapest(const struct run *run, const char *part)
-{
-    struct test *cheapest = NULL;
-    for (size_t i = 0; i < run->test_count; i++) {
-        struct test *test = run->tests[i];
-        if (!test_is_graded(test) || !test->about.is_safety ||
-            !test_is_in_part(test, part))
-            continue;
-        if (points_are_lost(test))
-            return NULL;
-        if (cheapest == NULL ||
-            points_of_test(run, test) < points_of_test(run, cheapest))
-            cheapest = test;
-    }
-    return cheapest;
-}
-
-void points_deduct(struct run *run, const struct test *check, struct test *twin)
-{
-    struct test *cheapest = find_cheapest(run, check->about.part);
-    if ((check->price & PRICE_CHEAPEST) != 0 && cheapest != NULL)
-        cheapest->lost_to = check;
-    if ((check->price & PRICE_TEST) != 0 && twin != NULL)
-        twin->lost_to = check;
 }
 
 // --- Points ------------------------------------------------------------------
@@ -165,6 +138,33 @@ struct points points_of_part(const struct run *run, const char *part)
     return p;
 }
 
+// The test that PRICE_NOT_FULL would cost now, or NULL.
+static struct test *find_payer(const struct run *run, const char *part)
+{
+    struct test *cheapest = NULL;
+    for (size_t i = 0; i < run->test_count; i++) {
+        struct test *test = run->tests[i];
+        if (!test_is_graded(test) || !test_is_in_part(test, part))
+            continue;
+        if (cheapest == NULL ||
+            points_of_test(run, test) < points_of_test(run, cheapest))
+            cheapest = test;
+    }
+    struct points p = points_of_part(run, part);
+    if (cheapest == NULL || p.of - p.got >= points_of_test(run, cheapest))
+        return NULL;
+    return cheapest;
+}
+
+void points_deduct(struct run *run, const struct test *check, struct test *twin)
+{
+    struct test *payer = find_payer(run, check->about.part);
+    if ((check->price & PRICE_NOT_FULL) != 0 && payer != NULL)
+        payer->lost_to = check;
+    if ((check->price & PRICE_TEST) != 0 && twin != NULL)
+        twin->lost_to = check;
+}
+
 bool points_are_at_stake(const struct run *run, const char *part,
                          enum step step)
 {
@@ -174,5 +174,5 @@ bool points_are_at_stake(const struct run *run, const char *part,
         return true;
     if ((worst & PRICE_CAP) != 0 && p.got > cap_of(p))
         return true;
-    return (worst & PRICE_CHEAPEST) != 0 && find_cheapest(run, part) != NULL;
+    return (worst & PRICE_NOT_FULL) != 0 && find_payer(run, part) != NULL;
 }

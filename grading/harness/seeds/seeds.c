@@ -168,6 +168,19 @@ struct failures {
     enum finding last;
 };
 
+static bool crashes_without_faults(const struct seeds *s, uint64_t seed)
+{
+    struct plan_event none;
+    struct seeds calm = *s;
+    calm.events = &none;
+    calm.event_count = 0;
+    struct trial t;
+    seeds_run(&calm, seed, &t, NULL, NULL);
+    bool crashes = t.finding == FINDING_CRASHED;
+    trial_release(&t);
+    return crashes;
+}
+
 static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
                      struct failures *failures, FILE *out)
 {
@@ -188,6 +201,9 @@ static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
         verdict = "different";
         t.finding = FINDING_UNREPEATABLE;
     }
+    if (o->published != NULL && t.finding == FINDING_CRASHED &&
+        crashes_without_faults(s, seed))
+        t.finding = FINDING_CRASHED_FAULT_FREE;
     failures->count += bad;
     failures->last = t.finding;
     seeds_row_write(out, row,

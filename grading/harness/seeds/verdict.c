@@ -197,9 +197,11 @@ static void leave_traces(struct seeds *s, const struct search_result *result,
 // Of a search that does not hold.
 static enum finding finding_of(const struct search_result *result)
 {
-    if (result->violated)
-        return result->finding;
-    return result->finished ? FINDING_INCONCLUSIVE : FINDING_UNFINISHED;
+    if (!result->violated)
+        return result->finished ? FINDING_INCONCLUSIVE : FINDING_UNFINISHED;
+    if (result->finding == FINDING_CRASHED && result->fault_count == 0)
+        return FINDING_CRASHED_FAULT_FREE;
+    return result->finding;
 }
 
 void search_test(const char *program, const char *suite,

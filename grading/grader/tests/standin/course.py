@@ -89,10 +89,10 @@ def environment(**settings):
     return suites.environment(GRADE_MEMORY="all", GRADE_SEARCH="all", **settings)
 
 
-def grade(course, *words):
-    """Runs this tree's grader on the stand-in course."""
+def grade(course, *words, checkout=TOP):
+    """Runs a tree's grader on the stand-in course."""
     return subprocess.run(
-        [sys.executable, "-Bc", START, f"{TOP}/grading/grade", *map(str, words)],
+        [sys.executable, "-Bc", START, f"{checkout}/grading/grade", *map(str, words)],
         cwd=course,
         env=environment(COLUMNS="1000"),
         capture_output=True,
