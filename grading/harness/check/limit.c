@@ -11,7 +11,8 @@ static const double LEAST_S = 0.001; // a shorter remainder counts as expired
 
 static timer_t timer;
 static double limit_s;
-static double forgiven_s;
+static double started_s;
+static double waited_before_s;
 static void (*on_late)(void);
 
 // Runs in a signal handler, so it cannot use sscanf.
@@ -41,19 +42,28 @@ static void arm(double seconds)
     timer_settime(timer, 0, &when, NULL);
 }
 
+static double now_s(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+}
+
+// Counts from the start, and not from now: on a busy machine this handler is
+// late itself, and that delay would be granted again each time.
 static void at_limit(int number)
 {
     (void)number;
     int *error = &errno; // NOLINT(bugprone-signal-handler): POSIX allows it
     int saved = *error;
-    double waited_s = limit_waited_s();
-    double more_s = waited_s - forgiven_s;
-    if (more_s > LEAST_S && waited_s < limit_s * (LIMIT_STRETCH - 1)) {
-        forgiven_s = waited_s;
-        arm(more_s);
-    } else {
+    double elapsed_s = now_s() - started_s;
+    double allowed_s = limit_s + limit_waited_s() - waited_before_s;
+    if (allowed_s > limit_s * LIMIT_STRETCH)
+        allowed_s = limit_s * LIMIT_STRETCH;
+    if (allowed_s - elapsed_s > LEAST_S)
+        arm(allowed_s - elapsed_s);
+    else
         on_late();
-    }
     *error = saved;
 }
 
@@ -79,7 +89,8 @@ void limit_start(double seconds, void (*late)(void))
     struct sigevent event = {.sigev_notify = SIGEV_SIGNAL,
                              .sigev_signo = SIGRTMAX - 1};
     limit_s = seconds;
-    forgiven_s = limit_waited_s();
+    waited_before_s = limit_waited_s();
+    started_s = now_s();
     on_late = late;
     signal(SIGRTMAX - 1, at_limit);
     if (timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)

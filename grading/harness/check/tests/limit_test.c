@@ -1,8 +1,13 @@
 // limit_test.c - a search's limit applies to the processor time of its runs,
-// and a slow machine stretches ticks.
+// a busy machine gives a loop no more of it, and a slow one stretches ticks.
+#include <sched.h>
+#include <signal.h>
 #include <stdlib.h>
+#include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "grading/harness/check/limit.h"
 #include "grading/harness/check/orphans.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/trial.h"
@@ -54,6 +59,43 @@ START_TEST(a_search_ends_at_its_limit)
 }
 END_TEST
 
+static volatile sig_atomic_t is_late;
+
+static void note_late(void)
+{
+    is_late = true;
+}
+
+// Exits with the processor time that the loop got, in tenths of its limit.
+static void spin_until_late(void)
+{
+    static const double limit_s = 0.05;
+    limit_start(limit_s, note_late);
+    clock_t begun = clock();
+    while (!is_late)
+        getpid();
+    _exit((int)(10 * (double)(clock() - begun) / CLOCKS_PER_SEC / limit_s));
+}
+
+// Otherwise Check's timeout may end the loop first, and record no stack.
+START_TEST(waiting_earns_no_processor_time)
+{
+    enum { LOOPS = 4 };
+    cpu_set_t one;
+    CPU_ZERO(&one);
+    CPU_SET((size_t)sched_getcpu(), &one);
+    ck_assert_int_eq(sched_setaffinity(0, sizeof one, &one), 0);
+    for (int i = 0; i < LOOPS; i++)
+        if (fork() == 0)
+            spin_until_late();
+    for (int i = 0; i < LOOPS; i++) {
+        int status = 0;
+        ck_assert(wait(&status) > 0 && WIFEXITED(status));
+        ck_assert_int_lt(WEXITSTATUS(status), 15);
+    }
+}
+END_TEST
+
 static int64_t tick_at(const char *scale)
 {
     setenv("LAB_TIME_SCALE", scale, 1);
@@ -90,9 +132,11 @@ int main(int argc, char **argv)
     }
     const struct unit_test tests[] = {
         {"check", "a search ends at its limit", a_search_ends_at_its_limit, 30},
+        {"check", "waiting earns no processor time",
+         waiting_earns_no_processor_time, 30},
         {"check", "a tick grows up to a limit", a_tick_grows_up_to_a_limit, 30},
         {"check", "processor time grows only with a slow processor",
          processor_time_grows_only_with_a_slow_processor, 30},
     };
-    return unit_main(argc, argv, "limit", tests, 3);
+    return unit_main(argc, argv, "limit", tests, sizeof tests / sizeof *tests);
 }
