@@ -534,8 +534,10 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
         blame_full_disk(t);
         keep_check(t);
     }
+    // Without a fork, nothing has killed the nodes of a test that has failed.
+    bool may_be_ending = t->verdict == VERDICT_PASS || o->fork;
     if (t->verdict == VERDICT_PASS || !o->keep)
-        end_processes(t, o->grace_ms);
+        end_processes(t, may_be_ending ? o->grace_ms : 0);
 
     srunner_free(runner);
     struct page *done = page;

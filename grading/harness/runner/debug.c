@@ -135,6 +135,9 @@ static void debug_processes(struct run *run, struct job *job, const char *node)
             "Time passes 1,000 times as slowly, so that the other nodes wait "
             "for you: what a\nclock begins, such as a ping, may take a "
             "minute to reach your breakpoint.\n");
+    else if (strstr(test->program, "cluster_test") != NULL)
+        printf("Your code runs in other processes: to stop there, add "
+               "NODE=s1 or the like.\n");
     fflush(stdout);
     run_here(job, node[0] != '\0' ? in_gdb + 4 : in_gdb);
     // Without a result, the user has left gdb before the end of the test.
@@ -147,42 +150,43 @@ static void debug_processes(struct run *run, struct job *job, const char *node)
 }
 
 enum {
-    GDB_WORDS = 12,
+    GDB_WORDS = 16, // with the final NULL
 };
 
-// Starts the program, a simulation, and stops where SIM_STOP says.
-static void fill_gdb(const char *argv[GDB_WORDS + 1], const char *program)
+// For a simulation. If `stops`, gdb runs it up to the call that SIM_STOP names.
+// Otherwise gdb waits for `run`, as it does with processes.
+static void prepare_gdb(const char *argv[GDB_WORDS], const char *program,
+                        bool stops)
 {
-    const char *const words[GDB_WORDS] = {"/usr/bin/env",
-                                          "gdb",
-                                          "-q",
-                                          "-ex",
-                                          "set breakpoint pending on",
-                                          "-ex",
-                                          "break sim_reached",
-                                          "-ex",
-                                          "run",
-                                          "-ex",
-                                          "up 3",
-                                          program};
-    memcpy(argv, words, sizeof words);
-    argv[GDB_WORDS] = NULL;
+    size_t count = 0;
+    argv[count++] = "/usr/bin/env";
+    argv[count++] = "gdb";
+    argv[count++] = "-q";
+    argv[count++] = "-ex=set breakpoint pending on"; // nodes are loaded later
+    if (stops) {
+        argv[count++] = "-ex=break sim_reached";
+        argv[count++] = "-ex=with print frame-info short-location -- run";
+        argv[count++] = "-ex=up 3";
+    }
+    argv[count++] = program;
+    argv[count] = NULL;
+    printf("Type `break FUNCTION`, then `%s`; `quit` ends the test.\n",
+           stops ? "continue" : "run");
+    fflush(stdout);
 }
 
-// gdb stands at that call of the runtime; what begins later is yet to come.
+// gdb stops at that call of the runtime, unless `call` is NULL.
 static void debug_simulation(struct job *job, const char *call)
 {
-    const char *argv[GDB_WORDS + 1];
-    fill_gdb(argv, job->program);
     job_set(job, xasprintf("SIM_RUN=%zu %" PRIu64 " 1 1",
                            job->test->about.index, job->seed));
-    job_set(job, xasprintf("SIM_STOP=%s", call));
+    // With SIM_STOP the test runs in the process that gdb has started.
+    job_set(job, xasprintf("SIM_STOP=%s", call != NULL ? call : "1"));
     job_set(job, xstrdup("SIM_ONE_COPY=1")); // whose symbols gdb finds
-    printf("%s: %s, with all its nodes in one process, up to call %s of the "
-           "runtime.\nType `break FUNCTION`, with one of yours, then "
-           "`continue`; `quit` ends the test.\n",
-           job->test->about.suite, job->test->about.name, call);
-    fflush(stdout);
+    printf("%s: %s, with all its nodes in one process\n",
+           job->test->about.suite, job->test->about.name);
+    const char *argv[GDB_WORDS];
+    prepare_gdb(argv, job->program, call != NULL);
     run_here(job, argv);
 }
 
@@ -197,7 +201,7 @@ int debug_gdb(struct run *run, const char *where)
     job->seed = run->seed;
     job->output = xasprintf("%s.out", job->result);
     if (seeds || strstr(test->program, "cluster_test-sim") != NULL)
-        debug_simulation(job, seeds ? where : "1");
+        debug_simulation(job, seeds ? where : NULL);
     else
         debug_processes(run, job, where);
     job_free(job);
@@ -354,11 +358,11 @@ int debug_replay(const struct run *run, const char *trace, const char *call)
     setenv("SIM_REPLAY", trace, 1);
     setenv("SIM_TIMES", times, 1);
     free(times);
-    const char *argv[GDB_WORDS + 1] = {program, NULL};
+    const char *argv[GDB_WORDS] = {program, NULL};
     if (call != NULL) {
         setenv("SIM_STOP", call, 1);
         setenv("SIM_ONE_COPY", "1", 1);
-        fill_gdb(argv, program);
+        prepare_gdb(argv, program, true);
     }
     execv(argv[0], (char *const *)argv);
     perror(argv[0]);

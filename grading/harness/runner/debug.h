@@ -7,10 +7,10 @@
 
 // Runs the one test that T picks (run->tests are those it leaves) at our
 // terminal, with the node `where` under gdb; "": the test program itself. Of
-// simulated tests all is in that, and gdb stops where it begins, or, of the
-// first test if seeds are dealt, at the call `where` of the runtime. Ends what
-// is left of it. The exit status: 1 if the test has failed, 2 if there is no
-// such one, 0 if it has passed or the person has left gdb.
+// simulated tests all is in that. If seeds are dealt, gdb runs the first test
+// up to the call `where` of the runtime. Ends what is left of it. The exit
+// status: 1 if the test has failed, 2 if there is no such one, 0 if it has
+// passed or the person has left gdb.
 int debug_gdb(struct run *run, const char *where);
 
 // Draws a run of the one simulated test that T picks (SIM_SHOW in
