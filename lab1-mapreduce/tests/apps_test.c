@@ -136,6 +136,7 @@ END_TEST
 
 START_TEST(counts_are_added)
 {
+    unit_scenario("values are slices: in memory, a '7' follows each one");
     expect_pairs(reduce(&app_wc, "the", "1"), "the=1 ");
     expect_pairs(reduce(&app_wc, "the", "1 1 1"), "the=3 ");
     expect_pairs(reduce(&app_wc, "the", "99 1 4000000000 4000000000"),
