@@ -33,9 +33,7 @@
 //                                            idle server, if any, backup
 //     eligible       none, or not eligible   an idle server, if any, is backup
 //
-// Of several idle servers, the one that pinged first is chosen. A primary that
-// is replaced counts as idle in the same step, if it is alive. A backup that is
-// replaced does not: the view would stay as it is (V4).
+// Sections 1.2 and 1.4 of the assignment say which idle server is chosen.
 //
 // By design, no view follows if the primary crashes before it acknowledges its
 // view, or if all servers that have the data restart: a server must not serve

@@ -102,7 +102,7 @@ static void gossip_pull(Gossip__Peer_Service *service,
         log_error("store",
                   "stopping: this disk was deleted or restored from a copy, "
                   "and its new Puts reuse sequence numbers that a peer has "
-                  "already seen; see lab5-causal/README.md");
+                  "already seen; see docs/reference/causal-store.md");
         node_cancel(s->spec->node);
     } else {
         Gossip__Delta news = replica_delta(
