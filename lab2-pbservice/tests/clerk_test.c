@@ -11,6 +11,7 @@
 #include "common/runtime/mutex.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "lab2-pbservice/clerk.h"
 #include "lab2-pbservice/tests/points.h"
@@ -28,9 +29,10 @@ enum {
 static struct mutex lock; // guards the script and what the primary has seen
 static const char *script;
 static int runs;
-static int questions;     // Get calls at the view service
-static uint64_t client;   // of the last call
-static uint64_t sequence; // of the last call
+static int questions;         // Get calls at the view service
+static uint64_t client;       // of the last call
+static uint64_t sequence;     // of the last call
+static uint64_t first_client; // the session in which the Append ran first
 static uint64_t put_client, put_sequence;
 
 static void view_get(Pb__ViewService_Service *service,
@@ -84,6 +86,8 @@ static Kv__Answer *serve(void *owner, const Kv__Operation *op,
     script += next != '\0';
     client = op->client;
     sequence = op->sequence;
+    if (runs == 0)
+        first_client = op->client;
     runs += next == 'x' || next == '\0';
     note_attempt(op, reply_text(next));
     mutex_unlock(&lock);
@@ -173,6 +177,9 @@ static void expect_question(const char *next)
 static void expect_no_new_start(const char *next, const char *then)
 {
     bool answered = append(next);
+    if (runs > 1 &&
+        client != first_client) // a new session cannot detect the duplicate
+        unit_answers_begin();
     ck_assert_msg(!answered && runs == 1,
                   "an operation has run, and its reply is lost; %s: the clerk "
                   "%s",

@@ -14,6 +14,7 @@
 #include "common/runtime/mutex.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/trial.h"
 #include "lab3-paxos/clerk.h"
@@ -39,6 +40,7 @@ static struct node *open_node(const char *name)
 static struct mutex lock;  // guards the variables below from server threads
 static const char *script; // a letter for each call: see serve
 static int appends;        // Appends that have run
+static uint64_t session;   // of the last Append
 static Kv__Operation put;  // the last Put: only its number is valid
 static bool is_reused;     // an Append has reused that number
 
@@ -83,6 +85,7 @@ static Kv__Answer *serve(void *mock, const Kv__Operation *op,
     ((struct mock *)mock)->calls++;
     char next = *script;
     script += next != '\0';
+    session = op->client;
     appends += op->kind == KV__KIND__APPEND && next != 'e';
     note_attempt(mock, op, reply_text(next));
     mutex_unlock(&lock);
@@ -147,7 +150,13 @@ static void an_operation_that_may_have_run_is_not_restarted(void *arg)
     begin();
     expect_answer("");
     ck_assert_msg(appends == 1, "%d Appends have run; expected 1", appends);
-    ck_assert_msg(!append("xe"),
+    uint64_t before = session;
+    bool is_answered = append("xe");
+    unit_answers_begin();
+    ck_assert_msg(session == before || appends < 3,
+                  "an Append has run at s1, and runs again in a new session");
+    unit_answers_end();
+    ck_assert_msg(!is_answered,
                   "clerk_run(Append) returns an answer; expected NULL, since "
                   "it has run at s1, and s2 cannot know");
     ck_assert_msg(appends == 2, "%d Appends have run; expected 2", appends);

@@ -12,6 +12,7 @@
 #include "common/runtime/mutex.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/setting.h"
 #include "lab4-shardkv/clerk.h"
 #include "lab4-shardkv/config.h"
@@ -44,7 +45,9 @@ static const char *script;    // what the group does with its next calls
 static char calls[CALLS_MAX]; // that it got: "12", if a1 was called, then a2
 static uint64_t session;      // of the last call
 static uint64_t sequence;     // its number there
-static int appends;           // that have run
+static uint64_t ran_in; // the session in which this Append has run; 0: none
+static bool has_run_twice;
+static int appends; // that have run
 
 // --- A master and a group --------------------------------------------------
 
@@ -93,7 +96,11 @@ static Kv__Answer *serve_group(void *name, const Kv__Operation *op,
               reply_text(next));
     session = op->client;
     sequence = op->sequence;
-    appends += op->kind == KV__KIND__APPEND && next != 'w' && next != 'e';
+    if (op->kind == KV__KIND__APPEND && next != 'w' && next != 'e') {
+        appends++;
+        has_run_twice |= ran_in != 0 && ran_in != op->client;
+        ran_in = op->client;
+    }
     mutex_unlock(&lock);
     if (next == 'x')
         return NULL;
@@ -139,6 +146,8 @@ static void play(const char *next)
 {
     mutex_lock(&lock);
     script = next;
+    ran_in = 0;
+    has_run_twice = false;
     memset(calls, 0, sizeof calls);
     mutex_unlock(&lock);
 }
@@ -234,6 +243,12 @@ static void expect_append(const char *next, const char *called, int asked,
     char *story = story_of(next);
     play(next);
     bool has_answer = run(KV__KIND__APPEND, SOON_MS);
+    unit_answers_begin();
+    ck_assert_msg(!has_run_twice,
+                  "%s: the Append runs twice, since the clerk repeats it in a "
+                  "new session",
+                  story);
+    unit_answers_end();
     ck_assert_msg(has_answer || !answered,
                   "%s: the clerk gives up, though no attempt can have run",
                   story);
