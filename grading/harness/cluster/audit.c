@@ -228,8 +228,6 @@ char *audit_explain(const struct cluster *c, const char *wrong)
 {
     const char *first = c->audit->first.text;
     int line = (int)strcspn(wrong, "\n");
-    return xasprintf("%.*s\nfound by reading the data back, after the test had "
-                     "stopped at: %.*s%s",
-                     line, wrong, (int)strcspn(first, "\n"), first,
-                     wrong + line);
+    return xasprintf("%.*s\nfirst sign: %.*s%s", line, wrong,
+                     (int)strcspn(first, "\n"), first, wrong + line);
 }

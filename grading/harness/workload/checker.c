@@ -117,7 +117,8 @@ void recording_judge(struct recording *r)
     for (int i = 0; i < why.count; i++)
         print_line(r, out, why.cited[i]);
     fclose(out);
-    cluster_fail_answer(r->c, "%s\n%sall operations: log/operations",
+    cluster_fail_answer(r->c,
+                        "%s\n%s\nall operations: `operations`, among the logs",
                         why.sentence, cited);
 }
 
