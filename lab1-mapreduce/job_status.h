@@ -16,7 +16,7 @@ struct job_status {
     uint32_t reexecutions; // those after a lost or failed one,
     uint32_t backups;      // and copies
     uint32_t failures;     // reported, of live attempts
-    uint32_t workers;      // workers so far
+    uint32_t workers;      // so far, also those forgotten (JOB_WORKERS_MAX)
 };
 
 struct job_status job_status(const struct job *j);

@@ -55,6 +55,7 @@ void job_fill(Mr__Job *to, const struct master_spec *spec, const char *folder)
     to->folder = bytes_of(folder);
     to->out = bytes_of(spec->output->path);
     to->temporary = bytes_of(spec->output->temporary);
+    to->id = spec->output->job;
 }
 
 void pieces_fill(Mr__RequestTaskReply *to, const struct map_task *from)

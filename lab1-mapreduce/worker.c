@@ -52,6 +52,7 @@ struct worker {
     struct mutex lock; // guards the rest
     bool busy;
     Mr__Attempt attempt; // that runs, if busy
+    uint64_t job;        // of that attempt
 };
 
 // Makes one call. The caller passes *answer to rpc_answer_release.
@@ -104,18 +105,21 @@ static void heartbeat(void *arg)
     mutex_lock(&w->lock);
     bool busy = w->busy;
     Mr__Attempt attempt = w->attempt;
+    uint64_t job = w->job;
     mutex_unlock(&w->lock);
     if (!busy)
         return;
 
     Mr__HeartbeatRequest request = MR__HEARTBEAT_REQUEST__INIT;
     request.attempt = &attempt;
+    request.job = job;
     struct rpc_answer answer;
     call(w, "Heartbeat", &request.base, HEARTBEAT_CALL_MS, &answer);
     if (answer.outcome == RPC_OK) {
         const Mr__HeartbeatReply *reply = (Mr__HeartbeatReply *)answer.reply;
         mutex_lock(&w->lock);
-        bool same = w->busy && w->attempt.kind == attempt.kind &&
+        bool same = w->busy && w->job == job &&
+                    w->attempt.kind == attempt.kind &&
                     w->attempt.task == attempt.task &&
                     w->attempt.attempt == attempt.attempt;
         if (same && !reply->wanted)
@@ -125,12 +129,14 @@ static void heartbeat(void *arg)
     rpc_answer_release(&answer);
 }
 
-static void set_busy(struct worker *w, const Mr__Attempt *attempt)
+static void set_busy(struct worker *w, const Mr__RequestTaskReply *order)
 {
     mutex_lock(&w->lock);
-    w->busy = attempt != NULL;
-    if (attempt != NULL)
-        w->attempt = *attempt;
+    w->busy = order != NULL;
+    if (order != NULL) {
+        w->attempt = *order->attempt;
+        w->job = order->job->id;
+    }
     atomic_store(&w->unwanted, false);
     mutex_unlock(&w->lock);
 }
@@ -187,7 +193,7 @@ static char *do_task(struct worker *w, const Mr__RequestTaskReply *order)
 // Does the task and reports it. False if the master seems to be gone.
 static bool work(struct worker *w, const Mr__RequestTaskReply *order)
 {
-    set_busy(w, order->attempt);
+    set_busy(w, order);
     char *why = do_task(w, order);
     bool unwanted = atomic_load(&w->unwanted);
     set_busy(w, NULL);
@@ -196,6 +202,7 @@ static bool work(struct worker *w, const Mr__RequestTaskReply *order)
     if (!unwanted) {
         Mr__ReportTaskRequest report = MR__REPORT_TASK_REQUEST__INIT;
         report.attempt = order->attempt;
+        report.job = order->job->id;
         report.failure = bytes_of(why);
         struct rpc_answer answer;
         reported = call_until_ok(w, "ReportTask", &report.base, &answer);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/folder.h"
 #include "common/runtime/random.h"
@@ -63,7 +64,9 @@ static char *make_outer(const char *path, bool *made)
 static char *make_temporary(struct output *out)
 {
     char *outer = outer_temporary(out);
-    out->temporary = xasprintf("%s/%016" PRIx64, outer, random_seed());
+    uint64_t seed = random_seed(); // with LAB_SEED, the same in each job
+    out->job = random_mix(seed, (uint64_t)clock_now_ms());
+    out->temporary = xasprintf("%s/%016" PRIx64, outer, out->job);
     int err = folder_make(outer);
     if (err == ERR_OK)
         err = folder_make(out->temporary);

@@ -14,6 +14,7 @@
 struct output {
     char *path;      // OUT, absolute
     char *temporary; // OUT/_temporary/JOB
+    uint64_t job;    // JOB
     bool made;       // OUT was not there before
 };
 
