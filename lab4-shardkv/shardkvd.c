@@ -219,7 +219,7 @@ static int start_all(struct shardkvd *k, struct node *n,
     // STAFF BEGIN transactions
     const struct txnd_spec txns = {spec->gid, spec->masters, (size_t)rank,
                                    spec->tick_ms};
-    err = txnd_start(k->txnd, n, k->replica, &txns);
+    err = txnd_start(k->txnd, k->replica, &txns);
     if (err != ERR_OK)
         return err;
     // STAFF END
@@ -244,7 +244,7 @@ int shardkvd_start(struct node *n, const struct shardkvd_spec *spec,
     k->inspect = (struct inspect){inspect_init, k};
     k->shards = shards_new(spec->gid);
     // STAFF BEGIN transactions
-    k->txnd = txnd_new(k->shards);
+    k->txnd = txnd_new(n, k->shards);
     // STAFF END
     int err = start_all(k, n, spec);
     if (err != ERR_OK)

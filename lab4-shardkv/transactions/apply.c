@@ -6,6 +6,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/log.h"
+#include "common/runtime/random.h"
 #include "lab3-paxos/replica.h"
 #include "lab3-paxos/rsm.h"
 #include "lab4-shardkv/config.h"
@@ -224,6 +225,20 @@ int64_t txn_log_reply_ms(int64_t deadline_ms)
     return deadline_ms - (deadline_ms - clock_now_ms()) / 4;
 }
 
+// If a Get's turn comes between two calls of its clerk, its answer is lost, and
+// the retry queues again. With waits of one length, a steady load could make
+// that happen every time. So each wait is shortened by up to a half.
+static int64_t varied_reply_ms(const Kv__Operation *operation,
+                               int64_t deadline_ms)
+{
+    int64_t reply_ms = txn_log_reply_ms(deadline_ms);
+    int64_t spread_ms = (reply_ms - clock_now_ms()) / 2;
+    if (operation->kind != KV__KIND__GET || spread_ms <= 0)
+        return reply_ms;
+    uint64_t hash = random_mix(operation->client, (uint64_t)deadline_ms);
+    return reply_ms - (int64_t)(hash % (uint64_t)spread_ms);
+}
+
 Shard__GroupAnswer *txn_log_queue(struct replica *r,
                                   const Kv__Operation *operation,
                                   int64_t deadline_ms)
@@ -234,7 +249,7 @@ Shard__GroupAnswer *txn_log_queue(struct replica *r,
     entry.what_case = TXN__ENTRY__WHAT_QUEUE;
     entry.queue = &queue;
     Txn__Answer *answer = txn_log_lock(r, &entry, &queue.ticket, deadline_ms,
-                                       txn_log_reply_ms(deadline_ms));
+                                       varied_reply_ms(operation, deadline_ms));
     if (answer == NULL)
         return NULL;
     Shard__GroupAnswer *group = NULL;

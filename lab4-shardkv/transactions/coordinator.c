@@ -1,6 +1,7 @@
 #include "lab4-shardkv/transactions/coordinator.h"
 
 #include <stdbool.h>
+#include <stdlib.h>
 
 #include "common/clerks/calls.h"
 #include "common/rpc/node.h"
@@ -93,11 +94,13 @@ int64_t coordinator_extra_ticks(const Txn__Transaction *txn)
 
 // The size of a vote is not known in advance. If a transaction has been trying
 // for as long as an attempt may take, its votes may be too large for a timeout.
+// A timestamp far in the future, after a clock error, may be of any age.
 static int64_t vote_ticks(const struct coordinator *c,
                           const Txn__Transaction *txn)
 {
     int64_t began_ms = (int64_t)(txn->timestamp->clock / 1000);
-    if (node_wall_ms(c->node) < began_ms + VOTE_TICKS * coordinator_tick_ms(c))
+    if (llabs(node_wall_ms(c->node) - began_ms) <
+        VOTE_TICKS * coordinator_tick_ms(c))
         return 0;
     return OPS_FOUND_MAX / RPC_TICK_BYTES;
 }
@@ -171,6 +174,8 @@ static Txn__Answer *begin(const struct coordinator *c, struct run *r)
     Txn__Begin begin = TXN__BEGIN__INIT;
     begin.txn = &r->txn;
     begin.wall_us = (uint64_t)node_wall_ms(c->node) * 1000;
+    if (c->votes_clock != NULL && *c->votes_clock > begin.wall_us)
+        begin.wall_us = *c->votes_clock;
     Txn__Entry entry = TXN__ENTRY__INIT;
     entry.what_case = TXN__ENTRY__WHAT_BEGIN;
     entry.begin = &begin;

@@ -27,6 +27,7 @@ struct coordinator {
     int64_t tick_ms;
     struct neighbors *neighbors; // which server of another group to call
     uint64_t gid;                // of this server's group
+    const _Atomic uint64_t *votes_clock; // the highest in any vote; may be NULL
 };
 
 // Runs a client's transaction: puts Begin into the log, and calls commit_decide

@@ -13,6 +13,7 @@
 struct prepare {
     const Txn__Number *number;
     Txn__Answer *answer;
+    uint64_t clock;
 };
 
 static void look_for_vote(void *shards, void *prepare)
@@ -20,6 +21,7 @@ static void look_for_vote(void *shards, void *prepare)
     struct prepare *p = prepare;
     const struct txns *t = shards_txns(shards);
     const Txn__Subtransaction *subtxn = subtxn_find(t, p->number);
+    p->clock = t->state->clock;
     if (over_has(t, p->number->gid, p->number->count))
         p->answer = ops_answer(TXN__STATUS__OVER);
     else if (subtxn != NULL && subtxn->held)
@@ -27,11 +29,13 @@ static void look_for_vote(void *shards, void *prepare)
 }
 
 Txn__Answer *repeats_prepare(const struct replica *r,
-                             const Txn__PrepareRequest *request)
+                             const Txn__PrepareRequest *request,
+                             uint64_t *clock)
 {
     struct prepare p = {.number = request->number};
     if (p.number != NULL) // otherwise the request is malformed
         rsm_read_local(replica_rsm(r), look_for_vote, &p);
+    *clock = p.clock;
     return p.answer;
 }
 

@@ -11,14 +11,17 @@
 #define LAB4_TXN_DUPLICATES_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "lab4-shardkv/transactions/peer.pb-c.h"
 
 struct replica;
 
 // Each answers a duplicate (owned). NULL or false: the request needs the log.
+// *clock becomes the group's clock in either case.
 Txn__Answer *repeats_prepare(const struct replica *r,
-                             const Txn__PrepareRequest *request);
+                             const Txn__PrepareRequest *request,
+                             uint64_t *clock);
 bool repeats_finish(const struct replica *r, const Txn__FinishRequest *request);
 
 #endif

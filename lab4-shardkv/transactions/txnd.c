@@ -1,8 +1,10 @@
 #include "lab4-shardkv/transactions/txnd.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "common/rpc/node.h"
+#include "common/rpc/rpc.h"
 #include "common/rpc/server.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
@@ -39,6 +41,7 @@ struct txnd {
     struct tickets *tickets;
     struct coordinator coordinator;
     struct recovery *recovery;
+    _Atomic uint64_t votes_clock; // see note_clock
 };
 
 // Takes ownership of the answer. NULL sends no reply, so the caller retries.
@@ -104,16 +107,43 @@ static Txn__Answer *log_prepare(const struct coordinator *c,
                                     locks_ms);
 }
 
+static bool is_behind(const Txn__Transaction *txn, uint64_t clock)
+{
+    return txn != NULL && txn->timestamp != NULL &&
+           txn->timestamp->clock < clock;
+}
+
 static void groups_prepare(Txn__Groups_Service *service,
                            const Txn__PrepareRequest *request,
                            Txn__Answer_Closure reply, void *call)
 {
     const struct coordinator *c = coordinator_of(service);
     int64_t reply_ms = txn_log_reply_ms(rpc_call_deadline_ms(call));
-    Txn__Answer *vote = repeats_prepare(c->replica, request);
+    uint64_t clock;
+    Txn__Answer *vote = repeats_prepare(c->replica, request, &clock);
     if (vote == NULL && request->txn != NULL) // without it, it is malformed
         vote = log_prepare(c, request, reply_ms);
+    if (vote != NULL && is_behind(request->txn, clock))
+        vote->clock = clock;
     reply_with(c, vote, reply, call);
+}
+
+// Sees the end of each call of this server. A participant's clock never goes
+// back, so after a clock error it stays ahead. Unless our clock followed it,
+// our new transactions would keep overtaking the operations that wait there.
+static void note_clock(void *txnd, const char *to,
+                       const struct rpc_method *method,
+                       const struct rpc_answer *answer)
+{
+    struct txnd *t = txnd;
+    if (answer->outcome != RPC_OK ||
+        answer->reply->descriptor != &txn__answer__descriptor)
+        return;
+    uint64_t clock = ((const Txn__Answer *)answer->reply)->clock;
+    uint64_t known = t->votes_clock;
+    while (known < clock && // ends: a failed exchange raises `known`
+           !atomic_compare_exchange_strong(&t->votes_clock, &known, clock))
+        continue;
 }
 
 static void groups_wound(Txn__Groups_Service *service,
@@ -151,7 +181,7 @@ bool txnd_may_delete(const struct txnd *t, struct frozen_id id)
 
 // --- Start and stop --------------------------------------------------------
 
-struct txnd *txnd_new(struct shards *shards)
+struct txnd *txnd_new(struct node *n, struct shards *shards)
 {
     static const Txn__Transactions_Service clients =
         TXN__TRANSACTIONS__INIT(clients_);
@@ -161,14 +191,19 @@ struct txnd *txnd_new(struct shards *shards)
     t->groups = (struct groups){groups, t};
     t->tickets = tickets_new();
     txns_on_answer(shards_txns(shards), tickets_answer, t->tickets);
+    t->coordinator.node = n;
+    node_watch(n, note_clock, t);
     return t;
 }
 
-int txnd_start(struct txnd *t, struct node *n, struct replica *r,
-               const struct txnd_spec *spec)
+int txnd_start(struct txnd *t, struct replica *r, const struct txnd_spec *spec)
 {
-    t->coordinator = (struct coordinator){
-        n, r, spec->tick_ms, neighbors_new(n, spec->tick_ms), spec->gid};
+    struct coordinator *c = &t->coordinator;
+    c->replica = r;
+    c->tick_ms = spec->tick_ms;
+    c->neighbors = neighbors_new(c->node, spec->tick_ms);
+    c->gid = spec->gid;
+    c->votes_clock = &t->votes_clock;
     const struct recovery_spec recovery = {&t->coordinator, spec->gid,
                                            spec->masters, spec->rank};
     return recovery_start(&recovery, &t->recovery);
@@ -195,6 +230,7 @@ void txnd_free(struct txnd *t)
     if (t == NULL)
         return;
     recovery_stop(t->recovery);
+    node_watch(t->coordinator.node, NULL, NULL);
     neighbors_free(t->coordinator.neighbors);
     tickets_free(t->tickets);
     free(t);

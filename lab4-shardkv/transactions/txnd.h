@@ -17,7 +17,8 @@ struct shards;
 struct txnd;
 
 // Creates the services for the state machine `shards`, before its log starts.
-struct txnd *txnd_new(struct shards *shards);
+// Borrows the node until txnd_free.
+struct txnd *txnd_new(struct node *n, struct shards *shards);
 
 struct txnd_spec {
     uint64_t gid;
@@ -26,9 +27,8 @@ struct txnd_spec {
     int64_t tick_ms;
 };
 
-// Borrows the node and the replica until txnd_free. ERR_OK or ERR_LIMIT.
-int txnd_start(struct txnd *t, struct node *n, struct replica *r,
-               const struct txnd_spec *spec);
+// Borrows the replica until txnd_free. ERR_OK or ERR_LIMIT.
+int txnd_start(struct txnd *t, struct replica *r, const struct txnd_spec *spec);
 
 ProtobufCService *txnd_for_clients(struct txnd *t);
 ProtobufCService *txnd_for_groups(struct txnd *t);
