@@ -15,37 +15,11 @@
 
 // --- The Done vector -------------------------------------------------------
 
-// Other peers know how far this peer is only from its own messages. If they
-// know more than it does itself, it was restarted, and may break promises that
-// it does not remember.
-static void check_history_locked(struct paxos *p, const Px__DoneVector *done)
-{
-    mutex_assert_held(&p->lock);
-    if (done->n_needs != p->count) {
-        if (!p->warned_of_peers)
-            log_error("paxos",
-                      "another peer has a list of %zu peers, this one of %u: "
-                      "--peers must be the same for all of them",
-                      done->n_needs, p->count);
-        p->warned_of_peers = true;
-        return;
-    }
-    if (p->warned_of_restart || done->needs[p->me] <= p->learner.needs[p->me])
-        return;
-    p->warned_of_restart = true;
-    log_error("paxos",
-              "other peers say that this one was done with all instances below "
-              "%" PRIu64 ": it was restarted, or its --peers list has another "
-              "order than theirs; neither is supported",
-              done->needs[p->me]);
-}
-
 static void merge_done_locked(struct paxos *p, const Px__DoneVector *done)
 {
     mutex_assert_held(&p->lock);
     if (done == NULL || done->n_needs == 0)
         return;
-    check_history_locked(p, done);
     if (learner_merge(&p->learner, done->needs, done->n_needs))
         paxos_forget_locked(p);
 }

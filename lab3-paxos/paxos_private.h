@@ -53,8 +53,6 @@ struct paxos {
     uint64_t ballot;        // the highest that a round of ours has used (for
                             // Status); proposer_round_locked raises it
     uint64_t decided;       // instances learned so far, for Status
-    bool warned_of_restart; // messages.c has logged it once
-    bool warned_of_peers;   // likewise
     struct instance *queue; // with work for the workers (a utlist list)
     struct cond work;       // the queue has new work, or work due sooner
     struct thread *workers[WORKERS_MAX];

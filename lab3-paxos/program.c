@@ -12,6 +12,7 @@
 #include "common/runtime/process.h"
 #include "lab3-paxos/clerk.h"
 #include "lab3-paxos/engine.h"
+#include "lab3-paxos/guard.h"
 #include "lab3-paxos/kvd.h"
 #include "lab3-paxos/nodes/paxos_peer.h"
 #include "lab3-paxos/nodes/probe.h"
@@ -73,10 +74,16 @@ static int command_paxos_peer(const struct arguments *arguments)
     if (status != 0)
         return status;
     const struct paxos_spec spec = {o->peers, (int64_t)o->tick_ms};
+    const struct engine_spec log = {.peers = o->peers};
+    const struct guard_spec member = {.group = "paxos-peer", .log = &log};
     struct paxos_peer *peer = NULL;
-    int err = paxos_peer_start(node, &spec, &peer);
-    status = program_serve(&lab3, node, err);
+    struct guard *guard;
+    status = guard_enter(&lab3, node, &member, &guard);
+    if (status == 0)
+        status =
+            program_serve(&lab3, node, paxos_peer_start(node, &spec, &peer));
     paxos_peer_stop(peer);
+    guard_leave(guard);
     node_close(node);
     return status;
 }
@@ -99,10 +106,14 @@ static int command_kvd(const struct arguments *arguments)
     int status = join(o, o->name, o->name, &node);
     if (status != 0)
         return status;
+    const struct guard_spec member = {.group = "kvd", .log = &spec};
     struct kvd *kvd = NULL;
-    int err = kvd_start(node, &spec, &kvd);
-    status = program_serve(&lab3, node, err);
+    struct guard *guard;
+    status = guard_enter(&lab3, node, &member, &guard);
+    if (status == 0)
+        status = program_serve(&lab3, node, kvd_start(node, &spec, &kvd));
     kvd_stop(kvd);
+    guard_leave(guard);
     node_close(node);
     return status;
 }

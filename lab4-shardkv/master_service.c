@@ -11,9 +11,6 @@ static void serve(Shard__Master_Service *service,
     op.kind = kind;
     op.checks_gids = kind == SHARD__MASTER_KIND__JOIN;
     op.stopped_gid = 0;
-    for (size_t i = 0; i < op.n_groups; i++)
-        if (incarnations_lack_quorum(&s->incarnations, op.groups[i]))
-            op.stopped_gid = op.groups[i]->gid;
     op.base.n_unknown_fields = 0;
     Shard__MasterAnswer *answer =
         s->serve(s->owner, &op, rpc_call_deadline_ms(call));
@@ -56,17 +53,6 @@ static void master_close(Shard__Master_Service *service,
                          Shard__MasterAnswer_Closure reply, void *call)
 {
     serve(service, request, SHARD__MASTER_KIND__CLOSE, reply, call);
-}
-
-static void master_announce(Shard__Master_Service *service,
-                            const Shard__Announcement *request,
-                            Shard__AnnounceReply_Closure reply, void *call)
-{
-    struct master_service *s = (struct master_service *)service;
-    Shard__AnnounceReply answer = SHARD__ANNOUNCE_REPLY__INIT;
-    answer.restarted =
-        incarnations_record(&s->incarnations, rpc_call_source(call), request);
-    reply(&answer, call);
 }
 
 void master_service_init(

@@ -7,7 +7,6 @@
 #include <stdint.h>
 
 #include "lab4-shardkv/api.pb-c.h"
-#include "lab4-shardkv/incarnations.h"
 
 struct master_service {
     Shard__Master_Service service; // first: serve this one
@@ -18,7 +17,6 @@ struct master_service {
                                   const Shard__MasterOperation *operation,
                                   int64_t deadline_ms);
     void *owner;
-    struct incarnations incarnations;
 };
 
 void master_service_init(

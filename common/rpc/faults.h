@@ -57,6 +57,7 @@ struct fault_crash {
 enum fault_flag {
     FAULT_FAST_LOSS = 1,  // a caller learns of a loss at once (as CLOSED)
     FAULT_NO_REFUSED = 2, // RPC_REFUSED becomes RPC_UNKNOWN, at the deadline
+    FAULT_SHARED = 4,     // nodes may share files: see node_shared_path
 };
 
 struct fault_page; // the mapping's content: see faults.c

@@ -83,6 +83,11 @@ const char *node_name(const struct node *n);
 char *node_peer_path(const struct node *n, const char *name);
 char *node_serve_path(const struct node *n);
 
+// The path sock/NAME (owned), for a disk (disk.h) that all nodes share. NULL
+// under a harness, where each node may be in a sandbox, unless the test has set
+// FAULT_SHARED.
+char *node_shared_path(const struct node *n, const char *name);
+
 // Whether this node's socket exists. If it was deleted or renamed, the node can
 // still call others, but they cannot call it. Logs each change: a missing
 // socket is a warning, except in a test. One system call; any thread.

@@ -169,36 +169,28 @@ START_TEST(two_servers_cannot_share_a_name)
 }
 END_TEST
 
-// It may not be, and people do it all the same. It needs slot 0, and everybody
-// has forgotten that: it says so once, and does not ask all the time. Done
-// travels only with other messages, so a slow server needs further Puts.
-START_TEST(a_server_that_starts_anew_says_so)
+// The only server that still runs is paused, so it could not object.
+START_TEST(a_restarted_server_is_refused)
 {
     shell_begin("lab3");
-    expect("put() { lab3 kv $o put king be; }\n"
-           "seen 3 'instances [1-9]' put\n"
-           "kill -KILL $s3; wait $s3 2>/dev/null\n"
-           "kvd s3\n"
-           "seen 3 ' operations, '\n"
-           "seen 1 'ballot [1-9][0-9]*\\.2' put\n"
-           "sleep 1\n"
-           "lab3 status $o | grep -c 'ballot [1-9][0-9]\\{0,2\\}\\.2'\n"
-           "grep -c 'it was restarted, or its' log-s3\n",
-           0, "1\n1\n");
+    expect("lab3 kv $o put king lear\n"
+           "kill -STOP $s1; kill -KILL $s2 $s3; wait $s2 $s3 2>/dev/null\n"
+           "lab3 kvd $o --name s3 2>&1; echo $?\n"
+           "kill -KILL $s1; wait $s1 2>/dev/null\n"
+           "kvd s1; kvd s2; kvd s3\n"
+           "seen 3 'slot 0:'\n",
+           0,
+           "lab3: s3 has run before and has lost its state, so it must not "
+           "vote; leave it down, or stop all servers to start afresh\n1\n");
 }
 END_TEST
 
 START_TEST(servers_with_different_peers_say_so)
 {
     shell_begin("lab3");
-    expect("kill -KILL $s3; wait $s3 2>/dev/null\n"
-           "lab3 kvd $o --name s3 --peers s1,s2,s3,s4 2>log-s3 &\n"
-           "pids=\"$pids $!\"\n"
-           "seen 3 'slot '\n"
-           "lab3 kv $o --peers s1 put king 5 || exit 1\n"
-           "until grep -q 'list of 3 peers, this one of 4' log-s3; do\n"
-           "  sleep 0.05; done\n",
-           0, "");
+    expect("lab3 kvd $o --name s4 --peers s1,s2,s3,s4\n", FAILED, "");
+    shell_expect_complaint("s3 runs as `kvd` among s1,s2,s3, but s4 would run "
+                           "as `kvd` among s1,s2,s3,s4");
 }
 END_TEST
 
@@ -353,8 +345,8 @@ int main(int argc, char **argv)
          a_signal_ends_who_waits_for_the_others, LIMIT_S},
         {"3b", "two servers cannot share a name",
          two_servers_cannot_share_a_name, LIMIT_S},
-        {"3b", "a server that starts anew says so",
-         a_server_that_starts_anew_says_so, LIMIT_S},
+        {"3b", "a restarted server is refused", a_restarted_server_is_refused,
+         LIMIT_S},
         {"3b", "servers with different peers say so",
          servers_with_different_peers_say_so, LIMIT_S},
         {"3b", "nobody there is told", nobody_there_is_told, LIMIT_S},

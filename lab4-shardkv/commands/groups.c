@@ -11,9 +11,9 @@
 #include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
-#include "common/runtime/err.h"
-#include "common/runtime/postmortem.h"
 #include "common/runtime/process.h"
+#include "lab3-paxos/engine.h"
+#include "lab3-paxos/guard.h"
 #include "lab3-paxos/paxos.h"
 // STAFF BEGIN
 #include "common/runtime/form.h"
@@ -23,8 +23,13 @@
 #include "lab4-shardkv/commands/admin.h"
 #include "lab4-shardkv/commands/options.h"
 #include "lab4-shardkv/config.h"
-#include "lab4-shardkv/incarnations.h"
+#include "lab4-shardkv/master_clerk.h"
 #include "lab4-shardkv/shardkvd.h"
+
+enum {
+    HISTORY_MS =
+        5000, // to read all configurations; other starts wait meanwhile
+};
 
 // --- lab4 shardkvd, lab4 kv ------------------------------------------------
 
@@ -60,25 +65,26 @@ static int read_group(const struct options *o, uint64_t *gid)
                          : program_complain(&lab4_program, EXIT_USAGE, wrong);
 }
 
-static bool needs_watch(struct node *node, const struct shardkvd_spec *spec)
+// A group that has never joined has no data to lose. True also if the masters
+// do not answer.
+static bool may_have_joined(struct node *node, const void *shardkvd_spec)
 {
-    // STAFF BEGIN
-    if (spec->disk != NULL)
-        return false;
-    // STAFF END
-    // The harness enforces the fault model itself.
-    return !node_is_tested(node);
-}
-
-static int refuse_restart(struct node *node, uint64_t gid)
-{
-    node_cancel(node);
-    return program_complain(
-        &lab4_program, EXIT_FAILED,
-        xasprintf(
-            "%s has run with --gid %" PRIu64
-            " before, and has lost its log; restarted servers need a new gid",
-            node_name(node), gid));
+    const struct shardkvd_spec *spec = shardkvd_spec;
+    struct master_clerk *masters = master_clerk_start(
+        node, &(struct master_clerk_spec){spec->masters, spec->tick_ms});
+    int64_t deadline_ms = clock_now_ms() + HISTORY_MS;
+    bool joined = false;
+    bool exists = true;
+    // Ends: after the newest configuration, or at the deadline.
+    for (uint64_t number = 1; exists && !joined; number++) {
+        Shard__Config *config =
+            master_clerk_query(masters, number, deadline_ms);
+        joined = config == NULL || config_group(config, spec->gid) != NULL;
+        exists = config != NULL && config->number == number;
+        config_free(config);
+    }
+    master_clerk_stop(masters);
+    return joined;
 }
 
 int command_shardkvd(const struct arguments *arguments)
@@ -90,8 +96,8 @@ int command_shardkvd(const struct arguments *arguments)
         status = read_group(o, &gid);
     if (status != 0)
         return status;
+    struct engine_spec log = {.peers = o->peers};
     // STAFF BEGIN
-    struct engine_spec log = {0};
     char *wrong = raft_engine_options(o->log, o->disk, o->start, &log);
     if (wrong == NULL && log.disk != NULL && form_is_open())
         wrong = xstrdup("--log raft: the open variant runs on paxos only");
@@ -113,15 +119,20 @@ int command_shardkvd(const struct arguments *arguments)
                                        .log_bytes = (size_t)o->log_bytes,
                                        // STAFF END
                                        .batch = (size_t)o->batch};
+    char *group = xasprintf("shardkvd --gid %" PRIu64, gid);
+    const struct guard_spec member = {.group = group,
+                                      .log = &log,
+                                      .is_relied_on = may_have_joined,
+                                      .arg = &spec};
     struct shardkvd *kvd = NULL;
-    int err = shardkvd_start(node, &spec, &kvd);
-    postmortem_write_lines();
-    if (err == ERR_OK && needs_watch(node, &spec) &&
-        incarnations_watch(node, &spec))
-        status = refuse_restart(node, gid);
-    else
-        status = program_serve(&lab4_program, node, err);
+    struct guard *guard;
+    status = guard_enter(&lab4_program, node, &member, &guard);
+    if (status == 0)
+        status = program_serve(&lab4_program, node,
+                               shardkvd_start(node, &spec, &kvd));
     shardkvd_stop(kvd);
+    guard_leave(guard);
+    free(group);
     node_close(node);
     return status;
 }

@@ -11,6 +11,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/process.h"
 #include "lab3-paxos/engine.h"
+#include "lab3-paxos/guard.h"
 // STAFF BEGIN
 #include "lab3-paxos/raft/raft_engine.h"
 // STAFF END
@@ -25,6 +26,12 @@ enum {
 };
 
 // --- lab4 masterd ----------------------------------------------------------
+
+// Any running group may have adopted a configuration.
+static bool is_relied_on(struct node *node, const void *unused)
+{
+    return true;
+}
 
 int command_masterd(const struct arguments *arguments)
 {
@@ -45,10 +52,21 @@ int command_masterd(const struct arguments *arguments)
     status = program_join(&lab4_program, o->cluster, o->name, &node);
     if (status != 0)
         return status;
+    char *shards = xasprintf("--shards %" PRIu64, o->shards);
+    const struct guard_spec member = {.group = "masterd",
+                                      .options = shards,
+                                      .log = &spec,
+                                      .is_relied_on = is_relied_on};
     struct masterd *masterd = NULL;
-    int err = masterd_start(node, &spec, (size_t)o->shards, &masterd);
-    status = program_serve(&lab4_program, node, err);
+    struct guard *guard;
+    status = guard_enter(&lab4_program, node, &member, &guard);
+    if (status == 0)
+        status = program_serve(
+            &lab4_program, node,
+            masterd_start(node, &spec, (size_t)o->shards, &masterd));
     masterd_stop(masterd);
+    guard_leave(guard);
+    free(shards);
     node_close(node);
     return status;
 }
