@@ -28,6 +28,7 @@ BEGIN = re.compile(r"( *)// SOLUTION BEGIN (\S+?)(?:; stub: (.*))?")
 ANY_MARK = re.compile(r"//\s*(?:SOLUTION|STAFF|LAB)\b|SOLUTION (?:BEGIN|END)|"
                       r"STAFF (?:BEGIN|END)|LAB \d+\+? (?:BEGIN|END)")
 UNSOLVED = re.compile(
+    r'(?:\(void\)\w+, )?'
     r'(return )?(?:not_implemented|not_yet)\("([^"]*)"\)(?(1), \w+);')
 SAYS_SO = re.compile(r"\b(?:not_implemented|not_yet)\b")
 FUNCTION = re.compile(r"(?:[A-Za-z]\w* .*?)?\b(\w+)\(")

@@ -313,7 +313,7 @@ bool job_heartbeat(struct job *j, const char *name,
 
 bool job_tick(struct job *j, int64_t now_ms)
 {
-    // SOLUTION BEGIN III; stub: return false;
+    // SOLUTION BEGIN III; stub: return not_yet("III job_tick"), false;
     // A reduce task cannot be live in the map phase (J3), and when that ends
     // all map tasks are done and have no live attempts (J2).
     bool any = false;

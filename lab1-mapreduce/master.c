@@ -218,7 +218,7 @@ static void master_heartbeat(Mr__Master_Service *service,
 static void tick(void *arg)
 {
     struct master *m = arg;
-    // SOLUTION BEGIN III; stub: (void)m;
+    // SOLUTION BEGIN III; stub: (void)m, not_yet("III tick");
     mutex_lock(&m->lock);
     if (job_tick(m->job, clock_now_ms()))
         log_info("master", "an attempt was silent for too long");

@@ -24,6 +24,7 @@ static void begin_job(uint32_t maps, uint32_t reduces)
     unit_scenario("a job with %u map and %u reduce tasks", maps, reduces);
     job = job_new(maps, reduces);
     now_ms = BEGIN_MS;
+    job_tick(job, now_ms); // its stub tells the tests of part III what is to do
 }
 
 // As the student's function gets it: the clock does not begin at 0.

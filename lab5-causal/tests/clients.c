@@ -7,6 +7,7 @@
 
 #include "common/runtime/alloc.h"
 #include "grading/audit.h"
+#include "grading/harness/check/trial.h"
 #include "lab5-causal/api.pb-c.h"
 
 enum {
@@ -201,6 +202,10 @@ static void note_reply(struct run *r, struct user *u,
         u->previous = u->running;
         u->servers |= 1u << o->server;
     }
+    // Part 5c has no stub of its own, and begins with the stamps.
+    if (r->sessions && o->put && reply->stamp_ms == 0 && !r->has_stamps)
+        trial_unsolved("?5c handle_put"); // as not_yet does
+    r->has_stamps = r->has_stamps || reply->stamp_ms != 0;
     o->stamp_ms = reply->stamp_ms;
     o->stamp_count = reply->stamp_count;
     if (o->put)

@@ -35,6 +35,7 @@ struct run {
     int servers;
     char names[3 * SERVERS_MAX]; // "s1 s2 s3"
     bool sessions;               // clients send their session tokens
+    bool has_stamps;             // some reply had one
     int timeout_ticks;           // ticks until a client gives up
     int padding;                 // bytes that are added to each value
     int *paddings;               // each operation's padding
