@@ -265,6 +265,24 @@ static void a_proposer_asks_its_own_acceptor(struct cluster *c)
     peers_end(p);
 }
 
+// During its phase 1, s1 promises a higher ballot that no other peer knows of.
+// So the others may accept its value, while its own acceptor rejects it.
+static void a_quorum_may_leave_out_its_proposer(struct cluster *c)
+{
+    struct peers *p = peers_begin_patient(c, 5, 16);
+    probe_begin(p);
+    for (unsigned i = 1; i < 5; i++)
+        cluster_hold_at(c, peer_name(i), CRASH_BEFORE_HANDLER, "Paxos.Prepare",
+                        1);
+    peers_start(p, "s1", 0, "own");
+    eventually(c, cluster_is_held(c, "s2"), SOON, "s2 gets the Prepare of s1");
+    probe_prepare(p, "s1", 0, ballot(9));
+    for (unsigned i = 1; i < 5; i++)
+        cluster_release(c, peer_name(i));
+    peers_await(p, "s1", 0, SOON);
+    peers_end(p);
+}
+
 // Requests take longer than a proposer waits for votes at first.
 static void expect_a_decision_of_slow_peers(struct cluster *c, struct peers *p,
                                             int64_t instance)
@@ -446,6 +464,12 @@ static const struct cluster_test tests[] = {
          "What one quorum has decided the next one decides as well, even if "
          "messages are lost.",
          .marks = "lose-request Paxos.Accept;lose-reply Paxos.Accept"),
+    CLUSTER_TEST("3a", 40, "s1 s2 s3 s4 s5 p1", "1.7", 0, GRADED_SAFETY,
+                 "a quorum may leave out its proposer",
+                 a_quorum_may_leave_out_its_proposer,
+                 "A proposer decides the value that a quorum has accepted, "
+                 "even if its own acceptor has rejected it.",
+                 .published_seeds = 1),
 };
 
 int main(int argc, char **argv)

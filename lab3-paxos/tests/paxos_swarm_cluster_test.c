@@ -11,7 +11,7 @@
 
 enum {
     PEERS_MAX = 5,
-    INSTANCES = 60, // that are decided in a run, at most
+    INSTANCES = 100, // that are decided in a run, at most
     STORM_TICKS = 200,
 };
 
@@ -103,6 +103,18 @@ static void catch_up(struct agreement *a, const char *healthy)
         }
 }
 
+// If all calls took equally long, the highest ballot would win every race.
+// Returns the number of the rule.
+static unsigned reorder_messages(struct cluster *c)
+{
+    int loss = swarm_draw(c, "percent of lost requests", 8, 40);
+    int ticks = swarm_draw(c, "longest delay in ticks", 1, 3);
+    cluster_inject(c, &(struct cluster_rule){.lose_request_percent = loss,
+                                             .delay_percent = 40,
+                                             .delay_max_ticks = ticks});
+    return cluster_last_fault(c);
+}
+
 static void peers_agree(struct cluster *c)
 {
     const struct swarm_promise promise = {
@@ -111,11 +123,12 @@ static void peers_agree(struct cluster *c)
         .storm_ticks = STORM_TICKS,
         .holds_back = swarm_draws(c, "messages are held back", 15),
     };
+    static const unsigned sizes[] = {3, 4, PEERS_MAX, PEERS_MAX};
     struct agreement a = {.c = c};
-    a.peers = 3 + (unsigned)(cluster_seed(c) % 3);
+    a.peers = sizes[cluster_seed(c) % (sizeof sizes / sizeof *sizes)];
     a.window = swarm_draw(c, "instances at a time", 1, 3);
     a.start_percent =
-        swarm_draw(c, "percent of ticks in which a peer proposes", 15, 100);
+        swarm_draw(c, "percent of ticks in which a peer proposes", 30, 100);
     a.forgets = swarm_draws(c, "peers call Done", 30);
     a.p = peers_begin(c, a.peers);
     struct swarm *s = swarm_begin(c, &promise,
@@ -125,7 +138,9 @@ static void peers_agree(struct cluster *c)
                                                       .is_done = is_done,
                                                       .call_ticks = 1});
     if (swarm_next_round(s)) {
+        unsigned rule = reorder_messages(c);
         swarm_storm(s);
+        cluster_undo(c, rule);
         swarm_outlast(s);
     }
     swarm_heal(s);
@@ -141,7 +156,7 @@ int main(int argc, char **argv)
                      "peers agree under generated faults", peers_agree,
                      "Under any faults, all peers learn the same value of an "
                      "instance, and some peer has proposed it.",
-                     .generated = true, .published_seeds = 100),
+                     .generated = true, .published_seeds = 150),
     };
     return cluster_main(argc, argv, "lab3 paxos swarm", &lab3, tests, 1);
 }
