@@ -11,7 +11,7 @@ check fails, and suggests another witness if it finds one.
 import contextlib
 from collections.abc import Iterator
 
-from grading.staff.bugs import tables, trials
+from grading.staff.bugs import caps, tables, trials
 from grading.staff.bugs.trials import Planned, Trial
 from grading.support import suites, workbench
 
@@ -79,6 +79,9 @@ def trials_of(bugs: list[tables.Bug], tests: list[suites.Test]) -> list[Trial]:
     for bug in bugs:
         witness = of(bug, tests)
         plan = [witness]
+        capping = caps.run_of(bug, tests)
+        if capping and bug.capping != (witness.seed, witness.test.title):
+            plan.insert(0, capping)
         if (witness.test.title, witness.seed) not in controlled:
             controlled.add((witness.test.title, witness.seed))
             plan.insert(0, witness._replace(number=trials.CONTROL))
@@ -92,6 +95,7 @@ def judged(
     """Yields each bug's trial. Those whose witness has missed come last."""
     missed = []
     for trial in trials.tried(trials_of(bugs, tests), jobs):
+        trial.not_failed = caps.faults(trial) | trial.not_failed
         if trial.count() == 0:
             missed.append(trial)
         else:

@@ -8,19 +8,26 @@ from grading.staff.bugs import tables, trials, witness
 from grading.support import suites
 
 # "wrong" fails with any seed, and "rare" with seed 3. "broken" always fails.
+# "stale" gives a wrong answer with seed 2.
 RUN_TESTS = """#!/bin/sh
 while [ "$1" != -o ]; do shift; done
-verdict=pass
+verdict=pass answer=false
 case "$(cat common/rpc/*.c) $T, $SEED" in
-*wrong* | *rare*', 3' | *broken*) verdict=fail ;;
+*stale*', 2') verdict=fail answer=true ;;
+*stale* | *wrong* | *rare*', 3' | *broken*) verdict=fail ;;
 esac
-printf '{"suite": "%s", "name": "%s", "verdict": "%s", "machine_factor": 1}' \\
+printf '{"suite": "%s", "name": "%s", "verdict": "%s", ' \\
     "${T%: *}" "${T#*: }" $verdict >"$2"
+printf '"machine_factor": 1, "wrong_answer": %s}' $answer >>"$2"
 """
+SEEDED = {"part": "x", "faults": 0, "published_seeds": 2}
+LATER = SEEDED | {"part": "y"}
 TESTS = [
     suites.Test("rpc: works", "works", "a_test", False, "safety", 5),
     suites.Test("rpc sim: works", "works", "a_test-sim", True, "safety", 0),
     suites.Test("rpc: broken", "broken", "b_test", False, "safety", 5),
+    suites.Test("rpc sim: seeded", "seeded", "c_test-sim", True, "safety", 0, SEEDED),
+    suites.Test("rpc sim: later", "later", "c_test-sim", True, "safety", 0, LATER),
 ]
 
 
@@ -75,6 +82,32 @@ def test_a_test_that_always_fails_is_not_a_witness():
 def test_a_witness_is_one_of_the_entrys_tests():
     with pytest.raises(tables.BadBug, match="expected one of\n    rpc sim: works"):
         witness.of(bug("wrong", "Witness: 1 in rpc: broken"), TESTS)
+
+
+def test_a_declared_wrong_answer_must_show():
+    assert missed(bug("stale", "Wrong: 2 in rpc sim: seeded")) == {}
+    assert missed(bug("stale", "Wrong: 1 in rpc sim: seeded")) == {
+        "rpc sim: seeded": "no wrong answer with seed 1"
+    }
+
+
+def test_a_wrong_answer_must_be_declared():
+    shows_it = "Witness: 2 in rpc sim: works"
+    assert "no `Wrong:`" in missed(bug("stale", shows_it))["rpc sim: works"]
+    assert missed(bug("stale", shows_it, "Wrong: not capped, because of x")) == {}
+
+
+@pytest.mark.parametrize(
+    "run, why",
+    [
+        ("2 in rpc sim: later", "of part y, not x"),
+        ("3 in rpc sim: seeded", "does not run its seed 3"),
+        ("2 in rpc sim: gone", "no such test"),
+    ],
+)
+def test_only_a_graded_run_of_the_own_part_caps(run, why):
+    with pytest.raises(tables.BadBug, match=why):
+        missed(bug("stale", f"Wrong: {run}"))
 
 
 def test_a_bed_loses_its_last_bug():
