@@ -63,7 +63,11 @@ void recording_return(struct recording *r, int index);
 // The array of all operations; valid until the next recording_call.
 void *recording_ops(const struct recording *r);
 
-// Fails the test if the history so far is illegal.
+// Fails the test if the history so far is illegal. That is a wrong answer.
 void recording_judge(struct recording *r);
+// The same for another rule, whose violation is not a wrong answer.
+void recording_expect(struct recording *r,
+                      bool (*holds)(const void *ops, int count,
+                                    struct anomaly *why));
 
 #endif

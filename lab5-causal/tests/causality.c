@@ -102,7 +102,7 @@ static bool chain(const struct judge *j, const uint64_t *sets, int put, int at)
     return cite(j, at);
 }
 
-static bool judge_put(struct judge *j, int p)
+static void note_put(struct judge *j, int p)
 {
     const struct op *o = &j->ops[p];
     j->knows[p * j->words + p / 64] |= UINT64_C(1) << p % 64;
@@ -110,6 +110,11 @@ static bool judge_put(struct judge *j, int p)
     unite(j, j->shows, p, o->context);
     for (int i = 0; o->context != NONE && i < j->ops[o->context].count; i++)
         unite(j, j->knows, p, j->ops[o->context].values[i]);
+}
+
+static bool judge_stamp(struct judge *j, int p)
+{
+    const struct op *o = &j->ops[p];
     for (int q = 0; o->outcome == DONE && q < j->count; q++) {
         const struct op *e = &j->ops[q];
         if (!has(j, j->knows, o->previous, q) || e->outcome != DONE ||
@@ -157,8 +162,9 @@ static bool judge_values(struct judge *j, int g)
                        old);
             else
                 report(j, SIBLINGS,
-                       "a false conflict: #%d returns v%d beside v%d, which "
-                       "replaces it",
+                       "a replaced value is back: #%d returns v%d beside v%d, "
+                       "which "
+                       "replaces it directly or through other Puts",
                        g, old, new);
             return chain(j, j->shows, old, new), cite(j, g);
         }
@@ -221,9 +227,9 @@ static int by_moment(const void *left, const void *right)
     return (d > 0) - (d < 0);
 }
 
-static bool is_causal(const void *history, int count, struct anomaly *why)
+static bool judge_all(const struct op *ops, int count, bool with_stamps,
+                      struct anomaly *why)
 {
-    const struct op *ops = history;
     size_t rows = (size_t)count + 1;
     struct judge j = {
         .ops = ops, .count = count, .words = count / 64 + 1, .why = why};
@@ -237,16 +243,28 @@ static bool is_causal(const void *history, int count, struct anomaly *why)
     for (int k = 0; k < count && legal; k++) {
         int i = (int)(order[k] - ops);
         unite(&j, j.knows, i, ops[i].previous);
-        if (ops[i].put)
-            legal = judge_put(&j, i);
-        else if (ops[i].outcome == DONE)
+        if (ops[i].put) {
+            note_put(&j, i);
+            legal = !with_stamps || judge_stamp(&j, i);
+        } else if (ops[i].outcome == DONE) {
             legal = judge_values(&j, i) && judge_server(&j, i) &&
                     judge_session(&j, i);
+        }
     }
     free(order);
     free(j.knows);
     free(j.shows);
     return legal;
+}
+
+static bool is_causal(const void *history, int count, struct anomaly *why)
+{
+    return judge_all(history, count, false, why);
+}
+
+bool stamps_are_causal(const void *history, int count, struct anomaly *why)
+{
+    return judge_all(history, count, true, why);
 }
 
 const struct checker causality = {sizeof(struct op), is_causal, print_op};

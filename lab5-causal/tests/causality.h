@@ -12,7 +12,6 @@
 //   came before it in its session.
 // - Of its key, the view has what its server had acknowledged or had in a view
 //   when the Get began; if the Get is `settled`, what any server ever had so.
-// - An acknowledged Put has a later stamp than those in its past.
 //
 // A Get's answer determines the view's Puts of that key, and the other rules
 // only give lower bounds. So the checker tests the smallest views, without a
@@ -49,5 +48,9 @@ struct op {
 
 // For arrays of struct op.
 extern const struct checker causality;
+
+// Whether the history is legal, and each acknowledged Put also has a later
+// stamp than those in its past.
+bool stamps_are_causal(const void *history, int count, struct anomaly *why);
 
 #endif

@@ -76,6 +76,8 @@ void run_await(struct run *r, int client, int server, int put);
 #define TRY_PUT(r, ...) CLUSTER_AT(run_try(r, true, __VA_ARGS__))
 #define TRY_GET(r, ...) CLUSTER_AT(run_try(r, false, __VA_ARGS__))
 #define AWAIT(...) CLUSTER_AT(run_await(__VA_ARGS__))
+#define EXPECT_STAMPS(r)                                                       \
+    CLUSTER_AT(recording_expect((r)->recording, stamps_are_causal))
 #define SETTLE(r) CLUSTER_AT(run_settle(r))
 #define END(r) CLUSTER_AT(run_end(r))
 

@@ -454,6 +454,7 @@ static void stamps_follow_causes(struct cluster *c)
     run_isolate(r);
     run_reboot(r, 3);
     PUT(r, 3, 3, 2);
+    EXPECT_STAMPS(r);
     END(r);
 }
 

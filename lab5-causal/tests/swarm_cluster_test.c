@@ -171,6 +171,8 @@ static void survive(struct cluster *c, enum sessions sessions, bool is_played)
         expect_spread(s, &u);
     }
     swarm_end(s);
+    SETTLE(u.r); // first, so that a wrong stamp hides no wrong answer
+    EXPECT_STAMPS(u.r);
     END(u.r);
 }
 

@@ -102,24 +102,38 @@ static void focus_on_cited(const struct recording *r, const struct anomaly *why)
         focus_add_span(f, FOCUS_END, slice_text(""), 0, end_ns);
 }
 
+static void fail_with(struct recording *r, const struct anomaly *why)
+{
+    focus_on_cited(r, why);
+    unit_rule_end();
+    if (why->rule != NULL)
+        unit_rule(why->section, why->rule);
+    char *cited = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&cited, &size);
+    for (int i = 0; i < why->count; i++)
+        print_line(r, out, why->cited[i]);
+    fclose(out);
+    cluster_fail(r->c, "%s\n%s\nall operations: `operations`, among the logs",
+                 why->sentence, cited);
+}
+
 void recording_judge(struct recording *r)
 {
     struct anomaly why = {.count = 0};
     if (r->checker->is_legal(r->ops, r->count, &why))
         return;
-    focus_on_cited(r, &why);
-    unit_rule_end();
-    if (why.rule != NULL)
-        unit_rule(why.section, why.rule);
-    char *cited = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&cited, &size);
-    for (int i = 0; i < why.count; i++)
-        print_line(r, out, why.cited[i]);
-    fclose(out);
-    cluster_fail_answer(r->c,
-                        "%s\n%s\nall operations: `operations`, among the logs",
-                        why.sentence, cited);
+    unit_answers_begin();
+    fail_with(r, &why);
+}
+
+void recording_expect(struct recording *r,
+                      bool (*holds)(const void *ops, int count,
+                                    struct anomaly *why))
+{
+    struct anomaly why = {.count = 0};
+    if (!holds(r->ops, r->count, &why))
+        fail_with(r, &why);
 }
 
 void recording_free(struct recording *r)

@@ -36,13 +36,6 @@ class COp(C.Structure):
     )
 
 
-class Checker(C.Structure):
-    _fields_ = [
-        ("op_size", C.c_size_t),
-        ("is_legal", C.CFUNCTYPE(C.c_bool, C.c_void_p, C.c_int, C.c_void_p)),
-    ]
-
-
 @pytest.fixture
 def judge(scratch):
     """Returns "legal", or the name of a history's anomaly."""
@@ -60,8 +53,10 @@ def judge(scratch):
         ],
         check=True,
     )
-    checker = Checker.in_dll(C.CDLL(f"{scratch}/c.so"), "causality")
-    assert checker.op_size == C.sizeof(COp)
+    library = C.CDLL(f"{scratch}/c.so")
+    op_size = C.c_size_t.in_dll(library, "causality")  # its first field
+    assert op_size.value == C.sizeof(COp)
+    library.stamps_are_causal.restype = C.c_bool
 
     def verdict(h):
         ops = [
@@ -69,7 +64,7 @@ def judge(scratch):
             for o in h
         ]
         why = C.create_string_buffer(4096)
-        if checker.is_legal((COp * len(h))(*ops), len(h), why):
+        if library.stamps_are_causal((COp * len(h))(*ops), len(h), why):
             return "legal"
         return why.value.decode().split(":")[0]
 

@@ -90,6 +90,7 @@ static void a_server_restarts_between_cause_and_effect(struct cluster *c)
     AWAIT(r, 2, 2, PUT(r, 1, 1, 1));
     run_reboot(r, 2);
     PUT(r, 2, 2, 2);
+    EXPECT_STAMPS(r);
     END(r);
 }
 
