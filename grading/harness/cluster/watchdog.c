@@ -3,6 +3,11 @@
 // It is a thread of its own, since the test may be blocked in a call to that
 // very node. A node's processor time counts only from the test's last progress,
 // so a node may be busy for as long as its clients get answers.
+//
+// A node may also poll while the test waits, and only the test's outcome shows
+// whose wait that was. So processor time fails no test: it explains a failure.
+// Only in a part that has failed so before is a node ended at that limit, since
+// each further test would keep the processors busy until its timeout.
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -19,19 +24,22 @@
 
 enum {
     LOOK_MS = 50,
+    RECENT_MS = 1000, // from the end of a wait to the failure that it causes
 };
 static const double BUSY_S = 0.01; // a node that used less has hardly grown
 
 struct watched {
     bool runs;
     clockid_t clock;
-    double at_progress_s; // its processor time at the test's last progress
-    double measured_s;    // and when its sizes were last read
+    double at_progress_s;     // its processor time at the test's last progress
+    double measured_s;        // and when its sizes were last read
+    int64_t suspect_until_ms; // its processor time explains an earlier failure
 };
 
 struct watchdog {
     struct cluster *c;
     double cpu_limit_s;
+    bool is_known_to_loop;
     struct thread *thread;
     struct mutex lock; // guards the rest, and the processes that are watched
     struct cond stopped;
@@ -101,7 +109,9 @@ static void look_locked(struct watchdog *w)
         if (!w->nodes[i].runs)
             continue;
         enum finding finding = check_locked(w, home, progress != w->progress);
-        if (finding != FINDING_PASSED)
+        if (finding == FINDING_ENDLESS_LOOP && !w->is_known_to_loop)
+            w->nodes[i].suspect_until_ms = clock_now_ms() + RECENT_MS;
+        else if (finding != FINDING_PASSED)
             halt_locked(w, home, finding);
     }
     w->progress = progress;
@@ -126,6 +136,7 @@ void watchdog_start(struct cluster *c)
     w->c = c;
     w->cpu_limit_s =
         usage_cpu_limit_s(RULE_NODE_S * setting_number("LAB_TIME_SCALE", 1));
+    w->is_known_to_loop = setting_number("LAB_LOOP_SCALE", 1) < 1;
     mutex_init(&w->lock);
     cond_init(&w->stopped);
     int err = thread_start("watchdog", watch, w, &w->thread);
@@ -167,12 +178,22 @@ void watchdog_set_running(struct cluster *c, const struct member *home,
     mutex_unlock(&w->lock);
 }
 
+static void halt_suspects_locked(struct watchdog *w)
+{
+    int64_t now_ms = clock_now_ms();
+    for (int i = 0; i < NAMES_MAX; i++)
+        if (w->nodes[i].runs && now_ms < w->nodes[i].suspect_until_ms)
+            halt_locked(w, &w->c->members[i], FINDING_ENDLESS_LOOP);
+}
+
 const struct member *watchdog_culprit(struct cluster *c, char **why)
 {
     struct watchdog *w = c->watchdog;
     if (w == NULL)
         return NULL;
     mutex_lock(&w->lock);
+    if (why != NULL && !trial_has_finding())
+        halt_suspects_locked(w);
     const struct member *culprit = w->culprit;
     if (culprit != NULL && why != NULL)
         *why = usage_explain(w->finding, culprit->name, w->cpu_limit_s);
