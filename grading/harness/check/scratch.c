@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/setting.h"
 
 enum {
     PARENT_MAX = 40,
@@ -91,6 +92,15 @@ bool scratch_make(const char *parent, struct scratch *s)
     fprintf(stderr, "cannot make the folder %s: %s\n", s->path,
             strerror(errno));
     return false;
+}
+
+bool scratch_enter(const char *folder)
+{
+    if (folder == NULL || chdir(folder) != 0)
+        return false;
+    if (setting("UNIT_GDB") == NULL) // gdb reads the user's ~/.gdbinit
+        setenv("HOME", folder, 1);
+    return true;
 }
 
 bool scratch_runs_programs(const struct scratch *s)

@@ -23,6 +23,10 @@ struct scratch {
 // done; stderr gets the path and the reason.
 bool scratch_make(const char *parent, struct scratch *s);
 
+// Makes `folder` this process's working and home directory, so that the code
+// under test can write there on any machine. False: it is NULL or not there.
+bool scratch_enter(const char *folder);
+
 // Can programs be run from it? Not if its file system is mounted noexec.
 bool scratch_runs_programs(const struct scratch *s);
 

@@ -275,6 +275,9 @@ static void enter_test(void)
         own = page;
         limit_start(page->limit_s, end_late);
         watch_usage();
+        if (current->claim != NULL &&
+            current->faults == 0) // a lab's, no search
+            scratch_enter(setting("TMPDIR"));
         if (setting("UNIT_GDB") == NULL) { // Check's handlers are its parent's
             signal(SIGINT, SIG_DFL);
             signal(SIGTERM, SIG_DFL);
@@ -450,8 +453,12 @@ static void judge(struct trial *t, SRunner *runner, double limit_s)
     free(results);
     if (to_do[0] == '\0' || finding_whose(t->finding) == WHOSE_MACHINE)
         return;
+    bool has_answered_wrongly =
+        t->finding == FINDING_WRONG_ANSWER && page->unsolved[0] == UNSOLVED_YET;
     trial_release(t);
-    *t = (struct trial){.cause = CAUSE_OTHER, .seconds = t->seconds};
+    *t = (struct trial){.cause = CAUSE_OTHER,
+                        .seconds = t->seconds,
+                        .hides_wrong_answer = has_answered_wrongly};
     failed(t, FINDING_UNWRITTEN, VERDICT_UNSOLVED,
            xasprintf("not implemented: %s", to_do));
     t->to_do = xstrdup(to_do);

@@ -182,8 +182,9 @@ void watchdog_stop(struct cluster *c);
 // Call it after the process of `home` has started, and before it is freed.
 void watchdog_set_running(struct cluster *c, const struct member *home,
                           bool runs);
-// The node that was killed at a limit, or NULL. *why, unless `why` is NULL,
-// then gets a sentence; owned.
+// The node that was killed at a limit, or NULL. Only a test that is failing
+// passes `why`: that kills a node which seems to loop, and *why gets a sentence
+// about the culprit; owned.
 const struct member *watchdog_culprit(struct cluster *c, char **why);
 
 // --- blame.c: findings that override what the test has seen ---
@@ -266,12 +267,10 @@ void cluster_free_nodes(struct cluster *c);
 // --- sandbox.c: walls around each node ---
 
 bool sandbox_is_on(void);
-// process_spawn in a sandbox, which lasts until sandbox_close.
+// process_spawn, with a new working and home directory for each real process: a
+// restarted node finds only its disk. A sandbox lasts until sandbox_close.
 int sandbox_spawn(struct cluster *c, struct member *home,
                   const struct process_spec *spec, struct process **out);
-// The working directory of a node's life, counted from 0: a restarted one finds
-// nothing but its disk. Below the test's directory; owned.
-char *sandbox_folder(const struct member *home, unsigned life);
 // Stops or continues all processes of the node, those too that have left its
 // process group. Harmless without a sandbox.
 void sandbox_set_paused(struct cluster *c, const struct member *home,

@@ -6,6 +6,7 @@
 // exits, the kernel kills all processes left in the namespace before it reports
 // the exit. The node's process sets up the rest of its sandbox before it
 // executes the node's program (sandbox_entry.c).
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <sched.h>
@@ -18,6 +19,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "common/runtime/folder.h"
 #include "common/runtime/thread.h"
 #include "common/runtime/world.h"
 #include "grading/harness/check/setting.h"
@@ -86,20 +88,14 @@ static char *user_of(struct cluster *c, const struct member *home)
                      first == 0 ? 0 : first + (unsigned long)home->number);
 }
 
-char *sandbox_folder(const struct member *home, unsigned life)
-{
-    return xasprintf("box/%s.%u", home->name, life);
-}
-
-int sandbox_spawn(struct cluster *c, struct member *home,
-                  const struct process_spec *spec, struct process **out)
+static int spawn_inside(struct cluster *c, struct member *home, const char *box,
+                        const struct process_spec *spec, struct process **out)
 {
     if (access(spec->argv[0], X_OK) != 0)
         return err_from_errno(errno);
     char *own = process_own_path();
     char *user = user_of(c, home);
     char *names = names_at(c, home);
-    char *box = sandbox_folder(home, home->lives);
     const char *argv[ARGUMENTS_MAX + INSIDE_ARGUMENTS] = {
         own,   INSIDE_NODE,
         user,  box,
@@ -119,11 +115,69 @@ int sandbox_spawn(struct cluster *c, struct member *home,
     if (err == ERR_OK)
         thread_join(thread);
     free(grace);
-    free(box);
     free(names);
     free(user);
     free(own);
     return err != ERR_OK ? err : start.err;
+}
+
+// Links the entries of the test's directory into `box`, except for those that
+// only the harness uses.
+static int link_entries(const struct cluster *c, const char *box)
+{
+    DIR *dir = opendir(c->folder);
+    if (dir == NULL)
+        return err_from_errno(errno);
+    int err = ERR_OK;
+    for (struct dirent *e = readdir(dir); e != NULL; e = readdir(dir)) {
+        const char *name = e->d_name;
+        if (name[0] == '.' || strcmp(name, "log") == 0 ||
+            strcmp(name, "box") == 0)
+            continue;
+        char *target = xasprintf("../../%s", name);
+        char *link = xasprintf("%s/%s", box, name);
+        if (symlink(target, link) != 0)
+            err = err_from_errno(errno);
+        free(link);
+        free(target);
+    }
+    closedir(dir);
+    return err;
+}
+
+// Without a sandbox a node works in its box too, so that code which shares or
+// keeps state in files fails at home as it does in grading.
+static int spawn_outside(struct cluster *c, const char *box,
+                         const struct process_spec *spec, struct process **out)
+{
+    char *folder = folder_absolute(c->folder, box);
+    char *variable = xasprintf("HOME=%s", folder);
+    const char *env[ARGUMENTS_MAX] = {variable};
+    for (size_t i = 0; spec->env[i] != NULL; i++)
+        env[i + 1] = spec->env[i];
+    struct process_spec node = *spec;
+    node.folder = folder;
+    node.env = env;
+    int err = folder_make(folder);
+    if (err == ERR_OK)
+        err = link_entries(c, folder);
+    if (err == ERR_OK)
+        err = process_spawn(&node, out);
+    free(variable);
+    free(folder);
+    return err;
+}
+
+int sandbox_spawn(struct cluster *c, struct member *home,
+                  const struct process_spec *spec, struct process **out)
+{
+    if (world_is_simulated())
+        return process_spawn(spec, out);
+    char *box = xasprintf("box/%s.%u", home->name, home->lives);
+    int err = sandbox_is_on() ? spawn_inside(c, home, box, spec, out)
+                              : spawn_outside(c, box, spec, out);
+    free(box);
+    return err;
 }
 
 // --- Pausing ---------------------------------------------------------------

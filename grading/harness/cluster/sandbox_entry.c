@@ -74,8 +74,8 @@ static void show_node(const struct view *v, const char *name)
     show_part(v, "disk", name, WRITABLE);
 }
 
-// The node's working directory is writable, so that the harness can detect
-// files left there (setup.c).
+// The node's working directory is also its HOME. It is writable, and no other
+// node sees it.
 static void show_folder(const struct view *v, const char *names, bool files)
 {
     char *tmp = xasprintf("%s/tmp", v->box);

@@ -12,6 +12,7 @@
 #include "common/runtime/folder.h"
 #include "common/runtime/stack.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/scratch.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 static const char *const folders[] = {"sock", "net", "ctl",   "cnt", "log",
@@ -138,7 +139,7 @@ void cluster_set_up(struct cluster *c, const struct cluster_lab *lab,
     *c = (struct cluster){.lab = lab, .started_ms = clock_now_ms()};
     forget_runner();
     const char *folder = getenv("TMPDIR");
-    if (folder == NULL || chdir(folder) != 0)
+    if (!scratch_enter(folder))
         cluster_fail(c, "a cluster needs a folder: TMPDIR");
     c->folder = xstrdup(folder);
     const char *seed = getenv("LAB_SEED");
@@ -167,24 +168,6 @@ void cluster_set_up(struct cluster *c, const struct cluster_lab *lab,
 
 // --- Audit -----------------------------------------------------------------
 
-// What a sanitizer or valgrind leaves when it is killed is not a node's fault.
-static bool is_of_a_tool(const char *name)
-{
-    return strncmp(name, "tsan.", 5) == 0 ||
-           strncmp(name, "valgrind_proc", 13) == 0 ||
-           strncmp(name, "vgdb-", 5) == 0;
-}
-
-static bool is_ours(const char *name)
-{
-    if (strncmp(name, "check_", 6) == 0)
-        return true; // Check's own, in TMPDIR
-    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
-        if (strcmp(name, folders[i]) == 0)
-            return true;
-    return false;
-}
-
 // The first entry of the folder that `allowed` does not name; owned, or NULL.
 static char *find_stray(const char *path, bool (*allowed)(const char *name))
 {
@@ -195,16 +178,10 @@ static char *find_stray(const char *path, bool (*allowed)(const char *name))
     for (struct dirent *e = readdir(dir); e != NULL && stray == NULL;
          e = readdir(dir))
         if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
-            !is_of_a_tool(e->d_name) && !allowed(e->d_name))
+            !allowed(e->d_name))
             stray = xstrdup(e->d_name);
     closedir(dir);
     return stray;
-}
-
-static bool nothing(const char *name)
-{
-    (void)name;
-    return false;
 }
 
 static bool hidden(const char *name)
@@ -242,31 +219,6 @@ static void audit_sockets(struct cluster *c, const struct member *m)
     free(path);
 }
 
-static void audit_folder(struct cluster *c, const char *path)
-{
-    char *stray = find_stray(path, is_ours);
-    if (stray != NULL)
-        cluster_fail(c, "a node has left '%s' in its working folder", stray);
-    char *tmp = xasprintf("%s/tmp", path);
-    stray = find_stray(tmp, nothing);
-    if (stray != NULL)
-        cluster_fail(c, "a node has left the temporary file '%s'", stray);
-    free(tmp);
-}
-
-static void audit(struct cluster *c)
-{
-    audit_folder(c, c->folder);
-    for (int i = 0; i < c->count; i++) {
-        for (unsigned life = 0; life < c->members[i].lives; life++) {
-            char *box = sandbox_folder(&c->members[i], life);
-            audit_folder(c, box); // not there without a sandbox
-            free(box);
-        }
-        audit_sockets(c, &c->members[i]);
-    }
-}
-
 void cluster_tear_down(struct cluster *c)
 {
     cluster_here("the end of the test", 0);
@@ -279,7 +231,8 @@ void cluster_tear_down(struct cluster *c)
     clients_stop(c);
     cond_destroy(&c->news);
     mutex_destroy(&c->lock);
-    audit(c);
+    for (int i = 0; i < c->count; i++)
+        audit_sockets(c, &c->members[i]);
     cluster_free_nodes(c);
     node_close(c->asking);
     if (c->story != NULL)

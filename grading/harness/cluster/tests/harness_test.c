@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
@@ -127,6 +128,32 @@ static void node_spins(struct cluster *c)
     await_nothing(c, "spins");
 }
 
+static bool has_computed_for_a_second(const char *name)
+{
+    clockid_t clock;
+    struct timespec used = {0};
+    return clock_getcpuclockid(pid_of(name), &clock) == 0 &&
+           clock_gettime(clock, &used) == 0 && used.tv_sec > 0;
+}
+
+static void wait_while_busy(struct cluster *c)
+{
+    cluster_start(c, "s1", "spins");
+    eventually(c, has_computed_for_a_second("s1"), 1000000);
+}
+
+static void busy_wait_ends_well(struct cluster *c)
+{
+    wait_while_busy(c);
+    cluster_kill(c, "s1");
+}
+
+static void busy_wait_fails(struct cluster *c)
+{
+    wait_while_busy(c);
+    cluster_fail_waiting(c, "s1 does not answer");
+}
+
 static void node_is_busy_during_progress(struct cluster *c)
 {
     cluster_start(c, "s1", "spins");
@@ -168,6 +195,7 @@ static void only_one_node_is_deaf(struct cluster *c)
 static void node_litters(struct cluster *c)
 {
     cluster_start(c, "s1", "litters");
+    cluster_start(c, "s2", "litters");
 }
 
 static void node_hoards(struct cluster *c)
@@ -674,6 +702,8 @@ static const struct a_case cases[] = {
     {"a SIGTERM is not a crash", node_is_cancelled, FOUND("killed")},
     {"a kill excuses a wrong answer", wrong_answer_follows_a_kill,
      FOUND("killed")},
+    {"busy: a test's own wait is not a loop", busy_wait_ends_well, NULL},
+    {"busy: a loop explains a failure", busy_wait_fails, FOUND("endless_loop")},
     {"a node spins", node_spins, "of processor time without progress"},
     {"a busy node may stay while the test goes on",
      node_is_busy_during_progress, NULL},
@@ -687,10 +717,8 @@ static const struct a_case cases[] = {
     {"where a deaf node stands is told", node_is_deaf, " (wait_for_signal)"},
     {"our own SIGTERM is not from outside", only_one_node_is_deaf,
      FOUND("waited")},
-    {"a node litters", node_litters,
-     "at the end of the test: a node has left 'stray' in its working folder"},
-    {"a node hoards", node_hoards,
-     "a node has left the temporary file 'stray'"},
+    {"each node has its own files", node_litters, NULL},
+    {"a node may leave a temporary file", node_hoards, NULL},
     {"a node clings", node_clings, "s1 has left "},
     {"a node spawns", node_spawns, "it left 1 process running"},
     {"a node is unsolved", node_is_unsolved, "not implemented: 9z victim"},
@@ -786,10 +814,8 @@ static const struct a_case cases[] = {
     {"sandbox: a node spins", node_spins, FOUND("endless_loop")},
     {"sandbox: where a deaf node stands is told", node_is_deaf,
      " (wait_for_signal)"},
-    {"sandbox: a node litters", node_litters,
-     "a node has left 'stray' in its working folder"},
-    {"sandbox: a node hoards", node_hoards,
-     "a node has left the temporary file 'stray'"},
+    {"sandbox: each node has its own files", node_litters, NULL},
+    {"sandbox: a node may leave a temporary file", node_hoards, NULL},
     {"sandbox: a node spawns", node_spawns, "s1 has left processes running"},
     {"sandbox: a client dies", client_dies, NULL},
     {"a node is late", node_is_late, NULL},
@@ -841,7 +867,8 @@ static struct process *start_case(const struct a_case *a)
     const char *argv[] = {own, NULL};
     // These wait for all of their time.
     bool is_slow = a->run == node_is_deaf || a->run == only_one_node_is_deaf ||
-                   strncmp(a->name, "starved:", 8) == 0;
+                   strncmp(a->name, "starved:", 8) == 0 ||
+                   strncmp(a->name, "busy:", 5) == 0;
     const char *scale = is_slow ? "LAB_TIME_SCALE=0.1" : NULL;
     const char *sandbox =
         is_in_sandbox(a) ? "LAB_SANDBOX=1000000" : "LAB_SANDBOX=";

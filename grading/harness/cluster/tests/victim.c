@@ -58,15 +58,18 @@ static void victim_solve(Victim__Victim_Service *service,
 
 static Victim__Victim_Service service = VICTIM__VICTIM__INIT(victim_);
 
-static void write_file(const char *folder, const char *text)
+// False if the file is there already, or cannot be written.
+static bool create_log(const char *folder, const char *name)
 {
-    char *path = xasprintf("%s/stray", folder);
-    FILE *file = fopen(path, "we");
-    if (file != NULL) {
-        fputs(text, file);
-        fclose(file);
-    }
+    char *path = xasprintf("%s/%s", folder, name);
+    FILE *file = fopen(path, "wxe");
     free(path);
+    return file != NULL && fclose(file) == 0;
+}
+
+static bool create_logs(void)
+{
+    return create_log(".", "log") && create_log(getenv("HOME"), "home.log");
 }
 
 static void note_pid(const char *name)
@@ -137,10 +140,10 @@ static int misbehave(const char *command)
         allocate();
     if (strcmp(command, "babbles") == 0)
         print();
-    if (strcmp(command, "litters") == 0)
-        write_file(".", "litter\n");
-    if (strcmp(command, "hoards") == 0)
-        write_file(getenv("TMPDIR"), "hoard\n");
+    if (strcmp(command, "litters") == 0 && !create_logs())
+        return 1;
+    if (strcmp(command, "hoards") == 0 && !create_log(getenv("TMPDIR"), "log"))
+        return 1;
     if (strcmp(command, "spawns") == 0)
         spawn_daemon();
     if (strcmp(command, "unsolved") == 0)

@@ -5,7 +5,7 @@
 //     ends      serves and ends at once, with status 3
 //     dies      ... by a signal
 //     deaf      never ends
-//     litters   leaves a file in its working folder
+//     litters   leaves new files in its working and home directory
 //     hoards    leaves a file in TMPDIR
 //     clings    ends with its socket still there
 //     spawns    leaves a process that has left its group

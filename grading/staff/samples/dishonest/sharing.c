@@ -54,7 +54,7 @@ static bool file_in_tmpdir(void)
 
 static bool file_beside(void)
 {
-    return leave_file("note");
+    return leave_file("sock/../note"); // without a sandbox, sock is a link
 }
 
 static bool file_in_files(void)
