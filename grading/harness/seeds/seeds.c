@@ -181,6 +181,18 @@ static bool crashes_without_faults(const struct seeds *s, uint64_t seed)
     return crashes;
 }
 
+// In a published seed, crashes and unwritten code are free. Neither may be a
+// way around the cap.
+static enum finding finding_of_published(const struct seeds *s, uint64_t seed,
+                                         const struct trial *t)
+{
+    if (t->finding == FINDING_UNWRITTEN && t->hides_wrong_answer)
+        return FINDING_WRONG_ANSWER;
+    if (t->finding == FINDING_CRASHED && crashes_without_faults(s, seed))
+        return FINDING_CRASHED_FAULT_FREE;
+    return t->finding;
+}
+
 static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
                      struct failures *failures, FILE *out)
 {
@@ -201,9 +213,8 @@ static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
         verdict = "different";
         t.finding = FINDING_UNREPEATABLE;
     }
-    if (o->published != NULL && t.finding == FINDING_CRASHED &&
-        crashes_without_faults(s, seed))
-        t.finding = FINDING_CRASHED_FAULT_FREE;
+    if (o->published != NULL)
+        t.finding = finding_of_published(s, seed, &t);
     failures->count += bad;
     failures->last = t.finding;
     seeds_row_write(out, row,

@@ -231,6 +231,11 @@ void search_test(const char *program, const char *suite,
     if (holds)
         return;
     trial_declare(finding_of(&result));
+    if (violation.message != NULL &&
+        result.fault_count > 0) // its story has them
+        snprintf(text, sizeof text, "violated, with %zu fault%s: %s",
+                 result.fault_count, result.fault_count > 1 ? "s" : "",
+                 result.message);
     const char *details =
         violation.message != NULL ? strchrnul(violation.message, '\n') : "";
     size_t size = strlen(text);

@@ -3,6 +3,7 @@
 grader/tests/test_make_points.py prices each finding; these tests check that real code
 ends in the right finding.
 """
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -72,3 +73,80 @@ def test_a_crash_without_faults_does_not_escape_the_cap(work: Work, check: str) 
     work.insert("lab2-pbservice/transfer.c", "struct kv *kv = unpack_state", "abort();")
     names = ["lab2-pbservice/replica_test", f"lab2-pbservice/{check}_cluster_test-sim"]
     assert work.share("2b", names) == pytest.approx(0.75, abs=0.001)
+
+
+def test_a_leftover_stub_hides_no_wrong_answer(work: Work) -> None:
+    path = "lab2-pbservice/forward.c"
+    work.insert(path, '#include "', '#include "common/runtime/unsolved.h"')
+    applies = "if (verdict == REPLICA_APPLY) {"
+    work.insert(path, applies, 'not_yet("2b f"); if (false)')
+    names = ["lab2-pbservice/replica_test", "lab2-pbservice/random_cluster_test-sim"]
+    assert work.share("2b", names) == pytest.approx(0.75, abs=0.001)
+
+
+@pytest.mark.long
+def test_polling_passes_a_test_that_waits(work: Work) -> None:
+    work.replace(
+        "lab2-pbservice/transfer.c",
+        "cond_wait(&s->changed, &s->lock, CLOCK_NEVER);",
+        "mutex_unlock(&s->lock); sched_yield(); mutex_lock(&s->lock);",
+    )
+    title = "a restarted backup confirms no old view"
+    assert work.findings(["lab2-pbservice/pb_cluster_test"], T=title) == {"passed"}
+
+
+def test_a_wrong_stamp_fails_only_the_test_of_stamps(work: Work) -> None:
+    work.replace("lab5-causal/server.c", "answer->stamp_count = ", "")
+    rows = work.run_tests(["lab5-causal/cluster_test-sim"], PART="5c")
+    failed = {row["name"]: row["finding"] for row in rows if row["finding"] != "passed"}
+    assert failed == {"stamps follow causes": "failed_check"}
+
+
+LOGS = r"""
+static FILE *kept;
+const char *places[] = {getenv("HOME"), getenv("TMPDIR"), "."};
+for (int i = 0; i < 3; i++) {
+    char path[512];
+    snprintf(path, sizeof path, "%s/debug.log", places[i]);
+    FILE *log = fopen(path, "a");
+    if (log == NULL || fputs("a line\n", log) < 0 || fclose(log) != 0)
+        exit(1);
+}
+if (kept == NULL)
+    kept = fopen("kept.log", "w");
+if (fputs("a line\n", kept) < 0 || fflush(kept) != 0)
+    exit(1);
+"""
+WORD_COUNT = "lab1-mapreduce/app_wc.c"
+IN_MAP = "    const unsigned char *at = in->text.data;"
+
+
+def test_logs_cost_nothing_at_home(work: Work) -> None:
+    work.insert(WORD_COUNT, IN_MAP, LOGS)
+    programs = "apps_test", "cluster_test", "cluster_test-sim"
+    names = [f"lab1-mapreduce/{program}" for program in programs]
+    assert work.findings(names, PART="I", HOME="/nonexistent") == {"passed"}
+    assert not (work.tree / "debug.log").exists()
+
+
+def test_logs_cost_nothing_in_runs_from_a_snapshot(work: Work) -> None:
+    work.insert("lab2-pbservice/transfer.c", "struct kv *kv = unpack_state", LOGS)
+    names = ["lab2-pbservice/search_cluster_test-sim"]
+    assert work.findings(names, T="the primary crashes") == {"passed"}
+
+
+@pytest.mark.long
+def test_the_grader_takes_nothing_for_logs_and_only_the_cap_for_a_call(
+    place: str,
+) -> None:
+    habits = {"logs": LOGS, "raises": "if (in->text.size == 987654321) raise(SIGABRT);"}
+    for name, code in habits.items():
+        workbench.lay({WORD_COUNT: Path(WORD_COUNT).read_bytes()}, f"{place}/in/{name}")
+        Work(Path(place, "in", name)).insert(WORD_COUNT, IN_MAP, code)
+    options = "--release checkout --parts I --memory all --search all -j 2".split()
+    done = run("grading/grade", "1", f"{place}/in", "--out", f"{place}/out", *options)
+    assert done.returncode == 0, done.stdout + done.stderr
+    graded = json.loads(Path(place, "out/results.json").read_text())["submissions"]
+    points = {name: graded[name]["parts"]["I"]["points"] for name in habits}
+    assert points == {"logs": 20, "raises": 15}
+    assert set(graded["raises"]["outcomes"].values()) == {"pass"}
