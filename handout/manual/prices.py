@@ -1,13 +1,14 @@
-"""Writes the table of findings (findings.def) in the words of docs/learn/points.md."""
+"""Writes the table of findings (findings.def) into the manual."""
 import collections
 from pathlib import Path
 
 from grading.support import findings
 from grading.support.findings import Price, Rule, Step, Table, Whose
 
-PAGE = Path("docs/learn/points.md")
+RULES = Path("docs/learn/points.md")
+PAGES = RULES, Path("docs/reference/prices.md")
 COLUMNS = [step for step in Step if step is not Step.TWIN]
-# The page explains these words.
+# prices.md explains these words.
 WORDS = {
     Price.TEST: "test",
     Price.REPEAT: "if repeated",
@@ -42,7 +43,7 @@ def price_table(rules: list[Rule]) -> str:
 def repeats(table: Table) -> str:
     by_twin = [r.text for r in table.rules.values() if r.prices[Step.TWIN]]
     return (
-        f"The failure costs points if {table.numbers['REPEATS_FAILING']} of "
+        f"A repeated failure counts if {table.numbers['REPEATS_FAILING']} of "
         f"{table.numbers['REPEATS']} further runs with the same seed fail too.\n"
         "The grader skips these repeats if the test fails both with real processes "
         "and in the simulation, each time for one of these "
@@ -54,14 +55,11 @@ def limits(table: Table) -> str:
     return """\
 | limit | value |
 |---|---|
-| memory | {MEMORY_MIB} MiB for a node or a unit test; {SIMULATION_MIB} MiB for a \
-simulation with all its nodes |
-| output | {OUTPUT_MIB} MiB for a node or a unit test |
 | processor time of a node | {NODE_S} s, while no client gets an answer and the test \
-takes no step |
+takes no step; a test that fails then has found an endless loop |
 | processor time of a unit test | {UNIT_TEST_PERCENT} % of the test's time limit |
 | processor time, after {LOOPS_KNOWN} tests of the part have found an endless loop | \
-{LOOPS_KNOWN_PERCENT} % of the two limits above, in grading |
+{LOOPS_KNOWN_PERCENT} % of the two limits above, and a node is ended at once |
 | time limits of searches, published seeds and the memory check | {SLOWER} times \
 those of `make test` |
 | tries of a run that a problem of the machine has interrupted | {TRIES} |
@@ -70,13 +68,21 @@ those of `make test` |
     )
 
 
+def sizes(table: Table) -> str:
+    return """\
+A node or unit test may use {MEMORY_MIB} MiB of memory and write {OUTPUT_MIB} MiB. \
+A whole simulation may use {SIMULATION_MIB} MiB.
+""".format_map(
+        table.numbers
+    )
+
+
 def blocks() -> dict[str, str]:
     table = findings.read(Path(findings.FILE))
-    rules = list(table.rules.values())
-    others = Whose.MACHINE, Whose.NOT_RUN
+    rules = [rule for rule in table.rules.values() if rule.whose is not Whose.NOBODY]
     return {
-        "prices": price_table([rule for rule in rules if rule.whose is Whose.STUDENT]),
-        "unknown": price_table([rule for rule in rules if rule.whose in others]),
+        "prices": price_table(rules),
         "repeats": repeats(table),
         "limits": limits(table),
+        "sizes": sizes(table),
     }

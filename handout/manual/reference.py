@@ -9,8 +9,10 @@ from handout.manual import prices
 
 def current() -> dict[Path, str]:
     """Maps each page to its text with up-to-date generated blocks."""
-    text = prices.PAGE.read_text("utf-8")
-    return {prices.PAGE: texts.replace(text, prices.blocks())}
+    return {
+        page: texts.replace(page.read_text("utf-8"), prices.blocks())
+        for page in prices.PAGES
+    }
 
 
 def stale() -> Iterator[str]:

@@ -105,11 +105,12 @@ def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
     graded = {test["part"] for test in edition.graded}
     parts = [part for part in edition.parts if part in graded]
     text = tree.whole_text(path, lab.read)
-    text = texts.replace(text, {"points": texts.points(rows, parts, text)})
+    has_table = lab.features.seeds_table
+    text = texts.replace(text, {"points": texts.points(rows, parts, text, has_table)})
     title, _, rest = text.partition("\n")
     return {
         path: f"{title}\n\n{edition.told}\n{rest}".encode(),
-        tree.tests_path(path): texts.tests_page(rows, parts, text).encode(),
+        tree.tests_path(path): texts.tests_page(rows, parts, text, has_table).encode(),
     }
 
 

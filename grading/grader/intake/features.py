@@ -22,6 +22,7 @@ class Features(NamedTuple):
     portable_flags: bool  # it builds with gcc 14 and with _FORTIFY_SOURCE
     sealed_results: bool  # UNIT_RESULT may be a descriptor
     searches: bool  # violations in small worlds cost points
+    seeds_table: bool = False  # the page of graded tests lists the published seeds
 
 
 def of(root: str) -> Features:
