@@ -38,6 +38,13 @@ def arrow(begin: int, end: int, y: int, style: str, is_lost: bool = False) -> st
     return f'<path class="{style}" d="M{begin} {y}H{end}"/>{tip}'
 
 
+def bend_of(caller: int, server: int, lanes: dict[str, int]) -> int:
+    """Returns the x at which a delayed message waits: between two lanes."""
+    ahead = [x for x in lanes.values() if (x - caller) * (server - caller) > 0]
+    neighbor = min(ahead, key=lambda x: abs(x - caller), default=server)
+    return (caller + neighbor) // 2
+
+
 def marks(row: Row, lanes: dict[str, int]) -> str:
     middle = HEIGHT // 2
     if row.kind == "log":
@@ -45,13 +52,11 @@ def marks(row: Row, lanes: dict[str, int]) -> str:
     if not row.target:
         return ""
     caller, server = lanes[row.source], lanes[row.target]
-    halfway = (caller + server) // 2
+    bend = bend_of(caller, server, lanes)
     if row.kind == "departure":
-        return f'<path d="M{caller} {middle}H{halfway}v6"/>'
+        return f'<path d="M{caller} {middle}H{bend}v6"/>'
     if row.kind == "arrival":
-        return f'<path d="M{halfway} {middle}v-6"/>' + arrow(
-            halfway, server, middle, ""
-        )
+        return f'<path d="M{bend} {middle}v-6"/>' + arrow(bend, server, middle, "")
     if row.kind == "request":
         return arrow(caller, server, middle, "", row.lost == "request")
     if row.kind == "reply":
