@@ -49,21 +49,27 @@ static void begin_make(struct command *c, const char *target)
 }
 
 // " LAB=3" of build/debug/tests/lab3-paxos/rsm_test: without it, make builds
-// the tests of all labs.
+// the tests of all labs. The user may have typed a name, such as 3-raft.
 static void put_lab(FILE *out, const struct block *b)
 {
     static const char folder[] = "/tests/lab";
     const char *at = strstr(b->program, folder);
     size_t digits = at != NULL ? strspn(at + strlen(folder), "0123456789") : 0;
-    if (digits > 0)
+    if (digits == 0)
+        return;
+    const char *typed = setting("LAB");
+    bool is_open = b->is_open || form_is_open();
+    if (typed != NULL && !is_open && strchr(typed, ' ') == NULL &&
+        strstr(typed, "-open") == NULL && strcspn(typed, "-") == digits &&
+        strncmp(typed, at + strlen(folder), digits) == 0)
+        fprintf(out, " LAB=%s", typed);
+    else
         fprintf(out, " LAB=%.*s%s", (int)digits, at + strlen(folder),
-                b->is_open || form_is_open() ? "-open" : "");
+                is_open ? "-open" : "");
 }
 
-// What picks this test among all: its lab and its full name.
-static void put_test(FILE *out, const struct block *b)
+static void put_name(FILE *out, const struct block *b)
 {
-    put_lab(out, b);
     fputs(" T=", out);
     char *name = b->suite != NULL ? xasprintf("%s: %s", b->suite, b->test->name)
                                   : xstrdup(b->test->name);
@@ -71,6 +77,14 @@ static void put_test(FILE *out, const struct block *b)
     free(name);
 }
 
+// What picks this test among all: its lab and its full name.
+static void put_test(FILE *out, const struct block *b)
+{
+    put_lab(out, b);
+    put_name(out, b);
+}
+
+// On a screen the long name comes last, so that two rows are enough.
 char *again_test(const struct block *b)
 {
     const char *command =
@@ -78,9 +92,13 @@ char *again_test(const struct block *b)
     struct command c;
     c.out = open_memstream(&c.text, &c.size);
     fputs(command != NULL ? command : make_test, c.out);
-    put_test(c.out, b);
+    put_lab(c.out, b);
+    if (b->rows == 0)
+        put_name(c.out, b);
     fprintf(c.out, " SEED=%" PRIu64 "%s", b->seed,
             block_is_simulated_cluster(b) ? " SIM=1" : "");
+    if (b->rows > 0)
+        put_name(c.out, b);
     return finish(&c);
 }
 

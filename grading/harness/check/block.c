@@ -1,5 +1,5 @@
-// block.c - read at midnight, so: the reason first, one thing a paragraph, the
-// commands last, where the eye is when it has read the rest.
+// block.c - read at midnight, so: what went wrong, the story that led there,
+// and the command last, where the eye is when it has read the rest.
 #include "grading/harness/check/block.h"
 
 #include <ctype.h>
@@ -13,21 +13,28 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/again.h"
 #include "grading/harness/check/crash.h"
+#include "grading/harness/check/focus.h"
 #include "grading/harness/check/kept_age.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/screen.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
+#include "grading/harness/check/tool_report.h"
 
 enum {
     WIDE_COLUMNS = 100, // without a terminal
-    STORY_LINES = 24,
-    THREAD_LINES = 24,
+    LIST_LINES = 24,    // of a file
+    HEAD_LINES = 2, // of a message's details, which then count from their end
+    NEEDED_DETAILS = 14,
+    NEEDED_CALLS = 5,    // of a unit test
     VERDICT_BYTES = 400, // on a terminal
     PRINTED_BYTES = 200, // of a line
     FILE_BYTES = 16384,  // of the end of a file
     LOCK_LINES = 4,      // of what nodes say of their locks
 };
+
+// The story's lists have the positive numbers.
+enum list { DETAILS = -2, PRINTED = -1, STORY = 1 };
 
 void line_print(FILE *out, const char *head, int columns, const char *word,
                 double seconds)
@@ -54,14 +61,6 @@ bool block_is_simulated_cluster(const struct block *b)
 
 // --- Files ------------------------------------------------------------------
 
-// Code under test may print anything, also what would control the terminal.
-static void make_printable(char *text, size_t size)
-{
-    for (size_t i = 0; i < size; i++)
-        if (iscntrl((unsigned char)text[i]) && text[i] != '\n')
-            text[i] = text[i] == '\t' || text[i] == '\r' ? ' ' : '?';
-}
-
 // The end of a file, after a line "..." if there is more. Owned, and "" if
 // there is no file.
 static char *read_end(const char *path)
@@ -74,7 +73,9 @@ static char *read_end(const char *path)
     bool is_long = fseek(file, -FILE_BYTES, SEEK_END) == 0;
     if (!is_long)
         rewind(file);
-    make_printable(text, fread(text, 1, FILE_BYTES, file));
+    for (size_t size = fread(text, 1, FILE_BYTES, file); size-- > 0;)
+        if (text[size] == '\0')
+            text[size] = '?';
     fclose(file);
     if (is_long)
         memcpy(text, gap, sizeof gap - 1);
@@ -89,58 +90,34 @@ static char *read_kept(const struct block *b, const char *name)
     return text;
 }
 
-// A text whose lines have ranks (screen.h); both are owned.
-struct ranked {
-    char *text;
-    int *ranks; // NULL: the file is missing or empty
-};
-
-// Reads a file of trace/account.h.
-static struct ranked read_ranked(const struct block *b, const char *name)
+static int count_lines(const char *text)
 {
-    struct ranked r = {.ranks = NULL};
-    size_t size = 0;
-    FILE *out = open_memstream(&r.text, &size);
-    char *path = xasprintf("%s/%s", b->folder, name);
-    FILE *file = fopen(path, "re");
-    free(path);
-    char *line = NULL;
-    size_t room = 0;
-    size_t count = 0;
-    while (file != NULL && getline(&line, &room, file) > 0) {
-        char *text = NULL;
-        long rank = strtol(line, &text, 10);
-        int length = (int)strcspn(text, "\n");
-        if (text == line || length <= 1)
-            continue;
-        r.ranks = xrealloc(r.ranks, (count + 1) * sizeof *r.ranks);
-        r.ranks[count++] = (int)rank;
-        fprintf(out, "%.*s\n", length - 1, text + 1);
-    }
-    free(line);
-    if (file != NULL)
-        fclose(file);
-    fclose(out);
-    make_printable(r.text, size);
-    return r;
+    int count = 0;
+    for (; *text != '\0'; text++)
+        count += *text != '\n' && (text[1] == '\n' || text[1] == '\0');
+    return count;
 }
 
-// Leaves the first `head` and the last `tail` lines of `text`, which is owned.
-static char *shorten(char *text, int head, int tail)
+// Adds each line of the entry's text, with the best rank for the last one.
+static void add_last_lines(struct screen *s, struct screen_entry all)
 {
-    char *from = text;
-    for (int i = 0; i < head && *from != '\0'; i++)
-        from += strcspn(from, "\n") + (strchr(from, '\n') != NULL);
-    char *to = from + strlen(from);
-    for (int i = 0; i < tail && to > from; i++) {
-        char *end = memrchr(from, '\n', (size_t)(to - from) - 1);
-        to = end != NULL ? end + 1 : from;
+    int later = count_lines(all.text);
+    char *rest = all.text;
+    for (char *line = strtok_r(rest, "\n", &rest); line != NULL;
+         line = strtok_r(NULL, "\n", &rest)) {
+        struct screen_entry e = all;
+        e.rank = --later < LIST_LINES ? all.rank + 2 * later : SCREEN_NEVER;
+        e.text = xasprintf("%.*s%s", PRINTED_BYTES, line,
+                           strlen(line) > PRINTED_BYTES ? "..." : "");
+        screen_add(s, e);
     }
-    if (to == from)
-        return text;
-    char *shorter = xasprintf("%.*s...\n%s", (int)(from - text), text, to);
-    free(text);
-    return shorter;
+    free(all.text);
+}
+
+static void add_text(struct screen *s, int rank, const char *label, char *text)
+{
+    screen_add(
+        s, (struct screen_entry){.text = text, .label = label, .rank = rank});
 }
 
 static int is_log(const struct dirent *e)
@@ -156,33 +133,16 @@ static FILE *create_in(const char *folder, const char *name)
     return file;
 }
 
-// --- The reason: each function returns a section's text, owned --------------
+// --- What went wrong --------------------------------------------------------
 
-static char *verdict_of(const struct block *b)
+// The lines of the lab's code that the failure leads to; owned. `verdict`
+// stands above them.
+static char *code_of(const struct block *b, const char *verdict)
 {
-    const struct trial *t = b->trial;
-    // After a signal's name comes its usual cause; the lead has the real one.
-    bool is_explained =
-        t->behind && t->cause == CAUSE_CRASH && block_has_file(b, ".", "lead");
-    size_t size = strcspn(t->message, is_explained ? ":\n" : "\n");
-    bool is_cut = b->rows > 0 && size > VERDICT_BYTES;
-    char *text = xasprintf("%.*s%s%s%s%s", is_cut ? VERDICT_BYTES : (int)size,
-                           t->message, is_cut ? "..." : "",
-                           t->where != NULL ? "\nat " : "",
-                           t->where != NULL && t->behind ? "or after " : "",
-                           t->where != NULL ? t->where : "");
-    make_printable(text, strlen(text));
-    return text;
-}
-
-// The lines of the lab's code that the failure leads to.
-static char *code_of(const struct block *b)
-{
-    const struct trial *t = b->trial;
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
-    crash_print(out, 0, &t->stack, t->message, b->kept);
+    crash_print(out, 0, &b->trial->stack, verdict, b->kept);
     char *lead = read_kept(b, "lead");
     fputs(lead, out);
     free(lead);
@@ -190,37 +150,148 @@ static char *code_of(const struct block *b)
     return text;
 }
 
-// The message after its first line; on a terminal, only one paragraph of that.
-static char *details_of(const struct block *b)
+// The message's first line, and the place of the check; owned.
+static char *verdict_of(const struct block *b)
 {
-    const char *rest = strchrnul(b->trial->message, '\n');
-    rest += strspn(rest, "\n");
-    const char *end = b->rows > 0 ? strstr(rest, "\n\n") : NULL;
-    char *text = end != NULL ? xasprintf("%.*s", (int)(end - rest), rest)
-                             : xstrdup(rest);
-    make_printable(text, strlen(text));
-    return text;
+    const struct trial *t = b->trial;
+    int size = (int)strcspn(t->message, "\n");
+    const char *where = t->where != NULL ? t->where : "";
+    if (b->rows == 0 && t->where != NULL)
+        return xasprintf("%.*s\nat %s%s", size, t->message,
+                         t->behind ? "or after " : "", where);
+    if (b->rows > 0 && size > VERDICT_BYTES)
+        return xasprintf("%.*s...", VERDICT_BYTES, t->message);
+    if (t->where == NULL)
+        return xasprintf("%.*s", size, t->message);
+    return xasprintf("%.*s (%s%s)", size, t->message, t->behind ? "after " : "",
+                     basename(where));
 }
 
-// The test's output, in lines that are short and each an entry of the screen.
-// If all of it stands above the block, only a sanitizer's summary is repeated.
-static char *printed_of(const struct block *b)
+// A signal's message has only its usual cause, and the stack has the real one.
+static bool is_explained_by_code(const struct block *b)
 {
-    if (b->output == NULL)
-        return NULL;
-    char *all = read_end(b->output);
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    char *rest = all;
-    for (char *line = strtok_r(all, "\n", &rest); line != NULL;
+    static const char by_signal[] = "Received signal"; // Check's words
+    const struct trial *t = b->trial;
+    return strncmp(t->message, by_signal, strlen(by_signal)) == 0 &&
+           (t->stack.cause[0] != '\0' || block_has_file(b, ".", "lead"));
+}
+
+static void add_verdict(struct screen *s, const struct block *b)
+{
+    char *verdict = verdict_of(b);
+    bool is_replaced = b->rows > 0 && is_explained_by_code(b);
+    char *code = code_of(b, is_replaced ? "" : verdict);
+    add_text(s, is_replaced ? SCREEN_NEVER : SCREEN_ALWAYS, NULL, verdict);
+    char *rest = code;
+    for (char *line = strtok_r(rest, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest))
-        if (!b->follows_output || strncmp(line, "SUMMARY: ", 9) == 0)
-            fprintf(out, "%.*s%s\n", PRINTED_BYTES, line,
-                    strlen(line) > PRINTED_BYTES ? "..." : "");
-    fclose(out);
+        add_text(s, SCREEN_NEEDED, NULL, xstrdup(line));
+    free(code);
+}
+
+// The rank of one of `count` lines in the first paragraph of the details.
+static int rank_of_detail(const struct trial *t, int line, int count)
+{
+    if (line >= t->calls.first_line &&
+        line - t->calls.first_line < t->calls.count) {
+        int rank = t->calls.ranks[line - t->calls.first_line];
+        return rank + (rank <= NEEDED_CALLS ? SCREEN_NEEDED : SCREEN_CAUSE);
+    }
+    if (t->cause == CAUSE_WAIT) // they only say how the test has waited
+        return SCREEN_ROUTINE;
+    int later = line < HEAD_LINES ? 0 : count - line;
+    return later <= NEEDED_DETAILS - HEAD_LINES ? SCREEN_NEEDED + later / 2
+                                                : SCREEN_CAUSE + later;
+}
+
+// A terminal gets the first paragraph.
+static void add_details(struct screen *s, const struct block *b, char *details)
+{
+    char *end = strstr(details, "\n\n");
+    if (end == NULL || b->trial->calls.count > 0)
+        end = strchr(details, '\0');
+    char *notes = xstrdup(end);
+    *end = '\0';
+    int count = count_lines(details);
+    strsep(&details, "\n"); // the end of the verdict's line
+    for (int line = 0; details != NULL; line++)
+        screen_add(s, (struct screen_entry){
+                          .text = xstrdup(strsep(&details, "\n")),
+                          .rank = rank_of_detail(b->trial, line, count),
+                          .list = DETAILS});
+    add_text(s, SCREEN_WHOLE, NULL, notes);
+}
+
+// --- The story --------------------------------------------------------------
+
+// `trace` writes the story (trace/account.h), where that program exists.
+static void add_story(struct screen *s, const struct block *b)
+{
+    char *path = xasprintf("%s/story", b->folder);
+    FILE *file = fopen(path, "re");
+    free(path);
+    if (file == NULL) {
+        add_last_lines(
+            s, (struct screen_entry){.text = read_kept(b, "log/harness"),
+                                     .rank = SCREEN_CAUSE,
+                                     .list = STORY});
+        return;
+    }
+    char *line = NULL;
+    size_t room = 0;
+    while (getline(&line, &room, file) > 0) {
+        char *at = line;
+        struct screen_entry e = {.rank = (int)strtol(at, &at, 10)};
+        e.list = (int)strtol(at, &at, 10);
+        e.text = xstrdup(at + (*at == ' '));
+        screen_add(s, e);
+    }
+    free(line);
+    fclose(file);
+}
+
+// Does the line "s1 s2: STATE" begin with a node that the check has asked?
+static bool is_in_focus(const struct focus *focus, const char *line)
+{
+    char *names = xasprintf("%.*s", (int)strcspn(line, ":"), line);
+    bool found = false;
+    for (char *rest = names; rest != NULL && !found;)
+        found = focus_find(focus, FOCUS_NODE, strsep(&rest, " ")) != NULL;
+    free(names);
+    return found;
+}
+
+// After a wait, the nodes' states are what has happened instead.
+static void add_states(struct screen *s, const struct block *b, char *states)
+{
+    struct focus focus;
+    focus_load(&focus, b->folder);
+    bool has_waited = b->trial->cause == CAUSE_WAIT;
+    int first = has_waited ? SCREEN_NEEDED : SCREEN_CAUSE;
+    int others =
+        has_waited ? SCREEN_CAUSE + count_lines(states) : SCREEN_ROUTINE;
+    for (char *line = strtok_r(states, "\n", &states); line != NULL;
+         line = strtok_r(NULL, "\n", &states)) {
+        bool is_asked = is_in_focus(&focus, line);
+        add_text(s, is_asked ? first : others, NULL,
+                 xasprintf(" at end %s", line));
+        others -= has_waited; // labs describe their helper services first
+        if (is_asked)
+            first = others;
+    }
+}
+
+// Below its heading, the file begins with the thread that others wait for.
+static void add_threads(struct screen *s, const struct block *b)
+{
+    char *all = read_kept(b, "log/waits");
+    char *rest = all;
+    for (int i = 0; i < LIST_LINES && rest != NULL; i++) {
+        bool is_first = i == 1 && !block_has_file(b, ".", "lead");
+        add_text(s, is_first ? SCREEN_CAUSE + 3 : SCREEN_WHOLE, NULL,
+                 xstrdup(strsep(&rest, "\n")));
+    }
     free(all);
-    return text;
 }
 
 // What a node has said of a lock that nobody gives back (mutex.h): the reason
@@ -267,15 +338,6 @@ static char *locks_of(const struct block *b)
     return text;
 }
 
-// `trace` writes the story from its first fault on, where that program exists.
-static struct ranked story_of(const struct block *b)
-{
-    if (block_has_file(b, ".", "story"))
-        return read_ranked(b, "story");
-    return (struct ranked){
-        .text = shorten(read_kept(b, "log/harness"), 1, STORY_LINES - 1)};
-}
-
 // --- The rule ---------------------------------------------------------------
 
 // A crash, or a failure of the harness, says nothing about any rule.
@@ -294,34 +356,47 @@ static const char *rule_of(const struct block *b)
 // Otherwise the test's claim, which that check need not be about; or NULL.
 static const char *aim_of(const struct block *b)
 {
+    // A service that makes no progress has not exceeded a limit on its costs.
+    if (b->test->kind == GRADED_LIMIT && b->trial->cause == CAUSE_WAIT)
+        return NULL;
     return has_failed_check(b) && rule_of(b) == NULL ? b->test->claim : NULL;
 }
 
-static char *copy_of(const char *text)
+// Keeps the section's text for the page. Returns its "PATH:LINE" (owned), or
+// NULL.
+static char *keep_section(const struct block *b, const char *section)
 {
-    return text != NULL ? xstrdup(text) : NULL;
-}
-
-// Returns the section of the rule or the aim and where it is, and keeps its
-// text for the page.
-static char *section_of(const struct block *b)
-{
-    const char *section =
-        rule_of(b) != NULL ? b->trial->rule.section : b->test->section;
-    if ((rule_of(b) == NULL && aim_of(b) == NULL) || section == NULL)
-        return NULL;
     char *rule = rule_read(b->program, b->test->part, section);
     if (rule == NULL)
-        return isdigit((unsigned char)section[0]) ? xstrdup(section) : NULL;
+        return NULL;
     FILE *file = b->kept ? create_in(b->folder, "rule") : NULL;
     if (file != NULL) {
         fputs(rule, file);
         fclose(file);
     }
-    char *text =
-        xasprintf("%s, at %.*s", section, (int)strcspn(rule, "\n"), rule);
-    free(rule);
-    return text;
+    rule[strcspn(rule, "\n")] = '\0';
+    return rule;
+}
+
+static void add_rule(struct screen *s, const struct block *b)
+{
+    bool is_rule = rule_of(b) != NULL;
+    const char *label = is_rule ? "rule" : "aim";
+    const char *text = is_rule ? rule_of(b) : aim_of(b);
+    const char *section = is_rule ? b->trial->rule.section : b->test->section;
+    if (text == NULL)
+        return;
+    if (section == NULL || !isdigit((unsigned char)section[0])) {
+        add_text(s, SCREEN_ALWAYS, label, xstrdup(text));
+    } else if (!is_rule && b->rows > 0 && strstr(text, ". ") != NULL) {
+        // Most of a claim of several sentences is about the other checks.
+        add_text(s, SCREEN_ALWAYS, label, xasprintf("see section %s", section));
+        add_text(s, SCREEN_CAUSE + LIST_LINES, "", xstrdup(text));
+    } else {
+        add_text(s, SCREEN_ALWAYS, label,
+                 xasprintf("%s (section %s)", text, section));
+    }
+    add_text(s, SCREEN_WHOLE, "", keep_section(b, section));
 }
 
 static char *cost_of(const struct block *b)
@@ -381,13 +456,13 @@ static void put_debugger(FILE *out, const struct block *b, bool is_saved,
 {
     if (is_saved) {
         char *replay = again_replay(b);
-        put_command(out, b, SCREEN_INDENT, "in gdb",
+        put_command(out, b, SCREEN_INDENT, "gdb",
                     xasprintf("%s GDB=1", replay));
         free(replay);
     } else if (is_search) {
-        put_command(out, b, SCREEN_INDENT, "to replay", again_search(b));
+        put_command(out, b, SCREEN_INDENT, "search", again_search(b));
     } else {
-        put_command(out, b, SCREEN_INDENT, "in gdb", again_gdb(b));
+        put_command(out, b, SCREEN_INDENT, "gdb", again_gdb(b));
     }
 }
 
@@ -400,90 +475,66 @@ static char *commands_of(const struct block *b)
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
-    if (b->kept && b->rows == 0)
-        put_logs(out, b);
-    if (b->rows == 0)
-        put_labeled(out, "seed", xasprintf("%" PRIu64, b->seed));
-    put_command(out, b, SCREEN_INDENT, "again",
-                is_saved ? again_replay(b) : again_test(b));
-    if (is_saved && !is_search)
-        put_command(out, b, SCREEN_INDENT, "whole run", again_test(b));
     if (b->kept && block_has_file(b, ".", "page.html"))
         put_labeled(out, "page", xasprintf("%s/page.html", b->folder));
-    // A terminal has room for one tool: gdb for a crash, else the trace.
-    bool has_trace = b->kept && block_has_file(b, "cnt", "") &&
-                     (b->rows == 0 || b->trial->cause != CAUSE_CRASH);
-    if (has_trace)
-        put_command(out, b, SCREEN_INDENT, "trace", again_trace(b));
-    if (!has_trace || b->rows == 0)
+    put_command(out, b, SCREEN_INDENT, "again",
+                is_saved ? again_replay(b) : again_test(b));
+    if (b->rows == 0) {
+        if (is_saved && !is_search)
+            put_command(out, b, SCREEN_INDENT, "whole", again_test(b));
+        if (b->kept && block_has_file(b, "cnt", ""))
+            put_command(out, b, SCREEN_INDENT, "trace", again_trace(b));
         put_debugger(out, b, is_saved, is_search);
+        put_labeled(out, "seed", xasprintf("%" PRIu64, b->seed));
+        if (b->kept)
+            put_logs(out, b);
+    }
     fclose(out);
     return text;
 }
 
 // --- All of it --------------------------------------------------------------
 
-// They have the end of a node's log, or the operations that contradict each
-// other, or else only the nodes' states.
-static int weight_of_details(const struct trial *t)
+static void add_explanation(struct screen *s, const struct block *b)
 {
-    if (t->cause == CAUSE_CRASH)
-        return 12;
-    return t->wrong_answer ? 8 : 4;
+    char *details = xstrdup(strchrnul(b->trial->message, '\n'));
+    char *states = strstr(details, BLOCK_STATES);
+    if (states != NULL)
+        *states = '\0';
+    add_verdict(s, b);
+    add_details(s, b, details);
+    add_text(s, SCREEN_NEEDED, "locks", locks_of(b));
+    add_story(s, b);
+    if (states != NULL)
+        add_states(s, b, states + strlen(BLOCK_STATES));
+    add_text(s, SCREEN_WHOLE, NULL, read_kept(b, "waits"));
+    add_threads(s, b);
+    if (b->output != NULL && !b->follows_output)
+        add_last_lines(s, (struct screen_entry){.text = read_end(b->output),
+                                                .label = "output",
+                                                .rank = SCREEN_CAUSE,
+                                                .list = PRINTED});
+    add_rule(s, b);
+    free(details);
 }
 
 void block_print(FILE *out, const struct block *b)
 {
-    bool has_waits = block_has_file(b, ".", "waits");
-    struct ranked calls = read_ranked(b, "calls");
-    struct ranked story = story_of(b);
-    struct screen_section sections[] = {
-        {.text = verdict_of(b), .is_prose = true},
-        {.text = details_of(b),
-         .weight = weight_of_details(b->trial),
-         .is_attached = true},
-        {.text = code_of(b), .weight = 12, .has_heading = true},
-        {.label = "locks", .text = locks_of(b), .weight = 4, .is_prose = true},
-        {.text = read_kept(b, "waits"), .weight = 8},
-        {.text = calls.text,
-         .ranks = calls.ranks,
-         .has_heading = true,
-         .hides_gaps = true,
-         .weight = has_waits ? 5 : 12,
-         .is_attached = has_waits},
-        {.text = shorten(read_kept(b, "log/waits"), THREAD_LINES, 0),
-         .weight = 3},
-        {.label = "printed",
-         .text = printed_of(b),
-         .is_by_line = true,
-         .weight = 2,
-         .keeps_end = true},
-        {.label = "must hold", .text = copy_of(rule_of(b)), .is_prose = true},
-        {.label = "test's aim", .text = copy_of(aim_of(b)), .is_prose = true},
-        {.label = "section", .text = section_of(b), .is_attached = true},
-        {.label = "cost", .text = cost_of(b), .is_attached = true},
-        {.label = "test steps",
-         .text = story.text,
-         .ranks = story.ranks,
-         .entries_max = story.ranks != NULL ? STORY_LINES : 0,
-         .weight = 3,
-         .keeps_end = true,
-         .is_attached = b->rows > 0},
-        {.text = commands_of(b),
-         .is_literal = true,
-         .is_attached = b->rows > 0},
-    };
-    size_t count = sizeof sections / sizeof *sections;
-    struct screen screen = {.columns = b->rows > 0 ? b->columns : WIDE_COLUMNS,
-                            .rows = b->rows > 0 ? b->rows - 1 : 0};
-    if (!screen_print(out, screen, sections, count))
-        fprintf(out, "%*s%-*sV=1 prints all of this failure", SCREEN_INDENT, "",
-                SCREEN_LABEL_COLUMNS, "more");
-    fputc('\n', out);
-    for (size_t i = 0; i < count; i++)
-        free(sections[i].text);
-    free(calls.ranks);
-    free(story.ranks);
+    struct screen s = {.columns = b->rows > 0 ? b->columns : WIDE_COLUMNS,
+                       .rows = b->rows};
+    // After a failed check, the test's own leaks must not hide the verdict.
+    const char *output = b->trial->exit_status != 0 ? b->output : NULL;
+    char *report = tool_report_find(b->folder, output, b->kept);
+    bool says_all = report != NULL && b->rows > 0;
+    add_text(&s, SCREEN_ALWAYS, NULL, report);
+    if (!says_all)
+        add_explanation(&s, b);
+    add_text(&s, SCREEN_ALWAYS, "cost", cost_of(b));
+    screen_add(
+        &s, (struct screen_entry){.text = commands_of(b), .is_literal = true});
+    screen_print(out, &s);
+    if (b->rows == 0)
+        fputc('\n', out);
 }
 
 void block_print_again(FILE *out, const struct block *b)

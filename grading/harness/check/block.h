@@ -13,6 +13,9 @@
 void line_print(FILE *out, const char *head, int columns, const char *word,
                 double seconds);
 
+// In a failure's message, this comes before the lines "NAMES: STATE".
+#define BLOCK_STATES "\n\nthe nodes at the end:"
+
 struct block {
     const char *suite; // NULL: its name is not needed to find the test
     const struct graded_test *test;
@@ -24,15 +27,15 @@ struct block {
     // For run-tests, which is not linked with a lab and runs several variants:
     bool is_open;        // the test's program is built in the open form
     const char *command; // repeats it; NULL: UNIT_COMMAND
-    // For a terminal: the block fits into so many rows. 0: it is printed whole.
+    // For a terminal: the rows of screen.h. 0: the block is printed whole.
     int rows;
     int columns;
     const char *output;  // a file with what the test has printed, or NULL
     bool follows_output; // all of that stands above the block
 };
 
-// Where, why, the calls that tell most, the rule if the failed check declares
-// one, what was done to the cluster, and the commands to type next (again.h).
+// What went wrong, the story that led there, the rule of the failed check or
+// else the aim of the test, the cost, and what to type next (again.h).
 void block_print(FILE *out, const struct block *b);
 
 // Writes the block to the folder's file `failure`, after the test's title. For

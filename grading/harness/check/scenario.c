@@ -1,5 +1,6 @@
 #include "grading/harness/check/scenario.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -8,13 +9,14 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
-#include "common/runtime/words.h"
 
 enum {
-    SHOWN_LINES = 12,
-    OBSERVED_LINES = 18, // such a failure has no stack to show
     STATES_MAX = 64,
-    COLUMNS = 74,
+    // A call's cost is the number of different calls after it, changed by:
+    LAST_CALLS = 2, // so many come first anyway
+    CHANGE_GAIN = 5,
+    NAMED_GAIN = 5,
+    REPEAT_COST = SCENARIO_CALLS,
     TEXT_MAX = SCENARIO_TEXT - 1, // the test's process may have erased a NUL
 };
 
@@ -257,53 +259,117 @@ static char *call_text(const struct scenario_call *call)
                      TEXT_MAX, call->effects, times);
 }
 
-// One call as indented lines, each after a newline. Owned.
-static char *call_lines(const struct scenario_call *call)
+struct candidate {
+    char *text; // owned
+    int cost;
+    int rank; // 0: it is not listed
+};
+
+static bool has_word(const char *text, const char *word, size_t size)
 {
-    char *lines = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&lines, &size);
-    char *text = call_text(call);
-    fputs("\n  ", out);
-    words_wrap(out, text, COLUMNS - 2);
-    free(text);
-    fclose(out);
-    if (lines[size - 1] == '\n')
-        lines[size - 1] = '\0';
-    return lines;
+    for (const char *at = text; *at != '\0'; at++)
+        if (strncmp(at, word, size) == 0 && !isalnum((unsigned char)at[size]) &&
+            (at == text || !isalnum((unsigned char)at[-1])))
+            return true;
+    return false;
 }
 
-static size_t count_lines(const char *text)
+// Does `text` name a state that the call has changed? Each effect begins with
+// its name.
+static bool names_effect(const char *text, const struct scenario_call *call)
 {
-    size_t count = 0;
-    for (; *text != '\0'; text++)
-        count += *text == '\n';
-    return count;
-}
-
-char *scenario_explain(const struct scenario *s, char *message)
-{
-    if (s->count == 0)
-        return message;
-    char *list = xstrdup("");
-    unsigned first = s->count;
-    while (first > 0) { // ends: each call takes a line
-        char *lines = call_lines(&s->calls[(first - 1) % SCENARIO_CALLS]);
-        bool fits = count_lines(lines) + count_lines(list) <=
-                    (s->observes ? OBSERVED_LINES : SHOWN_LINES);
-        char *longer = xasprintf("%s%s", fits ? lines : "", list);
-        free(lines);
-        free(list);
-        list = longer;
-        if (!fits)
-            break;
-        first--;
+    char *effects = xasprintf("%.*s", TEXT_MAX, call->effects);
+    bool found = false;
+    for (char *rest = effects; rest != NULL && !found;) {
+        const char *name = strsep(&rest, ",");
+        name += strspn(name, " ");
+        found = name[0] != '\0' && has_word(text, name, strcspn(name, " "));
     }
-    bool has_title = s->title[0] != '\0';
-    char *all = xasprintf(
-        "%s\nthe %s%s%.*s%s:%s", message, first > 0 ? "last calls" : "calls",
-        has_title ? " (" : "", TEXT_MAX, s->title, has_title ? ")" : "", list);
-    free(list);
+    free(effects);
+    return found;
+}
+
+static bool is_repeated_later(const struct candidate *all, int i, int count)
+{
+    for (int later = i + 1; later < count; later++)
+        if (strcmp(all[i].text, all[later].text) == 0)
+            return true;
+    return false;
+}
+
+// Fills `all` with the last `count` calls.
+static void weigh_calls(const struct scenario *s, const char *message,
+                        struct candidate *all, int count)
+{
+    int later = 0;
+    for (int i = count; i-- > 0;) {
+        const struct scenario_call *call =
+            &s->calls[(s->count - (unsigned)(count - i)) % SCENARIO_CALLS];
+        struct candidate *c = &all[i];
+        *c = (struct candidate){.text = call_text(call), .cost = later};
+        bool changes = call->effects[0] != '\0';
+        if (later < LAST_CALLS)
+            c->cost -= CHANGE_GAIN + NAMED_GAIN;
+        else if (!changes && is_repeated_later(all, i, count))
+            c->cost += REPEAT_COST;
+        else if (names_effect(message, call) ||
+                 names_effect(all[count - 1].text, call))
+            c->cost -= CHANGE_GAIN + NAMED_GAIN;
+        else if (changes)
+            c->cost -= CHANGE_GAIN;
+        later += c->cost < REPEAT_COST;
+    }
+}
+
+// An indented call is a part of the call above it, which is listed with it.
+static void rank_calls(struct candidate *all, int count)
+{
+    int rank = 0;
+    while (rank < count && rank < SCENARIO_LISTED) {
+        int best = 0;
+        for (int i = 0; i < count; i++)
+            if (all[best].rank != 0 ||
+                (all[i].rank == 0 && all[i].cost <= all[best].cost))
+                best = i;
+        int whole = best;
+        while (whole > 0 && all[whole].text[0] == ' ')
+            whole--;
+        if (whole != best && all[whole].rank == 0)
+            all[whole].rank = ++rank;
+        if (rank < SCENARIO_LISTED)
+            all[best].rank = ++rank;
+    }
+}
+
+char *scenario_explain(const struct scenario *s, char *message,
+                       struct scenario_list *list)
+{
+    int count = s->count < SCENARIO_CALLS ? (int)s->count : SCENARIO_CALLS;
+    if (count == 0)
+        return message;
+    struct candidate all[SCENARIO_CALLS];
+    weigh_calls(s, message, all, count);
+    rank_calls(all, count);
+    *list = (struct scenario_list){.count = 1};
+    for (const char *at = message; *at != '\0'; at++)
+        list->first_line += *at == '\n';
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    fprintf(out, "%s\nthe calls", message);
+    if (s->title[0] != '\0')
+        fprintf(out, " (%.*s)", TEXT_MAX, s->title);
+    fputc(':', out);
+    bool follows_gap = s->count > SCENARIO_CALLS;
+    for (int i = 0; i < count; i++) {
+        if (all[i].rank != 0) {
+            fprintf(out, "\n%s%s", follows_gap ? "... " : "  ", all[i].text);
+            list->ranks[list->count++] = all[i].rank;
+        }
+        follows_gap = all[i].rank == 0;
+        free(all[i].text);
+    }
+    fclose(out);
     free(message);
-    return all;
+    return text;
 }

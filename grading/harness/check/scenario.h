@@ -1,7 +1,7 @@
-// scenario.h - the last calls of a unit test's scenario, for its failure.
+// scenario.h - the calls of a unit test's scenario, for its failure.
 //
 // A value is often wrong because of an earlier call. So a test's helpers note
-// their calls of the code under test, and a failure lists the last ones:
+// their calls of the code under test, and a failure lists some of them:
 //
 //     unit_call("job_tick(at %d ms)", ms);
 //     return unit_truth(job_tick(job, now_ms));
@@ -55,7 +55,8 @@ unsigned unit_calls(void);
 // --- For the code that runs tests ------------------------------------------
 
 enum {
-    SCENARIO_CALLS = 32, // that are kept
+    SCENARIO_CALLS = 256, // that are kept
+    SCENARIO_LISTED = 20,
     SCENARIO_TEXT = 160,
 };
 
@@ -75,8 +76,17 @@ struct scenario {
 // Called in the test's process. From now on, notes go to `shared`.
 void scenario_watch(struct scenario *shared);
 
-// Returns `message`, followed by as many of the last calls as fit in half a
-// screen. Takes ownership of `message`; the result is owned.
-char *scenario_explain(const struct scenario *s, char *message);
+// Where a message lists calls, and which of its lines tell most.
+struct scenario_list {
+    int first_line; // the heading; 0 is the message's second line
+    int count;
+    int ranks[1 + SCENARIO_LISTED]; // 0 for the heading, then from 1
+};
+
+// Returns `message`, followed by the last call and those closest to the cause:
+// calls that changed state or that the message names, and recent ones. Takes
+// ownership of `message`; the result is owned.
+char *scenario_explain(const struct scenario *s, char *message,
+                       struct scenario_list *list);
 
 #endif

@@ -1,41 +1,39 @@
 #include "grading/harness/check/screen.h"
 
-#include <assert.h>
-#include <limits.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/runtime/alloc.h"
 
 enum {
-    HANGING = 4, // further indentation of what belongs to the line above
+    HANGING = 8, // the indentation of a line's further rows
     ROOM_MIN = 20,
-    PROSE_COLUMNS = 78,
+    NUMBER_BYTES = 5,
 };
 
-struct entry {
-    const char *text; // borrowed from the section
-    size_t size;      // with the last newline, if there is one
-    int rows;
-    bool is_shown;
-};
-
-// A section, and which of its entries are shown.
-struct layout {
-    const struct screen_section *section;
-    struct entry *entries; // owned
-    size_t count;
-    size_t shown;
-    int rows;     // of those that are shown
-    bool is_full; // its next entry does not fit
-};
-
-static int margin_of(const struct screen_section *section)
+void screen_add(struct screen *s, struct screen_entry entry)
 {
-    return SCREEN_INDENT + (section->label != NULL ? SCREEN_LABEL_COLUMNS : 0);
+    if (entry.text == NULL || entry.text[0] == '\0') {
+        free(entry.text);
+        return;
+    }
+    // Code under test may print anything, also what would control the terminal.
+    for (char *at = entry.text; *at != '\0'; at++)
+        if (iscntrl((unsigned char)*at) && *at != '\n')
+            *at = *at == '\t' || *at == '\r' ? ' ' : '?';
+    s->entries = xrealloc(s->entries, (s->count + 1) * sizeof *s->entries);
+    s->entries[s->count++] = entry;
 }
 
 // --- Wrapping ---------------------------------------------------------------
+
+// Such a word stays with the one before it, as in "term 5".
+static bool is_short_number(const char *word)
+{
+    return isdigit((unsigned char)word[0]) &&
+           strcspn(word, " \n") <= NUMBER_BYTES;
+}
 
 // Returns how many bytes of a line go into a row: whole words, at least one.
 static size_t take_words(const char *line, size_t size, size_t room)
@@ -44,229 +42,116 @@ static size_t take_words(const char *line, size_t size, size_t room)
         return size;
     size_t start = strspn(line, " ");
     for (size_t end = room; end > start; end--)
+        if (line[end] == ' ' && !is_short_number(line + end + 1))
+            return end;
+    for (size_t end = room; end > start; end--) // the row has only numbers
         if (line[end] == ' ')
             return end;
     const char *blank = memchr(line + start, ' ', size - start);
     return blank != NULL ? (size_t)(blank - line) : size;
 }
 
-// Prints a line after `label` (NULL: after blanks), or only measures it if
-// `out` is NULL. Returns the rows that a terminal needs for it.
-static int put_line(FILE *out, int columns, const struct screen_section *s,
-                    const char *label, const char *line, size_t size)
+// These functions print, or only measure if `out` is NULL. They return the rows
+// that a terminal needs.
+
+static int put_line(FILE *out, int columns, const struct screen_entry *e,
+                    const char *label, const char *line)
 {
-    int margin = margin_of(s);
-    size_t own = strspn(line, " ");
-    int hanging = s->is_prose || own >= size ? 0 : (int)own + 2;
-    int width =
-        s->is_prose && columns > PROSE_COLUMNS ? PROSE_COLUMNS : columns;
+    size_t size = strcspn(line, "\n");
+    int margin = SCREEN_INDENT + (e->label != NULL ? SCREEN_LABEL_COLUMNS : 0);
+    int hanging = e->label != NULL || e->rank == SCREEN_ALWAYS ? 0 : HANGING;
     int rows = 0;
-    for (int indent = margin; rows == 0 || size > 0;
-         indent = margin + hanging) {
-        int room = width - indent > ROOM_MIN ? width - indent : ROOM_MIN;
+    for (int indent = margin; size > 0; indent = margin + hanging) {
+        int room = columns - indent > ROOM_MIN ? columns - indent : ROOM_MIN;
         size_t taken =
-            s->is_literal ? size : take_words(line, size, (size_t)room);
-        if (out != NULL && taken > 0)
-            fprintf(out, "%*s%-*s%.*s", SCREEN_INDENT, "",
+            e->is_literal ? size : take_words(line, size, (size_t)room);
+        if (out != NULL)
+            fprintf(out, "%*s%-*s%.*s\n", SCREEN_INDENT, "",
                     indent - SCREEN_INDENT,
                     rows == 0 && label != NULL ? label : "", (int)taken, line);
-        if (out != NULL)
-            fputc('\n', out);
         rows += 1 + (indent + (int)taken - 1) / columns;
-        while (taken < size && line[taken] == ' ')
-            taken++;
+        taken += strspn(line + taken, " ");
         line += taken;
         size -= taken;
     }
     return rows;
 }
 
-static int put_entry(FILE *out, int columns, const struct screen_section *s,
-                     const char *label, const struct entry *e)
+static bool follows_gap(const struct screen *s, const struct screen_entry *e)
+{
+    for (size_t i = (size_t)(e - s->entries); e->list != 0 && i-- > 0;)
+        if (s->entries[i].list == e->list)
+            return !s->entries[i].is_shown;
+    return false;
+}
+
+static int put_entry(FILE *out, const struct screen *s,
+                     const struct screen_entry *e)
+{
+    char *text = follows_gap(s, e)
+                     ? xasprintf("... %s", e->text + strspn(e->text, ". "))
+                     : xstrdup(e->text);
+    int rows = 0;
+    for (char *rest = text; rest != NULL;)
+        rows += put_line(out, s->columns, e, rows == 0 ? e->label : NULL,
+                         strsep(&rest, "\n"));
+    free(text);
+    return rows;
+}
+
+static int put_shown(FILE *out, const struct screen *s)
 {
     int rows = 0;
-    for (const char *line = e->text; line < e->text + e->size;) {
-        size_t size = strcspn(line, "\n");
-        rows += put_line(out, columns, s, rows == 0 ? label : NULL, line, size);
-        line += size + 1;
-    }
+    for (size_t i = 0; i < s->count; i++)
+        if (s->entries[i].is_shown)
+            rows += put_entry(out, s, &s->entries[i]);
     return rows;
 }
 
-// --- Entries ----------------------------------------------------------------
+// --- Choosing ---------------------------------------------------------------
 
-static const char *next_line(const char *line)
+// The best entry that is not shown and has a rank below `limit`, or NULL.
+static struct screen_entry *find_next(const struct screen *s, int limit)
 {
-    const char *end = strchrnul(line, '\n');
-    return end + (*end != '\0');
-}
-
-static const char *end_of_entry(const char *line)
-{
-    const char *next = next_line(line);
-    if (*next != '\0' && next - line > 1 && next[-2] == ':')
-        return end_of_entry(next);
-    size_t indent = strspn(line, " ");
-    while (*next != '\0' && strspn(next, " ") >= indent + HANGING)
-        next = next_line(next);
-    return next;
-}
-
-static void layout_init(struct layout *l, const struct screen_section *section,
-                        int columns)
-{
-    *l = (struct layout){.section = section};
-    const char *at = section->text != NULL ? section->text : "";
-    at += strspn(at, "\n");
-    while (at[strspn(at, "\n")] != '\0') {
-        l->entries = xrealloc(l->entries, (l->count + 1) * sizeof *l->entries);
-        struct entry *e = &l->entries[l->count++];
-        bool is_line = section->is_by_line || section->ranks != NULL;
-        const char *end = is_line ? next_line(at) : end_of_entry(at);
-        *e = (struct entry){.text = at, .size = (size_t)(end - at)};
-        e->rows = put_entry(NULL, columns, section, NULL, e);
-        at += e->size;
+    struct screen_entry *best = NULL;
+    for (size_t i = 0; i < s->count; i++) {
+        struct screen_entry *e = &s->entries[i];
+        if (!e->is_shown && e->rank < (best != NULL ? best->rank : limit))
+            best = e;
     }
-}
-
-static bool can_grow(const struct layout *l)
-{
-    size_t max = l->section->entries_max;
-    return l->shown < l->count && (max == 0 || l->shown < max);
-}
-
-static struct entry *next_entry(const struct layout *l)
-{
-    const int *ranks = l->section->ranks;
-    if (ranks == NULL) {
-        bool from_end = l->section->keeps_end && l->shown > 0;
-        return &l->entries[from_end ? l->count - l->shown : l->shown];
-    }
-    size_t best = 0;
-    for (size_t i = 0; i < l->count; i++)
-        if (l->entries[best].is_shown ||
-            (!l->entries[i].is_shown && ranks[i] < ranks[best]))
-            best = i;
-    return &l->entries[best];
-}
-
-// Does "..." stand for entry `i`, and those that are missing after it?
-static bool begins_gap(const struct layout *l, size_t i)
-{
-    return i > 0 && !l->entries[i].is_shown && l->entries[i - 1].is_shown &&
-           !l->section->hides_gaps;
-}
-
-static int rows_of(const struct layout *l)
-{
-    int rows = l->shown > 0 && !l->section->is_attached;
-    for (size_t i = 0; i < l->count; i++)
-        rows += l->entries[i].is_shown ? l->entries[i].rows : begins_gap(l, i);
-    return rows;
-}
-
-static struct entry *show_next(struct layout *l)
-{
-    struct entry *next = next_entry(l);
-    next->is_shown = true;
-    l->shown++;
-    return next;
-}
-
-// Shows the next entry if it fits, with the empty line and "...", into *left
-// rows, and takes those.
-static bool grow(struct layout *l, int *left)
-{
-    size_t shown = l->shown;
-    struct entry *first = show_next(l);
-    bool is_heading = shown == 0 && l->section->has_heading && can_grow(l);
-    struct entry *last = is_heading ? show_next(l) : first;
-    int rows = rows_of(l);
-    if (rows - l->rows > *left) {
-        first->is_shown = last->is_shown = false;
-        l->shown = shown;
-        return false;
-    }
-    *left -= rows - l->rows;
-    l->rows = rows;
-    return true;
-}
-
-// The rank of the entry that grow would show last; 0 without ranks.
-static int next_rank(const struct layout *l)
-{
-    const int *ranks = l->section->ranks;
-    if (ranks == NULL)
-        return 0;
-    if (l->shown > 0 || !l->section->has_heading)
-        return ranks[next_entry(l) - l->entries];
-    int best = INT_MAX;
-    for (size_t i = 1; i < l->count; i++)
-        best = ranks[i] < best ? ranks[i] : best;
     return best;
 }
 
-// The section that has the fewest rows for its weight; NULL: none can grow by
-// an entry of at most this rank.
-static struct layout *find_poorest(struct layout *all, size_t count, int rank)
+static bool fits(const struct screen *s, int rank)
 {
-    struct layout *poorest = NULL;
-    for (struct layout *l = all; l < all + count; l++) {
-        if (!can_grow(l) || l->is_full || next_rank(l) > rank)
+    int extra = rank < SCREEN_CAUSE ? SCREEN_EXTRA_ROWS : 0;
+    return s->rows == 0 || rank < SCREEN_NEEDED ||
+           put_shown(NULL, s) <= s->rows + extra;
+}
+
+// Leaves out an entry, and the rest of its list.
+static void give_up(const struct screen *s, struct screen_entry *e)
+{
+    e->is_shown = false;
+    for (struct screen_entry *o = s->entries; o < s->entries + s->count; o++)
+        if (o == e || (e->list != 0 && o->list == e->list && !o->is_shown))
+            o->rank = SCREEN_NEVER;
+}
+
+void screen_print(FILE *out, struct screen *s)
+{
+    int limit = s->rows > 0 ? SCREEN_WHOLE : SCREEN_NEVER;
+    // Ends: each round shows an entry, or gives it up.
+    for (struct screen_entry *e = find_next(s, limit); e != NULL;
+         e = find_next(s, limit)) {
+        e->is_shown = true;
+        if (fits(s, e->rank))
             continue;
-        if (poorest == NULL || (l->rows + 1) * poorest->section->weight <
-                                   (poorest->rows + 1) * l->section->weight)
-            poorest = l;
+        limit = (e->rank / SCREEN_TIER + 1) * SCREEN_TIER;
+        give_up(s, e);
     }
-    return poorest;
-}
-
-static void share_rows(struct layout *all, size_t count, int rows)
-{
-    int unlimited = INT_MAX;
-    for (struct layout *l = all; l < all + count; l++)
-        while ((rows == 0 || l->section->weight == 0) && can_grow(l))
-            grow(l, &unlimited);
-    int left = rows - (INT_MAX - unlimited);
-    static const int ranks[] = {SCREEN_SPARE_RANK - 1, INT_MAX};
-    for (size_t i = 0; i < sizeof ranks / sizeof *ranks; i++)
-        // Ends: each round shows an entry, or marks a section as full.
-        for (struct layout *l = find_poorest(all, count, ranks[i]); l != NULL;
-             l = find_poorest(all, count, ranks[i]))
-            l->is_full = !grow(l, &left);
-}
-
-static void put_section(FILE *out, int columns, const struct layout *l)
-{
-    const struct screen_section *s = l->section;
-    if (l->shown == 0)
-        return;
-    if (!s->is_attached)
-        fputc('\n', out);
-    const char *label = s->label;
-    for (size_t i = 0; i < l->count; i++) {
-        if (l->entries[i].is_shown) {
-            put_entry(out, columns, s, label, &l->entries[i]);
-            label = NULL;
-        } else if (begins_gap(l, i)) {
-            fprintf(out, "%*s...\n", margin_of(s), "");
-        }
-    }
-}
-
-bool screen_print(FILE *out, struct screen screen,
-                  const struct screen_section *sections, size_t count)
-{
-    assert(count <= SCREEN_SECTIONS_MAX);
-    struct layout all[SCREEN_SECTIONS_MAX];
-    for (size_t i = 0; i < count; i++)
-        layout_init(&all[i], &sections[i], screen.columns);
-    share_rows(all, count, screen.rows);
-    bool is_whole = true;
-    for (size_t i = 0; i < count; i++) {
-        put_section(out, screen.columns, &all[i]);
-        is_whole = is_whole && !can_grow(&all[i]);
-        free(all[i].entries);
-    }
-    return is_whole;
+    put_shown(out, s);
+    for (size_t i = 0; i < s->count; i++)
+        free(s->entries[i].text);
+    free(s->entries);
 }

@@ -1,13 +1,8 @@
-// screen.h - prints the sections of a failure, within so many rows.
+// screen.h - prints the entries of a failure that fit into a terminal.
 //
-// A section consists of entries, which are never split: a line, and the lines
-// below it that are indented by four or more further columns. A line that ends
-// in a colon stays with the next entry. If not all entries fit, the sections
-// share the rows by weight, and "..." stands where entries are missing.
-//
-// A section is shortened from its end, unless it has ranks. Then each line is
-// an entry, and those with the lowest numbers are shown, in the order of the
-// text.
+// Each entry has a rank. Those with the lowest numbers are shown, in the order
+// in which they were added. Once an entry does not fit, none of a later tier is
+// shown.
 #ifndef GRADING_CHECK_SCREEN_H
 #define GRADING_CHECK_SCREEN_H
 
@@ -16,35 +11,44 @@
 #include <stdio.h>
 
 enum {
-    SCREEN_INDENT = 4,
-    SCREEN_LABEL_COLUMNS = 11,
-    SCREEN_SECTIONS_MAX = 16,
-    // Lines from this rank on get only rows that no other entry can use.
-    SCREEN_SPARE_RANK = 1000,
+    SCREEN_INDENT = 2,
+    SCREEN_LABEL_COLUMNS = 7,
+    SCREEN_EXTRA_ROWS = 9,
+    SCREEN_TIER = 1000,
 };
 
-struct screen_section {
-    const char *label;  // at most 10 columns, left of the text; NULL: none
-    char *text;         // lines, not yet wrapped; NULL or "": no such section
-    const int *ranks;   // one for each line, none of them empty; NULL: none
-    size_t entries_max; // that are shown, whatever the rows; 0: all
-    int weight;         // 0: the section is never shortened
-    bool has_heading;   // its first entry is not shown without the next one
-    bool hides_gaps;    // it does not claim to be whole, so it needs no "..."
-    bool keeps_end;   // if shortened, it has its first entry and the last ones
-    bool is_by_line;  // each line is an entry
-    bool is_attached; // no empty line comes before it
-    bool is_literal;  // commands and paths: lines are not wrapped
-    bool is_prose;    // it stays narrow, also on a wide screen
+// A rank is one of these tiers, plus a number below SCREEN_TIER.
+enum {
+    SCREEN_ALWAYS = 0,
+    SCREEN_NEEDED = SCREEN_TIER, // it may take SCREEN_EXTRA_ROWS
+    SCREEN_CAUSE = 2 * SCREEN_TIER,
+    SCREEN_ROUTINE = 3 * SCREEN_TIER,
+    SCREEN_WHOLE = 4 * SCREEN_TIER, // only if the rows are not limited
+    SCREEN_NEVER = 5 * SCREEN_TIER,
+};
+
+struct screen_entry {
+    char *text;        // lines, not yet wrapped
+    const char *label; // left of the text; NULL: none
+    int rank;
+    // Entries with the same number, other than 0, claim to be complete. So
+    // "..." begins an entry if the one before it is missing.
+    int list;
+    bool is_literal; // commands and paths are not wrapped
+    bool is_shown;   // private
 };
 
 struct screen {
     int columns;
-    int rows; // 0: any number
+    int rows;                     // 0: any number
+    struct screen_entry *entries; // owned, with their texts
+    size_t count;
 };
 
-// Returns whether the rows were enough.
-bool screen_print(FILE *out, struct screen screen,
-                  const struct screen_section *sections, size_t count);
+// Takes ownership of the entry's text. Adds nothing if that is NULL or "".
+void screen_add(struct screen *s, struct screen_entry entry);
+
+// Prints the entries that fit, and frees all.
+void screen_print(FILE *out, struct screen *s);
 
 #endif

@@ -420,7 +420,7 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
     char *said = t->message;
     t->message = assertion_explain(said);
     if (t->verdict != VERDICT_UNSOLVED)
-        t->message = scenario_explain(&page->scenario, t->message);
+        t->message = scenario_explain(&page->scenario, t->message, &t->calls);
     free(said);
 
     if (page->crash.assertion[0] != '\0' && tr_rtype(result) == CK_ERROR) {
@@ -575,6 +575,7 @@ void trial_add_changes(const struct graded_test *test,
     if (is_same_failure(t, &again)) {
         char *message = t->message;
         t->message = again.message;
+        t->calls = again.calls;
         again.message = message;
     }
     trial_release(&again);

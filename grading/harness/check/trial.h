@@ -12,6 +12,7 @@
 #include "common/runtime/stack.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/row.h"
+#include "grading/harness/check/scenario.h"
 
 struct trial_rule {
     char section[16];
@@ -31,9 +32,10 @@ struct trial {
     bool could_observe; // see unit_observes (scenario.h)
     int exit_status;    // of a test's process that has exited early; else 0
     char *to_do; // owned; "II job_request" is not implemented; NULL: all is
-    bool hides_wrong_answer; // that function returned, and a client got one
-    struct trial_rule rule;  // of the check that failed: rule.h
-    struct stack_note stack; // of a crash outside of the nodes of a cluster
+    bool hides_wrong_answer;    // that function returned, and a client got one
+    struct trial_rule rule;     // of the check that failed: rule.h
+    struct scenario_list calls; // in the message
+    struct stack_note stack;    // of a crash outside of the nodes of a cluster
 };
 
 struct trial_options {

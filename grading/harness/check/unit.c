@@ -32,6 +32,7 @@
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/standing.h"
 #include "grading/harness/check/term.h"
+#include "grading/harness/check/tool_report.h"
 #include "grading/harness/check/trial.h"
 #include "grading/harness/seeds/states.h"
 
@@ -147,12 +148,8 @@ static void print_line(const struct graded_test *test, const struct trial *t)
     free(head);
 }
 
-// Only programs with a sanitizer have it.
-// NOLINTNEXTLINE(bugprone-reserved-identifier)
-void __sanitizer_print_stack_trace(void) __attribute__((weak));
-
 // A terminal gets the block in so many rows. What the test has printed becomes
-// a part of it, unless the user has picked the test, or a tool may have
+// a part of it, unless the user has picked the test and no tool has
 // reported there.
 static void print_on_screen(const struct run *run, struct block block)
 {
@@ -160,8 +157,9 @@ static void print_on_screen(const struct run *run, struct block block)
     block.rows = (int)strtol(run->screen, &path, 10);
     block.columns = (int)strtol(path, &path, 10);
     block.output = path + 1;
-    block.follows_output = setting("T") != NULL || run->is_under_tool ||
-                           __sanitizer_print_stack_trace != NULL;
+    char *report = tool_report_find(block.folder, block.output, false);
+    block.follows_output = setting("T") != NULL && report == NULL;
+    free(report);
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);

@@ -206,7 +206,9 @@ static void set_cuts(struct cluster *c)
 static void add_partition(struct cluster *c, const char *from, const char *to,
                           bool both_ways, enum cluster_cut how)
 {
-    char *text = xasprintf("%s %s %s", from, both_ways ? "<->" : "->", to);
+    const char *arrow = both_ways ? "<->" : "->";
+    char *text = strcmp(from, to) == 0 ? xasprintf("all links among %s", from)
+                                       : xasprintf("%s %s %s", from, arrow, to);
     cluster_log_fault(c, "cut %s, %s", text,
                       how == CUT_REFUSE ? "refusing" : "silent");
     cluster_each(c, from, check_cuttable, NULL);

@@ -1,6 +1,7 @@
 // spoil.c - injects faults into messages and clocks, and at points in nodes'
 // code.
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/runtime/err.h"
@@ -19,30 +20,48 @@ static uint32_t ticks_ms(int ticks)
 
 // --- Messages --------------------------------------------------------------
 
+// "lose 40 % of Put replies", after a comma unless it is the first part.
+static bool put_share(FILE *out, const struct cluster_rule *r, const char *verb,
+                      double percent, const char *noun)
+{
+    if (percent <= 0)
+        return false;
+    fprintf(out, "%s%s ", ftell(out) > 0 ? ", " : "", verb);
+    if (percent < 100)
+        fprintf(out, "%g %% of ", percent);
+    else
+        fputs("all ", out);
+    if (r->method != NULL) {
+        const char *dot = strchr(r->method, '.');
+        fprintf(out, "%s ", dot != NULL ? dot + 1 : r->method);
+    }
+    fputs(noun, out);
+    return true;
+}
+
 // The rule in words, for log/harness.
 static void tell_rule(struct cluster *c, const struct cluster_rule *r)
 {
-    const struct {
-        const char *what;
-        double percent;
-    } parts[] = {
-        {"requests lost", r->lose_request_percent},
-        {"replies lost", r->lose_reply_percent},
-        {"late", r->late_percent},
-        {"delayed", r->delay_percent},
-    };
-    char text[256] = "";
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        size_t used = strlen(text);
-        if (parts[i].percent > 0)
-            snprintf(text + used, sizeof text - used, "%s%g %% %s",
-                     used > 0 ? ", " : "", parts[i].percent, parts[i].what);
-    }
-    cluster_log(c, "inject faults: %s from %s at %s: %s",
-                r->method != NULL ? r->method : "all calls",
-                r->from != NULL ? r->from : "all nodes",
-                r->at != NULL ? r->at : "all nodes",
-                text[0] != '\0' ? text : "none from now on");
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    put_share(out, r, "lose", r->lose_request_percent, "requests");
+    put_share(out, r, "lose", r->lose_reply_percent, "replies");
+    if (put_share(out, r, "deliver", r->late_percent, "requests"))
+        fprintf(out, " %u ms late", ticks_ms(r->late_ticks));
+    if (put_share(out, r, "delay", r->delay_percent, "calls"))
+        fprintf(out, " by %s%u ms",
+                r->delay_min_ticks < r->delay_max_ticks ? "up to " : "",
+                ticks_ms(r->delay_max_ticks) + (uint32_t)r->delay_extra_ms);
+    if (ftell(out) == 0)
+        put_share(out, r, "deliver", 100, "calls normally");
+    if (r->at != NULL)
+        fprintf(out, " at %s", r->at);
+    if (r->from != NULL)
+        fprintf(out, " (caller %s)", r->from);
+    fclose(out);
+    cluster_log(c, "%s", text);
+    free(text);
 }
 
 static void add_rule(struct cluster *c, struct member *m, void *arg)
@@ -117,7 +136,12 @@ static void clear_rules(struct cluster *c, struct member *m, void *arg)
 
 void cluster_clear(struct cluster *c)
 {
-    cluster_log(c, "inject no more faults into messages");
+    int rules = 0;
+    for (int i = 0; i < c->count; i++)
+        rules += c->members[i].rule_count;
+    cluster_log(c, "stop losing and delaying messages");
+    if (rules == 0)
+        cluster_fact(c, FACT_DETAIL, 0, 0, "");
     cluster_each(c, NULL, clear_rules, NULL);
 }
 
@@ -207,14 +231,18 @@ static void add_point(struct cluster *c, const char *name, enum crash_kind kind,
     struct member *m = cluster_member(c, name);
     char passing[48] = "";
     if (count > 1)
-        snprintf(passing, sizeof passing, ", passing no. %llu",
+        snprintf(passing, sizeof passing, " (occurrence %llu)",
                  (unsigned long long)count);
-    cluster_log_fault(c, "%s %s %s %s%s", holds ? "hold" : "crash", name,
-                      crash_kind_text(kind), what != NULL ? what : "anything",
-                      passing);
+    const char *verb = holds ? "hold" : "crash";
+    if (what == NULL && (kind == CRASH_BEFORE_PUT || kind == CRASH_AFTER_PUT))
+        cluster_log_fault(c, "%s %s %s a write to its disk%s", verb, name,
+                          kind == CRASH_BEFORE_PUT ? "before" : "after",
+                          passing);
+    else
+        cluster_log_fault(c, "%s %s %s %s%s", verb, name, crash_kind_text(kind),
+                          what != NULL ? what : "(any)", passing);
     cluster_fact(c, FACT_PLAN, 0, 0, "");
-    cluster_allow_ahead(c, m, holds ? ALLOW_PAUSE : ALLOW_KILL,
-                        holds ? "hold" : "crash");
+    cluster_allow_ahead(c, m, holds ? ALLOW_PAUSE : ALLOW_KILL, verb);
     bool has_method = what != NULL && crash_is_in_call(kind);
     if (has_method)
         member_needs_method(c, m, what);
@@ -262,8 +290,11 @@ void cluster_release(struct cluster *c, const char *name)
 
 void cluster_disarm(struct cluster *c, const char *name)
 {
-    cluster_log(c, "disarm %s", name);
-    fault_disarm(cluster_member(c, name)->faults);
+    struct member *m = cluster_member(c, name);
+    cluster_log(c, "stop holding or crashing %s", name);
+    if (m->point_count == 0)
+        cluster_fact(c, FACT_DETAIL, 0, 0, "");
+    fault_disarm(m->faults);
 }
 
 // --- Ending one fault ------------------------------------------------------
@@ -292,7 +323,7 @@ static void undo_point(struct cluster *c, struct member *m, unsigned fault)
     for (int i = 0; i < m->point_count; i++) {
         if (m->points[i] != fault)
             continue;
-        cluster_log(c, "disarm one point of %s", m->name);
+        cluster_log(c, "cancel one hold or crash of %s", m->name);
         fault_remove_crash(m->faults, i);
     }
 }
@@ -306,5 +337,5 @@ void cluster_undo(struct cluster *c, unsigned fault)
         undo_point(c, &c->members[i], fault);
     }
     if (was_rule)
-        cluster_log(c, "remove one rule for faults of messages");
+        cluster_log(c, "end one of the losses or delays");
 }

@@ -12,6 +12,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/form.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/block.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/trial.h"
@@ -170,6 +171,7 @@ static void describe_nodes(struct cluster *c, char *text, size_t room)
     size_t used = strlen(text);
     out = fmemopen(text + used, room - used, "w");
     if (out != NULL) {
+        fputs(size > 0 ? BLOCK_STATES : "", out);
         put_states(out, nodes);
         fclose(out);
     }

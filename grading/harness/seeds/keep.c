@@ -61,6 +61,34 @@ static bool write_trace(const struct seeds *s, uint64_t seed,
     return fclose(file) == 0 && whole;
 }
 
+// A line of log/.chosen, after its time, for an event that is no link's delay.
+static void put_in_words(FILE *out, const struct plan_event *e)
+{
+    if (e->kind == PLAN_STALL) {
+        fprintf(out, "- suspend thread %s for %g ms\n", e->who,
+                (double)e->value / 1000);
+        return;
+    }
+    if (plan_rows[e->kind].subject == PLAN_OF_THREAD) {
+        fprintf(out, "- reschedule thread %s\n", e->who);
+        return;
+    }
+    char *text = xasprintf("%s: %s", plan_kind_text(e->kind), e->who);
+    fputs("- ", out);
+    for (const char *at = text; *at != '\0'; at++) {
+        if (*at == '>')
+            fputs(" to ", out);
+        else if (*at == ':' && at[1] != ' ')
+            fputs(", ", out);
+        else
+            fputc(*at == '-' ? ' ' : *at, out);
+    }
+    if (e->kind == PLAN_PAUSE)
+        fprintf(out, ", for %lld ms", (long long)e->value);
+    fputc('\n', out);
+    free(text);
+}
+
 void seeds_note_chosen(const struct seeds *s, const char *folder)
 {
     FILE *file = open_in(folder, "log/.chosen");
@@ -76,8 +104,7 @@ void seeds_note_chosen(const struct seeds *s, const char *folder)
             fprintf(file, "%s delay by %.1f ms: %s (%s)\n", to + 1,
                     (double)e->value / 1000, e->words, e->who);
         else
-            fprintf(file, "- %s %s #%" PRIu64 "\n", plan_kind_text(e->kind),
-                    e->who, e->k);
+            put_in_words(file, e);
     }
     fclose(file);
 }

@@ -4,56 +4,68 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
+#include "common/runtime/symbols.h"
 
 enum {
-    TEXT_BYTES = 120,    // of a message that is shown
-    CENTRAL_BYTES = 180, // of a central one
-    PAIR_BYTES = 250,    // of a central one, to keep two items of a list
-    WHOLE_BYTES = 4000,  // of one that is compared
+    TEXT_BYTES = 100, // of a message that is shown
     WORD_BYTES = FOCUS_TEXT_BYTES + 16,
-    CHANGES_MAX = 2, // fields in which a request differs from another
 };
 
 // Fields of the course's messages that say nothing about a failure.
 static const char *const fillers[] = {
     "checksum",
-    "mr.Job.folder",
-    "mr.Job.out",
-    "mr.Job.temporary",
-    "mr.Job.has_arg",
+    "mr.RequestTaskReply.job",
+    "mr.RequestTaskReply.pieces",
+    "kv.Batch.replica",
+    "kv.Batch.number",
+    "px.Vote.done",
     "done: {needs: [0, 0, 0]}",
     "done: {needs: [0, 0, 0, 0, 0]}",
-    "raft.AppendRequest.rejoined: 0",
-    "new_disk: 0",
+    "found: true",
+    "closed: false",
+    "leader_id",
     "shard.Config.groups",
     "shard.MasterOperation.checks_gids",
     "txn.Operation.condition: NONE",
     "txn.Operation.writes: true",
     "txn.Transaction.groups",
     "txn.Transaction.wait_ms",
+    "txn.Transaction.wait_until_ms",
     "txn.PrepareRequest.ticket",
-    "txn.Answer.refused: 0",
-    "txn.Answer.silent: 0",
     "txn.Answer.round_trip_ms",
-    "causal.Reply.stamp_ms: 0",
-    "causal.Reply.stamp_count: 0",
+    "causal.Reply.behind: false",
+    "tips",
 };
 // These go first when a message is too long.
 static const char *const details[] = {
-    "kv.Batch.replica", "kv.Batch.number", "mr.RequestTaskReply.pieces",
-    "px.Request.done",  "px.Vote.done",
+    "px.Request.done",
+    "txn.Transaction.timestamp",
+    "servers",
+    "answer",
+    "time_ms",
+    "time_count",
+    "runs",
+};
+// Several methods share these fields, and only one uses each.
+static const struct {
+    const char *field;
+    const char *method;
+} arguments[] = {
+    {"shard.MasterOperation.shard", "Move"},
+    {"shard.MasterOperation.number", "Query"},
 };
 enum {
     FILLERS = sizeof fillers / sizeof *fillers,
     DETAILS = sizeof details / sizeof *details,
+    ARGUMENTS = sizeof arguments / sizeof *arguments,
 };
 
 // What the printing of a message borrows.
 struct style {
-    char kind[WORD_BYTES]; // "kind: PUT", which the method Put says already
-    const char *hidden[1 + FILLERS + DETAILS + 1];
+    char kind[WORD_BYTES];   // "kind: PUT", which the method Put says already
+    char caller[WORD_BYTES]; // "client: c1" in a call of c1
+    const char *hidden[2 + FILLERS + DETAILS + ARGUMENTS + 1];
     char words[FOCUS_MAX][WORD_BYTES];
     const char *wanted[FOCUS_MAX + 1];
 };
@@ -64,13 +76,29 @@ double call_text_ms(const struct printer *p, int64_t time_ns)
     return (double)whole_ms;
 }
 
-static void style_init(struct style *style, const struct scene *s, size_t item)
+static void hide_fields(struct style *style, const struct scene *s, size_t item,
+                        bool hides_details)
 {
-    *style = (struct style){.hidden = {style->kind}};
-    memcpy(style->hidden + 1, fillers, sizeof fillers);
-    snprintf(style->kind, WORD_BYTES, "kind: %s", scene_short_method(s, item));
+    const char *method = scene_short_method(s, item);
+    snprintf(style->kind, WORD_BYTES, "kind: %s", method);
     for (char *at = strchr(style->kind, ' '); *at != '\0'; at++)
         *at = (char)toupper((unsigned char)*at);
+    snprintf(style->caller, WORD_BYTES, "client: %s",
+             s->story->nodes[s->items[item].step->node].name);
+    const char **next = style->hidden;
+    *next++ = style->kind;
+    *next++ = style->caller;
+    for (size_t i = 0; i < FILLERS; i++)
+        *next++ = fillers[i];
+    for (size_t i = 0; i < DETAILS && hides_details; i++)
+        *next++ = details[i];
+    for (size_t i = 0; i < ARGUMENTS; i++)
+        if (strcmp(method, arguments[i].method) != 0)
+            *next++ = arguments[i].field;
+}
+
+static void prefer_subjects(struct style *style, const struct scene *s)
+{
     size_t count = 0;
     for (size_t i = 0; i < s->focus.count; i++) {
         const struct subject *subject = &s->focus.all[i];
@@ -79,7 +107,7 @@ static void style_init(struct style *style, const struct scene *s, size_t item)
             snprintf(word, WORD_BYTES, "\"%s\"", subject->text);
         else if (subject->kind == FOCUS_OPERATION ||
                  subject->kind == FOCUS_RERUN)
-            snprintf(word, WORD_BYTES, "client: %s", subject->text);
+            snprintf(word, WORD_BYTES, "client %s", subject->text);
         else
             continue;
         style->wanted[count++] = word;
@@ -88,15 +116,14 @@ static void style_init(struct style *style, const struct scene *s, size_t item)
 
 // `items_max` is 0 for the whole message. The text is owned.
 static char *print_tersely(const struct scene *s, const struct printer *p,
-                           size_t item, size_t max, size_t items_max)
+                           size_t item, size_t items_max)
 {
-    struct style style;
-    style_init(&style, s, item);
-    if (items_max > 0)
-        memcpy(style.hidden + 1 + FILLERS, details, sizeof details);
+    struct style style = {.hidden = {NULL}};
+    hide_fields(&style, s, item, items_max > 0);
+    prefer_subjects(&style, s);
     struct printing contents;
-    printing_init(&contents, max);
-    contents.is_terse = true;
+    printing_init(&contents, TEXT_BYTES);
+    contents.is_terse = contents.is_bare = true;
     contents.hidden = style.hidden;
     contents.items_max = items_max;
     contents.wanted = style.wanted;
@@ -108,95 +135,26 @@ static char *print_tersely(const struct scene *s, const struct printer *p,
     return owned;
 }
 
-char *call_text_fitted(const struct scene *s, const struct printer *p,
-                       size_t item, bool is_central)
-{
-    static const size_t items_max[] = {0, 3, 2};
-    size_t max = is_central ? CENTRAL_BYTES : TEXT_BYTES;
-    // A history's verdict cites several values, which may travel together.
-    bool has_values = focus_find(&s->focus, FOCUS_VALUE, NULL) != NULL;
-    for (size_t i = 0; i < sizeof items_max / sizeof *items_max; i++) {
-        bool is_pair = is_central && has_values && items_max[i] == 2;
-        size_t room = is_pair ? PAIR_BYTES : max;
-        char *text = print_tersely(s, p, item, room, items_max[i]);
-        if (strlen(text) < room)
-            return text;
-        free(text);
-    }
-    return print_tersely(s, p, item, max, 1);
-}
-
 char *call_text_message(const struct scene *s, const struct printer *p,
                         size_t item)
 {
-    return call_text_fitted(s, p, item, false);
-}
-
-static bool has_same_paths(const struct printing *a, const struct printing *b)
-{
-    if (a->field_count != b->field_count)
-        return false;
-    for (size_t i = 0; i < a->field_count; i++)
-        if (strcmp(a->fields[i].path, b->fields[i].path) != 0)
-            return false;
-    return true;
-}
-
-char *call_text_changes(const struct scene *s, const struct printer *p,
-                        size_t other, size_t item)
-{
-    double ms = call_text_ms(p, s->items[other].time_ns);
-    bool is_whole = scene_is_whole(s, item) && scene_is_whole(s, other);
-    if (scene_is_same_message(s, other, item))
-        return is_whole ? xasprintf("as at %.0f ms", ms)
-                        : xasprintf("with the first %d bytes as at %.0f ms",
-                                    TRACE_BYTES, ms);
-    struct printing both[2];
-    for (int i = 0; i < 2; i++) {
-        printing_init(&both[i], WHOLE_BYTES);
-        both[i].lists_fields = both[i].outermost = true;
-        print_contents(&both[i], p, s->items[i == 0 ? other : item].step);
+    static const size_t items_max[] = {0, 3, 2};
+    for (size_t i = 0; i < sizeof items_max / sizeof *items_max; i++) {
+        char *text = print_tersely(s, p, item, items_max[i]);
+        if (strlen(text) < TEXT_BYTES)
+            return text;
+        free(text);
     }
-    const struct printing *now = &both[1];
-    char *text = NULL;
-    size_t size = 0;
-    size_t changed = 0;
-    FILE *out = open_memstream(&text, &size);
-    fprintf(out, "as at %.0f ms, but", ms);
-    for (size_t k = 0; k < now->field_count; k++) {
-        const struct printed_field *f = &now->fields[k];
-        if (!printing_has_field(&both[0], now, f))
-            fprintf(out, "%s %s: %.*s", changed++ > 0 ? "," : "", f->path,
-                    (int)(f->end - f->begin),
-                    (const char *)now->text.data + f->begin);
-    }
-    fclose(out);
-    bool says_all = is_whole && changed > 0 && changed <= CHANGES_MAX &&
-                    has_same_paths(&both[0], now);
-    printing_release(&both[0]);
-    printing_release(&both[1]);
-    if (says_all)
-        return text;
-    free(text);
-    return NULL;
+    return print_tersely(s, p, item, 1);
 }
 
-// How far a call came whose caller has no reply.
-static char *progress_of(const struct scene *s, const struct printer *p,
-                         const struct scene_call *c)
+// --- Outcomes ---------------------------------------------------------------
+
+static char *reply_text(const struct scene *s, const struct printer *p,
+                        size_t item, const char *fate)
 {
-    size_t item = c->lost_reply != SCENE_NONE ? c->lost_reply : c->reply;
-    if (item == SCENE_NONE && c->lost != SCENE_NONE)
-        return xstrdup("the request was lost");
-    if (item == SCENE_NONE)
-        return xstrdup(c->arrived != SCENE_NONE ? "it arrived, and has no reply"
-                                                : "no reply");
     char *reply = call_text_message(s, p, item);
-    char *text =
-        item == c->lost_reply // its text begins with "the reply"
-            ? xasprintf("%s was lost", reply)
-            : xasprintf("the caller did not get the reply %s of %.0f ms", reply,
-                        call_text_ms(p, s->items[item].time_ns));
+    char *text = xasprintf("%s%s", reply[0] != '\0' ? reply : "{}", fate);
     free(reply);
     return text;
 }
@@ -207,31 +165,134 @@ static char *late_text(const struct scene *s, const struct printer *p,
 {
     if (c->ran == SCENE_NONE)
         return xstrdup("the request is held back");
-    return xasprintf("the request was held back, and delivered at %.0f ms",
+    return xasprintf("no reply; the request arrived late, at %.0f ms",
                      call_text_ms(p, s->items[c->ran].time_ns));
 }
 
 char *call_text_outcome(const struct scene *s, const struct printer *p,
-                        const struct scene_call *c, bool is_central)
+                        const struct scene_call *c)
 {
-    if (c->end == SCENE_NONE)
-        return progress_of(s, p, c);
-    if (scene_is_answered(s, c) ||
-        (c->arrived == SCENE_NONE && c->lost == SCENE_NONE))
-        return call_text_fitted(s, p, c->end, is_central);
+    if (scene_is_answered(s, c))
+        return reply_text(s, p, c->end, "");
     if (c->arrived != SCENE_NONE &&
         scene_kind(&s->items[c->arrived]) == TRACE_LATE)
         return late_text(s, p, c);
-    char *progress = progress_of(s, p, c);
-    if (c->lost != SCENE_NONE || c->lost_reply != SCENE_NONE)
-        return progress;
-    // The reason's own words would say that the server is gone.
-    bool is_closed =
-        s->items[c->end].step->event->head.reason == RPC_REASON_CLOSED;
-    char *end = is_closed ? xstrdup("the server closed the connection")
-                          : call_text_message(s, p, c->end);
-    char *text = xasprintf("%s (%s)", progress, end);
-    free(progress);
-    free(end);
+    if (c->lost_reply != SCENE_NONE)
+        return reply_text(s, p, c->lost_reply, " (reply lost)");
+    if (c->reply != SCENE_NONE)
+        return reply_text(s, p, c->reply, " (reply not received)");
+    if (c->lost != SCENE_NONE)
+        return xstrdup("request lost");
+    if (c->arrived != SCENE_NONE)
+        return xstrdup("arrived, no reply");
+    if (scene_is_cut_at(s, c->send, c->source, c->target))
+        return xstrdup("unreachable");
+    if (c->end == SCENE_NONE)
+        return xstrdup("no reply");
+    return call_text_message(s, p, c->end);
+}
+
+// --- Series -----------------------------------------------------------------
+
+static bool has_calls_during(const struct scene *s,
+                             const struct scene_call *request)
+{
+    const struct scene_call *end = s->calls + s->call_count;
+    for (const struct scene_call *c = request + 1; c < end; c++) {
+        if (c->send != SCENE_NONE && c->send > scene_reply(request))
+            break;
+        if (scene_is_made_during(c, request))
+            return true;
+    }
+    return false;
+}
+
+static bool is_handled(const struct scene_call *c)
+{
+    return c->send != SCENE_NONE && c->ran != SCENE_NONE &&
+           c->reply != SCENE_NONE;
+}
+
+// Did the server answer without making a call, although it made one for the
+// service's previous request?
+static bool is_answered_alone(const struct scene *s, const struct scene_call *c)
+{
+    if (!is_handled(c) || has_calls_during(s, c))
+        return false;
+    const char *method = scene_method(s, c->send);
+    for (const struct scene_call *o = c; o-- > s->calls;)
+        if (is_handled(o) && o->target == c->target &&
+            strncmp(scene_method(s, o->send), method, strcspn(method, ".")) ==
+                0)
+            return has_calls_during(s, o);
+    return false;
+}
+
+static void put_repetitions(FILE *out, const struct scene *s,
+                            const struct printer *p,
+                            const struct scene_series *series)
+{
+    for (const struct scene_link *l = s->links; l < s->links + s->link_count;
+         l++)
+        if (l->last->series == series && l->changes &&
+            l->count > series->count) {
+            fprintf(out, "; %zu calls to %s failed since %.0f ms", l->count,
+                    print_node(p, l->last->target),
+                    call_text_ms(p, scene_sent_ns(s, l->first)));
+            return;
+        }
+    double last_ms = call_text_ms(p, scene_sent_ns(s, series->last));
+    bool is_broadcast =
+        series->count == (size_t)__builtin_popcountll(series->targets) &&
+        last_ms == call_text_ms(p, scene_sent_ns(s, series->first));
+    // Requests that are recorded in part may differ in the rest.
+    if (series->count > 1 && !is_broadcast)
+        fprintf(out, "; %zu %s until %.0f ms", series->count,
+                scene_is_whole(s, series->first->send) ? "times" : "such calls",
+                last_ms);
+}
+
+static void put_function(FILE *out, const char *what, const struct scene *s,
+                         size_t item)
+{
+    uint32_t place = scene_place(&s->items[item]);
+    struct symbol at = {.line = 0};
+    if (s->program != NULL && place != 0)
+        symbols_find(s->program, &place, 1, &at);
+    if (at.line != 0)
+        fprintf(out, "; %s by %s", what, at.function);
+}
+
+char *call_text_series(const struct scene *s, const struct printer *p,
+                       const struct scene_series *series)
+{
+    const struct scene_call *c = series->first;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    fprintf(out, "%s to", print_node(p, c->source));
+    for (int node = 0; node < FAULT_NODES_MAX; node++)
+        if ((series->targets >> node & 1) != 0)
+            fprintf(out, " %s", print_node(p, node));
+    if (series->targets == 0)
+        fputs(" " CALL_TEXT_NO_NODE, out);
+    char *request = call_text_message(s, p, c->send);
+    char *outcome = call_text_outcome(s, p, c);
+    fprintf(out, ": %s(%s) -> %s", scene_short_method(s, c->send), request,
+            outcome);
+    free(outcome);
+    free(request);
+    if (series->count == 1 && scene_is_answered(s, c) && scene_is_slow(s, c))
+        fprintf(out, " at %.0f ms", call_text_ms(p, s->items[c->end].time_ns));
+    if (c->op != NULL && series->count == 1 && is_answered_alone(s, c))
+        fprintf(out, "; %s made no call meanwhile", print_node(p, c->target));
+    put_repetitions(out, s, p, series);
+    if (series->cost == BEARING_FAILED &&
+        !s->is_client[s->items[c->send].step->node]) {
+        put_function(out, "sent", s, c->send);
+        if (series->last->reply != SCENE_NONE)
+            put_function(out, "answered", s, series->last->reply);
+    }
+    fclose(out);
     return text;
 }

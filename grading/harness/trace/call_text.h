@@ -13,19 +13,16 @@ double call_text_ms(const struct printer *p, int64_t time_ns); // of the test
 
 // The message of an item, without the fields that only fill a screen. Clients
 // go by their names. A long message first loses the items of its lists that the
-// failed check is not about, and is then cut; a central one may be longer.
-char *call_text_fitted(const struct scene *s, const struct printer *p,
-                       size_t item, bool is_central);
+// failed check is not about, and is then cut.
 char *call_text_message(const struct scene *s, const struct printer *p,
-                        size_t item); // not a central one
-
-// A request by how it differs from the request `other`: "as at 39 ms, but
-// sequence: 2". NULL if that does not say it all.
-char *call_text_changes(const struct scene *s, const struct printer *p,
-                        size_t other, size_t item);
+                        size_t item);
 
 // The reply that the caller got. Otherwise, how far the call came.
 char *call_text_outcome(const struct scene *s, const struct printer *p,
-                        const struct scene_call *c, bool is_central);
+                        const struct scene_call *c);
+
+// "c1 to s1: Put("a", "x", sequence 1) -> OK; 3 times until 90 ms"
+char *call_text_series(const struct scene *s, const struct printer *p,
+                       const struct scene_series *series);
 
 #endif

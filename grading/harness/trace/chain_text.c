@@ -42,7 +42,7 @@ char *chain_call_text(const struct scene *s, const struct printer *p,
     }
     char *contents = call_text_message(s, p, link->last->send);
     char *text =
-        xasprintf("%s%s asks%.*s: %s %s", link->depth > 0 ? "meanwhile " : "",
+        xasprintf("%s%s asks%.*s: %s(%s)", link->depth > 0 ? "meanwhile " : "",
                   print_node(p, link->last->source), (int)to.size,
                   (const char *)buf_slice(&to).data,
                   scene_short_method(s, link->last->send), contents);
@@ -75,7 +75,7 @@ char *chain_outcome_text(const struct scene *s, const struct printer *p,
     if (link->unanswered > 0 && link->unanswered < link->count)
         snprintf(mixed, sizeof mixed, ", %zu of them unanswered; the last",
                  link->unanswered);
-    char *outcome = call_text_outcome(s, p, link->last, false);
+    char *outcome = call_text_outcome(s, p, link->last);
     char *text = xasprintf("%s%ssince %.0f ms%s: %s%s", to, times,
                            call_text_ms(p, first->time_ns), mixed, outcome,
                            fate_text(s, link->last));

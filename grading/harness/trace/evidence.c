@@ -95,7 +95,7 @@ static bool has_value(const struct evidence *e, const struct scene *s,
             evidence_has(e, s->items[c->reply].step->event));
 }
 
-void evidence_find(struct evidence *e, const struct scene *s, size_t end)
+void evidence_find(struct evidence *e, const struct scene *s)
 {
     const struct focus *f = &s->focus;
     *e = (struct evidence){.value_count = 0};
@@ -107,7 +107,8 @@ void evidence_find(struct evidence *e, const struct scene *s, size_t end)
     for (size_t i = s->call_count; i-- > 0;) {
         const struct scene_call *c = &s->calls[i];
         uint64_t slot = 0;
-        if (c->send < end && has_value(e, s, c) &&
+        if (c->send != SCENE_NONE && scene_sent_ns(s, c) <= s->end_ns &&
+            has_value(e, s, c) &&
             evidence_slot(s->story, s->items[c->send].step, &slot))
             add_slot(e, slot);
     }

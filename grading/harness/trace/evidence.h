@@ -26,8 +26,8 @@ struct evidence {
 };
 
 // Collects the focus's slots and values, or its keys if it has no values. Adds
-// the slots of the calls that have these and begin before item `end`.
-void evidence_find(struct evidence *e, const struct scene *s, size_t end);
+// the slots of the calls that have these and begin before the scene's end.
+void evidence_find(struct evidence *e, const struct scene *s);
 
 // Collects only the focus's keys.
 void evidence_read_keys(struct evidence *e, const struct focus *f);

@@ -82,16 +82,10 @@ static bool matches(const struct excerpt *e, const struct scene_call *c,
            contains(e, scene_reply(c), part + 1);
 }
 
-static bool is_injected(const struct scene *s, size_t item)
-{
-    return item != SCENE_NONE && scene_is_injected(s, item);
-}
-
 static bool is_call_shown(const struct excerpt *e, const struct scene_call *c)
 {
     const struct scene *s = e->scene;
-    if (is_injected(s, c->lost) || is_injected(s, c->arrived) ||
-        is_injected(s, c->lost_reply))
+    if (scene_has_injected(s, c))
         return true;
     for (const char *const *wanted = e->choice.show; *wanted != NULL; wanted++)
         if (matches(e, c, *wanted))
@@ -183,8 +177,8 @@ static void add_request(const struct excerpt *e, const struct scene_call *c)
                       .target = print_node(e->printer, c->target),
                       .text = text,
                       .lost = c->ran == SCENE_NONE ? "request" : NULL,
-                      .is_fault = is_injected(s, c->lost) ||
-                                  is_injected(s, c->arrived)};
+                      .is_fault = scene_is_injected(s, c->lost) ||
+                                  scene_is_injected(s, c->arrived)};
     set_row(e, c->send, w);
     free(text);
     if (!is_slow(s, c, c->ran))
@@ -219,7 +213,7 @@ static void add_reply(const struct excerpt *e, const struct scene_call *c)
                       .text = scene_short_method(e->scene, c->send),
                       .reply = reply[0] != '\0' ? reply : "(empty)",
                       .lost = c->lost_reply != SCENE_NONE ? "reply" : NULL,
-                      .is_fault = is_injected(e->scene, c->lost_reply)};
+                      .is_fault = scene_is_injected(e->scene, c->lost_reply)};
     size_t item = scene_reply(c);
     if (is_answered_at_once(e, c)) {
         item = c->send;

@@ -8,7 +8,6 @@
 #include "common/runtime/postmortem.h"
 #include "grading/harness/check/source.h"
 #include "grading/harness/trace/call_text.h"
-#include "grading/harness/trace/node_faults.h"
 
 enum {
     INDENT = 2,
@@ -193,7 +192,7 @@ static void lead_holder(struct lead *l, const struct story_stack *t)
 
 static void print_item(const struct lead *l, const char *what, size_t item)
 {
-    char *text = call_text_fitted(l->s, l->p, item, true);
+    char *text = call_text_message(l->s, l->p, item);
     fprintf(l->out, "%*s%s %s\n", INDENT, "", what, text);
     free(text);
     print_place(l, "  from", scene_place(&l->s->items[item]));
@@ -215,20 +214,6 @@ static void lead_freed(struct lead *l)
     }
 }
 
-static void lead_repeats(struct lead *l, const struct scene_link *series)
-{
-    const struct scene_call *c = series->last;
-    bool is_dead = fate_at_end(l->s, BAND_DEAD, c->target) != SCENE_NONE;
-    fprintf(l->out,
-            "%s calls %s at %s%s without progress: %zu times since %lld ms\n",
-            print_node(l->p, c->source),
-            print_method(l->p, l->s->items[c->send].step),
-            print_node(l->p, c->target), is_dead ? ", which is dead," : "",
-            series->count, ms_of(l, l->s->items[series->first->send].time_ns));
-    print_item(l, "request:", c->send);
-    print_item(l, "outcome:", c->reply != SCENE_NONE ? c->reply : c->end);
-}
-
 char *lead_text(const struct scene *s, const struct printer *p, bool quotes)
 {
     static void (*const ways[])(struct lead *, const struct story_stack *) = {
@@ -243,8 +228,6 @@ char *lead_text(const struct scene *s, const struct printer *p, bool quotes)
                 ways[k](&l, &s->story->stacks[i]);
     if (focus_find(&s->focus, FOCUS_PASSED, NULL) == NULL)
         lead_freed(&l);
-    for (size_t i = 0; i < s->repeat_count && l.count == 0; i++)
-        lead_repeats(&l, &s->repeats[i]);
     fclose(l.out);
     return text;
 }

@@ -2,8 +2,7 @@
 //
 // In this order: a crash; a mutex that is not unlocked; a handler that outlives
 // its caller's deadline; a thread that spins, or waits with a mutex; a released
-// message that was sent; a call that is repeated without progress. The terminal
-// and the page show the same text.
+// message that was sent. The terminal and the page show the same text.
 #ifndef GRADING_TRACE_LEAD_H
 #define GRADING_TRACE_LEAD_H
 

@@ -13,10 +13,10 @@
 #include "grading/harness/trace/wire.h"
 
 enum {
-    TEXT_SHOWN = 60, // bytes of a string
-    RUN_MIN = 3,     // of text or zeros among other bytes
+    TEXT_SHOWN = 60,  // bytes of a string
+    TERSE_SHOWN = 24, // the same, on a screen
+    RUN_MIN = 3,      // of text or zeros among other bytes
     RUNS_SHOWN = 40,
-    RUNS_PER_ITEM = 4, // if lists are shortened, so are bytes
     ITEM_BYTES = 1024, // of an item's text that is searched
     ITEMS_SHOWN = 12,  // of a repeated field
     DEPTH_MAX = 8,     // of messages in messages
@@ -109,7 +109,8 @@ static bool is_text(struct slice bytes)
 
 static void add_text(struct printing *out, struct slice text, size_t true_size)
 {
-    size_t shown = text.size < TEXT_SHOWN ? text.size : TEXT_SHOWN;
+    size_t most = out->is_terse ? TERSE_SHOWN : TEXT_SHOWN;
+    size_t shown = text.size < most ? text.size : most;
     add(out, "\"");
     for (size_t i = 0; i < shown; i++) {
         unsigned char byte = text.data[i];
@@ -157,10 +158,12 @@ static void print_bytes(struct printing *out, struct slice bytes,
         add_text(out, bytes, true_size);
         return;
     }
+    if (out->is_terse) {
+        add(out, "%zu bytes", true_size);
+        return;
+    }
     size_t at = 0;
-    size_t most =
-        out->items_max > 0 ? RUNS_PER_ITEM * out->items_max : RUNS_SHOWN;
-    for (size_t runs = 0; at < bytes.size && runs < most; runs++) {
+    for (size_t runs = 0; at < bytes.size && runs < RUNS_SHOWN; runs++) {
         add(out, at == 0 ? "<" : " ");
         at += add_run(out, slice_of(bytes.data + at, bytes.size - at));
     }
@@ -226,6 +229,9 @@ static void add_unknown_field(struct printing *out,
 static void add_message(struct printing *out, const ProtobufCMessage *message,
                         int depth);
 
+static void add_fields(struct printing *out, const ProtobufCMessage *message,
+                       int depth);
+
 static void add_enum(struct printing *out, const ProtobufCEnumDescriptor *type,
                      int value)
 {
@@ -250,6 +256,8 @@ static void add_number(struct printing *out,
                            : NULL;
     if (name != NULL)
         add(out, "%s", name);
+    else if (number == UINT64_MAX && out->is_terse)
+        add(out, "%s", strcmp(field->name, "number") == 0 ? "newest" : "max");
     else if (number > UINT32_MAX && (is_named_so || is_random))
         add(out, "..%06" PRIu64, number % 1000000);
     else
@@ -486,13 +494,15 @@ static void add_items(struct printing *out,
     add(out, "]");
 }
 
-static bool prints_as(const ProtobufCFieldDescriptor *field, const void *at,
+static bool prints_as(const struct printing *out,
+                      const ProtobufCFieldDescriptor *field, const void *at,
                       const char *text)
 {
     if (field->label == PROTOBUF_C_LABEL_REPEATED)
         return false;
     struct printing value;
     printing_init(&value, strlen(text) + 1);
+    value.sessions = out->sessions;
     add_value(&value, field, at, 1);
     bool is_equal = slice_equal(buf_slice(&value.text), slice_text(text));
     printing_release(&value);
@@ -509,8 +519,8 @@ static bool is_hidden(const struct printing *out, const char *type,
         if (strncmp(name, field->name, strlen(field->name)) != 0)
             continue;
         const char *rest = name + strlen(field->name);
-        if (*rest == '\0' ||
-            (strncmp(rest, ": ", 2) == 0 && prints_as(field, at, rest + 2)))
+        if (*rest == '\0' || (strncmp(rest, ": ", 2) == 0 &&
+                              prints_as(out, field, at, rest + 2)))
             return true;
     }
     return false;
@@ -530,6 +540,44 @@ static bool is_minor_flag(const ProtobufCMessage *message,
     return false;
 }
 
+static bool is_named(const ProtobufCFieldDescriptor *field,
+                     const char *const *names)
+{
+    while (*names != NULL && strcmp(*names, field->name) != 0)
+        names++;
+    return *names != NULL;
+}
+
+// In some fields 0 is a number like any other.
+static bool is_default(const struct printing *out,
+                       const ProtobufCFieldDescriptor *field, const void *at)
+{
+    static const char *const from_zero[] = {
+        "task", "shard", "instance", "slot", "number", "origin", NULL};
+    return !is_named(field, from_zero) && prints_as(out, field, at, "0");
+}
+
+// Does the field only wrap the fields of another message?
+static bool is_wrapper(const ProtobufCFieldDescriptor *field)
+{
+    static const char *const names[] = {"attempt", "id",  "batch", "state",
+                                        "piece",   "txn", NULL};
+    return field->type == PROTOBUF_C_TYPE_MESSAGE &&
+           field->label != PROTOBUF_C_LABEL_REPEATED && is_named(field, names);
+}
+
+static void add_name(struct printing *out,
+                     const ProtobufCFieldDescriptor *field)
+{
+    static const char *const obvious[] = {
+        "key", "value", "operations", "ops", "command", "batch", NULL};
+    if (!out->is_terse)
+        add(out, "%s: ", field->name);
+    else if (field->type != PROTOBUF_C_TYPE_ENUM && !is_wrapper(field) &&
+             !is_named(field, obvious))
+        add(out, "%s ", field->name);
+}
+
 // "name: value", behind a comma if it is not the first. Did it print anything?
 static bool add_field(struct printing *out, const ProtobufCMessage *message,
                       const ProtobufCFieldDescriptor *field, bool first,
@@ -541,7 +589,8 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
     size_t count = repeated ? *(const size_t *)quantifier : 0;
     if (repeated ? count == 0 : !is_there(message, field))
         return false;
-    if (out->is_terse && !repeated && is_minor_flag(message, field))
+    if (out->is_terse && !repeated &&
+        (is_minor_flag(message, field) || is_default(out, field, at)))
         return false;
     if (out->is_terse && repeated && field->type == PROTOBUF_C_TYPE_FIXED64)
         return false;
@@ -549,8 +598,7 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
         return false;
     if (!first)
         add(out, ", ");
-    add_bytes(out, field->name, strlen(field->name));
-    add(out, ": ");
+    add_name(out, field);
     size_t outer = strlen(out->path);
     size_t begin = out->text.size;
     size_t listed = out->field_count;
@@ -560,8 +608,12 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
     out->package = message->descriptor->package_name;
     if (repeated)
         add_items(out, field, *(const char *const *)at, count, depth);
+    else if (out->is_terse && is_wrapper(field))
+        add_fields(out, *(const ProtobufCMessage *const *)at, depth);
     else
         add_value(out, field, at, depth);
+    if (out->is_terse && out->text.size == begin)
+        add(out, "empty %s", field->name);
     out->package = package;
     if (out->lists_fields && out->field_count == listed &&
         out->text.size > begin && (outer == 0 || !out->outermost)) {
@@ -573,17 +625,15 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
     return true;
 }
 
-static void add_message(struct printing *out, const ProtobufCMessage *message,
-                        int depth)
+static void add_fields(struct printing *out, const ProtobufCMessage *message,
+                       int depth)
 {
     if (depth >= DEPTH_MAX) {
-        add(out, "{...}");
+        add(out, "...");
         return;
     }
     const ProtobufCMessageDescriptor *type = message->descriptor;
-    bool has_braces = depth > 0 || !out->is_bare;
     bool first = true;
-    add(out, "%s", has_braces ? "{" : "");
     for (unsigned i = 0; i < type->n_fields; i++)
         if (add_field(out, message, &type->fields[i], first, depth + 1))
             first = false;
@@ -591,6 +641,16 @@ static void add_message(struct printing *out, const ProtobufCMessage *message,
         add_unknown_field(out, &message->unknown_fields[i], first ? "" : ", ");
         first = false;
     }
+}
+
+static void add_message(struct printing *out, const ProtobufCMessage *message,
+                        int depth)
+{
+    bool has_braces = depth > 0 || !out->is_bare;
+    if (out->is_terse && strcmp(message->descriptor->name, "kv.Batch") == 0)
+        has_braces = false; // only its list is shown
+    add(out, "%s", has_braces ? "{" : "");
+    add_fields(out, message, depth);
     add(out, "%s", has_braces ? "}" : "");
 }
 
@@ -611,7 +671,9 @@ void print_packed(struct printing *out, const ProtobufCMessageDescriptor *type,
                   struct slice bytes, size_t true_size)
 {
     if (type != NULL && add_packed(out, type, bytes, true_size, false, 0)) {
-        if (bytes.size < true_size)
+        if (bytes.size < true_size && out->is_terse)
+            add(out, ", ...");
+        else if (bytes.size < true_size)
             add(out, "... (%zu of %zu bytes)", bytes.size, true_size);
     } else if (type == NULL && bytes.size == true_size && is_message(bytes)) {
         add(out, "{");

@@ -25,8 +25,8 @@ struct printed_field {
 struct printing {
     struct buf text;   // what does not fit is left out, and "..." ends it
     const char *types; // of bytes, as in a cluster_role; NULL: none
-    // For a screen. Leaves out lists of random numbers, and a false flag unless
-    // it is the verdict; cuts any random number to its last digits.
+    // For a screen: MAP_TASK, task 3. Leaves out obvious names, defaults, lists
+    // of random numbers, and bytes that are not text.
     bool is_terse;
     bool is_bare; // only the fields: no outer braces, no "the reply"
     // Fields to leave out at any depth, up to NULL: "name", or "name: VALUE" to

@@ -45,7 +45,7 @@ static const char help[] =
     "  --waits FILE\n"
     "               also writes what the test waited for, if it did; notes\n"
     "               the server to debug in FOLDER/log/.focus, and writes\n"
-    "               the failure's lead, calls and story into FOLDER\n"
+    "               the failure's lead and story into FOLDER\n"
     "  --source     quotes lines of the lab's source on the page\n"
     "  --no-log     leaves log lines and the names of functions off the page\n"
     "  --rows       the rows of a short diagram around the first fault, as\n"
@@ -319,17 +319,15 @@ static void tell(const struct options *o, const struct story *s, FILE *out)
     free(steps);
 }
 
-static void write_part(const struct options *o, const char *name,
-                       const struct scene *scene, struct printer *p,
-                       void (*print)(const struct scene *,
-                                     const struct printer *))
+static void write_story(const struct options *o, const struct scene *scene,
+                        struct printer *p)
 {
-    char *path = xasprintf("%s/%s", o->folder, name);
+    char *path = xasprintf("%s/story", o->folder);
     p->out = fopen(path, "we");
     free(path);
     if (p->out == NULL)
         return;
-    print(scene, p);
+    account_print(scene, p);
     fclose(p->out);
 }
 
@@ -352,8 +350,7 @@ static void write_waits(const struct options *o, const struct story *s)
         chain_print(&scene, &p);
         fclose(p.out);
     }
-    write_part(o, "calls", &scene, &p, account_print_calls);
-    write_part(o, "story", &scene, &p, account_print_story);
+    write_story(o, &scene, &p);
     char *lead = lead_text(&scene, &p, o->source);
     char *path = xasprintf("%s/lead", o->folder);
     FILE *file = lead[0] != '\0' ? fopen(path, "we") : NULL;

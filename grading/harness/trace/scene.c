@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/trace/chain.h"
 #include "grading/harness/trace/node_faults.h"
-#include "grading/harness/trace/relevance.h"
-#include "grading/harness/trace/streams.h"
+#include "grading/harness/trace/rank.h"
 
 enum {
     FILE_BYTES = 1 << 20,
@@ -88,19 +88,14 @@ const char *scene_short_method(const struct scene *s, size_t item)
     return dot != NULL ? dot + 1 : scene_method(s, item);
 }
 
-bool scene_is_of_operation(const struct scene *s, const struct scene_call *c,
-                           const struct subject *op)
+bool scene_is_made_during(const struct scene_call *c,
+                          const struct scene_call *request)
 {
-    if (op == NULL || c->send == SCENE_NONE ||
-        (op->kind != FOCUS_OPERATION && op->kind != FOCUS_RERUN))
-        return false;
-    const struct scene_item *sent = &s->items[c->send];
-    return sent->time_ns >= op->from_ns && sent->time_ns <= op->until_ns &&
-           strcmp(s->story->nodes[sent->step->node].name, op->text) == 0;
+    return c->source == request->target && c->send != SCENE_NONE &&
+           c->send > request->ran && c->send < scene_reply(request);
 }
 
-// Is the link from one node to another cut at item `at`?
-static bool is_cut_at(const struct scene *s, size_t at, int from, int to)
+bool scene_is_cut_at(const struct scene *s, size_t at, int from, int to)
 {
     const struct facts *facts = &s->story->facts;
     bool cut = false;
@@ -115,10 +110,16 @@ static bool is_cut_at(const struct scene *s, size_t at, int from, int to)
 
 bool scene_is_injected(const struct scene *s, size_t item)
 {
-    if (!scene_row(&s->items[item])->is_fault)
+    if (item == SCENE_NONE || !scene_row(&s->items[item])->is_fault)
         return false;
     const struct trace_head *head = &s->items[item].step->event->head;
-    return !is_cut_at(s, item, head->source, head->target);
+    return !scene_is_cut_at(s, item, head->source, head->target);
+}
+
+bool scene_has_injected(const struct scene *s, const struct scene_call *c)
+{
+    return scene_is_injected(s, c->lost) || scene_is_injected(s, c->arrived) ||
+           scene_is_injected(s, c->lost_reply);
 }
 
 const struct fact *scene_fact(const struct scene *s, size_t item,
@@ -252,6 +253,9 @@ static void load_focus(struct scene *s, const char *folder)
     if (waits[0] != '\0')
         focus_add(&s->focus, FOCUS_WAITED, slice_text(""));
     free(waits);
+    const struct subject *end = focus_find(&s->focus, FOCUS_END, NULL);
+    s->end_ns = end != NULL ? end->until_ns : INT64_MAX;
+    s->has_waited = focus_find(&s->focus, FOCUS_WAITED, NULL) != NULL;
 }
 
 void scene_init(struct scene *s, const struct story *story, const char *folder)
@@ -268,14 +272,16 @@ void scene_init(struct scene *s, const struct story *story, const char *folder)
     s->program = find_program(story);
     merge(s);
     fates_find(s);
-    scene_join_calls(s);
     find_clients(s);
-    session_names_find(&s->sessions, s);
-    streams_find_retries(s);
     load_focus(s, folder);
     chosen_load(&s->chosen, folder);
+    scene_join_calls(s);
+    session_names_find(&s->sessions, s);
     s->crash = find_crash(s);
-    matters_find(s);
+    if (s->has_waited)
+        chain_find(s);
+    rank_series(s);
+    rank_mark_items(s);
 }
 
 void scene_release(struct scene *s)
@@ -284,6 +290,7 @@ void scene_release(struct scene *s)
     free(s->text);
     free(s->items);
     free(s->calls);
+    free(s->series);
     free(s->steps);
     free(s->fact_items);
     free(s->fates);

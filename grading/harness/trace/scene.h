@@ -35,6 +35,34 @@ struct scene_item {
     int64_t since_ns;
 };
 
+// What a call has to do with the failed check; the closest comes first. A call
+// is *troubled* if it is lost, late, refused or unanswered. The *subject* is
+// the check's keys, values, slots or counted method, and what a server does
+// while it handles the failed operation.
+enum bearing {
+    BEARING_FAILED, // the failed operation's last attempt, or what is stuck
+    BEARING_TROUBLED_SUBJECT, // or its retry
+    BEARING_CHANGE,           // a client's write of the subject
+    BEARING_SUBJECT,
+    BEARING_TROUBLED, // or a node's call just before or after a fault
+    BEARING_EVENTFUL,
+    BEARING_ROUTINE = BEARING_EVENTFUL + 3, // polls, and other keys
+    BEARING_NONE,
+};
+
+// The same call again and again: one caller, method, request and outcome, at
+// any servers. An operation that the failed check cites has series of its own.
+struct scene_series {
+    const struct scene_call *first;
+    const struct scene_call *last;
+    size_t count;
+    uint64_t targets; // bit i: a call went to node i
+    // These are set by rank.h.
+    enum bearing bearing;
+    int cost; // the bearing, plus more for each similar series of a better rank
+    int rank; // from 1, the closest to the cause; 0: none
+};
+
 // A call, identified by its caller, the caller's sequence number and its
 // server: one request may go to several servers.
 struct scene_call {
@@ -47,18 +75,19 @@ struct scene_call {
     size_t ran;     // the handler's start; after `arrived` if delayed
     size_t reply;
     size_t lost_reply;
-    size_t end;  // the outcome
-    size_t same; // number of earlier calls with this request and reply
-    const struct scene_call *first; // the first of those, or this call
+    size_t end; // the outcome
+    // These are NULL if there is none, and without a `send`.
+    const struct scene_call *previous; // with this method, caller and server
+    const struct subject *op; // the cited operation that has made the call
+    struct scene_series *series;
 };
 
 enum {
     SCENE_LINKS_MAX = 12,
-    SCENE_REPEATS_MAX = 2,
 };
 
-// A series of calls of one method between two nodes that were failing, or
-// repeated, when the test failed (chain.h).
+// A series of calls of one method between two nodes that were failing
+// when the test failed (chain.h).
 struct scene_link {
     int depth;   // level in the chain: the caller is the level above's server
     bool beside; // the previous link's request, sent to another node
@@ -103,14 +132,16 @@ struct scene {
     size_t count;
     struct scene_call *calls; // in the order of their first items; owned
     size_t call_count;
+    struct scene_series *series; // by their first calls; owned
+    size_t series_count;
+    const struct scene_call *failed; // the failed operation's last attempt
     struct scene_link links[SCENE_LINKS_MAX];
-    struct scene_link repeats[SCENE_REPEATS_MAX]; // calls without progress
-    size_t repeat_count;
     size_t link_count; // 0 if no call was outstanding or failing
     bool has_waited;   // the test has failed because a wait timed out
     bool is_awaited;   // the links begin at a client that the test waited for
     bool has_stuck_minority; // calls are no links since others accepted them
     struct chosen chosen;
+    int64_t end_ns;     // later events have no part in the failure
     size_t failure;     // the item where the failure appears, or SCENE_NONE
     char *text;         // the test's failure message, or ""; owned
     struct focus focus; // the subjects of the failed check
@@ -151,18 +182,20 @@ size_t scene_reply(const struct scene_call *c);
 // "Service.Method" of an item of a call, and "Method"; borrowed.
 const char *scene_method(const struct scene *s, size_t item);
 const char *scene_short_method(const struct scene *s, size_t item);
-// Did the client that `op` names send this call during that operation?
-bool scene_is_of_operation(const struct scene *s, const struct scene_call *c,
-                           const struct subject *op);
 // Is the message lost or late, and does no partition explain that?
 bool scene_is_injected(const struct scene *s, size_t item);
+// Is that true of the call's request or reply?
+bool scene_has_injected(const struct scene *s, const struct scene_call *c);
+// Is the link from one node to another cut at item `at`?
+bool scene_is_cut_at(const struct scene *s, size_t at, int from, int to);
+// Has the server of `request` made `c` while it handled that?
+bool scene_is_made_during(const struct scene_call *c,
+                          const struct scene_call *request);
 // Returns the first fact of this kind about a harness action, or NULL.
 const struct fact *scene_fact(const struct scene *s, size_t item,
                               enum fact_kind kind);
 
-// In calls.c. Fills in `calls` and each item's call-related fields.
+// In calls.c. Fills in `calls`, `series` and each item's call-related fields.
 void scene_join_calls(struct scene *s);
-// In repeats.c. Fills in `repeats`, at most one for each method.
-void scene_find_repeats(struct scene *s);
 
 #endif

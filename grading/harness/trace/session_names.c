@@ -25,7 +25,8 @@ static void add_name(struct session_names *names, const struct scene *s,
     names->all[names->count].number = number;
     names->all[names->count].node = node;
     snprintf(names->all[names->count].name, sizeof names->all[0].name,
-             nth > 1 ? "%s/%d" : "%s", s->story->nodes[node].name, nth);
+             nth > 1 ? "%s (session %d)" : "%s", s->story->nodes[node].name,
+             nth);
     names->count++;
 }
 

@@ -1,6 +1,5 @@
 // session_names.h - names the random numbers in the field `client` of messages
-// after the clients that have sent them: "c1", and "c1/2" for that client's
-// second session.
+// after the clients that have sent them: "c1", and "c1 (session 2)".
 #ifndef GRADING_TRACE_SESSION_NAMES_H
 #define GRADING_TRACE_SESSION_NAMES_H
 
@@ -19,7 +18,7 @@ struct session_names {
     struct {
         uint64_t number;
         int node;
-        char name[NODE_NAME_MAX + 16];
+        char name[NODE_NAME_MAX + 32];
     } all[SESSION_NAMES_MAX];
     size_t count;
 };

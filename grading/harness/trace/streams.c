@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
-#include "common/runtime/random.h"
 #include "grading/harness/trace/node_faults.h"
 #include "grading/harness/trace/services.h"
 #include "grading/harness/trace/wire.h"
@@ -151,37 +150,14 @@ static enum outcome outcome_of(const struct streams *x,
 
 // --- Streams -----------------------------------------------------------------
 
-static struct stream *stream_of(struct streams *x, struct stream **table,
-                                const struct scene_call *c)
-{
-    uint64_t ends =
-        ((uint64_t)(c->source + 1) << 32) | (uint64_t)(c->target + 1);
-    uint64_t key = random_mix((uint64_t)c->method + 1, ends);
-    struct stream *found = NULL;
-    HASH_FIND(hh, *table, &key, sizeof key, found);
-    if (found == NULL) {
-        found = &x->all[x->count++];
-        *found = (struct stream){
-            .key = key, .source = c->source, .target = c->target};
-        HASH_ADD(hh, *table, key, sizeof key, found);
-    }
-    return found;
-}
-
-bool stream_repeats(const struct stream *t, size_t *count)
-{
-    *count = t->last != NULL ? t->last->same + 1 : 0;
-    return t->failed == 0 && *count > REPEATS_MIN;
-}
-
 static void add_call(const struct streams *x, struct stream *t,
                      const struct scene_call *c)
 {
     enum outcome outcome = outcome_of(x, c);
-    size_t count = 0;
     // A pending call that repeats a long series of identical calls counts as
     // part of that series, however slow it is.
-    bool repeats = stream_repeats(t, &count) && !has_ended(x, c) &&
+    bool repeats = t->last != NULL && t->failed == 0 &&
+                   t->last->series->count > REPEATS_MIN && !has_ended(x, c) &&
                    scene_is_same_message(x->scene, c->send, t->last->send);
     if (repeats)
         t->active_ns = x->end_ns;
@@ -217,13 +193,18 @@ void streams_init(struct streams *x, const struct scene *s)
         .end_ns = time_of_failure(s),
         .all = xcalloc(s->call_count + 1, sizeof x->all[0]),
     };
-    struct stream *table = NULL;
+    size_t *of = xcalloc(s->call_count + 1, sizeof of[0]); // each call's stream
     for (size_t i = 0; i < s->call_count; i++) {
         const struct scene_call *c = &s->calls[i];
-        if (c->send != SCENE_NONE && s->items[c->send].time_ns <= x->end_ns)
-            add_call(x, stream_of(x, &table, c), c);
+        if (c->send == SCENE_NONE || scene_sent_ns(s, c) > x->end_ns)
+            continue;
+        of[i] = c->previous != NULL ? of[c->previous - s->calls] : x->count++;
+        struct stream *t = &x->all[of[i]];
+        t->source = c->source;
+        t->target = c->target;
+        add_call(x, t, c);
     }
-    HASH_CLEAR(hh, table);
+    free(of);
 }
 
 void streams_release(struct streams *x)
@@ -247,29 +228,4 @@ bool streams_is_outstanding(const struct streams *x, const struct scene_call *c)
     int64_t until_ns = has_ended(x, c) ? items[c->end].time_ns : x->end_ns;
     return !streams_is_answered(x, c) && !is_abandoned(x, c) &&
            until_ns - items[c->send].time_ns >= LONG_NS;
-}
-
-// A client retries at any server, and a server at the same one. All calls to a
-// peer that cannot be reached fail, so they are no sign of a retry.
-void streams_find_retries(struct scene *s)
-{
-    struct streams x = {.scene = s,
-                        .end_ns = INT64_MAX,
-                        .all = xcalloc(s->call_count + 1, sizeof x.all[0])};
-    struct stream *table = NULL;
-    for (const struct scene_call *c = s->calls; c < s->calls + s->call_count;
-         c++) {
-        if (c->send == SCENE_NONE || (unsigned)c->source >= FAULT_NODES_MAX)
-            continue;
-        struct scene_call ends = *c;
-        ends.target = s->is_client[c->source] ? -1 : c->target;
-        struct stream *t = stream_of(&x, &table, &ends);
-        if (t->last != NULL && t->last->end < c->send &&
-            outcome_of(&x, t->last) == BAD &&
-            (s->is_client[c->source] || t->last->arrived != SCENE_NONE))
-            s->items[c->send].retries = t->last->send;
-        t->last = c;
-    }
-    HASH_CLEAR(hh, table);
-    streams_release(&x);
 }

@@ -10,12 +10,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <uthash.h>
 
 #include "grading/harness/trace/scene.h"
 
 struct stream {
-    uint64_t key;
     int source;
     int target;
     const struct scene_call *last;  // NULL if the only call had just begun
@@ -24,7 +22,6 @@ struct stream {
     size_t unanswered;              // how many of those got no reply
     int64_t active_ns;              // the last call's end, or else end_ns
     bool used;                      // a mark for users of this header
-    UT_hash_handle hh;
 };
 
 struct streams {
@@ -47,14 +44,7 @@ bool streams_is_outstanding(const struct streams *x,
 // Has the caller got a reply, before the failure?
 bool streams_is_answered(const struct streams *x, const struct scene_call *c);
 
-// Sets `retries` of the scene's requests.
-void streams_find_retries(struct scene *s);
-
 // Does an answered call carry bytes or a list of messages? Heartbeats do not.
 bool streams_has_data(const struct streams *x, const struct scene_call *c);
-
-// Does the stream end in many successful calls with the same request and reply?
-// Sets *count to their number.
-bool stream_repeats(const struct stream *t, size_t *count);
 
 #endif

@@ -230,6 +230,32 @@ static void tell_rerun(const struct recorder *r, const struct rerun *rerun,
                    cluster_stamp_ns(r->c, op->ret));
 }
 
+// One row for each operation. The picture shows what orders them.
+static void print_briefly(FILE *out, const struct linear_history *h,
+                          const struct linear_explanation *e)
+{
+    if (e->op_count > 0 && h->ops[e->ops[0]].kind != LINEAR_TXN) {
+        fputs("key ", out);
+        linear_print_value(out, h->keys.at[e->report.key]);
+        fputs(": ", out);
+    }
+    fprintf(out, "%s: %s\n", e->kind, e->sentence);
+    for (size_t i = 0; i < e->op_count; i++) {
+        const struct linear_op *op = &h->ops[e->ops[i]];
+        struct slice client = h->clients.at[op->client];
+        fprintf(out, "  %c. %.*s, from %lld", (char)('A' + i), (int)client.size,
+                (const char *)client.data,
+                (long long)linear_place_of(h, op->call));
+        if (op->ret == LINEAR_PENDING || op->outcome == LINEAR_MAYBE)
+            fputs(" ms, outcome unknown: ", out);
+        else
+            fprintf(out,
+                    " to %lld ms: ", (long long)linear_place_of(h, op->ret));
+        linear_print_op(out, h, op);
+        fputc('\n', out);
+    }
+}
+
 // Fails the test with an explanation of the violation, and draws a picture.
 _Noreturn static void fail_with(struct recorder *r,
                                 const struct linear_report *report)
@@ -245,7 +271,10 @@ _Noreturn static void fail_with(struct recorder *r,
     struct rerun rerun;
     if (reruns_find_in_history(&r->h, &e, &rerun))
         tell_rerun(r, &rerun, out);
-    linear_explanation_print(out, &r->h, &e);
+    if (report->verdict == LINEAR_NO_ORDER)
+        print_briefly(out, &r->h, &e);
+    else
+        linear_explanation_print(out, &r->h, &e);
     if (report->verdict == LINEAR_NO_ORDER) {
         fputc('\n', out);
         linear_picture_text(out, &r->h, &e, PICTURE_COLUMNS);

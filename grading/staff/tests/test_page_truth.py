@@ -127,6 +127,7 @@ def cuts_by_item(page, harness):
     active, cuts = [], {}
     for i, e in sorted(page.events.items()):
         word, _, rest = e["title"].partition(" ")
+        rest = re.sub("all links among ([^,]*)", r"\1 <-> \1", rest)
         if e["node"] is None and word == "cut":
             active.append(rest.rpartition(",")[0])
         elif e["node"] is None and word == "heal":

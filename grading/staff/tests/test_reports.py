@@ -20,7 +20,7 @@ from grading.staff.tests.builders import copy_tree, on_terminal, run
 from grading.support import workbench
 
 pytestmark = pytest.mark.slow
-ROWS, COLUMNS = 40, 80
+ROWS, COLUMNS = 27, 80
 IN_FLIGHT_MS = 20  # a reply that is younger may not have reached its caller
 LABS = {table: catalog.assignment_of(table) for table in catalog.table_names()}
 # Whether a reply is a refusal, by its method and its numeric fields.
@@ -94,7 +94,7 @@ def read_record(notes):
 def links_of(waits):
     """The calls that the report names, each with the time since which it fails."""
     for caller, servers, method, outcomes in re.findall(
-        r"(\S+) asks ([^:]+): (\S+) .*\n((?: {6,}(?!meanwhile)\S.*\n)+)", waits
+        r"(\S+) asks ([^:]+): (\w+)\(.*\n((?: {6,}(?!meanwhile)\S.*\n)+)", waits
     ):
         times = re.findall(r"(?m)^ +(?:\S+: )?(?:\d+ [a-z ]+)?since (\d+) ms", outcomes)
         for server, since in zip(servers.split(), times, strict=True):
@@ -124,7 +124,7 @@ def check_links(tree, screen, again):
     """Returns how many calls the report names as outstanding or failing."""
     page = re.search(r"page +(\S+)/page.html", screen)
     waits = tree / page[1] / "waits" if page else None
-    if waits is None or not waits.exists() or "to replay" in screen:
+    if waits is None or not waits.exists():
         return 0
     links = list(links_of(waits.read_text()))
     assert len(links) == len(re.findall(r"since \d+ ms", waits.read_text()))
@@ -202,9 +202,7 @@ def check_bug(tree, bug):
         assert commands_of(screen) == [again], screen
         repeated = run(*again, cwd=tree)
         assert repeated.returncode != 0 and ". FAILED" in repeated.stdout, again
-        # The output of a test that is picked comes before its failure, whole.
-        block = re.sub(r"(?ms)(\. FAILED [^\n]*\n).*?^\n", r"\1\n", screen, count=1)
-        assert rows_of_failure(block) <= ROWS, screen
+        assert rows_of_failure(screen) <= ROWS, screen
         return check_links(tree, screen, again)
 
 
@@ -245,7 +243,7 @@ def test_an_append_that_ran_twice_is_called_that(tree):
     with changed(tree, tables.plant(bug_of("lab2", "P45"))):
         screen, _ = screen_of(tree, "2", "lab2 sim: late requests do not run")
     assert "ran twice" in screen
-    assert re.search(r"attempts?\): Append", screen)
+    assert re.search(r"c\d to s\d: Append\(", screen)
 
 
 @pytest.mark.long
@@ -260,7 +258,7 @@ def test_a_missing_answer_names_the_line_that_hangs(tree):
     with changed(tree, {path: hangs}):
         screen, _ = screen_of(tree, "4-transactions", "sim: transfers keep the sum")
     assert f"{path}:{line} " in screen
-    assert "must hold" not in screen
+    assert "\n  rule " not in screen
     waits = next(tree.glob("build/failed/*/transfers-keep-the-sum/log/waits"))
     assert f"{path}:{line} " in waits.read_text().splitlines()[1]
 
@@ -269,8 +267,8 @@ def test_a_missing_answer_names_the_line_that_hangs(tree):
 def test_the_innermost_waiting_thread_is_on_the_screen(tree):
     with changed(tree, tables.plant(bug_of("transactions", "X85"))):
         screen, _ = screen_of(tree, "4-transactions", "sim: phase one: another server")
-    assert "transactions/commit.c:" in screen.partition("who waits for what")[2]
-    assert "meanwhile a1 asks b1 c1: Prepare" in screen
+    assert "transactions/commit.c:" in screen
+    assert re.search(r"a1 to [bc]1.*: Prepare", screen)
 
 
 @pytest.mark.long

@@ -229,9 +229,9 @@ def test_a_call_without_progress_is_named(broken):
         r"\1\3.done = false; \2",
     ):
         said, top, _ = lead_of(broken, TAKEOVER)
-    for text in said, top:
-        assert "s1 calls Replica.Transfer at s2 without progress" in text
-        assert "(handle_transfer)" in text
+    assert "s1 to s2: Transfer(" in said
+    assert "answered by handle_transfer" in " ".join(said.split())
+    assert "s1 asks s2: Transfer(" in top
 
 
 def test_the_page_is_of_the_repetition_that_is_shown(broken):

@@ -37,9 +37,9 @@ static void expect_command(const char *program, int faults, const char *command)
 
 START_TEST(a_rule_is_cited_only_for_its_own_checks)
 {
-    static const char rule[] = "no\n\n    must hold  Y.\n    section    2.2\n";
-    static const char aim[] = "no\n\n    test's aim X.\n    section    1.1\n";
-    static const char none[] = "no\n\n    seed";
+    static const char rule[] = "no\n  rule   Y. (section 2.2)\n";
+    static const char aim[] = "no\n  aim    X. (section 1.1)\n";
+    static const char none[] = "no\n  again";
     static const struct {
         enum cause cause;
         bool declares;
@@ -55,11 +55,14 @@ START_TEST(a_rule_is_cited_only_for_its_own_checks)
             struct trial trial = {.cause = cases[i].cause};
             if (cases[i].declares)
                 trial.rule = declared;
+            bool is_beside_aim = kind == GRADED_LIMIT &&
+                                 trial.cause == CAUSE_WAIT &&
+                                 !cases[i].declares;
             expect_in_block("test",
                             (struct graded_test){.kind = (enum graded_kind)kind,
                                                  .claim = "X.",
                                                  .section = "1.1"},
-                            trial, cases[i].text);
+                            trial, is_beside_aim ? none : cases[i].text);
         }
 }
 END_TEST
@@ -75,10 +78,20 @@ START_TEST(command_for_gdb_fits_the_test)
 }
 END_TEST
 
+START_TEST(commands_name_the_lab_as_typed)
+{
+    static const char program[] = "build/debug/tests/lab3-paxos/rsm_test";
+    setenv("LAB", "3-raft", 1);
+    expect_command(program, 0, "make test LAB=3-raft T=");
+    setenv("LAB", "4", 1);
+    expect_command(program, 0, "make test LAB=3 T=");
+}
+END_TEST
+
 START_TEST(failed_search_names_make_search)
 {
     expect_command("build/debug/tests/lab2-pbservice/search_cluster_test-sim",
-                   2, "to replay  make search K=2 LAB=2 T='s: one log'\n");
+                   2, "search make search K=2 LAB=2 T='s: one log'\n");
 }
 END_TEST
 
@@ -89,6 +102,8 @@ int main(int argc, char **argv)
          a_rule_is_cited_only_for_its_own_checks, 0},
         {"check", "the command for gdb fits the test",
          command_for_gdb_fits_the_test, 0},
+        {"check", "commands name the lab as it was typed",
+         commands_name_the_lab_as_typed, 0},
         {"check", "a failed search names the command that keeps its logs",
          failed_search_names_make_search, 0},
     };

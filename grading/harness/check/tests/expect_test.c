@@ -142,11 +142,15 @@ static void within_many(void *arg)
         expect_false(tick(ms));
 }
 
+// Polls push the call that matters far back.
 static void long_scenario(void *arg)
 {
     (void)arg;
-    for (int ms = 0; ms < 200; ms++)
-        expect_false(tick(ms));
+    tick(0);
+    unit_effect("idle %d", 1);
+    for (int i = 0; i < 100; i++)
+        tick(1 + i % 2);
+    expect_false(tick(101));
 }
 
 static void muted(void *arg)
@@ -183,13 +187,18 @@ START_TEST(calls_are_listed)
                    "tick(101) is true; expected false\n"
                    "the calls:\n  many ticks\n  tick(101) -> true");
     expect_message(long_scenario,
-                   "tick(101) is true; expected false\nthe last calls:\n"
-                   "  tick(90) -> false\n  tick(91) -> false\n"
-                   "  tick(92) -> false\n  tick(93) -> false\n"
-                   "  tick(94) -> false\n  tick(95) -> false\n"
-                   "  tick(96) -> false\n  tick(97) -> false\n"
-                   "  tick(98) -> false\n  tick(99) -> false\n"
-                   "  tick(100) -> false\n  tick(101) -> true");
+                   "tick(101) is true; expected false\nthe calls:\n"
+                   "  tick(0) -> false; now idle 1\n"
+                   "... tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(1) -> false\n  tick(2) -> false\n"
+                   "  tick(101) -> true");
     expect_message(muted, "ticks is 0; expected 1");
     expect_message(killed, "Received signal 9 (Killed)\nthe calls:\n  tick(1)");
 }

@@ -1,4 +1,4 @@
-// screen_test.c - tests that the sections of a failure fit a terminal.
+// screen_test.c - tests that the entries of a failure fit a terminal.
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,17 +9,16 @@
 
 enum {
     ROUNDS = 300,
-    SECTIONS = 5,
+    ENTRIES = 5,
 };
 
 // The text is owned.
-static char *printed(struct screen screen, const struct screen_section *all,
-                     size_t count, bool *is_whole)
+static char *printed(struct screen *screen)
 {
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
-    *is_whole = screen_print(out, screen, all, count);
+    screen_print(out, screen);
     fclose(out);
     return text;
 }
@@ -60,102 +59,66 @@ static char *draw_text(struct random *r)
     return text;
 }
 
-START_TEST(any_sections_fit)
+START_TEST(any_entries_fit)
 {
     struct random r;
     random_init(&r, 1);
-    int shortened = 0;
     for (int round = 0; round < ROUNDS; round++) {
-        struct screen_section all[SECTIONS];
+        struct screen s = {.columns = 40 + (int)random_below(&r, 100),
+                           .rows = round % 30};
         size_t letters = 0;
-        for (int i = 0; i < SECTIONS; i++) {
-            all[i] = (struct screen_section){
-                .label = random_below(&r, 2) == 0 ? "label" : NULL,
-                .text = draw_text(&r),
-                .weight = 1 + (int)random_below(&r, 9),
-                .keeps_end = random_below(&r, 2) == 0,
-                .is_attached = random_below(&r, 2) == 0,
-                .is_literal = random_below(&r, 4) == 0};
-            letters += count_of(all[i].text, 'x');
+        for (int i = 0; i < ENTRIES; i++) {
+            struct screen_entry e = {.text = draw_text(&r)};
+            e.label = random_below(&r, 2) == 0 ? "label" : NULL;
+            e.rank = SCREEN_CAUSE + (int)random_below(&r, 9);
+            e.list = (int)random_below(&r, 2);
+            e.is_literal = random_below(&r, 4) == 0;
+            letters += count_of(e.text, 'x');
+            screen_add(&s, e);
         }
-        struct screen screen = {.columns = 40 + (int)random_below(&r, 100),
-                                .rows = 5 + (int)random_below(&r, 80)};
-        bool is_whole = false;
-        char *text = printed(screen, all, SECTIONS, &is_whole);
-        ck_assert_msg(rows_of(text, screen.columns) <= screen.rows,
-                      "more than %d rows of %d:\n%.3000s", screen.rows,
-                      screen.columns, text);
-        ck_assert_int_eq(is_whole, count_of(text, 'x') == letters);
-        shortened += !is_whole;
+        char *text = printed(&s);
+        if (s.rows > 0)
+            ck_assert_int_le(rows_of(text, s.columns), s.rows);
+        else
+            ck_assert_uint_eq(count_of(text, 'x'), letters);
         free(text);
-        for (int i = 0; i < SECTIONS; i++)
-            free(all[i].text);
     }
-    ck_assert_int_gt(shortened, 0);
-    ck_assert_int_lt(shortened, ROUNDS);
 }
 END_TEST
 
-START_TEST(entries_stay_whole_and_gaps_are_marked)
+static void add(struct screen *s, const char *text, int rank, int list)
 {
-    const struct screen_section all[] = {
-        {.text = (char[]){"calls:\n  a\n      its reply\n  b\n      its reply\n"
-                          "  c\n      its reply\n"},
-         .weight = 1},
-        {.label = "story",
-         .text = (char[]){"1\n2\n3\n4\n5\n6\n"},
-         .weight = 1,
-         .keeps_end = true},
-        {.text = (char[]){"again"}, .is_attached = true},
-    };
-    bool is_whole = true;
-    char *text = printed((struct screen){80, 11}, all, 3, &is_whole);
-    ck_assert_str_eq(text,
-                     "\n    calls:\n      a\n          its reply\n    ...\n"
-                     "\n    story      1\n               ...\n"
-                     "               5\n               6\n    again\n");
-    ck_assert(!is_whole);
-    free(text);
+    screen_add(s, (struct screen_entry){
+                      .text = xstrdup(text), .rank = rank, .list = list});
 }
-END_TEST
 
 static void expect_ranked(int rows, const char *expected)
 {
-    static const int ranks[] = {0, 2, SCREEN_SPARE_RANK, 1};
-    const struct screen_section all[] = {
-        {.text = (char[]){"calls:\nsecond\nspare\nfirst\n"},
-         .ranks = ranks,
-         .weight = 9,
-         .has_heading = true,
-         .hides_gaps = true,
-         .is_attached = true},
-        {.text = (char[]){"a\nb\n"},
-         .weight = 1,
-         .hides_gaps = true,
-         .is_attached = true},
-    };
-    bool is_whole = false;
-    char *text = printed((struct screen){80, rows}, all, 2, &is_whole);
+    struct screen s = {.columns = 80, .rows = rows};
+    add(&s, "cut\nkill", SCREEN_CAUSE, 1);
+    add(&s, "ping", SCREEN_ROUTINE, 0);
+    add(&s, "heal", SCREEN_NEEDED, 1);
+    add(&s, "logs", SCREEN_WHOLE, 0);
+    add(&s, "again", SCREEN_ALWAYS, 0);
+    char *text = printed(&s);
     ck_assert_str_eq(text, expected);
     free(text);
 }
 
 START_TEST(ranks_choose_the_lines)
 {
-    expect_ranked(1, "    a\n");
-    expect_ranked(2, "    calls:\n    first\n");
-    expect_ranked(5, "    calls:\n    second\n    first\n    a\n    b\n");
-    expect_ranked(
-        6, "    calls:\n    second\n    spare\n    first\n    a\n    b\n");
+    expect_ranked(1, "  ... heal\n  again\n");
+    expect_ranked(3, "  ... heal\n  again\n"); // no ping while a step is cut
+    expect_ranked(4, "  cut\n  kill\n  heal\n  again\n");
+    expect_ranked(9, "  cut\n  kill\n  ping\n  heal\n  again\n");
+    expect_ranked(0, "  cut\n  kill\n  ping\n  heal\n  logs\n  again\n");
 }
 END_TEST
 
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"check", "any sections fit their rows", any_sections_fit, 0},
-        {"check", "entries stay whole, and gaps are marked",
-         entries_stay_whole_and_gaps_are_marked, 0},
+        {"check", "any entries fit their rows", any_entries_fit, 0},
         {"check", "ranks choose the lines, and keep their order",
          ranks_choose_the_lines, 0},
     };

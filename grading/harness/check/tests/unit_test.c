@@ -437,8 +437,8 @@ START_TEST(failure_says_where_and_how_to_repeat)
     assert_said(&o, "FAILED");
     assert_said(&o, "unit_test.c:");
     assert_said(&o, "two are not 3");
-    assert_said(&o, "again      make test T='victims: three is two' SEED=");
-    assert_said(&o, "in gdb     make gdb T='victims: three is two' SEED=");
+    assert_said(&o, "again  make test T='victims: three is two' SEED=");
+    assert_said(&o, "gdb    make gdb T='victims: three is two' SEED=");
 }
 END_TEST
 
@@ -471,8 +471,8 @@ START_TEST(failed_assertion_of_the_code_is_named)
     struct outcome o = run_main(run_graded_victims, "PART", "assert");
     assert_said(&o, "(Aborted): assertion 'name == NULL' failed in");
     assert_said(&o, "asserts_too"); // clang names the types as well
-    assert_said(&o, "    last step: number 7\n");
-    assert_said(&o, "    at grading/harness/check/tests/unit");
+    assert_said(&o, "  last step: number 7\n");
+    assert_said(&o, "  at grading/harness/check/tests/unit");
 }
 END_TEST
 
@@ -590,10 +590,10 @@ START_TEST(what_is_not_written_is_named)
 {
     struct outcome o = run_main(run_graded_victims, "PART", "III");
     ck_assert_str_eq(o.result, "0 1 II job_request\n");
-    assert_said(&o, "    not implemented: II job_request\n");
+    assert_said(&o, "  not implemented: II job_request\n");
     o = run_main(run_graded_victims, "PART", "IV");
     ck_assert_str_eq(o.result, "0 1 3a acceptor_prepare\n");
-    assert_said(&o, "    not implemented: 3a acceptor_prepare\n");
+    assert_said(&o, "  not implemented: 3a acceptor_prepare\n");
     o = run_main(run_graded_victims, "PART", "V");
     ck_assert_ptr_nonnull(strstr(o.rows, "\"verdict\": \"unsolved\""));
 }
@@ -603,7 +603,7 @@ START_TEST(what_does_nothing_yet_is_named_if_a_test_fails)
 {
     struct outcome o = run_main(run_graded_victims, "PART", "J");
     ck_assert_str_eq(o.result, "0 1 II job_tick\n");
-    assert_said(&o, "    not implemented: II job_tick\n");
+    assert_said(&o, "  not implemented: II job_tick\n");
     o = run_main(run_graded_victims, "PART", "K");
     ck_assert_str_eq(o.result, "1 0\n");
     o = run_main(run_graded_victims, "PART", "A");
@@ -623,20 +623,18 @@ START_TEST(block_tells_the_story)
 {
     struct outcome o = run_cluster();
     ck_assert_str_eq(o.result, "0 1\n");
-    assert_said(&o,
-                "    the cluster is not as it should be: n1 has answered to "
-                "a client though it\n    was cut off from the others\n"
-                "    at grading/harness/check/tests/unit_test.c:");
-    assert_said(&o, "    test's aim No replica that is cut off from all others "
-                    "answers to a client.\n    section    3.2\n");
-    assert_said(&o, "    locks      n1: mutex not acquired within 2 s\n"
-                    "               n1: mutex locked by thread rpc worker\n"
-                    "\n");
-    assert_said(&o, "    test steps line 1\n               line 2\n");
-    assert_said(&o, "line 14\n\n");
-    assert_said(&o, "failed/graded/cluster/log/\n               harness n1 "
+    assert_said(&o, "  the cluster is not as it should be: n1 has answered to "
+                    "a client though it was cut off from the\n  others\n"
+                    "  at grading/harness/check/tests/unit_test.c:");
+    assert_said(&o, "  aim    No replica that is cut off from all others "
+                    "answers to a client. (section 3.2)\n");
+    assert_said(&o, "  locks  n1: mutex not acquired within 2 s\n"
+                    "         n1: mutex locked by thread rpc worker\n");
+    assert_said(&o, "  line 1\n  line 2\n");
+    assert_said(&o, "line 14\n");
+    assert_said(&o, "failed/graded/cluster/log/\n         harness n1 "
                     "views\n");
-    assert_said(&o, "    trace      make trace T='graded: cluster'\n");
+    assert_said(&o, "  trace  make trace T='graded: cluster'\n");
     assert_said(&o, " NODE=views\n"); // the focus, though the text names n1
 }
 END_TEST

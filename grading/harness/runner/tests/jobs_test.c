@@ -33,8 +33,8 @@ START_TEST(lines_and_blocks_are_shown)
     assert_said(text, " ok     ");
     assert_said(text, "plain  II   it fails ...........");
     assert_said(text, " FAILED ");
-    assert_said(text, "what a test prints\n\n    two are not three\n");
-    assert_said(text, "test's aim Two are three.\n    section    1.2\n");
+    assert_said(text, "what a test prints\n  two are not three\n");
+    assert_said(text, "aim    Two are three. (section 1.2)\n");
     assert_said(text, "plain  III  not written ........");
     assert_said(text, " to do  ");
     assert_not_said(text, "not implemented"); // that is all there is to say
@@ -60,7 +60,7 @@ START_TEST(what_is_to_do_is_summed_up)
 
     const char *const env[] = {"T=unwritten: b", NULL};
     run_victims("unwritten", no_words, env, text);
-    assert_said(text, "    not implemented: I wc_map\n");
+    assert_said(text, "  not implemented: I wc_map\n");
     assert_said(text, "\npoints  I       0 of 3\nnot checked");
 }
 END_TEST
@@ -389,16 +389,10 @@ END_TEST
 START_TEST(terminal_shows_the_most_basic_failure_last)
 {
     static const char *const in_order[] = {
-        "I    ordered: section 10\r\n",
-        "I    ordered: generated\r\n",
-        "II   ordered: later part\r\n",
-        "ordered  I   basic ...",
-        "printed    line 1:??[8m\r\n",
-        "line 100:??[8m\r\n",
-        "T='ordered: basic'",
-        "V=1 prints all of this failure",
-        "next    look into the failure above",
-        NULL};
+        "I    ordered: section 10\r\n",        "I    ordered: generated\r\n",
+        "II   ordered: later part\r\n",        "ordered  I   basic ...",
+        "output line 100:??[8m\r\n",           "T='ordered: basic'",
+        "next    look into the failure above", NULL};
     char text[OUTPUT_MAX];
     run_on_terminal("VICTIMS=ordered", text);
     const char *at = text;

@@ -281,7 +281,7 @@ START_TEST(a_failure_is_explained_while_tests_run)
     terminal_await(&t, "failed  b    core: two");
     terminal_await(&t, "\n7 passed, 2 failed\r\n");
     ck_assert_int_eq(terminal_end(&t), 1);
-    ck_assert_int_eq(count_of(t.said, "make test T="), 1);
+    ck_assert_int_eq(count_of(t.said, "again  make test "), 1);
     terminal_release(&t);
 }
 END_TEST
@@ -375,11 +375,11 @@ START_TEST(a_long_command_is_folded_between_words)
 {
     struct terminal t;
     start_on_terminal(&t, "FAILS='nodes: script' UNIT_COMMAND='make test "
-                          "VARIANT=release CC=clang' SEED=1234567890 "
+                          "VARIANT=release CC=clang' SEED=12345678901234 "
                           "\"$RUN\" " PROGRAMS);
-    terminal_await(&t, "\n    again      make test VARIANT=release CC=clang "
-                       "T='nodes: script' \\\r\n"
-                       "               SEED=1234567890\r\n");
+    terminal_await(&t, "\n  again  make test VARIANT=release CC=clang "
+                       "SEED=12345678901234 \\\r\n"
+                       "         T='nodes: script'\r\n");
     ck_assert_int_eq(terminal_end(&t), 1);
     terminal_release(&t);
 }

@@ -11,8 +11,8 @@
 // The line of `block` that repeats the run, which has its seed. Owned.
 static char *again_line(const char *block)
 {
-    assert_said(block, "\n    again ");
-    char *line = xstrdup(strstr(block, "\n    again ") + 1);
+    assert_said(block, "\n  again ");
+    char *line = xstrdup(strstr(block, "\n  again ") + 1);
     line[strcspn(line, "\n")] = '\0';
     return line;
 }

@@ -154,7 +154,7 @@ START_TEST(a_failure_names_its_trace)
     spoil_clients();
     struct terminal t;
     start_runner_at(&t, NULL, NULL);
-    terminal_await(&t, "trace      make trace ");
+    terminal_await(&t, "again  make test ");
     terminal_await(&t, "LAB=0 T='lab0: a call is answered'");
     terminal_await(&t, "0 passed, 1 failed");
     ck_assert_int_eq(terminal_end(&t), 1);
@@ -256,7 +256,7 @@ int main(int argc, char **argv)
         {"runner", "a node runs under the gdb in PATH",
          a_node_runs_under_the_gdb_in_path, LIMIT_S},
         {"runner", "Ctrl-C is for gdb", interrupts_are_for_gdb, LIMIT_S},
-        {"runner", "a failure names its trace, which shows the call",
+        {"runner", "the trace of a failure shows the call",
          a_failure_names_its_trace, LIMIT_S},
         {"runner", "a hunt ends with its failure", a_hunt_ends_with_its_failure,
          LIMIT_S},

@@ -5,7 +5,6 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/trace/account.h"
-#include "grading/harness/trace/call_text.h"
 #include "grading/harness/trace/lead.h"
 #include "grading/harness/trace/page.h"
 #include "grading/harness/trace/tests/fiction.h"
@@ -34,7 +33,7 @@ static void expect_account(struct fiction *f, fiction_printer *print,
 static void retry_with_another_number(struct fiction *f)
 {
     fiction_init(f);
-    fiction_write("log/.focus", "rerun 0 9000000000 c1\n");
+    fiction_write("log/.focus", "operation 0 9000000000 c1\n");
     happens(f, CLIENT, TRACE_SEND, 1, first);
     happens(f, SERVER, TRACE_RECEIVE, 1, first);
     happens(f, SERVER, TRACE_LOST_REPLY, 1, "\x10\x01");
@@ -50,13 +49,12 @@ START_TEST(attempts_show_what_changed)
 {
     struct fiction f;
     retry_with_another_number(&f);
-    expect_account(&f, account_print_calls,
-                   "0 some calls, by time (clients: c1):\n"
-                   "2   1 ms: c1 asks s1: Say {text: \"k\", number: 1} -> the "
-                   "reply {executed: 1, total: 0} was lost\n"
-                   "1   5 ms: c1 asks s1 (last of 2 attempts): Say {text: "
-                   "\"k\", number: 2} -> {executed: 2, total: 0}\n"
-                   "3   7 ms: s1 asks s2: Ask {1: \"z\"} -> {2: \"ok\"}\n");
+    expect_account(
+        &f, account_print,
+        "1002 0    1 ms c1 to s1: Say(text \"k\", number 1) -> executed 1 "
+        "(reply lost)\n"
+        "1001 0    5 ms c1 to s1: Say(text \"k\", number 2) -> executed 2\n"
+        "2003 0    7 ms s1 to s2: Ask({1: \"z\"}) -> {2: \"ok\"}\n");
 }
 END_TEST
 
@@ -68,21 +66,17 @@ static void expect_in(const char *text, const char *part)
 START_TEST(a_cut_request_is_not_called_the_same)
 {
     struct fiction f;
-    retry_with_another_number(&f);
+    fiction_init(&f);
+    call(&f, 1, first, fine);
+    call(&f, 2, second, fine);
     for (size_t i = 0; i < f.story.nodes[CLIENT].count; i++) {
         struct trace_event *e = &f.story.nodes[CLIENT].events[i];
         if (e->head.kind == TRACE_SEND)
             e->kept = 3; // the number is not recorded
     }
-    struct scene s;
-    struct printer p;
-    scene_init(&s, &f.story, f.folder);
-    printer_init(&p, NULL, &f.story, s.steps, s.step_count);
-    char *text = call_text_changes(&s, &p, s.calls[0].send, s.calls[1].send);
-    ck_assert_str_eq(text, "with the first 512 bytes as at 1 ms");
+    char *text = account_of(&f, account_print);
+    expect_in(text, "; 2 such calls until 5 ms");
     free(text);
-    scene_release(&s);
-    story_release(&f.story);
 }
 END_TEST
 
@@ -93,8 +87,8 @@ START_TEST(changing_retries_are_shown_after_a_timeout)
     fiction_write("log/.focus", "operation 0 9000000000 c1\nwaited 0 0 \n");
     call_between(&f, CLIENT, SERVER, 1, first, "\x08\x01");
     call_between(&f, CLIENT, SERVER, 2, second, "\x08\x01");
-    char *text = account_of(&f, account_print_calls);
-    expect_in(text, "1 ms: c1 asks s1: Ask {1: \"k\", 3: 1} -> {1: 1}\n");
+    char *text = account_of(&f, account_print);
+    expect_in(text, "1 ms c1 to s1: Ask({1: \"k\", 3: 1}) -> {1: 1}\n");
     free(text);
 }
 END_TEST
@@ -116,11 +110,11 @@ START_TEST(cited_operations_and_their_key_rank_first)
         call_between(&f, SERVER, BACKUP, id, (char[]){'\x08', (char)id, 0},
                      fine);
     call(&f, 40, second, "\x10\x02");
-    char *text = account_of(&f, account_print_calls);
-    expect_in(text, "\n1   157 ms: c1 asks s1 (only attempt): Say");
-    expect_in(text, "\n2   1 ms: c1 asks s1 (only attempt): Say");
-    expect_in(text, "\n3   5 ms: s1 asks s2: Ask {1: \"k\"}");
-    ck_assert_ptr_null(strstr(text, "\n4 ")); // the others are spare
+    char *text = account_of(&f, account_print);
+    expect_in(text, "1001 0  157 ms c1 to s1: Say");
+    expect_in(text, "1002 0    1 ms c1 to s1: Say");
+    expect_in(text, "2003 0    5 ms s1 to s2: Ask({1: \"k\"}");
+    ck_assert_ptr_null(strstr(text, "004 0 ")); // the others have no rank
     free(text);
 }
 END_TEST
@@ -137,9 +131,9 @@ START_TEST(a_call_that_never_arrived_has_its_target)
     for (uint64_t id = 3; id < 9; id++)
         call_between(&f, SERVER, BACKUP, id, (char[]){'\x08', (char)id, 0},
                      fine);
-    char *text = account_of(&f, account_print_calls);
-    expect_in(text, "s1 asks s2: Ask {1: \"k\", 3: 1} -> the request was lost");
-    expect_in(text, "\n1   3 ms: s1 asks a name that no node has: Ask");
+    char *text = account_of(&f, account_print);
+    expect_in(text, "s1 to s2: Ask({1: \"k\", 3: 1}) -> request lost");
+    expect_in(text, "3 ms s1 to a name that no node has: Ask");
     free(text);
 }
 END_TEST
@@ -221,10 +215,12 @@ START_TEST(the_story_begins_at_the_first_fault)
     fiction_fact(&f, "s1: Done(0)", FACT_CALL, 0, 0);
     fiction_fact(&f, "FAILED: no", FACT_FAILED, 0, 0);
     fiction_write("log/.chosen", "1004400000 - stall s2/pinger #1\n");
-    expect_account(
-        &f, account_print_story,
-        "1015 1 ms: skew s1\n0 4 ms: kill s1; stall s2/pinger #1\n"
-        "6 5 ms: start s2\n3 6 ms: plan to crash s2\n4 7 ms: s1: Done(0)\n");
+    expect_account(&f, account_print,
+                   "2000 0    1 ms test: skew s1\n"
+                   "1002 1    4 ms test: kill s1; stall s2/pinger #1\n"
+                   "1001 1    5 ms test: start s2\n"
+                   "1000 1    6 ms test: will crash s2\n"
+                   "1000 2    7 ms test: s1: Done(0)\n");
 }
 END_TEST
 

@@ -53,12 +53,11 @@ START_TEST(a_refused_forward_explains_the_client)
 {
     struct fiction f;
     refuse_forwards(&f);
-    expect_lines(
-        fiction_text(&f, chain_print),
-        (const char *const[]){"  c1 asks s1: Say {text: \"k\"",
-                              "since 5 ms: it arrived, and has no reply",
-                              "    meanwhile s1 asks s2: Ask ",
-                              "20 times since ", " ms: {1: 1}", NULL});
+    expect_lines(fiction_text(&f, chain_print),
+                 (const char *const[]){"  c1 asks s1: Say(text \"k\"",
+                                       "since 5 ms: arrived, no reply",
+                                       "    meanwhile s1 asks s2: Ask(",
+                                       "20 times since ", " ms: {1: 1}", NULL});
     story_release(&f.story);
 }
 END_TEST

@@ -333,10 +333,9 @@ START_TEST(short_lists_keep_what_is_wanted)
         (const char *const[]){"things.Thing.u32", "things.Pair.s64", NULL};
     print_message(&out, &thing.base);
     const char *text = text_of(&out.text);
-    ck_assert_msg(
-        strstr(text, "s64: 0, f64: ..234567,") != NULL &&
-            strstr(text, "pairs: [{key: \"a\"}, {key: \"c\"}, 1 more]") != NULL,
-        "%s", text);
+    ck_assert_msg(strstr(text, "{f64 ..234567,") != NULL &&
+                      strstr(text, "pairs [{\"a\"}, {\"c\"}, 1 more]") != NULL,
+                  "%s", text);
 }
 END_TEST
 

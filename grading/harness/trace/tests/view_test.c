@@ -37,7 +37,7 @@ START_TEST(arrows_join_both_ends)
     happens(&f, SERVER, TRACE_RECEIVE, 2, "overtaken");
     struct scene s;
     scene_init(&s, &f.story, f.folder);
-    ck_assert_uint_eq(s.failure, 3);
+    ck_assert_uint_eq(s.failure, 8);
     struct view v;
     view_init(&v, &s, VIEW_ALL, 100);
     ck_assert_uint_eq(v.count, 4); // an undisturbed call has one row
@@ -209,13 +209,13 @@ static void expect_shown(struct fiction *f, const char *wanted)
     story_release(&f->story);
 }
 
-START_TEST(the_last_polls_matter)
+START_TEST(the_first_and_last_poll_matter)
 {
     struct fiction f;
     fiction_init(&f);
     for (uint64_t id = 1; id <= 5; id++)
         call(&f, id, "news?", "none");
-    expect_shown(&f, "xxxx----xxxxxxxxxxxx");
+    expect_shown(&f, "xxxx------------xxxx");
 }
 END_TEST
 
@@ -255,6 +255,8 @@ static bool log_matters(bool asks)
     fiction_init(&f);
     fiction_write("failure", "a: b\n\n    it is 2; it should be 1\n\n");
     decides(&f, 1);
+    f.now_ns += 1000000000; // it is overdue
+    call(&f, 3, "x", "y");
     if (asks)
         call_between(&f, SERVER, BACKUP, 2, "x", "y");
     struct scene s;
@@ -437,7 +439,8 @@ int main(int argc, char **argv)
         {"grading", "the focus leads to messages", the_focus_leads_to_messages,
          0},
         {"grading", "retries are folded", retries_are_folded, 0},
-        {"grading", "the last polls matter", the_last_polls_matter, 0},
+        {"grading", "the first and the last poll matter",
+         the_first_and_last_poll_matter, 0},
         {"grading", "a late request matters with what overtook it",
          a_late_request_matters_with_what_overtook_it, 0},
         {"grading", "the calls that serve the operation matter",

@@ -189,7 +189,7 @@ static void only_faults_of_the_role_occur(struct cluster *c)
 {
     struct nemesis_spec spec = begin(c, ALLOW_PAUSE, false);
     nemesis_run(c, NULL, &spec);
-    ck_assert_int_eq(count_steps("inject faults"), 0);
+    ck_assert_int_eq(count_steps("ms  lose ") + count_steps("ms  del"), 0);
     ck_assert_int_eq(count_dead(c), 0);
 }
 

@@ -1,0 +1,166 @@
+#include "grading/harness/trace/account.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/alloc.h"
+#include "grading/harness/check/screen.h"
+#include "grading/harness/trace/call_text.h"
+
+enum {
+    NEEDED_FAULTS = 5, // lines for which a screen grows
+    NEEDED_TEST_CALLS = 3,
+    NEEDED_CALLS = 2,
+    NEEDED_CLOSE_CALLS = 4, // if they are this close to the cause:
+    CLOSE_COST = BEARING_CHANGE,
+    STEPS_MAX = 24, // lines of each kind
+    CALLS_MAX = 16,
+    JOINED_BYTES = 120, // of steps that share a line: two rows of a screen
+};
+
+enum line_kind {
+    LINE_FAULT,     // any other step
+    LINE_TEST_CALL, // FACT_CALL
+    LINE_SET_UP,    // FACT_SET_UP
+    LINE_CALL,
+};
+
+// A series of calls, or the steps of one millisecond.
+struct line {
+    double ms;
+    char *text; // owned
+    enum line_kind kind;
+    int rank;
+};
+
+struct account {
+    const struct scene *s;
+    const struct printer *p;
+    struct line *lines; // owned
+    size_t count;
+    bool has_begun; // the test has done more than set up or start nodes
+};
+
+static void add_line(struct account *a, struct line line)
+{
+    a->lines = xrealloc(a->lines, (a->count + 1) * sizeof *a->lines);
+    a->lines[a->count++] = line;
+}
+
+static void add_series(struct account *a, const struct scene_series *series)
+{
+    if (series->rank == 0 || series->rank > CALLS_MAX)
+        return;
+    int needed = series->cost <= CLOSE_COST ? NEEDED_CLOSE_CALLS : NEEDED_CALLS;
+    int tier = series->rank <= needed ? SCREEN_NEEDED : SCREEN_CAUSE;
+    if (series->cost > BEARING_EVENTFUL)
+        tier = SCREEN_ROUTINE;
+    add_line(a, (struct line){.ms = call_text_ms(
+                                  a->p, scene_sent_ns(a->s, series->first)),
+                              .text = call_text_series(a->s, a->p, series),
+                              .kind = LINE_CALL,
+                              .rank = tier + series->rank});
+}
+
+static void add_step(struct account *a, int64_t time_ns, const char *text,
+                     enum line_kind kind)
+{
+    double ms = call_text_ms(a->p, time_ns);
+    a->has_begun = a->has_begun || kind != LINE_SET_UP;
+    struct line *last = a->count > 0 ? &a->lines[a->count - 1] : NULL;
+    if (last == NULL || last->ms != ms || last->kind != kind ||
+        strlen(last->text) + strlen(text) > JOINED_BYTES) {
+        add_line(a, (struct line){ms, xasprintf("test: %s", text), kind, 0});
+        return;
+    }
+    char *joined = xasprintf("%s; %s", last->text, text);
+    free(last->text);
+    last->text = joined;
+}
+
+// Names the nodes, without their command line; owned.
+static char *start_text(const struct account *a, size_t item)
+{
+    const struct facts *facts = &a->s->story->facts;
+    char *text = NULL;
+    for (size_t i = 0; i < facts->count; i++) {
+        if (a->s->fact_items[i] != item || facts->all[i].kind != FACT_ALIVE)
+            continue;
+        char *longer = xasprintf("%s %s", text != NULL ? text : "start",
+                                 print_node(a->p, facts->all[i].node));
+        free(text);
+        text = longer;
+    }
+    return text != NULL ? text : xstrdup(a->s->items[item].deed);
+}
+
+static enum line_kind kind_of(const struct scene *s, size_t item)
+{
+    if (scene_fact(s, item, FACT_SET_UP) != NULL)
+        return LINE_SET_UP;
+    if (scene_fact(s, item, FACT_CALL) != NULL)
+        return LINE_TEST_CALL;
+    return LINE_FAULT;
+}
+
+static void add_action(struct account *a, size_t item)
+{
+    const struct scene *s = a->s;
+    bool is_start = scene_fact(s, item, FACT_START) != NULL;
+    bool is_plan = scene_fact(s, item, FACT_PLAN) != NULL;
+    if (scene_fact(s, item, FACT_DETAIL) != NULL ||
+        scene_fact(s, item, FACT_FAILED) != NULL || (is_start && !a->has_begun))
+        return;
+    char *text = is_start ? start_text(a, item)
+                          : xasprintf("%s%s", is_plan ? "will " : "",
+                                      s->items[item].deed);
+    add_step(a, s->items[item].time_ns, text, kind_of(s, item));
+    free(text);
+}
+
+// Adds the chosen events from *next on, up to a time.
+static void add_chosen(struct account *a, size_t *next, int64_t until_ns)
+{
+    const struct chosen_event *all = a->s->chosen.all;
+    for (; *next < a->s->chosen.count && all[*next].time_ns < until_ns; ++*next)
+        if (all[*next].time_ns <= a->s->end_ns)
+            add_step(a, all[*next].time_ns, all[*next].text, LINE_FAULT);
+}
+
+// Steps are cut from the beginning, so no fault is shown without its repair.
+static void rank_steps(const struct account *a, enum line_kind kind, int needed)
+{
+    int later = 0;
+    for (size_t i = a->count; i-- > 0;) {
+        if (a->lines[i].kind != kind)
+            continue;
+        int tier = later < needed ? SCREEN_NEEDED : SCREEN_CAUSE;
+        a->lines[i].rank = later < STEPS_MAX ? tier + later : SCREEN_NEVER;
+        later++;
+    }
+}
+
+void account_print(const struct scene *s, const struct printer *p)
+{
+    struct account a = {.s = s, .p = p};
+    size_t chosen = 0;
+    size_t series = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        add_chosen(&a, &chosen, s->items[i].time_ns);
+        if (s->items[i].step == NULL && s->items[i].matters)
+            add_action(&a, i);
+        while (series < s->series_count && s->series[series].first->send <= i)
+            add_series(&a, &s->series[series++]);
+    }
+    add_chosen(&a, &chosen, INT64_MAX);
+    rank_steps(&a, LINE_FAULT, NEEDED_FAULTS);
+    rank_steps(&a, LINE_TEST_CALL, NEEDED_TEST_CALLS);
+    rank_steps(&a, LINE_SET_UP, 0);
+    for (size_t i = 0; i < a.count; i++) {
+        const struct line *l = &a.lines[i];
+        fprintf(p->out, "%d %d %4.0f ms %s\n", l->rank,
+                l->kind < LINE_SET_UP ? (int)l->kind + 1 : 0, l->ms, l->text);
+        free(l->text);
+    }
+    free(a.lines);
+}
