@@ -97,11 +97,8 @@ static void expect_a_long_word(void)
     memset(text, 'x', SIZE);
     const char *pairs = map(&app_wc, text);
     size_t size = strspn(pairs, "x");
-    ck_assert_msg(
-        size == SIZE && strcmp(pairs + size, "=1 ") == 0,
-        "wc_map emits a word of %d letters with %zu letters, and then "
-        "'%.20s'",
-        SIZE, size, pairs + size);
+    expect_eq(size, SIZE, "the length of the first key that wc_map emits");
+    expect_text(pairs + size, "=1 ", "the rest of its output, as KEY=VALUE,");
 }
 
 START_TEST(words_are_maximal_runs)

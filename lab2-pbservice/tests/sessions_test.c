@@ -6,6 +6,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rule.h"
 #include "lab2-pbservice/tests/points.h"
 
 enum {
@@ -123,8 +124,11 @@ static void a_closed_session_stays_closed(void *arg)
     close_session(ANN, 1); // ignored: number 1 is already used
     expect_result(find(ANN, 1), SESSIONS_RETRY);
     close_session(ANN, 2);
+    unit_rule("", "In a closed session the last number is SESSIONS_OLD, and "
+                  "any higher one SESSIONS_EXPIRED (step 3).");
     expect_result(find(ANN, 1), SESSIONS_OLD); // it must not run again
     expect_result(find(ANN, 3), SESSIONS_EXPIRED);
+    unit_rule_end();
     ck_assert_uint_eq(sessions_bytes(table), 0);
     close_session(BOB, 1); // an unknown session
     ck_assert_uint_eq(sessions_count(table), 1);

@@ -588,8 +588,8 @@ static void step(struct random *r, struct life *lives)
     for (int i = 0; i < SERVERS; i++) // V3
         ck_assert_msg(lives[i].empty != old.number ||
                           strcmp(lives[i].name, now.primary.text) != 0,
-                      "views_current is %s; expected another primary, since %s "
-                      "has restarted in %s",
+                      "views_current is %s; %s must not be its primary, since "
+                      "it has restarted (pinged with 0) in %s",
                       shown_view(&now), lives[i].name, shown_view(&old));
 }
 

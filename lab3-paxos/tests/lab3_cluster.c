@@ -56,9 +56,8 @@ static void print_instances(struct cluster *c, const char *name, FILE *out)
             (const Px__PaxosStatusReply *)answer.reply;
         fprintf(out,
                 "Min %" PRId64 ", Max %" PRId64 ", %" PRIu64
-                " instances in memory, ballot %" PRIu64 ".%u; needs",
-                s->min, s->max, s->instances, s->ballot / BALLOT_PEERS,
-                (unsigned)(s->ballot % BALLOT_PEERS));
+                " instances, ballot %" PRIu64 "; needs",
+                s->min, s->max, s->instances, s->ballot);
         for (size_t i = 0; i < s->n_peers; i++)
             fprintf(out, " %s:%" PRId64, s->peers[i]->name, s->peers[i]->min);
     } else {

@@ -453,7 +453,7 @@ void peers_await(struct peers *p, const char *list, int64_t instance, int ticks)
 {
     struct cluster_wait wait = cluster_wait_for(
         cluster_wait_begin(p->c, "", ticks, NULL, 0),
-        " instance %" PRId64 " is decided at each of %s", instance, list);
+        " instance %" PRId64 " is decided at %s", instance, list);
     while (!peers_all_know(p, list, instance)) // ends: when the time is over
         cluster_wait_more(&wait);
 }

@@ -216,7 +216,7 @@ void expect_a_gap_to_be_tried_again(void)
         clock_sleep_ms(TICK_MS);
     ck_assert_msg(slow_is_done(1),
                   "a gap stays: the first proposals for it had no quorum, and "
-                  "the replica does not propose again");
+                  "it is still not filled now that there is one");
     stop_slow_replica(&r);
 }
 

@@ -214,6 +214,8 @@ static bool run(Kv__Kind kind, int64_t timeout_ms)
               kind == KV__KIND__GET ? "a Get" : "an Append");
     int64_t deadline_ms = clock_now_ms() + setting_stretched_ms(timeout_ms);
     Kv__Answer *answer = clerk_kind.run(clerk, &op, deadline_ms, &attempts);
+    if (answer == NULL)
+        unit_call("  it gives up");
     kv__answer__free_unpacked(answer, NULL);
     return answer != NULL;
 }
@@ -223,7 +225,7 @@ static bool run(Kv__Kind kind, int64_t timeout_ms)
 // What the letters of a script mean, for a failure. Owned.
 static char *story_of(const char *letters)
 {
-    char *text = xstrdup("the replies are");
+    char *text = xstrdup("its attempts end in turn with");
     for (; *letters != '\0'; letters++) {
         char *more = xasprintf("%s %s,", text, reply_text(*letters));
         free(text);

@@ -106,7 +106,7 @@ static void begin(struct cluster *c, const char *client, uint64_t session,
     char text[TEXT_MAX];
     int size = vsnprintf(text, sizeof text, format, arguments);
     ck_assert_msg(size < TEXT_MAX, "the test's command is too long");
-    cluster_log(c, "%s: %.60s", client, text);
+    cluster_log_call(c, "%s: %.60s", client, text);
     char *request = xstrdup(text);
     Shard__MasterOperation *op = read_operation(c, text);
     op->client = session;
@@ -247,7 +247,7 @@ void expect_balanced(struct cluster *c, const Shard__Config *config,
         cluster_fail_answer(c,
                             "expected configuration %" PRIu64
                             " with %zu groups; "
-                            "got configuration %" PRIu64 " with %zu",
+                            "got configuration %" PRIu64 " with %zu groups",
                             number, groups, config->number, config->n_groups);
     size_t least = config->n_owners;
     size_t most = 0;

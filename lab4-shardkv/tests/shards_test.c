@@ -11,6 +11,7 @@
 #include "common/runtime/random.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/unit.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/shards.h"
@@ -67,8 +68,8 @@ static void note_changes(uint64_t gid)
                    shown_shard(gid, i));
     Shard__ShardsStatusReply counts = SHARD__SHARDS_STATUS_REPLY__INIT;
     shards_count(groups[gid], &counts);
-    unit_count(unit_text("%d/frozen", (int)gid), counts.frozen);
-    unit_count(unit_text("%d/pending_deletes", (int)gid),
+    unit_count(unit_text("group %d: frozen", (int)gid), counts.frozen);
+    unit_count(unit_text("group %d: pending_deletes", (int)gid),
                counts.pending_deletes);
 }
 
@@ -530,7 +531,10 @@ static void the_log_decides_who_serves(void *arg)
     expect_refused(1, 0); // a Get, too
     expect_refused(2, 0); // 2 has not adopted that configuration
     expect_adopted(2, 2, "2111");
-    expect_refused(2, 0); // the data has not arrived
+    unit_rule("2.4",
+              "A shard is served only once its last piece is installed (G7).");
+    expect_refused(2, 0);
+    unit_rule_end();
     fetch_all(2, 0);
     expect_value(2, 0, "a");
     expect_refused(1, 0);

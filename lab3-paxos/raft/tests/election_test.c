@@ -1,6 +1,7 @@
 // Leader election: rules F1, F2, C1 to C4, V1, V2, E1 to E3.
 #include <stdlib.h>
 
+#include "grading/harness/check/rule.h"
 #include "lab3-paxos/raft/election.h"
 #include "lab3-paxos/raft/tests/servers.h"
 
@@ -123,9 +124,12 @@ static void granting_a_vote_resets_the_election_timeout(void *arg)
     heartbeat.term = 5;
     heartbeat.leader_id = 2;
     noted_replication_on_request(raft(0), &heartbeat, now_ms);
+    unit_rule("1.3", "A server keeps its vote for the whole term.");
     expect_reply(vote(0, 1, 5, 2, 1), vote_granted,
                  false); // V2: its vote stays,
+    unit_rule_end();
     expect_not_elected(0, "");
+    unit_rule("1.5", "A pre-vote changes neither the term nor the vote.");
     expect_reply(vote(0, 1, 5, 2, 1), vote_granted,
                  false); // even during its own pre-vote
     if (has_pre_votes()) // else it has left term 5

@@ -65,9 +65,8 @@ static unsigned keys_of(const Txn__Transaction *txn)
 static void expect_value(unsigned key, const char *is, const char *should)
 {
     if (strcmp(is, should) != 0)
-        fail_answer("key %u (%s) has %s, and should have %s. Its last "
-                    "steps:%s",
-                    key, key_name(key), is[0] == '\0' ? "no value" : is + 1,
+        fail_answer("a read of key %u gets %s; expected %s%s", key,
+                    is[0] == '\0' ? "no value" : is + 1,
                     should[0] == '\0' ? "none" : should + 1, story_of(key));
 }
 
@@ -340,13 +339,15 @@ static void note_all(unsigned entry)
 static void decide(struct actor *a)
 {
     bool gives_up = below(20) == 0;
-    story_step(a->keys, "the coordinator group of client %u %s",
-               (unsigned)(a - actors), gives_up ? "gives up" : "decides");
+    story_step(a->keys, "the coordinator group of \"%s\" %s", a->ops,
+               gives_up ? "gives up" : "decides");
     unsigned entry =
         gives_up ? give_up(a->begun) : decide_by(a->begun, a->votes);
-    story_result(entry == 0 ? "too early" : status_of(entry));
-    if (entry == 0)
+    if (entry == 0) { // votes are missing
+        story_drop();
         return;
+    }
+    story_result(status_of(entry));
     const Txn__Answer *answer = answer_of(entry);
     if (answer->status != TXN__STATUS__OVER)
         end_transaction(a, entry, true);
@@ -374,8 +375,8 @@ static void coordinate(struct actor *a)
     const Txn__Answer *begun = answer_of(a->begun);
     uint64_t gid = 1 + below(GROUPS);
     if (ops_group(begun->txn, gid) != NULL && gid != begun->number->gid) {
-        story_step(a->keys, "group %d gets Prepare for client %u", (int)gid,
-                   (unsigned)(a - actors));
+        story_step(a->keys, "group %d gets Prepare of \"%s\"", (int)gid,
+                   a->ops);
         a->votes[gid] = prepare(gid, a->begun);
         story_result(status_of(a->votes[gid]));
         const Txn__Answer *vote = answer_of(a->votes[gid]);

@@ -43,6 +43,11 @@ void story_result(const char *result)
     snprintf(s->text + size, sizeof s->text - size, ": %s", result);
 }
 
+void story_drop(void)
+{
+    count--;
+}
+
 char *story_of(unsigned key)
 {
     const struct step *shown[SHOWN];
@@ -50,11 +55,14 @@ char *story_of(unsigned key)
     unsigned oldest = count > STEPS ? count - STEPS : 0;
     for (unsigned i = count; i > oldest && n < SHOWN; i--) {
         const struct step *s = &steps[(i - 1) % STEPS];
-        bool is_again = n > 0 && strcmp(s->text, shown[n - 1]->text) == 0;
+        bool is_again = false;
+        for (unsigned k = 0; k < n; k++)
+            is_again = is_again || strcmp(s->text, shown[k]->text) == 0;
         if ((s->keys >> key & 1) != 0 && !is_again)
             shown[n++] = s;
     }
-    char *text = xstrdup("");
+    char *text = xstrdup("\n(\"1\" reads key 1, \"1=a\" writes a, \"1:x\" "
+                         "needs x, \"1!\" needs no value)");
     while (n > 0) { // ends: each is shown once
         char *more = xasprintf("%s\n  %s", text, shown[--n]->text);
         free(text);

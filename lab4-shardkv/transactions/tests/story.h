@@ -14,6 +14,7 @@ void story_step(unsigned keys, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 // Adds its result to the last step.
 void story_result(const char *result);
+void story_drop(void); // forgets the last step, which has done nothing
 
 // Returns the last steps that concern `key`, one per line, without repeats. The
 // caller frees the text.
