@@ -369,15 +369,27 @@ static void draw_odds(void)
         odds.commands = 0;
 }
 
-// Logs as two earlier leaders may have left them. A bare majority has the
-// committed entries, so none of the other servers may be elected.
+// Logs as two earlier leaders may have left them. The first servers, a bare
+// majority, have the committed entries.
 static void draw_logs(void)
 {
-    static const char *const behind[] = {"1", "1 2", "1 1 1", "1 1 1 1 1"};
+    static const char *const behind[] = {"1 2", "1 2 2", "1 1 1", "1 1 1 1 1"};
     for (unsigned i = 0; i < count; i++) {
         raft_of(i)->current_term = 2;
         load(i, i <= count / 2 ? "1 2 2" : behind[below(4)]);
     }
+    figure3_commit_log(0);
+}
+
+// The leader of term 2 commits one more entry, if its majority still follows
+// it. Another server may have won its pre-vote already.
+static void commit_in_the_old_term(void)
+{
+    for (unsigned i = 0; i <= count / 2; i++)
+        if (raft_of(i)->current_term != 2)
+            return;
+    for (unsigned i = 0; i <= count / 2; i++)
+        load(i, "2");
     figure3_commit_log(0);
 }
 
@@ -408,11 +420,15 @@ void schedule_run(enum scope of_run, unsigned number)
     unit_step("schedule %u", number);
     figure3_begin(scope, notes_calls ? NULL : repeat_with_notes);
     draw_odds();
-    if (scope == SCOPE_ELECTIONS && happens(300))
+    bool has_logs = scope == SCOPE_ELECTIONS && happens(300);
+    if (has_logs)
         draw_logs();
-    give_turn(0);
-    for (int event = 0; event < EVENTS; event++)
+    give_turn(has_logs ? count - 1 : 0);
+    for (int event = 0; event < EVENTS; event++) {
         draw_event();
+        if (has_logs && happens(300))
+            commit_in_the_old_term();
+    }
     for (struct call *c = calls; c < calls + CALLS; c++)
         end_call(c, NULL);
     for (unsigned i = 0; i < count; i++) {
