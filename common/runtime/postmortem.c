@@ -240,6 +240,9 @@ static void handle(int number, siginfo_t *info, void *context)
         sleep(HANDLER_S);
     is_ours = true;
     alarm(HANDLER_S);
+#ifdef VALGRIND_CLO_CHANGE // a report of leaks would hide the crash
+    VALGRIND_CLO_CHANGE("--leak-check=no");
+#endif
     fflush_unlocked(stdout);
     // The unwinder reads `context`. A debugger or core file needs the original.
     ucontext_t *interrupted = context;

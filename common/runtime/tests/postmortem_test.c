@@ -40,11 +40,12 @@ START_TEST(lines_survive_a_kill)
 END_TEST
 
 #ifndef WITH_SANITIZER
+// The memory is readable, so that valgrind leaves the error to the kernel.
 static void use_bad_pointer(void *arg)
 {
     (void)arg;
     printf("half a line");
-    *(volatile char *)mmap(NULL, 1 << 20, PROT_NONE,
+    *(volatile char *)mmap(NULL, 1 << 20, PROT_READ,
                            MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) = 1;
 }
 
