@@ -503,6 +503,21 @@ static void end_processes(struct trial *t, int grace_ms)
                          n > 1 ? "es" : "", names));
 }
 
+// Without a fork, nothing has killed the nodes of a test that has failed. A
+// node under gdb stays until the user quits, which ends this process too.
+static void end_unforked_failure(struct trial *t, int grace_ms)
+{
+    enum { QUIT_S = 2 };
+    if (setting("UNIT_GDB") == NULL) {
+        end_processes(t, 0);
+        return;
+    }
+    sleep(QUIT_S); // the test may have failed because the user is quitting
+    printf("\nthe test has failed: %.*s\nCtrl-C and `quit` end it\n",
+           (int)strcspn(t->message, "\n"), t->message);
+    end_processes(t, grace_ms);
+}
+
 static double now_s(void)
 {
     struct timespec t;
@@ -541,10 +556,10 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
         blame_full_disk(t);
         keep_check(t);
     }
-    // Without a fork, nothing has killed the nodes of a test that has failed.
-    bool may_be_ending = t->verdict == VERDICT_PASS || o->fork;
-    if (t->verdict == VERDICT_PASS || !o->keep)
-        end_processes(t, may_be_ending ? o->grace_ms : 0);
+    if (t->verdict == VERDICT_PASS || (o->fork && !o->keep))
+        end_processes(t, o->grace_ms);
+    else if (!o->keep)
+        end_unforked_failure(t, o->grace_ms);
 
     srunner_free(runner);
     struct page *done = page;

@@ -122,6 +122,20 @@ START_TEST(a_node_that_goes_on_passes)
 }
 END_TEST
 
+START_TEST(a_failure_is_reported_while_gdb_runs)
+{
+    struct terminal t;
+    char folder[256];
+    run_in_gdb(&t, "s1", "echo_say", folder);
+    terminal_type(&t, "set var request->text[0] = 0\ncontinue\n");
+    terminal_await(&t, "the test has failed: the text from the Say of c1");
+    terminal_type(&t, "\003");
+    terminal_await(&t, "(gdb) ");
+    quit(&t);
+    expect_nothing_left(&t, folder);
+}
+END_TEST
+
 START_TEST(interrupts_are_for_gdb)
 {
     struct terminal t;
@@ -255,6 +269,8 @@ int main(int argc, char **argv)
          a_node_that_goes_on_passes, LIMIT_S},
         {"runner", "a node runs under the gdb in PATH",
          a_node_runs_under_the_gdb_in_path, LIMIT_S},
+        {"runner", "a failure is reported while gdb runs",
+         a_failure_is_reported_while_gdb_runs, LIMIT_S},
         {"runner", "Ctrl-C is for gdb", interrupts_are_for_gdb, LIMIT_S},
         {"runner", "the trace of a failure shows the call",
          a_failure_names_its_trace, LIMIT_S},
