@@ -31,6 +31,9 @@ enum {
     WAITS = 10 * RUNS,
 };
 
+// What a run uses. Each scope includes the earlier ones, and is one part.
+static enum scope { ONE_GROUP, SEVERAL_GROUPS, LATE_MESSAGES_AND_MOVES } scope;
+
 static struct random rng;
 
 static unsigned below(unsigned n)
@@ -191,23 +194,30 @@ static struct {
     unsigned waits;
 } had;
 
+static bool may_add(const struct actor *a, unsigned key)
+{
+    const char *owners = configs[newest];
+    if ((a->keys >> key & 1) != 0)
+        return false;
+    return scope != ONE_GROUP || a->keys == 0 ||
+           owners[key % SHARDS] == owners[a->lowest];
+}
+
 static void draw_ops(struct actor *a, unsigned name)
 {
     static unsigned values;
-    bool used[KEYS] = {false};
     a->lowest = SHARDS;
     size_t size = 0;
     for (unsigned i = 1 + below(4); i > 0; i--) {
         unsigned key = below(KEYS);
-        if (used[key])
+        if (!may_add(a, key))
             continue;
-        used[key] = true;
         a->keys |= 1U << key;
         a->lowest = key % SHARDS < a->lowest ? key % SHARDS : a->lowest;
         size += (size_t)snprintf(a->ops + size, TEXT - size, "%s%u",
                                  size > 0 ? " " : "", key);
-        if (below(6) == 0) { // a condition: it holds now
-            bool is_there = map[key][0] != '\0';
+        if (below(6) == 0) { // a condition; most of them hold now
+            bool is_there = map[key][0] != '\0' && below(8) > 0;
             size += (size_t)snprintf(a->ops + size, TEXT - size, "%s%s",
                                      is_there ? ":" : "!",
                                      is_there ? map[key] + 1 : "");
@@ -649,7 +659,12 @@ static bool check_served_keys(uint64_t gid)
 static void step(bool is_ending)
 {
     static uint64_t checked[GROUPS + 1]; // each group's configuration
-    unsigned what = below(100);
+    static const unsigned kinds[] = {[ONE_GROUP] = 60,
+                                     [SEVERAL_GROUPS] = 88,
+                                     [LATE_MESSAGES_AND_MOVES] = 100};
+    unsigned what = below(kinds[scope]);
+    // Without part T3, only a Wound frees what a Prepare locks after an abort.
+    bool seeks_strays = !is_ending || scope == SEVERAL_GROUPS;
     uint64_t gid = 1 + below(GROUPS);
     if (what < 3 && !is_ending)
         step_past();
@@ -659,7 +674,7 @@ static void step(bool is_ending)
         for (int i = 0; i < (is_ending ? 10 : 1); i++)
             step_end(gid, is_ending || below(4) > 0);
     else if (what < 88)
-        step_wound(gid, !is_ending && below(8) == 0);
+        step_wound(gid, seeks_strays && below(8) == 0);
     else if (what < 96 || is_ending)
         step_config(gid);
     else if (what < 99)
@@ -712,9 +727,9 @@ static char *come_to_rest(void)
     return NULL;
 }
 
-static void transactions_are_serializable(void *arg)
+static void run_all(enum scope of_runs, uint64_t seed)
 {
-    uint64_t seed = random_seed() % 1000000;
+    scope = of_runs;
     char *unfinished = NULL; // must not hide a wrong answer in a later run
     for (unsigned i = 0; i < RUNS; i++) {
         run(seed + i);
@@ -728,6 +743,21 @@ static void transactions_are_serializable(void *arg)
         ck_abort_msg("transactions never finish:%s", unfinished);
     expect_gt(had.commits, COMMITS, "the number of commits in %d random runs",
               RUNS);
+}
+
+static void one_group_is_serializable(void *arg)
+{
+    run_all(ONE_GROUP, 1);
+}
+
+static void several_groups_are_serializable(void *arg)
+{
+    run_all(SEVERAL_GROUPS, 1);
+}
+
+static void transactions_are_serializable(void *arg)
+{
+    run_all(LATE_MESSAGES_AND_MOVES, random_seed() % 1000000);
     expect_gt(had.refusals, REFUSALS,
               "the number of refusals in %d random runs", RUNS);
     expect_gt(had.losses, LOSSES, "the number of losses in %d random runs",
@@ -739,6 +769,17 @@ static void transactions_are_serializable(void *arg)
 // --- The registry ----------------------------------------------------------
 
 static const struct graded_test tests[] = {
+    WEIGHTED_TEST(
+        "T1", "1.2", 1, GRADED_SAFETY,
+        "random transactions of one group run once", one_group_is_serializable,
+        "Each answer has the right values, and a duplicate gets the same one.",
+        .limit_s = 30, .load = true),
+    WEIGHTED_TEST("T2", "2.3", 1, GRADED_SAFETY,
+                  "random transactions of several groups are atomic",
+                  several_groups_are_serializable,
+                  "Transactions are serializable, in whatever order groups "
+                  "vote, wound and decide.",
+                  .limit_s = 30, .load = true),
     WEIGHTED_TEST("T3", "3.4", 1, GRADED_SAFETY,
                   "transactions are serializable",
                   transactions_are_serializable,

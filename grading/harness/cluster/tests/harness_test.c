@@ -798,7 +798,7 @@ static const struct a_case cases[] = {
     {"audit: a lost write replaces a timeout", audit_finds_a_lost_write,
      FOUND("wrong_answer")},
     {"audit: the first symptom is named", audit_finds_a_lost_write,
-     "had stopped at: not within 1 ticks: the first symptom"},
+     "first sign: not within 1 ticks: the first symptom"},
     {"audit: endless reading is cut short", audit_runs_out_of_time,
      FOUND("wrong_answer")},
     {"audit: its own failure is dropped", audit_fails,
