@@ -45,16 +45,16 @@ awk '$1 == "owned" || $1 == "locked" { print $2 "  " $3 }' MANIFEST \
 LC_ALL=C sha256sum -c --quiet "$scratch/sums" 2>/dev/null |
     sed -n 's/: FAILED.*$//p' >"$scratch/changed"
 
-untouched=0
+has_work=false
 for path in $written; do # these paths contain no spaces
     if [ ! -f "$path" ]; then
         say missing "$path: grading will use the handout's version"
         continue
     elif grep -qxF "$path" "$scratch/changed"; then
         say written "$path"
+        has_work=true
     else
         say untouched "$path: you have not changed it"
-        untouched=$((untouched + 1))
     fi
     echo "$path" >>"$scratch/list"
 done
@@ -75,8 +75,7 @@ tar -chzf ".$archive.$$" --owner=0 --group=0 --hard-dereference \
     refuse "$archive cannot be written. An earlier one is unchanged."
 mv ".$archive.$$" "$archive"
 echo "$archive: $(($(wc -l <"$scratch/list") - 1)) files and MANIFEST"
-[ "$untouched" -eq 0 ] ||
-    echo "$untouched of them unchanged: is this the right directory?"
+$has_work || echo "you have changed none of the lab's files: is this the right directory?"
 
 # Checks the grader's size limits, and #includes that work only on this machine.
 total=0
