@@ -64,10 +64,19 @@ def has_output(result: Result, test: Test) -> bool:
 
 
 def explained(result: Result) -> list[Test]:
-    """Returns the tests whose output is shown. Wrong answers cost most, and lead."""
-    capping = {wrong.test for wrong in result.wrong_answers}
+    """Returns the tests whose output is shown, in the order of `make test`: by part,
+    and by the rank that the harness gave each failure (harness/check/rank.h). A run
+    has no rank if it was cut off, or is of an earlier release."""
     tests = [test for test in in_order(result) if has_output(result, test)]
-    return sorted(tests, key=lambda test: test.title not in capping)
+    parts = [test.part for test in tests]
+
+    def place(test: Test) -> tuple[int, bool, str]:
+        run = result.run_of(test)
+        assert run is not None
+        rank = run.get("rank", "")
+        return parts.index(test.part), not rank, rank
+
+    return sorted(tests, key=place)
 
 
 def other_caps(result: Result) -> list[WrongAnswer]:

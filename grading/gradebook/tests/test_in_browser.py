@@ -58,6 +58,7 @@ def hand_in(out, release, student, id_, day, *failed):
         word = "fail" if test.name in failed else "pass"
         block = f"output of {test.name} {TEXT} {'x' * 300}"
         result.runs.append(run | {"test": test.title, "verdict": word, "block": block})
+        result.runs[-1]["rank"] = "1" if test.name == "stale" else "2"
         result.outcomes[test.title] = Outcome(word, "", at)
     if "stale" in failed:
         result.wrong_answer_cap = 75

@@ -12,12 +12,13 @@ import pytest
 
 from grading.commands import report
 from grading.gradebook.exports import github, junit
-from grading.gradebook.reports import compiler_errors, markup
+from grading.gradebook.reports import compiler_errors, markup, student_summary
 from grading.grader import recording
 from grading.grader.tests.builders import (
     ABOUT,
     LAB,
     a_graded,
+    a_result,
     not_built,
     printed,
     read,
@@ -28,6 +29,18 @@ from grading.results.results import LEVELS
 from grading.support import version
 from grading.support.text import clean, digest
 from handout import assignments, labs, texts, tree
+
+
+def test_a_report_starts_with_the_failure_of_the_lowest_rank():
+    result = a_result("ann", "Ann")
+    for at, rank in enumerate(("201", "001")):
+        result.tests[at].part = "2a"
+        result.runs[at].update(verdict="fail", rank=rank)
+        result.outcomes[result.tests[at].title].word = "fail"
+    result.wrong_answers = [results.WrongAnswer("2a", result.tests[0].title)]
+    assert next(student_summary.about_code(result)).startswith(
+        'Start with <a href="#t2"'
+    )
 
 
 def test_pages(out):

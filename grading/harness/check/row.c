@@ -153,18 +153,21 @@ char *row_make(const char *about, const struct row_end *end)
     fprintf(out, "\"scale\": %g, \"machine_factor\": %g, ", end->scale,
             end->machine_factor);
     put_fields(out, texts);
+    put_text(out, "rank", end->rank.text);
+    fputs(", ", out);
     put_text(out, "folder", end->folder);
     fputs("}\n", out);
     fclose(out);
     return text;
 }
 
-enum cause row_cause(const char *row)
+struct rank row_rank(const char *row)
 {
-    for (int cause = 0; cause < CAUSE_OTHER; cause++)
-        if (slice_equal(json_field(row, "cause"), slice_text(causes[cause])))
-            return (enum cause)cause;
-    return CAUSE_OTHER;
+    struct rank rank;
+    char *text = json_text(row, "rank");
+    snprintf(rank.text, sizeof rank.text, "%s", text);
+    free(text);
+    return rank;
 }
 
 // --- Lists of tests ---
@@ -178,7 +181,9 @@ void listing_write(FILE *out, size_t index, const char *suite,
     fprintf(out, ", \"generated\": %d", test->generated);
     fprintf(out, ", \"load\": %d", test->load);
     fprintf(out, ", \"open\": %d", form_is_open());
-    fprintf(out, ", \"faults\": %d", test->faults);
+    fprintf(out, ", \"faults\": %d, ", test->faults);
+    struct rank rank = rank_make(program, test, index, CAUSE_OTHER);
+    put_text(out, "rank", rank.text);
     fprintf(out, ", %s}\n", about);
     free(about);
 }
@@ -211,6 +216,7 @@ bool listing_read(FILE *in, struct listing *l)
                      !setting_is_simulated(program),
             .generated = json_number(line, "generated") != 0,
             .load = json_number(line, "load") != 0,
+            .rank = row_rank(line),
             .repetitions = (int)json_number(line, "repetitions"),
             .is_safety = field_is(line, "kind", kind_text(GRADED_SAFETY)),
             .is_open = json_number(line, "open") != 0,

@@ -4,8 +4,8 @@
 //   suite program part name claim section kind evidence points weight
 //   section_points wrong_answer_cap published_seeds hidden repetitions: what
 //   the registry says; repetition finding verdict wrong_answer waited cause
-//   exit_status seconds seed scale machine_factor message where folder: how it
-//   went. Points depend on `finding` alone (finding.h).
+//   exit_status seconds seed scale machine_factor message where rank folder:
+//   how it went. Points depend on `finding` alone (finding.h).
 // `points` are those that the test or a term states. Otherwise the tests of a
 // part's section share `section_points` by `weight` (runner/points.h).
 // `where` is "file:line", `folder` what was kept of a failure; both and the
@@ -20,6 +20,7 @@
 
 #include "grading/harness/check/finding.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/rank.h"
 
 enum verdict {
     VERDICT_PASS,
@@ -27,14 +28,6 @@ enum verdict {
     VERDICT_UNSOLVED, // it came to code that the student has not yet written
     VERDICT_TIMEOUT,
     VERDICT_ERROR, // it was not possible to tell
-};
-
-// How a test has failed. The earlier ones tell more about the mistake.
-enum cause {
-    CAUSE_CRASH, // a process has crashed, or exited when it should not
-    CAUSE_CHECK, // something is not as the test expects
-    CAUSE_WAIT,  // something has not happened in time
-    CAUSE_OTHER, // outside of the test's own steps; or it has not failed
 };
 
 const char *verdict_text(enum verdict verdict); // "pass", "timeout": a word
@@ -51,7 +44,8 @@ struct row_end {
     int repetition; // from 1
     enum finding finding;
     enum verdict verdict;
-    enum cause cause;  // only of a test that has not passed
+    enum cause cause; // only of a test that has not passed
+    struct rank rank;
     bool wrong_answer; // see rule.h
     bool waited;       // see trial.h
     int exit_status;   // see trial.h
@@ -68,16 +62,18 @@ struct row_end {
 char *row_make(const char *about, const struct row_end *end);
 bool row_has_folder(const char *row);      // were the test's files kept?
 enum finding row_finding(const char *row); // also for a row of a seed
-enum cause row_cause(const char *row);
+struct rank row_rank(const char *row);
 
 // A test as its program lists it for run-tests: `index`, `marks`,
-// `generated`, `load`, `open` and `faults`, and then the first half of its row.
+// `generated`, `load`, `open`, `faults` and `rank`, and then the first half of
+// its row.
 struct listing {
-    size_t index;    // what UNIT_RUN takes
-    bool alone;      // nothing else may run beside it
-    bool generated;  // see struct graded_test
-    bool load;       // the same
-    int repetitions; // at least 1
+    size_t index;     // what UNIT_RUN takes
+    bool alone;       // nothing else may run beside it
+    bool generated;   // see struct graded_test
+    bool load;        // the same
+    struct rank rank; // with CAUSE_OTHER
+    int repetitions;  // at least 1
     bool is_safety;
     bool is_search;
     bool is_open; // its program is built in the open form

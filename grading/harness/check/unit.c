@@ -203,6 +203,8 @@ static void add_row(struct run *run, const struct graded_test *test,
     end->wrong_answer = t->wrong_answer;
     end->waited = t->waited;
     end->exit_status = t->exit_status;
+    end->rank =
+        rank_make(run->program, test, (size_t)(test - run->tests), end->cause);
     char *about = row_about(run->suite, run->program, test);
     char *row = row_make(about, end);
     fputs(row, run->rows);

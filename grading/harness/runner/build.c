@@ -93,7 +93,7 @@ static void read_reports(struct run *run)
     free(line);
 }
 
-void build_look(struct run *run)
+void build_look(struct run *run, bool reads_reports)
 {
     struct build *b = &run->build;
     if (b->pid == 0)
@@ -101,7 +101,8 @@ void build_look(struct run *run)
     int status = 0;
     pid_t ended = waitpid(b->pid, &status, WNOHANG);
     if (ended == 0) {
-        read_reports(run);
+        if (reads_reports)
+            read_reports(run);
         if (clock_now_ms() - b->reported_ms >= TOGETHER_MS)
             b->unready = b->unreported;
         return;

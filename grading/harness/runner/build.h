@@ -29,8 +29,8 @@ struct build {
 // Starts the command. If that fails, so has the build.
 void build_start(struct run *run, const char *command);
 
-// Notes what the command has reported, and whether it has ended. Does not wait.
-void build_look(struct run *run);
+// Notes whether the command has ended, and what it has reported. Does not wait.
+void build_look(struct run *run, bool reads_reports);
 
 bool build_is_running(const struct run *run);
 

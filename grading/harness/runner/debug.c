@@ -144,7 +144,8 @@ static void debug_processes(struct run *run, struct job *job, const char *node)
     bool left =
         job->end.exited && job->end.code == 0 && access(job->result, F_OK) != 0;
     if (!left) {
-        judge_test(run, job);
+        if (judge_test(run, job))
+            show_test(run, job->test);
         show_sum(run);
     }
 }

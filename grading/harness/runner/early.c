@@ -1,19 +1,17 @@
 #include "grading/harness/runner/early.h"
 
-#include <stdlib.h>
-
 #include "common/runtime/clock.h"
 #include "grading/harness/runner/order.h"
 #include "grading/harness/runner/show.h"
-#include "grading/harness/runner/test_jobs.h"
 
 enum {
     SHORT_RUN_MS = 1000, // such a run needs only its last screen
+    AWAIT_MS = 3000, // the longest that a failure waits for more basic tests
 };
 
 void early_begin(struct run *run)
 {
-    if (show_chooses_failure(run))
+    if (run->holds_failures)
         run->early.due_ms = clock_now_ms() + SHORT_RUN_MS;
 }
 
@@ -22,26 +20,26 @@ static bool is_settled(const struct run *run, const struct test *test)
     return test_has_ended(test) && !order_awaits_more_basic(run, test);
 }
 
-static const struct test *first_failure(const struct test **order)
-{
-    while (*order != NULL && !test_has_failed(*order))
-        order++;
-    return *order;
-}
-
-static void tell(struct run *run, const struct test **order)
+static void tell_failure(struct run *run, const struct test *failure)
 {
     struct early *e = &run->early;
-    const struct test *failure = first_failure(order);
-    if (failure != NULL && run->is_listed && !build_is_running(run) &&
-        is_settled(run, failure)) {
+    if (e->awaited_until_ms == 0)
+        e->awaited_until_ms = clock_now_ms() + AWAIT_MS;
+    if (!run->is_listed || build_is_running(run))
+        return;
+    if (is_settled(run, failure) || clock_now_ms() >= e->awaited_until_ms) {
         e->explained = failure;
-        e->rows = show_early_failure(run, failure);
-    } else if (!e->has_told_to_do && order[0] != NULL &&
-               order[0]->to_do != NULL && is_settled(run, order[0])) {
-        e->has_told_to_do = true;
-        show_early_to_do(order[0]);
+        show_result(run, failure);
     }
+}
+
+static void tell_to_do(struct run *run)
+{
+    const struct test *next = order_next_step(run);
+    if (next == NULL || next->to_do == NULL || !is_settled(run, next))
+        return;
+    run->early.has_told_to_do = true;
+    show_early_to_do(next);
 }
 
 void early_tell(struct run *run)
@@ -50,7 +48,9 @@ void early_tell(struct run *run)
     if (e->due_ms == 0 || e->explained != NULL || clock_now_ms() < e->due_ms ||
         !order_has_unit_tests(run))
         return;
-    const struct test **order = sum_order(run);
-    tell(run, order);
-    free(order);
+    const struct test *failure = order_first_failure(run);
+    if (failure != NULL)
+        tell_failure(run, failure);
+    if (e->explained == NULL && !e->has_told_to_do)
+        tell_to_do(run);
 }

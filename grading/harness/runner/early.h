@@ -1,10 +1,10 @@
 // early.h - tells a terminal what is wrong while the tests still run.
 //
-// The first failure is explained once no more basic unit or simulated test can
-// still fail (order.h), and the build has ended. Before that, the first
-// function that is not written yet gets a line, for which the unit tests
-// suffice. Each happens once in a run, and only if failures are held back
-// (show_chooses_failure).
+// After the build, the most basic failure so far is explained once no more
+// basic unit or simulated test can still fail (order.h), or after three seconds
+// of waiting for these. Before that, the first function that is not written yet
+// gets a line, for which the unit tests suffice. Each happens once in a run,
+// and only with run->holds_failures.
 #ifndef GRADING_RUNNER_EARLY_H
 #define GRADING_RUNNER_EARLY_H
 
@@ -19,7 +19,7 @@ struct early {
     int64_t due_ms; // nothing is told before this time
     bool has_told_to_do;
     const struct test *explained; // NULL: none yet
-    int rows;                     // from its title down to the cursor
+    int64_t awaited_until_ms;     // 0: no test has failed yet
 };
 
 // Call when the tests begin.

@@ -113,12 +113,9 @@ static double expected_s(const struct past *p, double scale)
     return p->seconds[0] * scale / p->scales[0];
 }
 
-static void print(size_t known, size_t all, double seconds)
+static void print(size_t known, size_t all, int minutes)
 {
-    if (seconds < MINUTE_S)
-        return;
-    printf("%zu test%s: about %.0f min", all, all > 1 ? "s" : "",
-           ceil(seconds / MINUTE_S));
+    printf("%zu test%s: about %d min", all, all > 1 ? "s" : "", minutes);
     if (known < all)
         printf(" for the %zu that have run here before", known);
     printf("\n");
@@ -144,8 +141,11 @@ void estimate_make(struct run *run, const char *path)
         longest = fmax(longest, seconds);
         *(about->alone ? &alone : &beside) += seconds * about->repetitions;
     }
-    print(known, run->test_count,
-          alone + fmax(longest, beside / run->parallel));
+    double all_s = alone + fmax(longest, beside / run->parallel);
+    if (all_s >= MINUTE_S)
+        run->estimate_min = (int)ceil(all_s / MINUTE_S);
+    if (run->estimate_min > 0 && !run->holds_failures)
+        print(known, run->test_count, run->estimate_min);
     free_past(past);
 }
 

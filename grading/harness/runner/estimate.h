@@ -9,9 +9,9 @@
 
 #include "grading/harness/runner/run.h"
 
-// Sets each test's `expected_s`, and prints their estimate if it is a minute or
-// more. A duration that was measured at another time scale is scaled
-// accordingly.
+// Sets each test's `expected_s`, and run->estimate_min. Prints the estimate,
+// unless the line of progress will show it. A duration that was measured at
+// another time scale is scaled accordingly.
 void estimate_make(struct run *run, const char *path);
 
 // Records the durations of the finished tests. Ignores write errors.

@@ -114,7 +114,7 @@ static void run_check(struct run *run, enum step step, const char *what)
         if (probe == NULL)
             continue;
         probe_charge(probe, test);
-        points_deduct(run, test, find_graded(run, test));
+        points_deduct(run, test);
     }
 }
 
@@ -137,7 +137,6 @@ int grade_run(struct run *run)
     if (run->test_count > 0)
         qsort(run->tests, run->test_count, sizeof(struct test *),
               compare_tests);
-    run->is_brief = true;
     show_scale(run);
     run_graded(run);
     run_check(run, STEP_SEARCH, "the searches");

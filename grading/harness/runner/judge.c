@@ -12,7 +12,6 @@
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
 #include "grading/harness/runner/points.h"
-#include "grading/harness/runner/show.h"
 
 static bool picky(void)
 {
@@ -174,22 +173,20 @@ static char *judge_whole(struct run *run, const struct job *job)
     return complaint;
 }
 
-void judge_listing(struct run *run, struct job *job)
+bool judge_listing(struct run *run, const struct job *job, char **complaint)
 {
     bool clean = job->end.exited && job->end.code == 0;
     bool listed = clean && access(job->list, F_OK) == 0;
+    *complaint = NULL;
     if (!listed && is_sanitized(run, job->program)) {
         run->sanitizer_fails = true;
-        return;
+        return false;
     }
-    char *complaint = listed ? read_list(run, job) : judge_whole(run, job);
-    run->failed += complaint != NULL;
-    if (!listed || complaint != NULL)
-        show_program_end(job, complaint);
+    *complaint = listed ? read_list(run, job) : judge_whole(run, job);
+    run->failed += *complaint != NULL;
     run->stop = run->stop || (run->keep && run->failed > 0);
     unlink(job->list);
-    unlink(job->output);
-    free(complaint);
+    return !listed || *complaint != NULL;
 }
 
 // --- tests ---
@@ -207,6 +204,7 @@ static void write_row(struct run *run, const struct job *job, const char *row,
             .finding = finding_of_end(job),
             .verdict = VERDICT_ERROR,
             .cause = CAUSE_OTHER,
+            .rank = job->test->about.rank,
             .seconds = (double)job->took_ms / 1e3,
             .seed = job->seed,
             .scale = run->time_scale,
@@ -251,7 +249,7 @@ static void note_end(struct test *test, struct job *job, enum finding finding,
     }
     if (is_shown) {
         test->finding = finding;
-        test->cause = row != NULL ? row_cause(row) : CAUSE_OTHER;
+        test->rank = row != NULL ? row_rank(row) : test->about.rank;
         free(test->message);
         test->message = row != NULL ? json_text(row, "message") : NULL;
         free(test->output);
@@ -326,10 +324,10 @@ enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message)
     return is_whole ? found : finding_of_end(job);
 }
 
-void judge_test(struct run *run, struct job *job)
+bool judge_test(struct run *run, struct job *job)
 {
     if (job->told)
-        return;
+        return false;
     struct result r;
     char *complaint = NULL;
     struct test *test = job->test;
@@ -340,9 +338,9 @@ void judge_test(struct run *run, struct job *job)
     result_release(&r);
     run->stop = run->stop || (run->keep && failed);
     if (test->ended < test->about.repetitions && !run->stop)
-        return;
+        return false;
     run->tests_ended++;
     run->passed += test->failed == 0;
     run->failed += test->failed > 0;
-    show_test(run, test);
+    return true;
 }

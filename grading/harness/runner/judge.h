@@ -10,12 +10,13 @@
 #include "grading/harness/runner/run.h"
 
 // A program has listed its tests: they are added to run->tests. Or it has run
-// as a whole: counted and shown. Or neither: that is a failure.
-void judge_listing(struct run *run, struct job *job);
+// as a whole: counted. Or neither: that is a failure, and *complaint (owned, or
+// NULL) says why. Returns whether the job has a result to show.
+bool judge_listing(struct run *run, const struct job *job, char **complaint);
 
-// A test has run once: noted, its row written; counted and shown if that was
-// its last repetition.
-void judge_test(struct run *run, struct job *job);
+// A test has run once: noted, its row written. Returns true, and counts the
+// test, if that was its last repetition.
+bool judge_test(struct run *run, struct job *job);
 
 // Reads how a run of a test has ended, and writes its row. *message is owned,
 // and "" if there is none.

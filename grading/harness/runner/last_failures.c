@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
-#include "grading/harness/runner/test_jobs.h"
 
 // Reads a line into *title, without its newline. `in` may be NULL.
 static bool read_title(FILE *in, char **title, size_t *room)

@@ -135,6 +135,7 @@ static const char sim_help[] =
     "                   line for each scenario\n"
     "  -k FOLDER        keep failures in this directory\n"
     "  -u COMMAND       run each program under this command, such as valgrind\n"
+    "  --build COMMAND  build the programs first, with this shell command\n"
     "  --twice          run each seed twice, and check that the runs are "
     "equal\n"
     "  --hunt           stop after the first failure\n"
@@ -180,7 +181,7 @@ static int sum_up(const struct run *run)
 {
     bool looked_at = run->keep && run->failed > 0; // Ctrl-C ended the looking
     if (process_interrupted() != 0 && !looked_at) {
-        show_interrupted(run);
+        show_held_failure(run);
         return interrupted();
     }
     show_sum(run);
@@ -303,17 +304,6 @@ static bool read_all_findings(struct run *run, const struct request *r)
         if (!read_build_findings(run, r->findings[i]))
             return false;
     return true;
-}
-
-// The other modes need all their programs from the start.
-static bool can_build(const struct run *run, const struct request *r)
-{
-    bool can = run->deal.seeds == 0 && run->sanitized == NULL &&
-               r->gdb == NULL && r->trace == NULL && r->replay == NULL &&
-               r->search == NULL && r->show == NULL;
-    if (!can)
-        fputs("run-tests: --build is only for a plain run of tests\n", stderr);
-    return can;
 }
 
 static bool is_number_of_faults(const char *text)
@@ -440,8 +430,10 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
     run->program_count = (size_t)(argc - optind);
     if (r->sim && run->program_count == 0 && r->replay == NULL)
         ok = false;
-    if (ok) // the files of -f are among those that a build makes
-        ok = r->build != NULL ? can_build(run, r) : read_all_findings(run, r);
+    if (ok && r->build != NULL) // these two start no listed program
+        ok = r->trace == NULL && r->replay == NULL;
+    else if (ok) // otherwise the build makes the files of -f
+        ok = read_all_findings(run, r);
     if (!ok)
         fputs(r->sim ? sim_usage : usage, stderr);
     return ok &&
@@ -454,6 +446,8 @@ static void read_settings(struct run *run, bool foreground)
     run->keep = keep != NULL && strcmp(keep, "0") != 0 && !foreground;
     if (run->keep)
         run->parallel = 1;
+    run->holds_failures =
+        show_is_quiet() && !run->keep && run->sanitized == NULL;
     run->has_all = run->has_all && setting("T") == NULL;
     run->seed = setting_seed();
     run->machine_factor = setting("LAB_MACHINE_FACTOR") != NULL
@@ -473,7 +467,7 @@ static void charge_ungraded(struct run *run)
     }
     for (size_t i = 0; i < run->test_count && run->has_all; i++)
         if (test_step(run->tests[i]) == STEP_SEARCH)
-            points_deduct(run, run->tests[i], NULL);
+            points_deduct(run, run->tests[i]);
 }
 
 // After the tests have run. Returns the exit status.
@@ -553,29 +547,41 @@ static void explain_part(struct run *run)
     free(name);
 }
 
-static int build_and_test(struct run *run, const struct request *r)
+// After the build. False: there is no result, and that has been said.
+static bool accept_build(struct run *run, const struct request *r)
+{
+    if (run->build.has_failed)
+        fputs("run-tests: the build has failed, so there is no result\n",
+              stderr);
+    return !run->build.has_failed && read_all_findings(run, r);
+}
+
+static int test_during_build(struct run *run, const struct request *r)
 {
     show_scale(run);
-    build_start(run, r->build);
     test_jobs_run(run);
     if (process_interrupted() != 0)
         return end_tests(run);
-    if (run->build.has_failed) {
-        fputs("run-tests: the build has failed, so there is no result\n",
-              stderr);
+    if (!accept_build(run, r))
         return 2;
-    }
     explain_part(run);
-    return read_all_findings(run, r) ? end_tests(run) : 2;
+    return end_tests(run);
 }
 
-static int run_all(struct run *run, const struct request *r)
+// The other modes need all their tests from the start. So does T, with which
+// the output depends on how many there are.
+static bool can_test_during_build(const struct run *run,
+                                  const struct request *r)
+{
+    return run->deal.seeds == 0 && run->sanitized == NULL && r->gdb == NULL &&
+           r->search == NULL && r->show == NULL && setting("T") == NULL;
+}
+
+static int run_built(struct run *run, const struct request *r)
 {
     bool seeds = run->deal.seeds > 0;
     if (r->search != NULL)
         return debug_search(run, r->search, r->out);
-    if (r->build != NULL)
-        return build_and_test(run, r);
     // Which seed a test gets depends on its place.
     test_jobs_list(run, seeds ? 1 : run->parallel);
     if (process_interrupted() != 0)
@@ -600,6 +606,19 @@ static int run_all(struct run *run, const struct request *r)
     show_scale(run);
     test_jobs_run(run);
     return end_tests(run);
+}
+
+static int run_all(struct run *run, const struct request *r)
+{
+    if (r->build == NULL)
+        return run_built(run, r);
+    build_start(run, r->build);
+    if (can_test_during_build(run, r))
+        return test_during_build(run, r);
+    pool_await_build(run);
+    if (process_interrupted() != 0)
+        return interrupted();
+    return accept_build(run, r) ? run_built(run, r) : 2;
 }
 
 // What makes tests fail through no fault of what they test.

@@ -4,9 +4,6 @@
 #include <string.h>
 
 #include "grading/harness/check/setting.h"
-#include "grading/harness/runner/pool.h"
-#include "grading/harness/runner/show.h"
-#include "grading/harness/runner/test_jobs.h"
 
 // --- Worlds and twins --------------------------------------------------------
 
@@ -16,18 +13,13 @@ static bool is_followed_by(const char *text, const char *begin, const char *end)
     return strncmp(text, begin, size) == 0 && strcmp(text + size, end) == 0;
 }
 
-// A program's name says how it is linked: grading/make/tests.mk.
+// A test that is simulated too has timeouts, even if it has no nodes.
 static enum test_world world_of(const struct run *run, const char *program)
 {
-    bool has_nodes = strstr(program, "cluster_test") != NULL ||
-                     strstr(program, "program_test") != NULL;
-    if (has_nodes)
-        return setting_is_simulated(program) ? TEST_SIMULATED : TEST_REAL_TIME;
-    // A unit test is simulated too only if it has threads and timeouts.
     for (size_t i = 0; i < run->program_count; i++)
         if (is_followed_by(run->programs[i], program, "-sim"))
             return TEST_REAL_TIME;
-    return TEST_UNIT;
+    return rank_world_of(program);
 }
 
 bool tests_are_twins(const struct test *real, const struct test *simulated)
@@ -53,46 +45,45 @@ int order_by_part(const char *a, const char *b)
     return order != 0 ? order : (of_a > of_b) - (of_a < of_b);
 }
 
-static int script_rank(const struct listing *about)
-{
-    if (about->generated || about->is_search)
-        return 2;
-    return about->load ? 1 : 0;
-}
-
-int order_by_script(const struct test *a, const struct test *b)
-{
-    return script_rank(&a->about) - script_rank(&b->about);
-}
-
-static bool has_section(const struct test *test)
-{
-    return test->about.section[0] != '\0';
-}
-
-int order_by_place(const struct test *a, const struct test *b)
-{
-    int by_index = (int)a->about.index - (int)b->about.index;
-    // A program of scenarios begins with the simplest, of any section.
-    bool are_scenarios = a->world != TEST_UNIT && b->world != TEST_UNIT;
-    int order = are_scenarios ? by_index : 0;
-    if (order == 0)
-        order = has_section(b) - has_section(a);
-    if (order == 0)
-        order = strverscmp(a->about.section, b->about.section);
-    if (order == 0)
-        order = by_index;
-    return order != 0 ? order : strcmp(a->program, b->program);
-}
-
 static int compare_basic(const struct test *a, const struct test *b)
 {
     int order = order_by_part(a->about.part, b->about.part);
+    return order != 0 ? order : strcmp(a->about.rank.text, b->about.rank.text);
+}
+
+static const char *part_of(const struct test *test)
+{
+    return test->to_do != NULL ? test->to_do : test->about.part;
+}
+
+static int compare_failures(const struct test *a, const struct test *b)
+{
+    int order = order_by_part(part_of(a), part_of(b));
     if (order == 0)
-        order = (int)a->world - (int)b->world;
-    if (order == 0)
-        order = order_by_script(a, b);
-    return order != 0 ? order : order_by_place(a, b);
+        order = test_has_failed(b) - test_has_failed(a);
+    return order != 0 ? order : strcmp(a->rank.text, b->rank.text);
+}
+
+static const struct test *find_first(const struct run *run, bool with_to_do)
+{
+    const struct test *first = NULL;
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct test *test = run->tests[i];
+        bool counts = with_to_do ? test->failed > 0 : test_has_failed(test);
+        if (counts && (first == NULL || compare_failures(test, first) < 0))
+            first = test;
+    }
+    return first;
+}
+
+const struct test *order_first_failure(const struct run *run)
+{
+    return find_first(run, false);
+}
+
+const struct test *order_next_step(const struct run *run)
+{
+    return find_first(run, true);
 }
 
 bool order_awaits_more_basic(const struct run *run, const struct test *test)
@@ -112,7 +103,7 @@ bool order_has_unit_tests(const struct run *run)
         if (world_of(run, run->programs[i]) == TEST_UNIT &&
             !setting_is_simulated(run->programs[i]))
             return false;
-    return !pool_is_listing(run);
+    return !run_is_listing(run);
 }
 
 // --- Which runs next ---------------------------------------------------------
@@ -153,17 +144,9 @@ static bool may_start(const struct run *run, const struct test *test)
     if (test->world != TEST_REAL_TIME && !run->keep)
         return true;
     // If the twin hangs, this test is left out.
-    bool awaits_twin = show_chooses_failure(run) && test->twin != NULL &&
+    bool awaits_twin = run->holds_failures && test->twin != NULL &&
                        test->twin->started > test->twin->ended;
     return run->is_listed && !build_is_running(run) && !awaits_twin;
-}
-
-static bool has_failure(const struct run *run)
-{
-    for (size_t i = 0; i < run->test_count; i++)
-        if (test_has_failed(run->tests[i]))
-            return true;
-    return false;
 }
 
 static bool runs_in_real_time(const struct run *run)
@@ -202,7 +185,7 @@ static struct test *find_straggler(const struct run *run)
 
 struct test *order_next(const struct run *run, bool alone)
 {
-    bool looks_back = !run->keep && !has_failure(run);
+    bool looks_back = !run->keep && run_count_failures(run) == 0;
     struct test *first = NULL;
     for (size_t i = 0; i < run->test_count; i++) {
         struct test *test = run->tests[i];

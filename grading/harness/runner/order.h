@@ -1,10 +1,7 @@
 // order.h - which test is more basic than another, and which one runs next.
 //
-// The more basic of two tests is in the earlier part. Within a part, unit tests
-// come first, then simulated ones, then those in real time. Among these,
-// scripted tests come before tests under load, and then searches and generated
-// faults. To break a tie, unit tests are sorted by the assignment's section,
-// and other tests by their position in their program.
+// The more basic of two tests is in the earlier part. Within a part, it has the
+// lower rank (check/rank.h).
 //
 // Tests start in that order, with these exceptions:
 //   O1. Tests in real time wait for their timeouts, so they start after the
@@ -35,11 +32,15 @@ bool order_awaits_more_basic(const struct run *run, const struct test *test);
 // Whether all programs of unit tests have been built and listed.
 bool order_has_unit_tests(const struct run *run);
 
-// The steps of the comparison, for sum_order; each returns a value as strcmp
-// does. Only the first word of a part counts.
+// Returns the most basic test that has failed, or NULL.
+const struct test *order_first_failure(const struct run *run);
+
+// The same among all tests that have not passed. One that reaches an unwritten
+// function comes last in that function's part.
+const struct test *order_next_step(const struct run *run);
+
+// Compares as strcmp does. Only the first word of a part counts.
 int order_by_part(const char *a, const char *b);
-int order_by_script(const struct test *a, const struct test *b);
-int order_by_place(const struct test *a, const struct test *b);
 
 // Whether these are one test, in real time and in the simulation.
 bool tests_are_twins(const struct test *real, const struct test *simulated);

@@ -156,13 +156,11 @@ static struct test *find_payer(const struct run *run, const char *part)
     return cheapest;
 }
 
-void points_deduct(struct run *run, const struct test *check, struct test *twin)
+void points_deduct(struct run *run, const struct test *check)
 {
     struct test *payer = find_payer(run, check->about.part);
     if ((check->price & PRICE_NOT_FULL) != 0 && payer != NULL)
         payer->lost_to = check;
-    if ((check->price & PRICE_TEST) != 0 && twin != NULL)
-        twin->lost_to = check;
 }
 
 bool points_are_at_stake(const struct run *run, const char *part,

@@ -31,9 +31,7 @@ const struct build_finding *points_find_build(const struct run *run,
                                               const struct test *test);
 
 // Has a graded test pay for the findings of a check, as the check's price says.
-// `twin` is the graded test of the same name, or NULL.
-void points_deduct(struct run *run, const struct test *check,
-                   struct test *twin);
+void points_deduct(struct run *run, const struct test *check);
 
 // The points that the test states, or its share of its section's. A share is
 // known only if the run has all tests (run->has_all); otherwise it is 0.

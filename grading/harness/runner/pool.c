@@ -12,8 +12,6 @@
 #include "common/runtime/err.h"
 #include "grading/harness/check/orphans.h"
 #include "grading/harness/runner/idle.h"
-#include "grading/harness/runner/judge.h"
-#include "grading/harness/runner/show.h"
 
 enum {
     LOOK_MS = 50,    // at least so often, whatever happens
@@ -104,15 +102,6 @@ static bool has_ended(struct job *job)
     return true;
 }
 
-// KEEP=1: the test has failed, and its processes are kept.
-static void look_for_report(struct run *run, struct job *job)
-{
-    if (!run->keep || job->told || !judge_sees_failure(job))
-        return;
-    judge_test(run, job);
-    job->told = true;
-}
-
 // Sleeps until a child has ended, or a signal comes, or for LOOK_MS.
 static void wait_for_news(void)
 {
@@ -126,7 +115,6 @@ static void look_at_jobs(struct run *run,
 {
     for (size_t i = 0; i < run->job_count;) {
         struct job *job = run->jobs[i];
-        look_for_report(run, job);
         if (!has_ended(job)) {
             i++;
             continue;
@@ -138,14 +126,6 @@ static void look_at_jobs(struct run *run,
         done(run, job);
         job_free(job);
     }
-}
-
-bool pool_is_listing(const struct run *run)
-{
-    for (size_t i = 0; i < run->job_count; i++)
-        if (run->jobs[i]->test == NULL)
-            return true;
-    return false;
 }
 
 static void start_jobs(struct run *run, int allowed,
@@ -167,7 +147,8 @@ static void start_jobs(struct run *run, int allowed,
 
 void pool_run(struct run *run, int parallel, int extra,
               struct job *(*next)(struct run *run),
-              void (*done)(struct run *run, struct job *job))
+              void (*done)(struct run *run, struct job *job),
+              void (*tick)(struct run *run))
 {
     run->jobs = xcalloc((size_t)(parallel + extra), sizeof run->jobs[0]);
     struct idle idle = {.most = extra};
@@ -175,13 +156,10 @@ void pool_run(struct run *run, int parallel, int extra,
         start_jobs(run, parallel + idle_extra(&idle), next, done);
         if (run->job_count == 0 && !build_is_running(run))
             break;
-        early_tell(run);
-        // The build has a line of progress of its own.
-        if (!build_is_running(run) && !pool_is_listing(run))
-            show_status(run);
+        tick(run);
         wait_for_news();
         look_at_jobs(run, done);
-        build_look(run);
+        build_look(run, true);
     }
     bool interrupted = run->job_count > 0 || build_is_running(run);
     build_stop(run);
@@ -191,4 +169,13 @@ void pool_run(struct run *run, int parallel, int extra,
         end_orphans(run, 0);
     free(run->jobs);
     run->jobs = NULL;
+}
+
+void pool_await_build(struct run *run)
+{
+    while (build_is_running(run) && process_interrupted() == 0) {
+        wait_for_news();
+        build_look(run, false);
+    }
+    build_stop(run);
 }

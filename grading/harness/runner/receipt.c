@@ -70,7 +70,7 @@ static void print_deduction(const struct run *run, const struct test *test)
 // Failures without a deduction are still bugs, and may hide a wrong answer.
 static void print_if_free(const struct run *run, const struct test *test)
 {
-    if (test_is_graded(test) || test->is_sanitized || test->to_do != NULL ||
+    if (test_is_graded(test) || test->to_do != NULL ||
         test->priced == FINDING_PASSED ||
         (test->price & (PRICE_CAP | PRICE_WITHHOLD)) != 0)
         return;

@@ -5,8 +5,12 @@
 // a simulated test under some seeds. A program that does not know how to list
 // (UNIT_LIST) runs all it has instead, and counts as a whole.
 //
-// Read next: main.c, test_jobs.c, order.c, pool.c, judge.c, show.c; for seeds
-// seed_jobs.c, tally.c; for points grade.c, probes.c, points.c.
+// Calls go only downward, and the lowest layer prints no result:
+//
+//   main.c
+//   test_jobs.c, seed_jobs.c, grade.c, debug.c    what to run, in each mode
+//   early.c, show.c, sum.c, tally.c, receipt.c    what people see
+//   pool.c, judge.c, order.c, points.c            processes, verdicts, order
 #ifndef GRADING_RUNNER_RUN_H
 #define GRADING_RUNNER_RUN_H
 
@@ -28,13 +32,6 @@ enum {
     SETTINGS_MAX = 16, // that a job gets
 };
 
-// Where a test runs, the cheapest first.
-enum test_world {
-    TEST_UNIT,      // it calls the code itself
-    TEST_SIMULATED, // it has simulated nodes
-    TEST_REAL_TIME, // it has processes, or waits for threads
-};
-
 struct test {
     struct listing about; // owned
     const char *program;
@@ -53,7 +50,7 @@ struct test {
     enum finding priced; // the most expensive of these
     const struct test *lost_to; // the check that has cost its points, or NULL
     enum finding finding;       // of the failure that is shown
-    enum cause cause;           // of that failure
+    struct rank rank;           // of that failure
     uint64_t seed;              // of the failure that is shown
     int64_t took_ms;            // of all its repetitions
     char *output;       // owned; of the first that failed, else of the last
@@ -106,12 +103,13 @@ struct run {
     struct build build;
     const char *times;         // -e; NULL: not asked for
     const char *last_failures; // -l; the same
+    int estimate_min; // of all tests; 0: unknown, or less than a minute
     uint64_t seed;
     double time_scale;           // what the jobs get, machine factor included
     double machine_factor;       // its part of it
     bool keep;                   // KEEP=1: stop at the first failure
+    bool holds_failures;         // a terminal gets only the most basic one
     bool has_all;                // -a: no graded test of a part is left out
-    bool is_brief;               // the end of a test is not shown
     FILE *rows;                  // NULL: nobody wants them
     struct build_finding *built; // -f; owned
     size_t built_count;
@@ -136,5 +134,17 @@ struct run {
     int not_run;
     bool stop; // start no more
 };
+
+// Whether a program is being asked for its tests.
+bool run_is_listing(const struct run *run);
+size_t run_count_failures(const struct run *run);
+
+// Whether all its repetitions have ended.
+bool test_has_ended(const struct test *test);
+// A function that is not written yet is not a failure to look into.
+bool test_has_failed(const struct test *test);
+
+// Frees what the runs of a test have left in it, but not its listing.
+void test_release(struct test *test);
 
 #endif

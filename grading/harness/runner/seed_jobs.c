@@ -9,6 +9,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/json.h"
 #include "grading/harness/runner/pool.h"
+#include "grading/harness/runner/show.h"
 
 enum {
     UNIT_SEEDS = 64, // the most seeds in one process
@@ -187,16 +188,25 @@ static void end_again(struct run *run, struct job *job)
     unlink(job->result);
 }
 
+static void tick(struct run *run)
+{
+    if (run->stop)
+        return; // a hunt shrinks its failure
+    char text[SCREEN_COLUMNS_MAX];
+    tally_status(run, text, sizeof text);
+    show_progress(text);
+}
+
 void deal_run(struct run *run)
 {
     make_round(run);
     run->deal.stride = stride_for(run->deal.round_size);
     run->deal.most = run->deal.hunt ? HUNT_SEEDS : UNIT_SEEDS;
-    pool_run(run, run->parallel, 0, next_unit, end_unit);
+    pool_run(run, run->parallel, 0, next_unit, end_unit, tick);
     run->deal.is_weighed = run->deal.hunt; // the first round measured the costs
     if (run->deal.hunt)
-        pool_run(run, run->parallel, 0, next_unit, end_unit);
+        pool_run(run, run->parallel, 0, next_unit, end_unit, tick);
     if (run->deal.hunt && run->tally.failed > 0)
-        pool_run(run, 1, 0, next_again, end_again);
+        pool_run(run, 1, 0, next_again, end_again, tick);
     free(run->deal.round);
 }

@@ -9,8 +9,8 @@
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/runner/order.h"
 #include "grading/harness/runner/points.h"
-#include "grading/harness/runner/test_jobs.h"
 
 enum {
     LINE_COLUMNS = 62, // where dots end, at least: "ok" and the time follow
@@ -19,10 +19,10 @@ enum {
     NAME_MAX_COLUMNS = 60,
     GAP = 2,
     OUTPUT_MAX = 64 << 10, // bytes that are shown of what a test printed
-    SCREEN_COLUMNS_MAX = 512,
     // On a quiet terminal:
-    FAILURE_ROWS = 40, // of the failure that is shown, with its title
-    LISTED_MAX = 12,   // names of tests
+    BLOCK_ROWS =
+        16, // 20 with the title, the points, the counts and make's line
+    LISTED_MAX = 12, // a run of so few tests names those that pass
 };
 
 enum color { PLAIN = 0, RED = 31, GREEN = 32, YELLOW = 33 };
@@ -44,23 +44,17 @@ static bool is_verbose(void)
     return setting("V") != NULL && strcmp(setting("V"), "0") != 0;
 }
 
-static bool is_quiet(void)
+bool show_is_quiet(void)
 {
     return isatty(STDOUT_FILENO) && !is_verbose();
 }
 
-bool show_chooses_failure(const struct run *run)
-{
-    return is_quiet() && !run->keep;
-}
-
 char *show_screen_setting(const struct run *run, const char *output)
 {
-    if (!show_chooses_failure(run))
+    if (!run->holds_failures)
         return xstrdup("UNIT_SCREEN=");
     int columns = screen_columns();
-    // The title may need two rows, and other repetitions one.
-    return xasprintf("UNIT_SCREEN=%d %d %s", FAILURE_ROWS - 3,
+    return xasprintf("UNIT_SCREEN=%d %d %s", BLOCK_ROWS,
                      columns > 0 ? columns : 80, output);
 }
 
@@ -70,17 +64,10 @@ static void set_color(enum color color)
         printf("\033[%dm", (int)color);
 }
 
-static size_t count_failures(const struct run *run)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < run->test_count; i++)
-        count += test_has_failed(run->tests[i]);
-    return count;
-}
-
 void show_scale(const struct run *run)
 {
-    if (run->time_scale == 1 && run->machine_factor == 1)
+    if (run->holds_failures ||
+        (run->time_scale == 1 && run->machine_factor == 1))
         return;
     printf("time limits are %.3g times the usual", run->time_scale);
     if (run->machine_factor != 1)
@@ -129,6 +116,10 @@ static void print_test_line(const struct run *run, const struct test *test)
     const struct listing *about = &test->about;
     char *head = xasprintf("%-*s%*s%-*s%*s%s", c.suite, about->suite, GAP, "",
                            c.part, about->part, GAP, "", about->name);
+    if (show_is_quiet() && strlen(head) > NAME_MAX_COLUMNS) { // it would wrap
+        free(head);
+        head = xasprintf("%.*s", NAME_MAX_COLUMNS, about->name);
+    }
     const char *end = test->to_do != NULL ? "to do"
                       : test->failed > 0  ? "FAILED"
                                           : "ok";
@@ -136,19 +127,19 @@ static void print_test_line(const struct run *run, const struct test *test)
                      ? xasprintf("%s x%d", end, about->repetitions)
                      : xstrdup(end);
     set_color(test_has_failed(test) ? RED : test->failed > 0 ? YELLOW : GREEN);
-    line_print(stdout, head, is_quiet() ? LINE_COLUMNS : c.line, word,
+    line_print(stdout, head, show_is_quiet() ? LINE_COLUMNS : c.line, word,
                (double)test->took_ms / 1e3);
     set_color(PLAIN);
     free(head);
     free(word);
 }
 
-// The end of a file, OUTPUT_MAX bytes at most. Returns the number of lines.
-static int show_file(const char *path)
+// The end of a file, OUTPUT_MAX bytes at most.
+static void show_file(const char *path)
 {
     FILE *file = path != NULL ? fopen(path, "re") : NULL;
     if (file == NULL)
-        return 0;
+        return;
     fseek(file, 0, SEEK_END);
     long size = ftell(file);
     long skipped = size > OUTPUT_MAX ? size - OUTPUT_MAX : 0;
@@ -156,49 +147,41 @@ static int show_file(const char *path)
         printf("(%ld bytes come before this)\n", skipped);
     fseek(file, skipped, SEEK_SET);
     char bytes[4096];
-    int lines = 0;
     for (size_t n = 1; n > 0;) {
         n = fread(bytes, 1, sizeof bytes, file);
         fwrite(bytes, 1, n, stdout);
-        for (size_t i = 0; i < n; i++)
-            lines += bytes[i] == '\n';
     }
     fclose(file);
-    return lines;
 }
 
-// Returns the rows of the test's line and of its output.
-static int print_test(const struct run *run, const struct test *test)
+static void print_complaint(const char *program, const char *complaint)
+{
+    if (complaint != NULL)
+        printf("FAILED %s: it %s\n", program, complaint);
+}
+
+void show_result(const struct run *run, const struct test *test)
 {
     show_no_status();
     print_test_line(run, test);
-    int rows = 1;
     // A person who picks a test wants to see its output, even if it passes.
     if (test_has_failed(test) || is_verbose() ||
         (run->keep && test->failed > 0) ||
         (setting("T") != NULL && (test->to_do == NULL || run->test_count == 1)))
-        rows += show_file(test->output);
-    if (test->complaint != NULL)
-        printf("FAILED %s: it %s\n", test->program, test->complaint);
-    if (test->more != NULL && test->to_do == NULL)
+        show_file(test->output);
+    print_complaint(test->program, test->complaint);
+    if (test->more != NULL && test->to_do == NULL && !run->holds_failures)
         printf("%s\n", test->more);
     fflush(stdout);
-    return rows;
-}
-
-// For the one failure that a terminal gets. Returns its rows.
-static int print_failure(const struct run *run, const struct test *test)
-{
-    int rows = print_test(run, test);
-    return rows + sum_passed_units(stdout, run, test);
 }
 
 void show_test(struct run *run, struct test *test)
 {
-    bool is_wanted =
-        test->failed == 0 && run->is_listed && run->test_count <= LISTED_MAX;
-    if (is_wanted || !show_chooses_failure(run))
-        run->early.rows += print_test(run, test);
+    bool is_wanted = test->failed == 0 && run->is_listed &&
+                     run->test_count <= LISTED_MAX &&
+                     run->early.explained == NULL;
+    if (is_wanted || !run->holds_failures)
+        show_result(run, test);
     if (!run->keep && !test_has_failed(test))
         unlink(test->output);
 }
@@ -206,21 +189,8 @@ void show_test(struct run *run, struct test *test)
 void show_listed(struct run *run)
 {
     for (size_t i = 0; i < run->test_count; i++)
-        if (show_chooses_failure(run) && test_has_ended(run->tests[i]))
+        if (run->holds_failures && test_has_ended(run->tests[i]))
             show_test(run, run->tests[i]);
-}
-
-static void print_going_on(void)
-{
-    printf("the other tests go on; Ctrl-C is safe\n");
-    fflush(stdout);
-}
-
-int show_early_failure(const struct run *run, const struct test *test)
-{
-    int rows = print_failure(run, test);
-    print_going_on();
-    return rows;
 }
 
 void show_early_to_do(const struct test *test)
@@ -230,50 +200,49 @@ void show_early_to_do(const struct test *test)
     set_color(YELLOW);
     printf("to do   %-4.*s%s; ", part, test->to_do, test->to_do + part);
     set_color(PLAIN);
-    print_going_on();
+    printf("the other tests go on; Ctrl-C is safe\n");
+    fflush(stdout);
 }
 
 void show_program_end(const struct job *job, const char *complaint)
 {
     show_no_status();
     show_file(job->output);
-    if (complaint != NULL)
-        printf("FAILED %s: it %s\n", job->program, complaint);
+    print_complaint(job->program, complaint);
     fflush(stdout);
 }
 
 // --- the line at the bottom ---
 
-static void put_status(char *text, size_t size, const struct run *run)
+void show_progress(const char *text)
 {
-    if (run->deal.seeds > 0) {
-        tally_status(run, text, size);
+    int columns = screen_columns();
+    if (columns == 0)
         return;
-    }
-    size_t due = run->tests_due > 0 ? run->tests_due : run->test_count;
-    size_t used =
-        (size_t)snprintf(text, size, "%zu of %zu done", run->tests_ended, due);
-    if (count_failures(run) > 0)
-        used += (size_t)snprintf(
-            text + used, size - used, ", %zu failed%s", count_failures(run),
-            show_chooses_failure(run) && !run->is_brief ? " (Ctrl-C shows one)"
-                                                        : "");
-    for (size_t i = 0; i < run->job_count && used < size; i++)
-        used += (size_t)snprintf(text + used, size - used, "%s%s",
-                                 i > 0 ? ", " : "; ",
-                                 run->jobs[i]->test->about.name);
+    // One column is left free: a full line would scroll.
+    printf("\r%.*s\033[K", columns - 1, text);
+    fflush(stdout);
 }
 
 void show_status(const struct run *run)
 {
-    int columns = screen_columns();
-    if (columns == 0 || run->stop)
-        return; // the user looks at a failure, or a hunt shrinks one
-    char text[SCREEN_COLUMNS_MAX];
-    put_status(text, sizeof text, run);
-    // One column is left free: a full line would scroll.
-    printf("\r%.*s\033[K", columns - 1, text);
-    fflush(stdout);
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    size_t due = run->tests_due > 0 ? run->tests_due : run->test_count;
+    fprintf(out, "%zu of %zu done", run->tests_ended, due);
+    if (run->estimate_min > 0)
+        fprintf(out, " (about %d min in all)", run->estimate_min);
+    if (run_count_failures(run) > 0)
+        fprintf(out, ", %zu failed", run_count_failures(run));
+    if (run->early.explained != NULL)
+        fputs("; Ctrl-C is safe", out);
+    for (size_t i = 0; i < run->job_count; i++)
+        fprintf(out, "%s%s", i > 0 ? ", " : "; ",
+                run->jobs[i]->test->about.name);
+    fclose(out);
+    show_progress(text);
+    free(text);
 }
 
 void show_no_status(void)
@@ -284,35 +253,12 @@ void show_no_status(void)
 
 // --- the end ---
 
-// Lists the failures in `order`, except for the one that is shown. Returns
-// the number of rows.
-static int list_failures(const struct test **order, const struct test *shown)
+void show_held_failure(const struct run *run)
 {
-    size_t count = 0;
-    for (; *order != NULL; order++) {
-        const struct test *test = *order;
-        if (!test_has_failed(test) || test == shown || ++count > LISTED_MAX)
-            continue;
-        set_color(RED);
-        printf("failed  ");
-        set_color(PLAIN);
-        printf("%-4s %s: %s\n", test->about.part, test->about.suite,
-               test->about.name);
-    }
-    if (count > LISTED_MAX)
-        printf("        and %zu more; V=1 prints all\n", count - LISTED_MAX);
-    return at_most(count, LISTED_MAX + 1);
-}
-
-static void show_failures(const struct run *run, const struct test **order)
-{
-    while (*order != NULL && !test_has_failed(*order))
-        order++;
-    const struct test *shown = show_chooses_failure(run) ? *order : NULL;
-    int rows = run->early.rows + list_failures(order, shown);
-    bool is_in_sight = shown == run->early.explained && rows <= FAILURE_ROWS;
-    if (shown != NULL && !is_in_sight)
-        print_failure(run, shown);
+    const struct test *first = order_first_failure(run);
+    show_no_status();
+    if (run->holds_failures && first != NULL && first != run->early.explained)
+        show_result(run, first);
 }
 
 void show_again(const struct test *test, const char *command)
@@ -337,8 +283,6 @@ static void show_next(const struct run *run, const struct test *next)
         printf("next    write part %.*s, following the steps in your "
                "assignment.md\n",
                (int)strcspn(next->to_do, " "), next->to_do);
-    } else if (run->test_count > 1 && show_chooses_failure(run)) {
-        printf("next    look into the failure above; `again` repeats it\n");
     } else if (run->test_count > 1) {
         printf("next    look into this failure:\n");
         show_again(next, NULL);
@@ -353,15 +297,6 @@ void show_selection(void)
         printf(" with T='%s'", name);
     if (part != NULL)
         printf(" %s PART='%s'", name != NULL ? "and" : "with", part);
-}
-
-void show_interrupted(const struct run *run)
-{
-    const struct test **order = sum_order(run);
-    show_no_status();
-    if (show_chooses_failure(run) && !run->is_brief)
-        show_failures(run, order);
-    free(order);
 }
 
 static bool has_simulated(const struct run *run)
@@ -382,34 +317,44 @@ static bool has_doubted_failure(const struct run *run)
     return false;
 }
 
-void show_sum(const struct run *run)
+static void print_details(const struct run *run)
 {
-    show_no_status();
-    const struct test **order = sum_order(run);
-    if (isatty(STDOUT_FILENO))
-        show_failures(run, order);
     if (run->not_run > 0)
         printf("not run %d test%s in real time, as the simulation hung; "
                "V=1 runs all\n",
                run->not_run, run->not_run > 1 ? "s" : "");
-    bool has_points = sum_parts(stdout, run, is_quiet());
+    bool has_points = sum_parts(stdout, run, show_is_quiet());
     if (has_points)
         printf("not checked: %smemory errors, published seeds%s; `make points` "
                "grades all\n",
                has_simulated(run) ? "" : "searches, ",
                has_doubted_failure(run) ? ", repeats of failures" : "");
     if (isatty(STDOUT_FILENO))
-        show_next(run, order[0]);
-    free(order);
+        show_next(run, order_next_step(run));
     if (run->passed + run->failed == 0) {
         printf("No test was executed: none of these %zu programs has one",
                run->program_count);
         show_selection();
         printf(".\n");
     }
+}
+
+void show_sum(const struct run *run)
+{
+    show_held_failure(run);
+    const struct test *next = order_next_step(run);
+    bool follows_failure =
+        run->holds_failures && next != NULL && test_has_failed(next);
+    if (follows_failure)
+        sum_below_failure(stdout, run);
+    else
+        print_details(run);
     printf("%d passed, %d failed", run->passed, run->failed);
     if (run->not_run > 0)
         printf(", %d not run", run->not_run);
+    if (run->holds_failures &&
+        run_count_failures(run) + (size_t)run->not_run > 1)
+        printf(" (V=1 shows all)");
     printf("\n");
     fflush(stdout);
 }

@@ -10,7 +10,6 @@
 #include "grading/harness/check/term.h"
 #include "grading/harness/runner/order.h"
 #include "grading/harness/runner/points.h"
-#include "grading/harness/runner/test_jobs.h"
 
 enum {
     LABEL_COLUMNS = 8,
@@ -116,7 +115,7 @@ static bool all_are_simulated(const struct run *run)
     return true;
 }
 
-bool sum_parts(FILE *out, const struct run *run, bool brief)
+static void print_to_do_and_costs(FILE *out, const struct run *run, bool brief)
 {
     for (const char *part = next_part(run, NULL, true); part != NULL;
          part = next_part(run, part, true))
@@ -125,6 +124,11 @@ bool sum_parts(FILE *out, const struct run *run, bool brief)
         fprintf(out, "%-*s%s:\n%*s%s\n", LABEL_COLUMNS, "cost",
                 finding_text(run->built[i].finding), LABEL_COLUMNS, "",
                 run->built[i].message);
+}
+
+bool sum_parts(FILE *out, const struct run *run, bool brief)
+{
+    print_to_do_and_costs(out, run, brief);
     int parts = 0;
     struct points all = {0};
     for (const char *part = next_part(run, NULL, false); part != NULL;
@@ -149,87 +153,22 @@ bool sum_parts(FILE *out, const struct run *run, bool brief)
     return parts > 0;
 }
 
-// --- the next step ---
-
-static bool is_to_do(const struct test *test)
+void sum_below_failure(FILE *out, const struct run *run)
 {
-    return test->to_do != NULL;
-}
-
-static const char *part_of(const struct test *test)
-{
-    return test->to_do != NULL ? test->to_do : test->about.part;
-}
-
-static int compare_tests(const void *left, const void *right)
-{
-    const struct test *a = *(const struct test *const *)left;
-    const struct test *b = *(const struct test *const *)right;
-    const int orders[] = {
-        order_by_part(part_of(a), part_of(b)), is_to_do(a) - is_to_do(b),
-        (int)a->world - (int)b->world,         order_by_script(a, b),
-        (int)a->cause - (int)b->cause,
-    };
-    for (size_t i = 0; i < sizeof orders / sizeof *orders; i++)
-        if (orders[i] != 0)
-            return orders[i];
-    return order_by_place(a, b);
-}
-
-const struct test **sum_order(const struct run *run)
-{
-    const struct test **order =
-        xcalloc(run->test_count + 1, sizeof(struct test *));
-    size_t count = 0;
-    for (size_t i = 0; i < run->test_count; i++)
-        if (run->tests[i]->failed > 0)
-            order[count++] = run->tests[i];
-    qsort(order, count, sizeof(struct test *), compare_tests);
-    return order;
-}
-
-// --- what is not at fault ---
-
-static bool is_unit_test_of(const struct test *test, const char *part)
-{
-    return test->world == TEST_UNIT && !setting_is_simulated(test->program) &&
-           order_by_part(test->about.part, part) == 0;
-}
-
-// Is test `at` the first of its suite in this part, and have all those passed?
-static bool begins_passed_suite(const struct run *run, size_t at,
-                                const char *part)
-{
-    for (size_t i = 0; i < run->test_count; i++) {
-        const struct test *test = run->tests[i];
-        if (!is_unit_test_of(test, part) ||
-            strcmp(test->about.suite, run->tests[at]->about.suite) != 0)
+    print_to_do_and_costs(out, run, true);
+    int parts = 0;
+    bool is_final = true;
+    for (const char *part = next_part(run, NULL, false); part != NULL;
+         part = next_part(run, part, false)) {
+        struct points p = points_of_part(run, part);
+        if (p.of == 0)
             continue;
-        if (i < at || test->failed > 0 || !test_has_ended(test))
-            return false;
+        fprintf(out, "%s%s %g of %g%s", parts++ == 0 ? "points  " : ", ", part,
+                p.got / 100.0, p.of / 100.0,
+                p.capped_by != NULL ? " (capped)" : "");
+        is_final = is_final && p.withheld_by == NULL;
     }
-    return is_unit_test_of(run->tests[at], part);
-}
-
-bool sum_passed_units(FILE *out, const struct run *run,
-                      const struct test *failed)
-{
-    const char *part = failed->about.part;
-    if (setting("T") != NULL || failed->world == TEST_UNIT)
-        return false;
-    int column = 0;
-    for (size_t i = 0; i < run->test_count; i++) {
-        const char *suite = run->tests[i]->about.suite;
-        if (!begins_passed_suite(run, i, part))
-            continue;
-        if (column == 0)
-            column = fprintf(out, "%-*sall unit tests of part %.*s in %s",
-                             LABEL_COLUMNS, "passed", (int)part_size(part),
-                             part, suite);
-        else if (column + (int)(strlen(", ") + strlen(suite)) <= TEXT_COLUMNS)
-            column += fprintf(out, ", %s", suite);
-    }
-    if (column > 0)
-        fputc('\n', out);
-    return column > 0;
+    if (parts > 0)
+        fprintf(out, "%s%s\n", is_final ? "" : "; not final",
+                all_are_simulated(run) ? "; simulated tests only" : "");
 }

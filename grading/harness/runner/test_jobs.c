@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/setting.h"
@@ -112,7 +113,7 @@ static void leave_out(struct run *run, struct test *test)
 // ungraded ones without a twin, which use the command line.
 static bool is_known_to_hang(const struct run *run, const struct test *test)
 {
-    if (!show_chooses_failure(run) || test->world != TEST_REAL_TIME ||
+    if (!run->holds_failures || test->world != TEST_REAL_TIME ||
         test->started > 0)
         return false;
     const struct test *twin = test->twin;
@@ -143,7 +144,7 @@ static struct job *next_test(struct run *run, bool alone)
 static struct job *next_beside(struct run *run)
 {
     struct job *listing = next_program(run);
-    if (listing != NULL || pool_is_listing(run))
+    if (listing != NULL || run_is_listing(run))
         return listing;
     return next_test(run, false);
 }
@@ -166,9 +167,44 @@ static int extra_tests(const struct run *run)
     return has_room && !run->keep ? run->extra : 0;
 }
 
+static void end_listing(struct run *run, struct job *job)
+{
+    char *complaint = NULL;
+    if (judge_listing(run, job, &complaint))
+        show_program_end(job, complaint);
+    unlink(job->output);
+    free(complaint);
+}
+
+static void end_test(struct run *run, struct job *job)
+{
+    if (judge_test(run, job))
+        show_test(run, job->test);
+}
+
+// With KEEP=1, a test is judged as soon as it has reported a failure. Its
+// processes go on until the user has looked at them.
+static void look_for_report(struct run *run, struct job *job)
+{
+    if (!run->keep || job->told || !judge_sees_failure(job))
+        return;
+    end_test(run, job);
+    job->told = true;
+}
+
+static void tick(struct run *run)
+{
+    for (size_t i = 0; i < run->job_count; i++)
+        look_for_report(run, run->jobs[i]);
+    early_tell(run);
+    // The build has a line of progress of its own.
+    if (!run->stop && !build_is_running(run) && !run_is_listing(run))
+        show_status(run);
+}
+
 void test_jobs_list(struct run *run, int parallel)
 {
-    pool_run(run, parallel, 0, next_program, judge_listing);
+    pool_run(run, parallel, 0, next_program, end_listing, tick);
 }
 
 void test_jobs_pool(struct run *run, struct job *(*beside)(struct run *run),
@@ -176,15 +212,15 @@ void test_jobs_pool(struct run *run, struct job *(*beside)(struct run *run),
                     void (*done)(struct run *run, struct job *job))
 {
     if (go_on(run))
-        pool_run(run, run->parallel, extra_tests(run), beside, done);
+        pool_run(run, run->parallel, extra_tests(run), beside, done, tick);
     if (go_on(run))
-        pool_run(run, 1, 0, alone, done);
+        pool_run(run, 1, 0, alone, done, tick);
 }
 
 // Takes in new lists, once no further one is being made.
 static void take_lists(struct run *run)
 {
-    if (pool_is_listing(run) ||
+    if (run_is_listing(run) ||
         run->asked < run->program_count - run->build.unready)
         return;
     order_update(run);
@@ -201,10 +237,10 @@ static void take_lists(struct run *run)
 static void end_job(struct run *run, struct job *job)
 {
     if (job->test != NULL) {
-        judge_test(run, job);
+        end_test(run, job);
         return;
     }
-    judge_listing(run, job);
+    end_listing(run, job);
     take_lists(run);
 }
 
@@ -215,25 +251,4 @@ void test_jobs_run(struct run *run)
     test_jobs_pool(run, next_beside, next_alone, end_job);
     build_stop(run);   // Ctrl-C may have come before the pool began
     order_update(run); // or between two lists
-}
-
-bool test_has_ended(const struct test *test)
-{
-    return test->ended == test->about.repetitions;
-}
-
-bool test_has_failed(const struct test *test)
-{
-    return test->failed > 0 && test->to_do == NULL;
-}
-
-void test_release(struct test *test)
-{
-    free(test->output);
-    free(test->complaint);
-    free(test->message);
-    free(test->to_do);
-    free(test->more);
-    free(test->reached);
-    demand_counts_release(&test->demands);
 }

@@ -14,7 +14,7 @@ void test_jobs_list(struct run *run, int parallel);
 
 // Runs all repetitions of run->tests, in the order of order.h, and lists the
 // programs of run->build as they become ready. Tests that measure a limit come
-// last, one at a time. If failures are held back (show_chooses_failure), a test
+// last, one at a time. If failures are held back (run->holds_failures), a test
 // whose simulated twin has hung is not run. Returns early after Ctrl-C, or if
 // the build fails.
 void test_jobs_run(struct run *run);
@@ -28,13 +28,5 @@ struct job *test_job_new(struct run *run, struct test *test, int repetition,
 void test_jobs_pool(struct run *run, struct job *(*beside)(struct run *run),
                     struct job *(*alone)(struct run *run),
                     void (*done)(struct run *run, struct job *job));
-
-// Whether all its repetitions have ended.
-bool test_has_ended(const struct test *test);
-// A function that is not written yet is not a failure to look into.
-bool test_has_failed(const struct test *test);
-
-// Frees what the runs of a test have left in it, but not its listing.
-void test_release(struct test *test);
 
 #endif

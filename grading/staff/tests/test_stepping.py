@@ -268,10 +268,8 @@ def test_a_terminal_is_quiet(broken):
     words = ["make", "test", "LAB=2", "SIM=1", "T=lab2 sim: the", "SEED=1"]
     quiet = on_terminal(broken, *words, NO_COLOR="1")
     failed = int(re.search(r"passed, (\d+) failed", quiet)[1])
-    early = quiet.count("Ctrl-C is safe")  # that failure may be shown twice
-    assert 1 <= quiet.count(". FAILED") <= 1 + early
-    assert 1 < quiet.count("failed  2b") == failed - 1
-    assert "next    look" in quiet and not re.search(r"\033\[\d+m", quiet)
+    assert 1 <= quiet.count(". FAILED") <= 2 < failed  # a more basic one may follow
+    assert "(V=1 shows all)" in quiet and not re.search(r"\033\[\d+m", quiet)
     loud = on_terminal(broken, *words, "V=1", NO_COLOR="")
     assert loud.count(". FAILED") == failed and "\033[31m" in loud
 

@@ -389,10 +389,8 @@ END_TEST
 START_TEST(terminal_shows_the_most_basic_failure_last)
 {
     static const char *const in_order[] = {
-        "I    ordered: section 10\r\n",        "I    ordered: generated\r\n",
-        "II   ordered: later part\r\n",        "ordered  I   basic ...",
-        "output line 100:??[8m\r\n",           "T='ordered: basic'",
-        "next    look into the failure above", NULL};
+        "ordered  I   basic ...", "output line 100:??[8m\r\n",
+        "T='ordered: basic'", " failed (V=1 shows all)", NULL};
     char text[OUTPUT_MAX];
     run_on_terminal("VICTIMS=ordered", text);
     const char *at = text;
@@ -402,10 +400,9 @@ START_TEST(terminal_shows_the_most_basic_failure_last)
     }
     assert_not_said(strstr(text, "two are not three") + 1, "two are not three");
     int rows = 0;
-    for (at = strstr(text, "ordered  I   basic"); at < strstr(text, "next  ");
-         at++)
+    for (at = strstr(text, "ordered  I   basic"); *at != '\0'; at++)
         rows += *at == '\n';
-    ck_assert_int_le(rows, 40);
+    ck_assert_int_le(rows, 20);
 }
 END_TEST
 #endif

@@ -248,7 +248,8 @@ START_TEST(a_failed_build_has_no_result)
     await_text("output", "an error\n", text);
     assert_last_line(
         text, "\nrun-tests: the build has failed, so there is no result\n");
-    ck_assert_int_eq(run_piped("\"$RUN\" --build : --gdb s1 " PROGRAMS), 2);
+    ck_assert_int_eq(run_piped("\"$SIM\" --build false " PROGRAMS), 2);
+    await_text("output", "the build has failed", text);
 }
 END_TEST
 
@@ -272,14 +273,13 @@ END_TEST
 START_TEST(a_failure_is_explained_while_tests_run)
 {
     struct terminal t;
-    start_on_terminal(&t, "FAILS='nodes sim: crowd,core: two' "
+    start_on_terminal(&t, "TERM=xterm FAILS='nodes sim: crowd,core: two' "
                           "HELD='nodes: script,nodes sim: later' "
                           "\"$RUN\" -j 4 " PROGRAMS);
     terminal_await(&t, "the mistake in nodes sim: crowd");
     terminal_await(&t, "Ctrl-C is safe");
     release_held();
-    terminal_await(&t, "failed  b    core: two");
-    terminal_await(&t, "\n7 passed, 2 failed\r\n");
+    terminal_await(&t, "7 passed, 2 failed (V=1 shows all)\r\n");
     ck_assert_int_eq(terminal_end(&t), 1);
     ck_assert_int_eq(count_of(t.said, "again  make test "), 1);
     terminal_release(&t);
@@ -296,6 +296,19 @@ START_TEST(a_more_basic_test_is_awaited)
     ck_assert_int_eq(terminal_end(&t), 1);
     assert_said(t.said, "the mistake in nodes sim: script");
     assert_not_said(t.said, "the mistake in core: two");
+    terminal_release(&t);
+}
+END_TEST
+
+START_TEST(a_slow_basic_test_is_not_awaited)
+{
+    struct terminal t;
+    start_on_terminal(&t, "FAILS='core: two' HELD='nodes sim: crowd' "
+                          "\"$RUN\" -j 4 " PROGRAMS);
+    terminal_await(&t, "the mistake in core: two");
+    release_held();
+    terminal_await(&t, "8 passed, 1 failed");
+    ck_assert_int_eq(terminal_end(&t), 1);
     terminal_release(&t);
 }
 END_TEST
@@ -329,35 +342,12 @@ END_TEST
     "HANGS='nodes sim: script' FAILS='nodes sim: later' \"$RUN\" -a -o "       \
     "rows " PROGRAMS
 
-static void expect_passed_line(const char *words, bool is_said)
-{
-    struct terminal t;
-    start_on_terminal(&t, words);
-    ck_assert_int_eq(terminal_end(&t), 1);
-    if (is_said)
-        assert_said(t.said, "passed  all unit tests of part a in core\r\n");
-    else
-        assert_not_said(t.said, "all unit tests");
-    terminal_release(&t);
-}
-
-START_TEST(passed_unit_tests_are_named)
-{
-    expect_passed_line("FAILS='nodes: script,core: two' \"$RUN\" " PROGRAMS,
-                       true);
-    expect_passed_line(
-        "FAILS='nodes: script' TO_DO='core: one' \"$RUN\" " PROGRAMS, false);
-    expect_passed_line("FAILS='nodes: script' T=e \"$RUN\" " PROGRAMS, false);
-}
-END_TEST
-
 START_TEST(what_has_hung_is_not_run_on_a_terminal)
 {
     struct terminal t;
     start_on_terminal(&t, HUNG);
-    terminal_await(&t, "points  a       6 of 11, not final");
-    terminal_await(&t, "points  all    12 of 17, not final");
-    terminal_await(&t, "\n5 passed, 2 failed, 2 not run\r\n");
+    terminal_await(&t, "\npoints  a 6 of 11, b 6 of 6; not final\r\n"
+                       "5 passed, 2 failed, 2 not run (V=1 shows all)\r\n");
     ck_assert_int_eq(terminal_end(&t), 1);
     terminal_release(&t);
     expect_started(CHEAP_A CHEAP_B "nodes: crowd\nnodes: later\n");
@@ -439,8 +429,8 @@ int main(int argc, char **argv)
          a_more_basic_test_is_awaited, 0},
         {"runner", "the last screen has the most basic failure",
          the_last_screen_has_the_most_basic_failure, 0},
-        {"runner", "a failure with nodes names the unit tests that pass",
-         passed_unit_tests_are_named, 0},
+        {"runner", "an explanation does not wait long for them",
+         a_slow_basic_test_is_not_awaited, 0},
         {"runner", "what has hung is not run again, on a terminal only",
          what_has_hung_is_not_run_on_a_terminal, 0},
         {"runner", "a crash counts as a hang in a part that has hung",

@@ -1,0 +1,40 @@
+#include "grading/harness/runner/run.h"
+
+#include <stdlib.h>
+
+bool run_is_listing(const struct run *run)
+{
+    for (size_t i = 0; i < run->job_count; i++)
+        if (run->jobs[i]->test == NULL)
+            return true;
+    return false;
+}
+
+size_t run_count_failures(const struct run *run)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < run->test_count; i++)
+        count += test_has_failed(run->tests[i]);
+    return count;
+}
+
+bool test_has_ended(const struct test *test)
+{
+    return test->ended == test->about.repetitions;
+}
+
+bool test_has_failed(const struct test *test)
+{
+    return test->failed > 0 && test->to_do == NULL;
+}
+
+void test_release(struct test *test)
+{
+    free(test->output);
+    free(test->complaint);
+    free(test->message);
+    free(test->to_do);
+    free(test->more);
+    free(test->reached);
+    demand_counts_release(&test->demands);
+}
