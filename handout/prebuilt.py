@@ -1,7 +1,7 @@
 """Compiles the files that a handout withholds, for each processor.
 
 Each directory gets a prebuilt-MACHINE.a, which reveals only the names that
-other files need. grading/make/rules.mk picks the one that fits the compiler.
+other files need. grading/make/programs.mk picks the one that fits the compiler.
 """
 import functools
 import os
@@ -14,7 +14,7 @@ from grading.support import processors, suites
 NATIVE = os.uname().machine
 MACHINES = sorted({"x86_64", "aarch64", NATIVE})
 
-# As in rules.mk, with the shim in front. The headers of protobuf-c and uthash
+# As in flags.mk, with the shim in front. The headers of protobuf-c and uthash
 # are the same for all processors. Fortified calls may need the newer C library
 # of the machine that cuts the handout.
 CPPFLAGS = (

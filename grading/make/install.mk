@@ -19,7 +19,7 @@ COURSE_LIBS := $(addprefix $(LIB)/libcourse,.a -sim.a -harness.a)
 $(LIB)/libcourse.a: $(LIB)/posix.a $(VERSION_OBJECT)
 $(LIB)/libcourse-sim.a: $(LIB)/sim.a
 $(LIB)/libcourse.a $(LIB)/libcourse-sim.a: $(LIB)/kv.a $(SESSIONS:%=$(OUT)/%/sessions.o)
-$(LIB)/libcourse-harness.a: $(JUDGES:.list=.a) $(LIB)/unit.a $(LIB)/check.a
+$(LIB)/libcourse-harness.a: $(LIB)/harness.a $(LIB)/linear.a $(LIB)/unit.a $(LIB)/check.a
 $(COURSE_LIBS): grading/make/install.mk
 	$(call say,AR) rm -rf $@ $@.d && mkdir $@.d && \
 	    for o in $(filter %.o,$^) $$(cat $(patsubst %.a,%.list,$(filter %.a,$^))); do \
@@ -35,9 +35,8 @@ $(LIB)/liblinear-history.a: $(LIB)/linear.a $(LIB)/posix.a grading/linear/linear
 	    objcopy --strip-debug $(LINEAR_NAMES:%=--keep-global-symbol=%) $@.o && \
 	    ar rcsD $@ $@.o && rm $@.o
 
-ifneq ($(filter install,$(MAKECMDGOALS)),)
-$(if $(filter debug release,$(VARIANT)),,$(error VARIANT=$(VARIANT) cannot be \
-    installed; use debug or release))
+ifeq ($(COMMANDS)$(IS_PLAIN),install)
+$(error VARIANT=$(VARIANT) cannot be installed; use debug or release)
 endif
 
 .PHONY: install uninstall test-install deb
@@ -58,7 +57,7 @@ uninstall:  ## remove the files that `make install` wrote: PREFIX=/usr/local DES
 
 deb:  ## build Debian packages of the course and of `linear`
 	@rm -rf $(BUILD)/deb && mkdir -p $(BUILD)
-	@$(MAKE) --no-print-directory VARIANT=release install prefix=/usr \
+	@$(MAKE) VARIANT=release install prefix=/usr \
 	    DESTDIR=$(BUILD)/deb >$(BUILD)/deb.log || { cat $(BUILD)/deb.log; exit 1; }
 	@grading/staff/install/deb $(BUILD)/release $(BUILD)/deb
 

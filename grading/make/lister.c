@@ -3,7 +3,7 @@
 // `make test T=...` builds only the programs that have such a test. To find
 // them, tests.mk links each test file with this one, in the place of the
 // harness and the lab, and runs the result once for processes and once for
-// the simulation. `needed` reads what it has printed:
+// the simulation. `choose` reads what it has printed:
 //
 //     lab0: a call is answered     a title of a test, current or former
 //     # reads NAME                 main() has asked for this variable

@@ -43,7 +43,7 @@ NEEDS.test-sandbox := $(grader)
 NEEDS.test-updates := $(grader)
 NEEDS.system       := $(grader)
 
-NEEDS.bugs              = $(scripts) patch $(call run_needs,$(SUITE))
+NEEDS.bugs              = $(scripts) patch $(call run_needs,$(RUN))
 NEEDS.soak              = $(NEEDS.bugs)
 NEEDS.mutants          := $(scripts) patch
 NEEDS.bugs-check       := $(scripts) git
@@ -66,15 +66,24 @@ NEEDS.nightly         := $(everything)
 # A package that came later would make the steps that have passed run again.
 NEEDS.release-check   := $(everything) cross complexity browser site cache
 NEEDS.test-debian     := git
-NEEDS.test             = student $(call run_needs,$(SURE_TO_RUN)) $(if $(WITH_TOOLS),$(pytest))
+# With T, only the second make knows which programs will run (running.mk).
+NEEDS.test             = student $(if $(T),,$(call run_needs,$(RUN))) $(if $(WITH_TOOLS),$(pytest))
+NEEDS.meanwhile        = student $(call run_needs,$(WANTED))
 endif
 
 # What the goals need, and the compiler if it is not gcc.
-NEEDS = $(foreach goal,$(GOALS_NOW),$(NEEDS.$(goal))) $(if $(filter clang,$(CC)),clang \
-    $(if $(filter-out debug release,$(VARIANT) $(filter asan tsan points,$(GOALS_NOW))),sanitizers))
-NEEDY := $(patsubst NEEDS.%,%,$(filter NEEDS.%,$(.VARIABLES)))
+NEEDS = $(foreach goal,$(GOALS_NOW),$(NEEDS.$(goal)))
+ifeq ($(filter clang,$(CC)),clang)
+NEEDS += clang $(if $(filter-out debug release,$(VARIANT) $(filter asan tsan points,$(GOALS_NOW))),sanitizers)
+endif
 
-# For commands that compile nothing. The others wait for READY (rules.mk).
+# Every step of a build waits for READY. `packages` is for commands that compile nothing.
+READY := $(BUILD)/.deps-student
+$(READY): FORCE
+	@grading/make/deps.sh ensure '$(sort student $(NEEDS))' $@
+ifdef COURSE_CONDA # for compile_flags.txt
+	@ln -sfn "$$COURSE_CONDA" $(BUILD)/conda
+endif
 .PHONY: packages
 packages:
 	@grading/make/deps.sh ensure '$(sort $(NEEDS))'

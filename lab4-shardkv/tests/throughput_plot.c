@@ -195,7 +195,7 @@ static void plot_throughput(struct cluster *c)
 #define NODES                                                                  \
     MASTERS " " GROUP_A " " GROUP_B " " GROUP_C " d1 d2 d3 adm " CLIENT_NAMES
 
-// The Makefile knows this name.
+// grading/make/choose and running.mk know this name.
 static const struct cluster_test tests[] = {
     CLUSTER_TEST("4b", 120, NODES, "2.1", 0, GRADED_PROGRESS,
                  "throughput of one to four groups", plot_throughput,

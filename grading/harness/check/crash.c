@@ -18,7 +18,7 @@
 enum {
     BUSY_US = 20000, // of processor time, within BUSY_WATCH_NS
     BUSY_WATCH_NS = 200000000,
-    SANITIZER_STATUS = 99, // of MEMORY_OPTIONS in the Makefile
+    SANITIZER_STATUS = 99, // of MEMORY_OPTIONS in running.mk
 };
 
 static struct crash *crash; // NULL: this process runs no test

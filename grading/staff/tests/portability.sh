@@ -67,9 +67,9 @@ echo "FATAL: ThreadSanitizer: unexpected memory mapping 0x5a1b-0x5a1c" >&2
 exit 66
 END
     chmod +x "$work/tsan/bin/run-tests"
-    PATH=$work/bin:$PATH make -n "BUILD=$work" VARIANT=tsan test |
-        grep 'unexpected memory mapping' >"$work/first"
-    PATH=$work/bin:$PATH sh "$work/first" 2>&1 | grep 'vm.mmap_rnd_bits=28'
+    make -n "BUILD=$work" VARIANT=tsan LAB=0 test | grep -c 'with-tsan .*run-tests' &&
+        PATH=$work/bin:$PATH grading/make/with-tsan "$work/tsan/bin/run-tests" 2>&1 |
+        grep 'vm.mmap_rnd_bits=28'
 }
 
 # Covers a single lab, a path with special characters, and a killed program, which

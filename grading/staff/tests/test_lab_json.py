@@ -11,7 +11,7 @@ from handout import api, labs, tree
 from handout.manual import pages
 
 ASK = (
-    "say: ; @echo bin/$(call program_of,lab11-x) "
+    "say: ; @echo bin/$(PROGRAM.lab11-x) "
     "$(sort $(call stands_on,lab11-x,$(LAB_FOLDERS)))"
 )
 

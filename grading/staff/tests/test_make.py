@@ -23,7 +23,8 @@ def audiences(text):
 def test_help_has_a_short_list_for_each_audience():
     short = audiences(call("make", "help").stdout)
     for whom, rows in audiences(call("make", "help", "ALL=1").stdout).items():
-        assert set(short[whom]) < set(rows) and 5 <= len(short[whom]) <= 10
+        assert set(short[whom]) < set(rows) and 5 <= len(short[whom]) <= 12
+    assert {"hunt", "search"} < {row.split()[0] for row in short["students"]}
 
 
 def test_help_explains_a_variable_for_its_own_target():
@@ -74,6 +75,44 @@ def test_make_picks_the_tests_of_an_assignment(name, word):
     said = call("make", "--eval=run:; @echo $(RUN)", "run", f"LAB={name}")
     assert {bool(re.search(word, p)) for p in said.stdout.split()} == {True}
     assert name in call("make", "test", "LAB=3-rafts").stderr
+
+
+@pytest.mark.parametrize(
+    "goal, setting, programs, has_all",
+    (
+        ("test", "SIM=0", "a_test cluster_test cluster_test-sim", True),
+        ("test", "SIM=1", "cluster_test-sim", False),
+        ("test", "WITHOUT=%-sim", "a_test cluster_test", True),
+        ("test", "WITHOUT=o/tests/lab1-x/a_test o/%-sim", "cluster_test", False),
+        ("test", "T=throughput of one to four groups", "throughput_plot-sim", True),
+        ("hunt", "SIM=", "cluster_test-sim", True),
+        ("graded", "SIM=", "a_test", True),
+    ),
+)
+def test_options_choose_programs(goal, setting, programs, has_all):
+    lab = "o/tests/lab1-x/"
+    names = "a_test", "cluster_test", "cluster_test-sim", "throughput_plot-sim"
+    known = [lab + name for name in names] + ["o/tests/lab10-y/cluster_test-sim"]
+    settings = setting, "LAB_TESTS=lab1-%", f"UNGRADED={lab}cluster_test-sim"
+    command = "grading/make/choose", "programs", goal, "o", *known
+    said = run("env", "WITHOUT=", *settings, *command).stdout.replace(lab, "")
+    assert re.findall(r"RUN\+=(.*)", said) == programs.split()
+    assert ("HAS_ALL_GRADED+=1" in said) == has_all
+
+
+@pytest.mark.slow
+def test_all_tests_have_rules_beside_an_open_form(tmp_path):
+    plan = run("make", "-n", "tests", "LAB=2-open", f"BUILD={tmp_path}")
+    assert plan.returncode == 0 and "/open/tests/lab2-" in plan.stdout, plan.stderr
+
+
+@pytest.mark.slow
+def test_v_prints_commands_but_not_while_testing(tmp_path):
+    copy_tree(tmp_path, "0")
+    for words, prints in (["build/debug/bin/lab0"], True), (["test", "SIM=1"], False):
+        (tmp_path / "lab0-echo/server.c").touch()
+        said = run("make", *words, "LAB=0", "V=1", cwd=tmp_path).stdout
+        assert "server.o" in said and ("-std=c17" in said) == prints
 
 
 UNIT_TEST = """

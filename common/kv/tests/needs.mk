@@ -1,0 +1,1 @@
+SIM_TESTS += common/kv/tests/group_commit_test.c

@@ -1,0 +1,1 @@
+SIM_TESTS += common/rpc/tests/contract_test.c common/rpc/tests/cluster_test.c

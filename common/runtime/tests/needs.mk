@@ -1,0 +1,1 @@
+SIM_TESTS += common/runtime/tests/time_test.c

@@ -1,0 +1,2 @@
+SIM_ONLY += $(FOLDER)/tests/%_test.c
+$(HERE)/swarm_test-sim: | $(BIN)/lab0 $(OUT)/sim/lab0.so

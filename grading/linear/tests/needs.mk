@@ -1,0 +1,1 @@
+FUZZED.grading/linear := linear

@@ -1,0 +1,136 @@
+# flags.mk - the compiler, the variants, and the flags of each source file.
+#
+# BUILD=directory builds elsewhere. WERROR=-Werror makes warnings errors, as they are
+# in .ci/run (COURSE_CI).
+VARIANT ?= debug
+BUILD   ?= build
+STAFF   := $(wildcard grading/make/staff.mk)
+WERROR  ?= $(and $(STAFF),$(COURSE_CI),-Werror)
+
+COMPILE = $(CC) $(CPPFLAGS) $(CFLAGS) $(WARNINGS) $(LENIENT) $(OWN_CFLAGS) -MMD -MP -c
+
+# --- Variants: a line FLAGS.NAME is all that VARIANT=NAME needs ---
+
+FLAGS.debug    := -O0
+FLAGS.release  := -O2
+FLAGS.asan     := -O1 -fsanitize=address,undefined -fno-sanitize-recover=all
+# For `make points`. The grader does not deduct for undefined behavior.
+FLAGS.memory   := -O1 -fsanitize=address
+FLAGS.tsan     := -O1 -fsanitize=thread
+# With SANITIZE=1, one test run measures coverage and checks for memory errors.
+FLAGS.coverage := $(if $(SANITIZE),$(FLAGS.asan),-O0) \
+    -fprofile-instr-generate -fcoverage-mapping -fprofile-update=atomic \
+    -mllvm -runtime-counter-relocation=true \
+    -Wno-unused-command-line-argument -Igrading/harness/coverage
+FLAGS.fuzz     := $(FLAGS.asan) -fsanitize=fuzzer-no-link
+ifndef FLAGS.$(VARIANT)
+$(error unknown VARIANT=$(VARIANT); expected debug, release, asan, tsan or coverage)
+endif
+IS_PLAIN    := $(filter debug release,$(VARIANT))
+NEEDS_CLANG := $(filter fuzz coverage,$(VARIANT))
+
+# The tests' time limits are multiplied by this; the default is 1.
+SCALE.asan     := 3
+SCALE.coverage := $(if $(SANITIZE),3)
+SCALE.tsan     := 10
+# The command that starts a variant's programs, if they need one.
+START.tsan := grading/make/with-tsan
+
+# --- The compiler, and where its output goes: build/debug, build/asan-clang ---
+
+ifeq ($(origin CC),default)
+CC := $(if $(NEEDS_CLANG),clang,gcc)
+endif
+OTHER_CC := $(filter-out gcc,$(notdir $(firstword $(CC))))
+OUT := $(BUILD)/$(VARIANT)$(if $(NEEDS_CLANG),,$(OTHER_CC:%=-%))
+BIN := $(OUT)/bin
+LIB := $(OUT)/lib
+GEN := $(BUILD)/gen
+
+# NAME = $(call once,NAME,COMMAND) runs the command when NAME is first used, which is
+# after the packages are installed.
+once = $(eval $(1) := $(shell $(2)))$($(1))
+MACHINE    = $(call once,MACHINE,{ $(CC) -dumpmachine 2>/dev/null || uname -m; } | cut -d- -f1)
+LIBS       = $(call once,LIBS,grading/make/deps.sh library --libs libprotobuf-c; echo -lm)
+CHECK_LIBS = $(call once,CHECK_LIBS,grading/make/deps.sh library --libs check)
+
+# --- Flags of all files ---
+
+# Make uthash abort when out of memory, as alloc.h does, instead of calling exit().
+# Only handouts have third-party/; with equal flags ccache shares the objects.
+CPPFLAGS := -D_GNU_SOURCE -I. -I$(GEN) -Duthash_fatal\(msg\)=abort\(\) -idirafter third-party
+# char and floating point behave on arm64 as they do on x86-64.
+CFLAGS   := -std=c17 -g -pthread -fno-omit-frame-pointer \
+    -fsigned-char -ffp-contract=off $(FLAGS.$(VARIANT))
+WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes \
+    -Wmissing-prototypes -Wvla $(WERROR)
+
+# LENIENT: gcc 14 and clang 16 turned some warnings into errors, but code that builds
+# on the student's machine must build on the grader's.
+ifeq ($(findstring clang,$(CC)),clang)
+LENIENT := -Wno-error=implicit-function-declaration -Wno-error=implicit-int \
+    -Wno-error=int-conversion -Wno-error=incompatible-pointer-types
+# Valgrind 3.19 cannot read clang's DWARF 5. It does not run the other variants.
+CFLAGS += $(if $(IS_PLAIN),-gdwarf-4)
+# Constants are enums here, and clang 19 warns when one is combined with a double.
+WARNINGS += -Wno-enum-float-conversion
+STACK_PROBES := -Wno-unused-command-line-argument
+else
+LENIENT = $(call once,LENIENT,$(CC) -Werror -fpermissive -E - </dev/null >/dev/null 2>&1 \
+    && echo -fpermissive)
+# Probing every page would make a large array count as memory in use.
+STACK_PROBES := --param=stack-clash-protection-guard-size=16 \
+    --param=stack-clash-protection-probe-interval=16
+# The simulation gives each thread its _Thread_local variables in __tls_get_addr. On
+# arm64, gcc calls that function only with this option, and clang never does.
+TLS.aarch64 := -mtls-dialect=trad
+endif
+ifneq ($(WERROR),)
+LENIENT :=
+endif
+
+# --- Flags of some files: OWN_CFLAGS. Of two patterns, the longer one counts ---
+
+# Labs. -fPIC: the simulation loads nodes as shared objects. Stubs do not use their
+# parameters. An oversized stack frame must hit the guard page.
+LAB_CFLAGS := -fPIC -Wno-unused-parameter -fstack-clash-protection $(STACK_PROBES)
+# An optimized tail call would take the student's line off the stack of a crash.
+ifneq ($(filter -O1 -O2,$(FLAGS.$(VARIANT))),)
+LAB_CFLAGS += -fno-optimize-sibling-calls
+endif
+$(OUT)/lab% $(OUT)/common/kv/% $(OUT)/common/compat/%: OWN_CFLAGS = $(LAB_CFLAGS) $(TLS.$(MACHINE)) $(HOOKS)
+# With a sanitizer, optimizing a lab's scenarios takes longer than it saves.
+ifneq ($(filter asan memory tsan coverage,$(VARIANT)),)
+$(OUT)/lab%_test.o: private CFLAGS += -O0
+endif
+
+# In a handout, a crash in given code names the student's functions that ran last:
+# common/runtime/recent.h. gdb's `step` must not enter these hooks.
+ifeq ($(VARIANT),debug)
+LOCKED := $(shell sed -n 's/^locked .* \(lab.*\)\.c$$/\1/p' MANIFEST 2>/dev/null)
+$(OUT)/lab%: HOOKS := $(if $(LOCKED),-finstrument-functions)
+$(LOCKED:%=$(OUT)/%.o): HOOKS :=
+$(OUT)/common/runtime/recent.o: OWN_CFLAGS = $(SHARED_CFLAGS) -O2 -g0
+endif
+
+# The sources of liblinear-history, which bindings link into shared objects.
+SHARED_CFLAGS := -fPIC -fno-semantic-interposition
+$(OUT)/grading/linear/% $(OUT)/common/runtime/%: OWN_CFLAGS = $(SHARED_CFLAGS)
+
+# The simulation is optimized even in debug builds: a search spends most of its time
+# there, and students do not step through it. It keeps its stack frames, so backtraces
+# reach the lab's code. trace/ is optimized too: `make steer` waits for it.
+ifeq ($(VARIANT),debug)
+SIM_CFLAGS := -O2 -fno-optimize-sibling-calls
+endif
+$(OUT)/common/runtime/sim/% $(OUT)/common/rpc/sim%: OWN_CFLAGS = $(SIM_CFLAGS)
+$(OUT)/grading/harness/trace/%: OWN_CFLAGS = $(SIM_CFLAGS)
+$(OUT)/common/runtime/random.%: OWN_CFLAGS = $(SIM_CFLAGS) $(SHARED_CFLAGS)
+# run-tests links these two, and a student's first test should not wait for the optimizer.
+$(OUT)/common/runtime/sim/plan.% $(OUT)/common/runtime/sim/record.%: OWN_CFLAGS =
+
+# A shadow stack breaks coroutine switches and snapshots. A program runs without one
+# if any of its objects is not marked as compatible.
+NO_SHADOW.x86_64  := -fcf-protection=branch
+NO_SHADOW.aarch64 := -mbranch-protection=pac-ret+bti
+$(OUT)/common/runtime/sim/coroutine.o: OWN_CFLAGS = $(SIM_CFLAGS) $(NO_SHADOW.$(MACHINE))

@@ -1,0 +1,144 @@
+# programs.mk - what the libraries and programs consist of. In build/VARIANT/:
+#
+#   lib/     the course's libraries, and one for each lab
+#   bin/     each lab's program, and the tools
+#   sim/     each lab as a shared object, for the simulation
+#   tests/   the test programs
+#   names/   the names of each one's tests, for T=
+#
+# A library is a NAME in LIBRARIES, and its files in SOURCES.NAME: .c, .proto, or
+# compiled ones. A program links it by depending on $(LIB)/NAME.list (see rules.mk).
+objects = $(patsubst %.proto,$(OUT)/gen/%.pb-c.o,$(1:%.c=$(OUT)/%.o))
+libs    = $(1:%=$(LIB)/%.list)
+
+# --- The labs' files ---
+
+# Sets LAB_NUMBER, LAB_FOLDER, OPEN and others, which `choose` explains.
+CHOOSE := LAB=$(call quote,$(LAB)) grading/make/choose
+$(call ask,LAB_SERVER='$(LAB_SERVER)' $(CHOOSE) lab '$(COMMANDS)')
+
+# Without copies and scratch files. `sources` is a $(wildcard) that skips those too.
+LAB_FILES := $(shell grading/make/sources built $(BUILD))
+sources = $(filter common/% grading/% $(LAB_FILES),$(wildcard $(1)))
+
+# A mistake in another lab does not stop the work on LAB.
+ifneq ($(and $(LAB),$(wildcard grading/make/broken-labs)),)
+OF_OTHERS := $(filter-out lab$(LAB_NUMBER)-%,$(filter %.proto %/lab.mk,$(LAB_FILES)))
+BROKEN    := $(sort $(shell grading/make/broken-labs $(GEN) $(OF_OTHERS)))
+LAB_FILES := $(filter-out $(BROKEN),$(LAB_FILES))
+# The dependencies of an earlier build may still name their generated files.
+$(foreach files,$(BROKEN:%=$(GEN)/%) $(BROKEN:%=$(OUT)/gen/%),$(eval $(files): ;))
+endif
+
+LAB_FOLDERS := $(sort $(foreach file,$(LAB_FILES),$(firstword $(subst /, ,$(file)))))
+LAB_FOLDER  := $(filter $(LAB_FOLDER),$(LAB_FOLDERS))
+LAB_CODE    := $(foreach file,$(LAB_FILES),$(if $(findstring /tests/,$(file)),,$(file)))
+LAB_PROTOS  := $(filter %.proto,$(LAB_FILES))
+PROTOS      := $(wildcard common/*/*.proto) $(LAB_PROTOS)
+TEST_PROTOS := $(call sources,*/*/tests/*.proto grading/*/*/*.proto grading/*/*/tests/*.proto)
+HEADERS     := $(patsubst %.proto,$(GEN)/%.pb-c.h,$(PROTOS) $(TEST_PROTOS)) $(GEN)/compat
+
+# A handout replaces withheld sources with one archive per processor.
+ARCHIVES := $(wildcard lab*/prebuilt-*.a common/*/prebuilt-*.a)
+PREBUILT := $(if $(ARCHIVES),$(filter %/prebuilt-$(MACHINE).a,$(ARCHIVES)))
+
+# --- The course's libraries ---
+
+LIBRARIES := posix sim kv unit check harness linear runner records drawing messages
+
+POSIX_BACKEND := $(wildcard common/runtime/posix/*.c common/rpc/unix*.c)
+SIM_BACKEND   := $(wildcard common/runtime/sim/*.c common/runtime/sim/*/*.c common/rpc/sim*.c)
+KV_SERVICE    := $(wildcard common/kv/*.c common/compat/*.c)
+COMMON        := $(filter-out $(POSIX_BACKEND) $(SIM_BACKEND) $(KV_SERVICE),$(wildcard common/*/*.c))
+COMMON_OTHERS := $(filter-out lab% common/kv/%.a,$(PROTOS) $(PREBUILT))
+HARNESS       := $(filter-out %/main.c,$(wildcard grading/harness/*/*.c))
+LINEAR        := $(filter-out %/main.c,$(wildcard grading/linear/*.c grading/linear/*/*.c))
+
+# What nodes are made of, as processes and in the simulation: runtime, RPC, clerks.
+SOURCES.posix := $(COMMON) $(POSIX_BACKEND) $(COMMON_OTHERS)
+SOURCES.sim   := $(COMMON) $(SIM_BACKEND) $(COMMON_OTHERS)
+# The key/value service of labs 2, 3 and 4.
+SOURCES.kv := $(KV_SERVICE) $(filter common/kv/%,$(PREBUILT))
+# The main function of test programs; what it needs, and what reads its results.
+SOURCES.unit  := grading/harness/check/unit.c
+SOURCES.check := $(filter-out $(SOURCES.unit),$(wildcard grading/harness/check/*.c))
+# What judges nodes: clusters, seeds and traces; the checker of histories.
+SOURCES.harness := $(filter-out grading/harness/check/%,$(HARNESS)) $(OUT)/grading/harness/trace/page-files.o
+SOURCES.linear  := $(filter-out grading/linear/tests/% grading/linear/examples/%,$(LINEAR))
+# The parts that tools need, so that they do not wait for the harness or the simulation.
+SOURCES.runner  := $(filter grading/harness/runner/%,$(HARNESS))
+SOURCES.records := common/runtime/sim/plan.c common/runtime/sim/record.c
+SOURCES.drawing := $(SOURCES.records) common/runtime/json.c common/runtime/words.c
+# Tools read the messages of all labs, and find their services in a table.
+SOURCES.messages := $(OUT)/gen/services.o $(LAB_PROTOS)
+
+# A debug build compiles these once more, optimized, for the simulation and for `trace`.
+ifdef SIM_CFLAGS
+HOT_RPC := arena client counters faults node server trace wire
+HOT     := $(HOT_RPC:%=common/rpc/%.c) common/runtime/alloc.c common/runtime/buf.c $(SOURCES.drawing)
+HOT     := $(filter $(HOT),$(SOURCES.sim))
+SOURCES.sim     := $(filter-out $(HOT),$(COMMON) $(SIM_BACKEND)) $(HOT:%.c=$(OUT)/%.sim.o) $(COMMON_OTHERS)
+SOURCES.drawing := $(SOURCES.drawing:%.c=$(OUT)/%.sim.o)
+endif
+
+# --- The tools ---
+
+TEST_TOOLS := $(BIN)/run-tests $(BIN)/trace
+TOOLS      := $(TEST_TOOLS) $(BIN)/sim $(if $(LINEAR),$(BIN)/linear)
+$(BIN)/run-tests $(BIN)/sim: $(OUT)/grading/harness/runner/main.o $(call libs,runner check posix records)
+	$(LINK)
+$(BIN)/trace: $(OUT)/grading/harness/trace/main.o $(call libs,harness messages check drawing posix)
+	$(LINK)
+$(BIN)/linear: $(OUT)/grading/linear/program/main.o $(call libs,linear posix)
+	$(LINK)
+# For --version. Only the programs in bin/ link it, so a new commit relinks no test.
+VERSION_OBJECT := $(OUT)/gen/version.o
+$(TOOLS): $(VERSION_OBJECT)
+LISTER := $(call objects,grading/make/lister.c common/runtime/alloc.c \
+    grading/harness/check/renamed.c grading/harness/check/setting.c)
+
+# --- The labs (lab.mk), and the tests of the course's own code (tests.mk) ---
+
+PROGRAMS :=
+TESTS    :=
+PLOTS    :=
+FUZZERS  :=
+SESSIONS :=
+# The sources of the tests that are also simulated, and of those that are only simulated.
+SIM_TESTS := lab%cluster_test.c
+SIM_ONLY  := lab%search_cluster_test.c
+
+# Its lab.json describes a lab, or a lab.mk of an earlier release: see labs.awk.
+include $(call sources,lab*-*/lab.mk)
+$(call ask,awk -f grading/make/labs.awk $(call sources,lab*-*/lab.json) </dev/null)
+# The labs among $(2) that lab $(1) is linked with, directly or not.
+stands_on = $(foreach lab,$(filter $(USES.$(1)) $(or $(ON.$(1)),$(SESSIONS)),$(2)),\
+    $(lab) $(call stands_on,$(lab),$(filter-out $(lab),$(2))))
+
+# ABSENT: the files that are not built. The course's tree has both forms of a lab, and
+# an open handout only the one that its form.mk names. The grader leaves out hidden tests.
+OPEN_CODE := $(if $(wildcard handout/labs.py),$(sort $(dir $(wildcard lab*-*/open/*.c))))
+ABSENT    := $(addsuffix %,$(OPEN_CODE) $(OPEN_CODE:%/open/=%/tests/open_))
+include $(wildcard grading/make/form.mk)
+ONLY_OPEN := $(if $(GUIDED_FILES),,$(OPEN))
+
+# LINKED: the directory that has bin/, sim/ and tests/.
+LINKED := $(OUT)
+SUFFIX :=
+FORM   :=
+$(foreach FOLDER,$(LAB_FOLDERS),$(eval include grading/make/lab.mk))
+
+TESTED := $(call libs,kv $(SESSIONS) messages)
+NODES  := $(TOOLS)
+COURSE_TESTS := $(sort $(dir $(wildcard common/*/tests/*.c grading/*/tests/*.c grading/harness/*/tests/*.c)))
+$(foreach FOLDER,$(COURSE_TESTS:%/tests/=%),$(eval include grading/make/tests.mk))
+
+# LAB=N-open in the course's tree builds that lab a second time, below open/.
+ifdef GUIDED_FILES
+PROGRAMS := $(filter-out %/$(PROGRAM.$(OPEN)) %/$(PROGRAM.$(OPEN)).so,$(PROGRAMS))
+LINKED := $(OUT)/open
+SUFFIX := -open
+ABSENT := $(GUIDED_FILES)
+FOLDER := $(OPEN)
+include grading/make/lab.mk
+endif

@@ -1,0 +1,120 @@
+# running.mk - the settings with which the Makefile's targets run tests.
+#
+# The script `choose` decides which tests. RUN has the programs that the goal, LAB, SIM
+# and WITHOUT mean. With T, make first compiles their test files into NAME_LISTS, and
+# WITH_TESTS then drops the programs without such a test, which are not linked. run-tests
+# starts `make meanwhile` for the others, and each program applies T and PART to its tests.
+
+# For WITHOUT: the simulated programs that give no points.
+UNGRADED := $(filter-out $(if $(OPEN),%search_cluster_test-sim),$(filter %-sim,$(TESTS)))
+CHOICE   := $(foreach name,T PART SIM FILE WITHOUT UNGRADED LAB_NUMBER LAB_TESTS,$(name)=$(call quote,$($(name))))
+$(call ask,$(CHOICE) $(CHOOSE) programs '$(COMMANDS)' $(LINKED) $(TESTS) $(PLOTS))
+
+# The + lets the second make share this one's processors.
+WITH_TESTS = +MAKE='$(MAKE)' exec grading/make/choose run $@ '$(RUN)'
+test gdb sim hunt search show steer: $(NAME_LISTS)
+test gdb sim hunt search show steer points trace replay regressions meanwhile: ECHO_COMMANDS :=
+
+# --- The second make: builds WANTED, and reports to run-tests (runner/build.h) ---
+
+# A lab's unit and simulated tests start at once; the others wait for the end. The rules
+# of a double colon are made one after the other: with one rule, make would compile
+# everything before it links the first unit test.
+EARLY   := $(filter-out %cluster_test %program_test,$(filter $(LINKED)/tests/lab%,$(WANTED)))
+REPORTS := $(EARLY:=.ready)
+.PHONY: meanwhile stages $(REPORTS)
+meanwhile: stages
+	@:
+stages:: $(filter-out %-sim.ready,$(REPORTS))
+	@:
+stages:: $(REPORTS) $(WANTED)
+	@:
+$(filter %cluster_test %-sim,$(WANTED)): | $(TEST_TOOLS)
+$(REPORTS): %.ready: %
+	$(if $(UNIT_BUILT),$(file >>$(UNIT_BUILT),$*))
+
+# --- The environment ---
+
+export T PART SEED KEEP FAULTS
+# Scripts read letters and numbers, and sort, as everywhere: in Turkish, i is not
+# between a and z. Messages stay in the user's language.
+export LC_MESSAGES := $(or $(LC_ALL),$(LC_MESSAGES),$(LANG))
+export LANG := C.UTF-8
+unexport LC_ALL LC_CTYPE LC_COLLATE LC_NUMERIC LC_TIME
+export UBSAN_OPTIONS ?= print_stacktrace=1
+export ASAN_OPTIONS ?= print_legend=0
+ifeq ($(VARIANT),coverage) # where its programs count; nodes inherit it
+export LLVM_PROFILE_FILE := $(abspath $(BUILD))/coverage/raw/%m%c.profraw
+endif
+
+LAB_TIME_SCALE ?= $(or $(SCALE.$(VARIANT)),1)
+# The command that repeats a failure has the settings that are not the defaults.
+SETTINGS     := VARIANT=$(VARIANT) $(CC:%=CC=%) LAB_SERVER=$(LAB_SERVER) SANITIZE=$(SANITIZE)
+UNIT_COMMAND ?= $(filter-out VARIANT=debug CC=gcc %=,make test $(SETTINGS))
+# Where failures are kept. For a make that was typed in a lab's directory, a printed
+# path must be absolute.
+KEPT := $(call quote,$(if $(findstring $(CURDIR)/lab,$(value PWD)),$(abspath $(BUILD)),$(BUILD)))
+COMMON_ENV = LAB_TIME_SCALE=$(LAB_TIME_SCALE) UNIT_COMMAND='$(UNIT_COMMAND)'
+TEST_ENV   = $(COMMON_ENV) SIM_STATES=1 UNIT_FAILED=$(KEPT)/failed $(START.$(VARIANT))
+
+# --- make test and make points; `run-tests --help` explains the options ---
+
+J ?= 5-10
+# The build's findings in the lab that is graded. A sanitizer adds constructors.
+FORGERY := $(if $(IS_PLAIN),$(LAB_FOLDER:%=$(LINKED)/found/%.forgery))
+TEST_OPTIONS = -o $(OUT:$(BUILD)/%=$(BUILD)/tests-%.jsonl) -e $(BUILD)/times -l $(BUILD)/last-failures \
+    $(FORGERY:%=-f %) $(HAS_ALL_GRADED:1=-a) -u $(call quote,$(UNDER))
+
+# `make points` also simulates the cluster tests in the variant `memory`. The sanitizer's
+# options are the grader's: grading/grader/judging/memory_check.py.
+MEMORY    := $(BUILD)/memory$(OTHER_CC:%=-%)
+SANITIZED := $(patsubst $(OUT)/%,$(MEMORY)/%-sim,$(filter %cluster_test,$(RUN)))
+EVASION   := $(LINKED:$(OUT)%=$(MEMORY)%)/found/$(LAB_FOLDER).sanitizer
+MEMORY_OPTIONS := handle_segv=0 handle_sigbus=0 handle_sigfpe=0 handle_sigill=0 \
+    exitcode=99 detect_leaks=0 detect_stack_use_after_return=0 \
+    allocator_may_return_null=1 hard_rss_limit_mb=4096 malloc_context_size=0
+POINTS_ENV     = $(COMMON_ENV) LAB='$(LAB)' T= KEEP= ASAN_OPTIONS='$(MEMORY_OPTIONS)'
+POINTS_OPTIONS = -o $(BUILD)/points.jsonl $(FORGERY:%=-f %) -f $(EVASION) --points $(MEMORY)
+
+# --- The other targets ---
+
+TRACE_OPTIONS = $(NODE:%=--node '%') $(METHOD:%=--method '%') $(if $(LOG:0=),--log) \
+    $(if $(NODE)$(METHOD)$(LOG),,--why)
+
+TAKES_LONGER = make $@ takes $(SCALE.$@) times as long per test; LAB=, PART= and T= pick some
+
+# The tests of grading/ run only if T picks them: many set time limits of their own,
+# and those of the checker take too long.
+SCALE.valgrind := 20
+UNDER_VALGRIND = LAB_TIME_SCALE=$(SCALE.valgrind) UNIT_COMMAND='make valgrind' \
+    UNDER=$(call quote,grading/make/valgrind $(VALGRIND)) \
+    WITHOUT='$(WITHOUT) $(if $(T),,$(OUT)/tests/grading-%)'
+
+# The programs of an earlier run would count too, with sources that have changed since.
+EARLIER_COVERAGE := $(addprefix $(BUILD)/coverage/,raw bin sim tests)
+
+TIMES_OPTION = $(if $(TIMES),--times '$(TIMES)')
+SIMULATE     = SIM_STATES=1 $(BIN)/sim -j $(or $(SIM_J),$$(nproc)) -k $(KEPT)/failed $(TIMES_OPTION)
+SAVED_TRACES = $(wildcard lab$(LAB_NUMBER:%=%-)*/tests/found/*)
+
+CHART := $(BUILD)/throughput.txt
+throughput: export LAB_CHART := $(abspath $(CHART))
+MEASUREMENT = T='throughput of one to four groups' PART= SEED='$(or $(SEED),1)'
+NO_CHART   := no chart, because of the failure above; the measurement needs parts 4a and 4b
+
+# --- Steps of other targets and of scripts ---
+
+.PHONY: findings unbuilt graded warnings
+findings: $(FORGERY)
+
+# Before the build, whose errors it may explain.
+unbuilt:
+	@grading/make/sources say unbuilt
+
+# What the grading script links with a submission.
+graded: $(RUN) $(BIN)/$(PROGRAM.$(LAB_FOLDER))
+
+# For `make submission`: prints what would cost points whatever the tests show.
+LAB_NODE := $(LINKED)/sim/$(PROGRAM.$(LAB_FOLDER)).so
+warnings: $(FORGERY) $(FORGERY:.forgery=.sanitizer) | $(LAB_NODE)
+	@cut -d ' ' -f 2- $^ && cat $(LAB_NODE).refusal
