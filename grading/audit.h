@@ -7,8 +7,8 @@
 // the history. A wrong answer replaces the first failure. In any other case the
 // first failure is reported, and its logs and traces end where it occurred.
 //
-// An audit restarts no node, since the test's part may not
-// ask for recovery yet. Check's own assertions end a test without an audit.
+// An audit restarts no node, since the test's part may not ask for recovery
+// yet. Check's own assertions end a test without an audit.
 // With LAB_NO_AUDIT=1 in the environment, tests and searches end at their first
 // failure.
 #ifndef GRADING_AUDIT_H

@@ -32,10 +32,7 @@ TAKEOVER = "lab2 sim: the backup takes over"
 def test_states_leave_the_hash_alone(source, out):
     """One run of each program; with ALL_STATES, each test under 3 seeds."""
     program = f"build/debug/tests/{source.replace('/tests', '')[:-2]}-sim"
-    form = [f"LAB={source[3]}-open"] if "/open_" in source else []
-    if form:
-        program = program.replace("/tests/", "/open/tests/")
-    assert run("make", program, *form).returncode == 0
+    assert run("make", program).returncode == 0
     run(program, UNIT_LIST=out)
     tests, seeds = (
         (len(Path(out).read_text().splitlines()), 3)
