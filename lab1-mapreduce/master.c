@@ -26,6 +26,7 @@
 #include "common/runtime/ticker.h"
 #include "lab1-mapreduce/api.pb-c.h"
 #include "lab1-mapreduce/job.h"
+#include "lab1-mapreduce/job_filter.h"
 #include "lab1-mapreduce/message.h"
 #include "lab1-mapreduce/peer.pb-c.h"
 
@@ -51,6 +52,7 @@ struct inspect {
 struct master {
     Mr__Master_Service service; // first: handlers find the master by it
     struct inspect inspect;
+    struct job_filter filter;
 
     // Constant from master_start on.
     const struct master_spec *spec;
@@ -227,35 +229,6 @@ static void tick(void *arg)
     // SOLUTION END
 }
 
-// A worker of a killed job may still call this socket. Its reports and
-// heartbeats never reach the handlers above. 0: the task has named no job.
-static bool is_our_job(Mr__Master_Service *service, uint64_t job)
-{
-    return job == 0 || job == ((struct master *)service)->spec->output->job;
-}
-
-static void filter_report(Mr__Master_Service *service,
-                          const Mr__ReportTaskRequest *request,
-                          Mr__ReportTaskReply_Closure reply, void *call)
-{
-    const Mr__ReportTaskReply ignored = MR__REPORT_TASK_REPLY__INIT;
-    if (is_our_job(service, request->job))
-        master_report_task(service, request, reply, call);
-    else
-        reply(&ignored, call);
-}
-
-static void filter_heartbeat(Mr__Master_Service *service,
-                             const Mr__HeartbeatRequest *request,
-                             Mr__HeartbeatReply_Closure reply, void *call)
-{
-    const Mr__HeartbeatReply unwanted = MR__HEARTBEAT_REPLY__INIT;
-    if (is_our_job(service, request->job))
-        master_heartbeat(service, request, reply, call);
-    else
-        reply(&unwanted, call);
-}
-
 static struct master *master_new(const struct master_spec *spec)
 {
     static const Mr__Master_Service master_init = MR__MASTER__INIT(master_);
@@ -263,8 +236,6 @@ static struct master *master_new(const struct master_spec *spec)
 
     struct master *m = xcalloc(1, sizeof *m);
     m->service = master_init;
-    m->service.report_task = filter_report;
-    m->service.heartbeat = filter_heartbeat;
     m->inspect.service = inspect_init;
     m->inspect.master = m;
     m->spec = spec;
@@ -278,8 +249,9 @@ static struct master *master_new(const struct master_spec *spec)
 // At the master's own path, and for a harness at the control path.
 static int serve(struct master *m, struct node *node)
 {
-    ProtobufCService *const services[] = {&m->service.base,
-                                          &m->inspect.service.base};
+    ProtobufCService *const services[] = {
+        job_filter_init(&m->filter, &m->service, m->spec->output->job),
+        &m->inspect.service.base};
     int err = rpc_server_start(node, NULL, services, 2, &m->server);
     if (err == ERR_OK)
         err = rpc_server_control(node, services + 1, 1, &m->control);

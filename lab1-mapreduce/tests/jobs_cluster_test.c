@@ -41,8 +41,8 @@ static void an_old_worker_ends_no_new_job(struct cluster *c)
     cluster_release(c, "w1");
     cluster_resume(c, "w1");
     cluster_expect_exit(c, "master", 0, SOON);
-    ck_assert_ptr_null(
-        sequential_run(&app_index, NULL, &input, 1, 1, "files/oracle"));
+    char *why = sequential_run(&app_index, NULL, &input, 1, 1, "files/oracle");
+    ck_assert_msg(why == NULL, "%s", why);
     expect_same_output("files/new", "files/oracle");
 }
 
