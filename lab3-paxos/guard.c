@@ -45,6 +45,7 @@ struct entry {
     const char *path; // of the records
     struct disk *records;
     struct record me;
+    struct disk *lock;   // this server's
     int err;             // the first error of reading or deleting a record
     bool cluster_runs;   // some server runs
     bool group_runs;     // one of this group does
@@ -126,7 +127,7 @@ static void survey(void *entry, const char *key)
     struct record other;
     if (!read_record(e, key, &other))
         return;
-    bool runs = is_running(e, key);
+    bool runs = strcmp(key, e->me.key) != 0 && is_running(e, key);
     bool differs = strcmp(other.setup, e->me.setup) != 0;
     e->cluster_runs |= runs;
     if (runs && differs && are_peers(&other, &e->me))
@@ -246,9 +247,11 @@ static bool starts_afresh(const struct entry *e, struct node *n,
 static char *judge(struct entry *e, struct node *n,
                    const struct guard_spec *spec)
 {
-    if (is_running(e, e->me.key))
+    int err = take_lock(e, e->me.key, &e->lock);
+    if (err == ERR_BUSY)
         return xasprintf("cannot serve: %s is running already", e->me.name);
-    int err = disk_list(e->records, survey, e);
+    if (err == ERR_OK)
+        err = disk_list(e->records, survey, e);
     if (e->rival.name[0] != '\0')
         return xasprintf("%s runs as %s, but %s would run as %s; peers need "
                          "the same options",
@@ -283,10 +286,8 @@ static int await_turn(struct entry *e)
 
 static int admit(struct entry *e, struct guard **out)
 {
-    struct guard g;
+    const struct guard g = {e->lock};
     int err = disk_put(e->records, e->me.key, slice_of(&e->me, sizeof e->me));
-    if (err == ERR_OK)
-        err = take_lock(e, e->me.key, &g.lock);
     if (err == ERR_OK)
         *out = xmemdup(&g, sizeof g);
     return err;
@@ -318,6 +319,8 @@ int guard_enter(const struct program *p, struct node *n,
         why = judge(&e, n, spec);
     if (why == NULL)
         why = explain_error(path, admit(&e, out));
+    if (why != NULL) // first, so that the next server does not find it held
+        disk_close(e.lock);
     disk_close(e.records);
     free(path);
     return why == NULL ? 0 : refuse(p, n, why);

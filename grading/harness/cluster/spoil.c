@@ -154,9 +154,10 @@ void cluster_flags(struct cluster *c, uint32_t flags)
 {
     uint32_t all = flags | c->flags;
     if (all != 0)
-        cluster_log_as(c, FACT_DETAIL, "flags:%s%s",
+        cluster_log_as(c, FACT_DETAIL, "flags:%s%s%s",
                        (all & FAULT_FAST_LOSS) != 0 ? " fast loss" : "",
-                       (all & FAULT_NO_REFUSED) != 0 ? " no refused" : "");
+                       (all & FAULT_NO_REFUSED) != 0 ? " no refused" : "",
+                       (all & FAULT_SHARED) != 0 ? " shared files" : "");
     cluster_each(c, NULL, set_flags, &flags);
     c->last_flags = flags;
 }
