@@ -300,7 +300,7 @@ static int refuse(const struct program *p, const struct node *n, char *why)
     int status = signal != 0 ? EXIT_SIGNAL + signal : EXIT_FAILED;
     if (!node_is_tested(n))
         return program_complain(p, status, why);
-    log_error("guard", "%s", why); // for the trace
+    log_info("guard", "%s", why); // the test expects it
     free(why);
     return status;
 }
