@@ -6,7 +6,6 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/log.h"
-#include "common/runtime/random.h"
 #include "lab3-paxos/replica.h"
 #include "lab3-paxos/rsm.h"
 #include "lab4-shardkv/config.h"
@@ -48,6 +47,24 @@ static Txn__Answer *apply_decide(struct txns *t, const Txn__Decide *decide)
     return answer;
 }
 
+// If a Get's turn comes between two calls of its clerk, its answer is lost.
+// Under a steady load that could happen each time, so the retry goes to the
+// front of the queue. It delays no other operation there, since it takes no
+// lock (X16).
+static Txn__Answer *apply_queue(struct txns *t, const Txn__Queue *queue)
+{
+    Txn__Number next = TXN__NUMBER__INIT;
+    next.gid = t->gid;
+    next.count = t->state->count + 1;
+    Txn__Answer *answer = locks_queue(t, queue);
+    Txn__Subtransaction *added = subtxn_find(t, &next);
+    if (queue->has_waited && added != NULL) {
+        added->txn->timestamp->clock = 0;
+        locks_wake(t);
+    }
+    return answer;
+}
+
 static bool is_sound(const Txn__PrepareRequest *prepare)
 {
     return prepare->number != NULL && prepare->txn != NULL &&
@@ -62,7 +79,7 @@ static Txn__Answer *run(struct txns *t, const Txn__Entry *entry)
     switch (entry->what_case) {
     case TXN__ENTRY__WHAT_QUEUE:
         return entry->queue->operation == NULL ? NULL
-                                               : locks_queue(t, entry->queue);
+                                               : apply_queue(t, entry->queue);
     case TXN__ENTRY__WHAT_BEGIN:
         return begin(t, entry->begin);
     case TXN__ENTRY__WHAT_PREPARE:
@@ -162,6 +179,13 @@ static void find_tickets(void *shards, void *tickets)
     *(struct tickets **)tickets = txns_owner(shards_txns(shards));
 }
 
+static struct tickets *tickets_of(struct replica *r)
+{
+    struct tickets *tickets;
+    rsm_read_local(replica_rsm(r), find_tickets, &tickets);
+    return tickets;
+}
+
 Txn__Answer *txn_log_submit(struct replica *r, const Txn__Entry *entry,
                             int64_t deadline_ms)
 {
@@ -181,12 +205,11 @@ void txn_log_withdraw(struct replica *r, const uint64_t *ticket,
     txn__answer__free_unpacked(txn_log_submit(r, &entry, deadline_ms), NULL);
 }
 
-static Txn__Answer *request_locks(struct replica *r, const Txn__Entry *entry,
-                                  uint64_t *ticket, int64_t deadline_ms,
-                                  int64_t locks_ms, bool withdraws)
+static Txn__Answer *request_locks(struct replica *r, struct tickets *tickets,
+                                  const Txn__Entry *entry, uint64_t *ticket,
+                                  int64_t deadline_ms, int64_t locks_ms,
+                                  bool withdraws)
 {
-    struct tickets *tickets;
-    rsm_read_local(replica_rsm(r), find_tickets, &tickets);
     struct ticket mine;
     tickets_open(tickets, &mine);
     *ticket = mine.number;
@@ -210,33 +233,21 @@ Txn__Answer *txn_log_lock(struct replica *r, const Txn__Entry *entry,
                           uint64_t *ticket, int64_t deadline_ms,
                           int64_t locks_ms)
 {
-    return request_locks(r, entry, ticket, deadline_ms, locks_ms, false);
+    return request_locks(r, tickets_of(r), entry, ticket, deadline_ms, locks_ms,
+                         false);
 }
 
 Txn__Answer *txn_log_lock_or_withdraw(struct replica *r,
                                       const Txn__Entry *entry, uint64_t *ticket,
                                       int64_t deadline_ms, int64_t locks_ms)
 {
-    return request_locks(r, entry, ticket, deadline_ms, locks_ms, true);
+    return request_locks(r, tickets_of(r), entry, ticket, deadline_ms, locks_ms,
+                         true);
 }
 
 int64_t txn_log_reply_ms(int64_t deadline_ms)
 {
     return deadline_ms - (deadline_ms - clock_now_ms()) / 4;
-}
-
-// If a Get's turn comes between two calls of its clerk, its answer is lost, and
-// the retry queues again. With waits of one length, a steady load could make
-// that happen every time. So each wait is shortened by up to a half.
-static int64_t varied_reply_ms(const Kv__Operation *operation,
-                               int64_t deadline_ms)
-{
-    int64_t reply_ms = txn_log_reply_ms(deadline_ms);
-    int64_t spread_ms = (reply_ms - clock_now_ms()) / 2;
-    if (operation->kind != KV__KIND__GET || spread_ms <= 0)
-        return reply_ms;
-    uint64_t hash = random_mix(operation->client, (uint64_t)deadline_ms);
-    return reply_ms - (int64_t)(hash % (uint64_t)spread_ms);
 }
 
 Shard__GroupAnswer *txn_log_queue(struct replica *r,
@@ -248,12 +259,17 @@ Shard__GroupAnswer *txn_log_queue(struct replica *r,
     Txn__Entry entry = TXN__ENTRY__INIT;
     entry.what_case = TXN__ENTRY__WHAT_QUEUE;
     entry.queue = &queue;
-    Txn__Answer *answer = txn_log_lock(r, &entry, &queue.ticket, deadline_ms,
-                                       varied_reply_ms(operation, deadline_ms));
+    struct tickets *tickets = tickets_of(r);
+    queue.has_waited = operation->kind == KV__KIND__GET &&
+                       tickets_has_waited(tickets, operation->client);
+    Txn__Answer *answer =
+        request_locks(r, tickets, &entry, &queue.ticket, deadline_ms,
+                      txn_log_reply_ms(deadline_ms), false);
     if (answer == NULL)
         return NULL;
     Shard__GroupAnswer *group = NULL;
     bool waits = answer->status == TXN__STATUS__WAIT;
+    tickets_note_waiting(tickets, operation->client, waits);
     if (answer->single == NULL &&
         (waits || answer->status == TXN__STATUS__WRONG_GROUP)) {
         Kv__Answer refusal = KV__ANSWER__INIT;

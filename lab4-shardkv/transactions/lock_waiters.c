@@ -10,7 +10,12 @@
 #include "common/runtime/random.h"
 #include "lab4-shardkv/transactions/ops.h"
 
+enum {
+    WAITING_CLIENTS = 256,
+};
+
 struct tickets {
+    _Atomic uint64_t waiting[WAITING_CLIENTS]; // see tickets_note_waiting
     struct mutex lock;   // guards the rest, and all open tickets
     struct ticket *open; // the newest first
     uint64_t last;       // last number issued; each server starts at random
@@ -94,4 +99,14 @@ void tickets_stop(struct tickets *t)
     for (struct ticket *ticket = t->open; ticket != NULL; ticket = ticket->next)
         cond_signal(&ticket->answered);
     mutex_unlock(&t->lock);
+}
+
+void tickets_note_waiting(struct tickets *t, uint64_t client, bool waits)
+{
+    t->waiting[client % WAITING_CLIENTS] = waits ? client : 0;
+}
+
+bool tickets_has_waited(const struct tickets *t, uint64_t client)
+{
+    return client != 0 && t->waiting[client % WAITING_CLIENTS] == client;
 }

@@ -10,6 +10,7 @@
 #ifndef LAB4_TXN_LOCK_WAITERS_H
 #define LAB4_TXN_LOCK_WAITERS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/cond.h"
@@ -39,5 +40,10 @@ void tickets_close(struct tickets *t, struct ticket *ticket);
 void tickets_answer(void *tickets, uint64_t number, const Txn__Answer *answer);
 
 void tickets_stop(struct tickets *t); // ends all waits, now and later
+
+// Whether a client's last call here ended while it still waited for a lock.
+// This is only a hint: clients may share a place in the table.
+void tickets_note_waiting(struct tickets *t, uint64_t client, bool waits);
+bool tickets_has_waited(const struct tickets *t, uint64_t client);
 
 #endif
