@@ -120,16 +120,15 @@ MEMORY = Argument(
     "--memory",
     metavar="WHOM",
     help="whose code to check for memory errors: NAME,..., all or none. The check "
-    "runs the simulated tests once with AddressSanitizer. A memory error costs "
-    "the points of one test in each affected part",
+    "runs the simulated tests once with AddressSanitizer. A memory error keeps "
+    "its part from full points",
 )
 SEARCH = Argument(
     "--search",
     metavar="WHOM",
     help="whose code to check with the fault searches and the published seeds: "
-    "NAME,..., all or none. A failed search costs the points of one safety test, "
-    "unless a safety test of that part has failed already. If a client gets a "
-    "wrong answer, the part's points are capped",
+    "NAME,..., all or none. A failed search keeps its part from full points, "
+    "and a wrong answer caps it",
 )
 NO_SANDBOX = Argument(
     "--no-sandbox",

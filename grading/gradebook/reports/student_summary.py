@@ -133,7 +133,8 @@ def why(result: Result, applied: Applied, score: Score) -> str:
 
 def about_failure(result: Result, test: Test) -> str:
     text = f"Start with {outcomes.link(result, test)}."
-    if test.section:
+    pays_for_a_check = "world" in (result.run_of(test) or {})
+    if test.section and not pays_for_a_check:
         text += f" Reread section {outcomes.section_name(result, test.section)}."
     if test.hidden:
         return text + " Your handout lacks this test, so try cases of your own."

@@ -56,6 +56,7 @@ def test_a_finding_counts_if_the_reference_passes(place, check):
     assert graded.grade() == (0, "12", "11")
     assert graded.said.count("on the reference") == 1
     assert 'that costs the test "nodes: safe"' in book_of(graded.out)["bob"]["note"]
+    assert "Reread section" not in read(graded.out, "pages/bob.html")
     replayed = course.grade(
         graded.top, "replay", "bob", "safe", "--out", graded.out, "--no-sandbox"
     )
