@@ -160,7 +160,9 @@ static char *verdict_of(const struct block *b)
         return xasprintf("%.*s\nat %s%s", size, t->message,
                          t->behind ? "or after " : "", where);
     if (b->rows > 0 && size > VERDICT_BYTES)
-        return xasprintf("%.*s...", VERDICT_BYTES, t->message);
+        return xasprintf("%.*s ... %.*s", VERDICT_BYTES / 2, t->message,
+                         VERDICT_BYTES / 2,
+                         t->message + size - VERDICT_BYTES / 2);
     if (t->where == NULL)
         return xasprintf("%.*s", size, t->message);
     return xasprintf("%.*s (%s%s)", size, t->message, t->behind ? "after " : "",
@@ -198,7 +200,7 @@ static int rank_of_detail(const struct trial *t, int line, int count)
         return rank + (rank <= NEEDED_CALLS ? SCREEN_NEEDED : SCREEN_CAUSE);
     }
     if (t->cause == CAUSE_WAIT) // they only say how the test has waited
-        return SCREEN_ROUTINE;
+        return SCREEN_ROUTINE + LIST_LINES;
     int later = line < HEAD_LINES ? 0 : count - line;
     return later <= NEEDED_DETAILS - HEAD_LINES ? SCREEN_NEEDED + later / 2
                                                 : SCREEN_CAUSE + later;

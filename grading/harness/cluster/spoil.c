@@ -234,6 +234,7 @@ static void add_point(struct cluster *c, const char *name, enum crash_kind kind,
     if (count > 1)
         snprintf(passing, sizeof passing, " (occurrence %llu)",
                  (unsigned long long)count);
+    const char *any = crash_is_in_call(kind) ? "any method" : "(any name)";
     const char *verb = holds ? "hold" : "crash";
     if (what == NULL && (kind == CRASH_BEFORE_PUT || kind == CRASH_AFTER_PUT))
         cluster_log_fault(c, "%s %s %s a write to its disk%s", verb, name,
@@ -241,7 +242,7 @@ static void add_point(struct cluster *c, const char *name, enum crash_kind kind,
                           passing);
     else
         cluster_log_fault(c, "%s %s %s %s%s", verb, name, crash_kind_text(kind),
-                          what != NULL ? what : "(any)", passing);
+                          what != NULL ? what : any, passing);
     cluster_fact(c, FACT_PLAN, 0, 0, "");
     cluster_allow_ahead(c, m, holds ? ALLOW_PAUSE : ALLOW_KILL, verb);
     bool has_method = what != NULL && crash_is_in_call(kind);

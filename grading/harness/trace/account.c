@@ -21,7 +21,7 @@ enum {
 enum line_kind {
     LINE_FAULT,     // any other step
     LINE_TEST_CALL, // FACT_CALL
-    LINE_SET_UP,    // FACT_SET_UP
+    LINE_MINOR,     // FACT_SET_UP, or a node that exits by itself
     LINE_CALL,
 };
 
@@ -66,7 +66,7 @@ static void add_step(struct account *a, int64_t time_ns, const char *text,
                      enum line_kind kind)
 {
     double ms = call_text_ms(a->p, time_ns);
-    a->has_begun = a->has_begun || kind != LINE_SET_UP;
+    a->has_begun = a->has_begun || kind != LINE_MINOR;
     struct line *last = a->count > 0 ? &a->lines[a->count - 1] : NULL;
     if (last == NULL || last->ms != ms || last->kind != kind ||
         strlen(last->text) + strlen(text) > JOINED_BYTES) {
@@ -94,10 +94,22 @@ static char *start_text(const struct account *a, size_t item)
     return text != NULL ? text : xstrdup(a->s->items[item].deed);
 }
 
+static bool is_exit(const struct scene *s, size_t item)
+{
+    const struct fact *death = scene_fact(s, item, FACT_DEAD);
+    if (death == NULL || scene_fact(s, item, FACT_FAULT) != NULL)
+        return false;
+    for (size_t i = 0; i < item; i++)
+        if (scene_kind(&s->items[i]) == TRACE_CRASH &&
+            s->items[i].step->node == death->node)
+            return false;
+    return true;
+}
+
 static enum line_kind kind_of(const struct scene *s, size_t item)
 {
-    if (scene_fact(s, item, FACT_SET_UP) != NULL)
-        return LINE_SET_UP;
+    if (scene_fact(s, item, FACT_SET_UP) != NULL || is_exit(s, item))
+        return LINE_MINOR;
     if (scene_fact(s, item, FACT_CALL) != NULL)
         return LINE_TEST_CALL;
     return LINE_FAULT;
@@ -130,7 +142,7 @@ static void add_chosen(struct account *a, size_t *next, int64_t until_ns)
 // Steps are cut from the beginning, so no fault is shown without its repair.
 static void rank_steps(const struct account *a, enum line_kind kind, int needed)
 {
-    int later = 0;
+    int later = kind == LINE_MINOR ? CALLS_MAX / 2 : 0;
     for (size_t i = a->count; i-- > 0;) {
         if (a->lines[i].kind != kind)
             continue;
@@ -155,11 +167,11 @@ void account_print(const struct scene *s, const struct printer *p)
     add_chosen(&a, &chosen, INT64_MAX);
     rank_steps(&a, LINE_FAULT, NEEDED_FAULTS);
     rank_steps(&a, LINE_TEST_CALL, NEEDED_TEST_CALLS);
-    rank_steps(&a, LINE_SET_UP, 0);
+    rank_steps(&a, LINE_MINOR, 0);
     for (size_t i = 0; i < a.count; i++) {
         const struct line *l = &a.lines[i];
         fprintf(p->out, "%d %d %4.0f ms %s\n", l->rank,
-                l->kind < LINE_SET_UP ? (int)l->kind + 1 : 0, l->ms, l->text);
+                l->kind < LINE_MINOR ? (int)l->kind + 1 : 0, l->ms, l->text);
         free(l->text);
     }
     free(a.lines);

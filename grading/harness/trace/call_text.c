@@ -15,7 +15,8 @@ enum {
 // Fields of the course's messages that say nothing about a failure.
 static const char *const fillers[] = {
     "checksum",
-    "mr.RequestTaskReply.job",
+    "job",
+    "has_forgotten: false",
     "mr.RequestTaskReply.pieces",
     "kv.Batch.replica",
     "kv.Batch.number",
@@ -65,7 +66,7 @@ enum {
 struct style {
     char kind[WORD_BYTES];   // "kind: PUT", which the method Put says already
     char caller[WORD_BYTES]; // "client: c1" in a call of c1
-    const char *hidden[2 + FILLERS + DETAILS + ARGUMENTS + 1];
+    const char *hidden[3 + FILLERS + DETAILS + ARGUMENTS + 1];
     char words[FOCUS_MAX][WORD_BYTES];
     const char *wanted[FOCUS_MAX + 1];
 };
@@ -88,6 +89,8 @@ static void hide_fields(struct style *style, const struct scene *s, size_t item,
     const char **next = style->hidden;
     *next++ = style->kind;
     *next++ = style->caller;
+    if (s->sessions.count > 0) // the test is about a service on top of Paxos
+        *next++ = "px.Request.done";
     for (size_t i = 0; i < FILLERS; i++)
         *next++ = fillers[i];
     for (size_t i = 0; i < DETAILS && hides_details; i++)

@@ -32,7 +32,7 @@ enum {
 struct excerpt_choice {
     // "Put" or "KeyValue.Put": calls of that method. "Put TEXT": those with
     // TEXT in a message. "view": log lines that begin with "view:". If the list
-    // is empty, what is relevant to the failure. Faults always show.
+    // is empty, what has a rank (rank.h). Faults always show.
     const char *const *show;
     const char *const *hide; // fields of messages, as in print_message.h
 };

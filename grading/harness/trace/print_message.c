@@ -109,7 +109,16 @@ static bool is_text(struct slice bytes)
 
 static void add_text(struct printing *out, struct slice text, size_t true_size)
 {
-    size_t most = out->is_terse ? TERSE_SHOWN : TEXT_SHOWN;
+    if (out->is_terse && text.size == true_size &&
+        true_size > 2 * (size_t)TERSE_SHOWN) {
+        // The end has an error's reason, or the latest Appends.
+        add_text(out, slice_of(text.data, TERSE_SHOWN / 2), TERSE_SHOWN / 2);
+        add(out, "...");
+        text = slice_of(text.data + text.size - TERSE_SHOWN, TERSE_SHOWN);
+        true_size = text.size;
+    }
+    size_t most =
+        out->is_terse && text.size < true_size ? TERSE_SHOWN : TEXT_SHOWN;
     size_t shown = text.size < most ? text.size : most;
     add(out, "\"");
     for (size_t i = 0; i < shown; i++) {
@@ -554,6 +563,9 @@ static bool is_default(const struct printing *out,
 {
     static const char *const from_zero[] = {
         "task", "shard", "instance", "slot", "number", "origin", NULL};
+    if (out->is_partial) // the record may end before the field
+        return prints_as(out, field, at, "0") ||
+               prints_as(out, field, at, "false");
     return !is_named(field, from_zero) && prints_as(out, field, at, "0");
 }
 
@@ -670,6 +682,7 @@ void print_value(struct printing *out, const char *package,
 void print_packed(struct printing *out, const ProtobufCMessageDescriptor *type,
                   struct slice bytes, size_t true_size)
 {
+    out->is_partial = bytes.size < true_size;
     if (type != NULL && add_packed(out, type, bytes, true_size, false, 0)) {
         if (bytes.size < true_size && out->is_terse)
             add(out, ", ...");

@@ -43,6 +43,7 @@ struct printing {
     struct printed_field *fields; // owned
     size_t field_count;
     // Private:
+    bool is_partial;
     char path[128];
     const char *package;
     struct mend_cut cut;

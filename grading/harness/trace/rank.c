@@ -9,12 +9,14 @@
 
 enum {
     REPEAT_COST = 2,        // in steps of bearing
+    RARE_MAX = 3,           // calls of a method
     LIVELOCK_MIN = 5,       // equal calls
     RECENT_NS = 1500000000, // before the failure
 };
 
 struct method {
     const char *name; // NULL: this entry is unused
+    size_t calls;
     long polls;       // calls that repeat the previous one, less the others
     bool has_subject; // so its other calls are about something else
 };
@@ -104,6 +106,7 @@ static void survey_methods(struct ranking *r)
         if (c->send == SCENE_NONE)
             continue;
         struct method *method = method_of(r, c);
+        method->calls++;
         method->polls += s->items[c->send].poll ? 1 : -1;
         method->has_subject |= evidence_concerns(&r->subject, s, c);
         uint64_t slot = 0;
@@ -237,7 +240,12 @@ static enum bearing bearing_of_subject(const struct ranking *r,
     // A history's verdict lists all operations that it needs.
     if (is_by_client(s, c) && focus_find(&s->focus, FOCUS_LABEL, NULL) != NULL)
         return c->op != NULL ? BEARING_SUBJECT : BEARING_EVENTFUL;
-    bool changes = is_write(s, c) && evidence_concerns(&r->subject, s, c);
+    // A state transfer is rare, and replication is not.
+    bool is_transfer = !is_by_client(s, c) && !serves_failed &&
+                       !is_of_service(s, c, r->log) &&
+                       method_of(r, c)->calls <= RARE_MAX;
+    bool changes =
+        (is_write(s, c) || is_transfer) && evidence_concerns(&r->subject, s, c);
     return changes ? BEARING_CHANGE : BEARING_SUBJECT;
 }
 

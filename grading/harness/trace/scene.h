@@ -42,7 +42,7 @@ struct scene_item {
 enum bearing {
     BEARING_FAILED, // the failed operation's last attempt, or what is stuck
     BEARING_TROUBLED_SUBJECT, // or its retry
-    BEARING_CHANGE,           // a client's write of the subject
+    BEARING_CHANGE,           // a write or a transfer of the subject
     BEARING_SUBJECT,
     BEARING_TROUBLED, // or a node's call just before or after a fault
     BEARING_EVENTFUL,

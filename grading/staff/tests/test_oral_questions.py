@@ -186,3 +186,9 @@ def test_what_is_planted_in_the_site_is_found(scratch):
         Path(scratch, name).write_bytes(content)
     sentences = website.faults(Path(scratch), website.secrets_of(whole_tree()))
     assert {sentence.split(":")[0] for sentence in sentences} == plantings().keys()
+
+
+def test_a_delayed_message_waits_on_no_lane() -> None:
+    lanes = {"s1": 35, "s2": 105, "s3": 175}
+    assert diagram.bend_of(35, 175, lanes) == 70
+    assert diagram.bend_of(175, 35, lanes) == 140

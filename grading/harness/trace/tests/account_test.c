@@ -209,14 +209,14 @@ START_TEST(the_story_begins_at_the_first_fault)
     fiction_fact(&f, "skew s1", FACT_SET_UP, 0, 0);
     fiction_fact(&f, "start s1", FACT_START, 0, 0);
     fiction_fact(&f, "drawn: keys: 3", FACT_DETAIL, 0, 0);
-    fiction_fact(&f, "kill s1", FACT_DEAD, SERVER, 0);
+    fiction_fact(&f, "kill s1", FACT_FAULT, SERVER, 0);
     fiction_fact(&f, "start s2", FACT_START, 0, 0);
     fiction_fact(&f, "crash s2", FACT_PLAN, 0, 0);
     fiction_fact(&f, "s1: Done(0)", FACT_CALL, 0, 0);
     fiction_fact(&f, "FAILED: no", FACT_FAILED, 0, 0);
     fiction_write("log/.chosen", "1004400000 - stall s2/pinger #1\n");
     expect_account(&f, account_print,
-                   "2000 0    1 ms test: skew s1\n"
+                   "2008 0    1 ms test: skew s1\n"
                    "1002 1    4 ms test: kill s1; stall s2/pinger #1\n"
                    "1001 1    5 ms test: start s2\n"
                    "1000 1    6 ms test: will crash s2\n"
