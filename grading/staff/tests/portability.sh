@@ -213,7 +213,7 @@ test_another_clang_format_version_is_skipped() {
 
 # `locale` reports the effective settings even if the locales are not installed.
 test_scripts_use_the_c_locale() {
-    echo 'exec locale' | program awk
+    echo 'case $2 in wanted=*) exec locale ;; esac' | program awk # that of `help`
     echo 'locale >"$0.said"' | program nm
     for set in LC_ALL=tr_TR.UTF-8 "LANG=tr_TR.UTF-8 LC_NUMERIC=de_DE.UTF-8"; do
         # shellcheck disable=SC2086 # two settings

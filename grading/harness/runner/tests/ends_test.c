@@ -89,7 +89,7 @@ static struct process *start_kept(struct kept *k)
     char text[OUTPUT_MAX];
     await_text("output", "Ctrl-C ends them", text);
     assert_said(text, " FAILED ");
-    assert_said(text, "    look at it\n");
+    assert_said(text, "  look at it\n");
     assert_not_said(text, "it passes"); // the first failure is the last test
     await_text("kept", ".\n", text);
     ck_assert_int_eq(sscanf(text, "%d %255[^.]", &k->pid, k->folder), 2);

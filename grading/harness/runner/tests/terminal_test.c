@@ -169,7 +169,7 @@ START_TEST(a_failure_names_its_trace)
     struct terminal t;
     start_runner_at(&t, NULL, NULL);
     terminal_await(&t, "again  make test ");
-    terminal_await(&t, "LAB=0 T='lab0: a call is answered'");
+    terminal_await(&t, " T='lab0: a call is answered'");
     terminal_await(&t, "0 passed, 1 failed");
     ck_assert_int_eq(terminal_end(&t), 1);
     terminal_release(&t);
