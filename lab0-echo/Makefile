@@ -1,12 +1,3 @@
 # `make test` here is `make test` at the top, for this lab alone.
-MAKEFLAGS += --no-print-directory
-
-%:: force
-	@MAKELEVEL= $(MAKE) -C .. LAB=0 $@
-.PHONY: force all
-all: force
-	@MAKELEVEL= $(MAKE) -C .. $@
-force:
-.NOTPARALLEL: # `make -j clean test` means one after the other
-Makefile: ;
-.DEFAULT_GOAL := all
+THIS_LAB := LAB=0
+include ../grading/make/from-lab.mk

@@ -7,6 +7,7 @@ BUILD   ?= build
 STAFF   := $(wildcard grading/make/staff.mk)
 WERROR  ?= $(and $(STAFF),$(COURSE_CI),-Werror)
 
+# The command for a .c file. The sections below define its parts.
 COMPILE = $(CC) $(CPPFLAGS) $(CFLAGS) $(WARNINGS) $(LENIENT) $(OWN_CFLAGS) -MMD -MP -c
 
 # --- Variants: a line FLAGS.NAME is all that VARIANT=NAME needs ---

@@ -7,7 +7,8 @@
 #   names/   the names of each one's tests, for T=
 #
 # A library is a NAME in LIBRARIES, and its files in SOURCES.NAME: .c, .proto, or
-# compiled ones. A program links it by depending on $(LIB)/NAME.list (see rules.mk).
+# compiled ones. A program links it by depending on $(call libs,NAME): a tool here, a lab
+# in lab.mk, a test in tests.mk. A new directory in common/ is a part of COMMON.
 objects = $(patsubst %.proto,$(OUT)/gen/%.pb-c.o,$(1:%.c=$(OUT)/%.o))
 libs    = $(1:%=$(LIB)/%.list)
 

@@ -1,0 +1,10 @@
+# from-lab.mk - passes the goals that are typed in a lab's directory to the top Makefile.
+MAKEFLAGS += --no-print-directory
+.PHONY: force all
+.NOTPARALLEL: # `make -j clean test` runs the targets in order
+
+all:
+	@MAKELEVEL= $(MAKE) -C .. $@
+%:: force
+	@MAKELEVEL= $(MAKE) -C .. $(THIS_LAB) $@
+$(MAKEFILE_LIST): ;
