@@ -1,10 +1,12 @@
 #include "lab3-paxos/raft/log.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/postmortem.h"
 
 enum {
     ROOM_MIN = 256, // bytes of an entry
@@ -84,6 +86,16 @@ struct entry *raft_log_at(const struct raft_log *l, uint64_t index)
     if (index <= l->snapshot_index || index > raft_log_last_index(l))
         return NULL;
     return l->entries[index - l->snapshot_index - 1];
+}
+
+const struct entry *raft_log_to_apply(const struct raft_log *l, uint64_t index)
+{
+    if (index > raft_log_last_index(l))
+        postmortem_abort("commit_index has reached %" PRIu64
+                         ", but the log ends at index %" PRIu64
+                         "; a committed entry must be in the log",
+                         index, raft_log_last_index(l));
+    return index == l->snapshot_index ? l->snapshot : raft_log_at(l, index);
 }
 
 uint64_t raft_log_term(const struct raft_log *l, uint64_t index)

@@ -61,6 +61,8 @@ bool raft_log_has(const struct raft_log *l, uint64_t index, uint64_t term);
 // The entry at `index`, borrowed; NULL: it is in the snapshot, or beyond the
 // end.
 struct entry *raft_log_at(const struct raft_log *l, uint64_t index);
+// For peer.c: a committed entry, or the snapshot at snapshot_index.
+const struct entry *raft_log_to_apply(const struct raft_log *l, uint64_t index);
 
 // Appends an entry. The log takes over the caller's reference.
 void raft_log_append(struct raft_log *l, struct entry *e);

@@ -41,6 +41,21 @@ def on_terminal(tree, *words, **env):
     return said.decode(errors="replace")
 
 
+def visible_lines(output: str) -> list[str]:
+    """What stays on a terminal: no colors, and no progress that was erased."""
+    plain = re.sub(r"\x1b\[[?\d;]*[A-Za-z]", "", output)
+    return [line.split("\r")[-1] for line in re.split(r"\r+\n", plain.rstrip())]
+
+
+def screen_of(tree: Path, *words: str) -> list[str]:
+    return visible_lines(on_terminal(tree, *words))
+
+
+def rows_of(lines: list[str]) -> int:
+    """How many rows the lines take at 80 columns."""
+    return sum(1 + max(0, len(line) - 1) // 80 for line in lines)
+
+
 def copy_tree(tree, labs):
     """Copies the sources, and the objects of the course and of the labs whose
     digit matches the pattern."""
