@@ -150,6 +150,11 @@ static char *code_of(const struct block *b, const char *verdict)
     return text;
 }
 
+static bool has_crashed_node(const struct block *b)
+{
+    return b->trial->cause == CAUSE_CRASH && block_has_file(b, ".", "lead");
+}
+
 // The message's first line, and the place of the check; owned.
 static char *verdict_of(const struct block *b)
 {
@@ -163,7 +168,7 @@ static char *verdict_of(const struct block *b)
         return xasprintf("%.*s ... %.*s", VERDICT_BYTES / 2, t->message,
                          VERDICT_BYTES / 2,
                          t->message + size - VERDICT_BYTES / 2);
-    if (t->where == NULL)
+    if (t->where == NULL || has_crashed_node(b))
         return xasprintf("%.*s", size, t->message);
     return xasprintf("%.*s (%s%s)", size, t->message, t->behind ? "after " : "",
                      basename(where));
@@ -197,10 +202,14 @@ static int rank_of_detail(const struct trial *t, int line, int count)
     if (line >= t->calls.first_line &&
         line - t->calls.first_line < t->calls.count) {
         int rank = t->calls.ranks[line - t->calls.first_line];
-        return rank + (rank <= NEEDED_CALLS ? SCREEN_NEEDED : SCREEN_CAUSE);
+        bool is_needed = rank <= NEEDED_CALLS && t->cause != CAUSE_CRASH;
+        return rank + (is_needed ? SCREEN_NEEDED : SCREEN_CAUSE);
     }
     if (t->cause == CAUSE_WAIT) // they only say how the test has waited
         return SCREEN_ROUTINE + LIST_LINES;
+    if (t->cause == CAUSE_CRASH) // a log, which may end with an assertion
+        return line == 0 || line == count - 1 ? SCREEN_NEEDED
+                                              : SCREEN_CAUSE + count - line;
     int later = line < HEAD_LINES ? 0 : count - line;
     return later <= NEEDED_DETAILS - HEAD_LINES ? SCREEN_NEEDED + later / 2
                                                 : SCREEN_CAUSE + later;
@@ -244,6 +253,8 @@ static void add_story(struct screen *s, const struct block *b)
     while (getline(&line, &room, file) > 0) {
         char *at = line;
         struct screen_entry e = {.rank = (int)strtol(at, &at, 10)};
+        if (has_crashed_node(b) && e.rank < SCREEN_CAUSE)
+            e.rank += SCREEN_TIER; // the stack has taken the extra rows
         e.list = (int)strtol(at, &at, 10);
         e.text = xstrdup(at + (*at == ' '));
         screen_add(s, e);

@@ -182,16 +182,20 @@ static void print_place(FILE *out, int indent, const char *before,
     free(place);
 }
 
-// Names the function that the marked line has called, unless that function only
-// reports a failed assertion.
+// Whether the marked line has called this function.
+static bool has_called(const struct source_stack *s, const char *function)
+{
+    return s->first > 0 &&
+           strcmp(s->frames[s->first - 1].function, function) == 0;
+}
+
+// A function that only reports a failed assertion is not worth a line.
 static void print_callee(FILE *out, int indent, const struct source_stack *s)
 {
-    if (!s->has_crashed || s->first == 0)
-        return;
-    const struct symbol *at = &s->frames[s->first - 1];
-    if (strcmp(at->function, "__assert_fail") != 0 &&
-        strcmp(at->function, "postmortem_abort") != 0)
-        print_place(out, indent, "in ", at, ", called from");
+    if (s->has_crashed && s->first > 0 && !has_called(s, "__assert_fail") &&
+        !has_called(s, "postmortem_abort"))
+        print_place(out, indent, "in ", &s->frames[s->first - 1],
+                    ", called from");
 }
 
 // A recursion has many frames at one line.
@@ -257,7 +261,9 @@ void source_print(FILE *out, int indent, const struct source_stack *s,
                   bool quotes)
 {
     bool has_lock = s->locked.line != 0;
-    if (s->has_crashed && !s->is_students) {
+    if (has_called(s, "postmortem_abort")) { // its line would repeat the cause
+        source_print_short(out, indent, s, false);
+    } else if (s->has_crashed && !s->is_students) {
         source_print_short(out, indent, s, quotes && !has_lock);
     } else if (s->first < s->count) {
         if (!has_lock)

@@ -32,7 +32,7 @@ static long long ms_of(const struct lead *l, int64_t time_ns)
     return (time_ns - l->p->first_ns) / NS_PER_MS;
 }
 
-// Begins a sentence with the node, the thread's work, and its innermost frame.
+// Begins a sentence with the node and the thread's work; the stack follows.
 static void print_stack(struct lead *l, const struct story_stack *t,
                         const char *verb, const char *rest)
 {
@@ -43,10 +43,11 @@ static void print_stack(struct lead *l, const struct story_stack *t,
     fprintf(l->out, "%s: the %s %s %s", print_node(l->p, t->node),
             handles ? "handler of" : "thread",
             handles ? t->note.handles : t->note.name, verb);
-    if (stack.first < stack.count)
+    // A crash may be in given code that this function has called.
+    if (stack.first < stack.count && !stack.has_crashed)
         fprintf(l->out, " in %s", stack.frames[stack.first].function);
     fprintf(l->out, "%s\n", rest);
-    source_print(l->out, INDENT, &stack, l->quotes);
+    source_print(l->out, INDENT, &stack, l->quotes && l->count == 0);
     l->shown[l->shown_count++] = t;
 }
 

@@ -3,6 +3,7 @@
 The mistakes are in data/crashes/. A copy of lab 0 makes each one in a unit test,
 in a server's process, and in a simulated server.
 """
+import hashlib
 import platform
 import re
 from pathlib import Path
@@ -10,7 +11,7 @@ from typing import Iterator, NamedTuple
 
 import pytest
 
-from grading.staff.tests.builders import copy_tree, run
+from grading.staff.tests.builders import copy_tree, rows_of, run, screen_of
 from grading.support import workbench
 
 pytestmark = pytest.mark.slow
@@ -56,12 +57,23 @@ QUICK_WITH_NODES = ("null_call", "given_crash", "left_locked")
 STACK_LINE = re.compile(
     r"(?m)^ +(?:(?:in |from |the mutex was locked at )?\S+:\d+ \(|>? *\d+  )"
 )
-LINES_MAX = 11
+LINES_MAX = 8
+ROWS_MAX = 20
 
 
 class Build(NamedTuple):
     tree: Path
     tests: str  # the directory of the test programs
+
+
+def write_manifest(root: Path) -> None:
+    """Makes FILE the only file of the student, as in a handout."""
+    lines = []
+    for path in sorted(root.glob("lab0-echo/**/*.c")):
+        kind = "owned" if path == root / FILE else "locked"
+        digest = hashlib.sha256(path.read_bytes()).hexdigest()
+        lines.append(f"{kind} {digest} {path.relative_to(root)}\n")
+    (root / "MANIFEST").write_text("".join(lines))
 
 
 @pytest.fixture(scope="module")
@@ -73,24 +85,22 @@ def tree(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
         (root / directory / path.stem).write_text(path.read_text())
     server = root / "lab0-echo/server.c"
     answer = "    answer.text = request->text;\n"
-    text = server.read_text().replace(answer, f"make_mistake(request->text);\n{answer}")
+    calls = "make_mistake(request->text);\ngiven_name_length();\n"
+    text = server.read_text().replace(answer, calls + answer)
     server.write_text(f'#include "lab0-echo/mistakes.h"\n{text}')
+    write_manifest(root)
     yield root
     workbench.remove(str(root))
 
 
 @pytest.fixture(scope="module")
-def build(tree: Path, request: pytest.FixtureRequest) -> Iterator[Build]:
+def build(tree: Path, request: pytest.FixtureRequest) -> Build:
     out = f"build/{request.param}"
     tests = f"{out}/tests/lab0-echo"
     programs = [f"{tests}/{name}" for name in PROGRAMS.values()]
     done = run("make", *BUILDS[request.param], f"{out}/bin/trace", *programs, cwd=tree)
     assert done.returncode == 0, done.stderr
-    # Only now, since make would rebuild everything for a new MANIFEST.
-    manifest = tree / "MANIFEST"
-    manifest.write_text(f"locked 0 lab0-echo/given.c\nowned 0 {FILE}\n")
-    yield Build(tree, tests)
-    manifest.unlink()
+    return Build(tree, tests)
 
 
 def cases() -> Iterator[object]:
@@ -133,3 +143,30 @@ def test_a_failure_marks_the_line(build: Build, suite: str, mistake: str) -> Non
     assert len(STACK_LINE.findall(said)) <= LINES_MAX
     if mistake != "thread_left_locked":
         assert "addr2line" not in said
+
+
+def screen_after(tree: Path, suite: str, mistake: str) -> list[str]:
+    lines = screen_of(tree, "make", "test", "LAB=0", f"T={suite}: {mistake}.", "SEED=1")
+    print(*lines, sep="\n")
+    return lines
+
+
+@pytest.mark.parametrize("build", ["debug"], indirect=True, scope="module")
+@pytest.mark.parametrize("suite", PROGRAMS)
+def test_given_code_names_the_students_last_functions(build: Build, suite: str) -> None:
+    lines = screen_after(build.tree, suite, "left_behind")
+    said = "\n".join(lines)
+    assert "this stack has only given code" in said
+    assert re.search(rf"last to run in your files: {FILE}:\d+ \(make_mistake\)", said)
+    assert "before that: left_behind" in said
+    assert rows_of(lines) <= ROWS_MAX
+
+
+@pytest.mark.parametrize("build", ["debug"], indirect=True, scope="module")
+@pytest.mark.parametrize("suite", PROGRAMS)
+@pytest.mark.parametrize("mistake", ["given_crash", "given_assert", "locked_twice"])
+def test_a_crash_fits_a_screen(build: Build, suite: str, mistake: str) -> None:
+    lines = screen_after(build.tree, suite, mistake)
+    assert any(line.endswith(f"// {mistake}") for line in lines)
+    assert not any("only given code" in line for line in lines)
+    assert rows_of(lines) <= ROWS_MAX

@@ -167,7 +167,7 @@ def lead_of(tree, test, *more):
 @pytest.mark.parametrize(
     "code, words",
     [
-        ("*(volatile int *)0 = 0", "crashes in view_ping"),
+        ("*(volatile int *)0 = 0", "a NULL pointer was dereferenced"),
         ("mutex_lock(&v->lock)", "a mutex was locked a second time"),
         ("for (;;) clock_sleep_ms(100000)", "keeps a mutex locked in view_ping"),
         (
