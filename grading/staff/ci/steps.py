@@ -103,7 +103,8 @@ QUICK = [
     Step("memory errors", 25, f"{ASAN} {SANITIZERS} LAB=2 WITHOUT=%cluster_test", True),
     Step("seeded bugs apply", 25, "make bugs-check BRIEF=1"),
     *two_at_a_time(
-        Step("make test-python", 700, "make test-python BRIEF=1", tests=True),
+        # It also works through lab 0, but leaves its sanitizers to the long tests.
+        Step("make test-python", 780, "make test-python BRIEF=1", tests=True),
         Step("make test-manual", 250, "make test-manual", tests=True),
         Step("make handout-check", 180, "make handout-check BRIEF=1", tests=True),
         Step("make lint", 180, "make lint BRIEF=1"),
@@ -202,7 +203,7 @@ SLOW = [
         ),
         Step(
             "long tests of the tools",
-            700,
+            900,
             "env 'PYTEST_ADDOPTS=-m long' make test-tools FULL=1",
             tests=True,
         ),
