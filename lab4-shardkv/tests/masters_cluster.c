@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/rule.h"
 #include "lab4-shardkv/tests/names.h"
 
 enum {
@@ -142,6 +143,13 @@ bool ask_runs(struct cluster *c, const char *client)
     return client_result(c, client, NULL) == CLIENT_RUNNING;
 }
 
+// Whether a refusal says that a group is in the configuration, or is not.
+static bool is_about_members(Shard__MasterStatus status)
+{
+    return status == SHARD__MASTER_STATUS__GROUP_EXISTS ||
+           status == SHARD__MASTER_STATUS__NO_GROUP;
+}
+
 // Waits for an answer with this status.
 static const Shard__MasterAnswer *
 await_answer(struct cluster *c, const char *client, Shard__MasterStatus status)
@@ -154,6 +162,8 @@ await_answer(struct cluster *c, const char *client, Shard__MasterStatus status)
     const Shard__MasterAnswer *answer = (const Shard__MasterAnswer *)reply;
     if (answer == NULL)
         client_fail_unanswered(c, client);
+    if (status == SHARD__MASTER_STATUS__OK && is_about_members(answer->status))
+        unit_answers_begin(); // a change is lost, or has run twice
     if (answer->status != status)
         cluster_fail(c, "%s: %s, and not %s", client_operation(c, client),
                      master_status_name(answer->status),

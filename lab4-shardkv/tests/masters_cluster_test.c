@@ -421,7 +421,13 @@ static void a_retry_at_another_master_runs_once(struct cluster *c)
     ask(c, "k1", "leave 2");
     ask_begin_as(c, "d2", 99, 1, "join 2=b1 3=c1");
     expect_balanced(c, ask_end(c, "d2"), 2, 3); // the same answer as before
-    expect_without_m1(c, 3, 2);
+
+    ask_begin_as(c, "d2", 99, 2, "leave 4");
+    ask_end_refused(c, "d2", SHARD__MASTER_STATUS__NO_GROUP);
+    ask(c, "k1", "join 4=e1");
+    ask_begin_as(c, "d2", 99, 2, "leave 4"); // it stays refused
+    client_wait(c, "d2", SOON);
+    expect_without_m1(c, 4, 3);
 }
 
 // A Leave reaches m1 after another master has done it, and after the group has
