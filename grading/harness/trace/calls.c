@@ -133,6 +133,7 @@ static uint64_t hash_outcome(const struct scene *s, const struct scene_call *c)
         hash = random_mix(hash, c->ran);
     if (c->end == SCENE_NONE || c->arrived != SCENE_NONE)
         return hash;
+    hash += scene_is_cut_at(s, c->send, c->source, c->target);
     return random_mix(hash, s->items[c->end].step->event->head.reason);
 }
 

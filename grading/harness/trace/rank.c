@@ -232,7 +232,7 @@ static enum bearing bearing_of_subject(const struct ranking *r,
     if (c->arrived == SCENE_NONE && !scene_is_answered(s, c) && !serves_failed)
         return BEARING_TROUBLED;
     bool ran_twice = c->op != NULL && c->op->kind == FOCUS_RERUN;
-    if (ran_twice && c->reply != SCENE_NONE)
+    if (ran_twice && is_write(s, c) && c->reply != SCENE_NONE)
         return BEARING_FAILED;
     if (is_troubled(r, c) || s->items[c->send].retries != SCENE_NONE ||
         (is_counted(s, c) && c->series->count >= LIVELOCK_MIN))

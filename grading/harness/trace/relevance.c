@@ -58,7 +58,8 @@ static void mark_steps_and_logs(struct scene *s)
     }
 }
 
-// The last link of the chain's first branch that no partition explains.
+// The last link of the chain's first branch that no partition explains. Of the
+// failed operation, that is its last attempt.
 static const struct scene_call *end_of_chain(const struct scene *s)
 {
     const struct scene_call *end = s->links[0].last;
@@ -69,7 +70,7 @@ static const struct scene_call *end_of_chain(const struct scene *s)
             break;
         end = c;
     }
-    return end;
+    return s->failed != NULL && end->op == s->failed->op ? s->failed : end;
 }
 
 static size_t find_failure(const struct scene *s)

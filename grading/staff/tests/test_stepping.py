@@ -129,9 +129,9 @@ def test_the_first_view_shows_a_lost_put(broken):
         r"Forward.*operations: \[{kind: PUT", re.sub("<[^>]*> *", "", first)
     )
     assert re.search(r'class="r fail".*NO_KEY', first)
-    time = re.search(r"(\d+) ms: kill s1", said)[1]
+    time = re.search(r"(\d+) ms test: kill s1", said)[1]
     assert abs(float(re.search(r">([\d.]+)</text>.*kill s1", first)[1]) - int(time)) < 1
-    path, line = re.search(r"section .*, at (\S+):(\d+)", said).groups()
+    path, line = re.search(r"(\S+/assignment.md):(\d+)", said).groups()
     heading = Path(path).read_text().splitlines()[int(line) - 1]
     assert f"section {heading.lstrip('# ')}</summary>" in first
     assert ["s2", "ServerInspect", "state", "PRIMARY"] in [
@@ -144,9 +144,10 @@ def test_history_and_diagram_use_the_same_clock(broken):
     said = run(
         "make", "test", "LAB=2", "SIM=1", "SEED=1", "T=lab2 load sim", cwd=broken
     ).stdout
-    time, page = re.search(
-        r"(?s)certain from millisecond (\d+).*?(\S+/page.html)", said
+    history, page = re.search(
+        r"(?s)not linearizable(.*?) (\S+/page.html)", said
     ).groups()
+    time = re.findall(r"from \d+ to (\d+) ms: ", history)[-1]
     failed = re.search(
         r'class="r fail".*?>([\d.]+)</text>.*(repl|answered)',
         (broken / page).read_text(),
