@@ -100,7 +100,8 @@ static bool is_exit(const struct scene *s, size_t item)
     if (death == NULL || scene_fact(s, item, FACT_FAULT) != NULL)
         return false;
     for (size_t i = 0; i < item; i++)
-        if (scene_kind(&s->items[i]) == TRACE_CRASH &&
+        if (s->items[i].step != NULL &&
+            scene_kind(&s->items[i]) == TRACE_CRASH &&
             s->items[i].step->node == death->node)
             return false;
     return true;
