@@ -308,15 +308,13 @@ static void weigh_calls(const struct scenario *s, const char *message,
         struct candidate *c = &all[i];
         *c = (struct candidate){.text = call_text(call), .cost = later};
         bool changes = call->effects[0] != '\0';
-        if (later < LAST_CALLS)
-            c->cost -= CHANGE_GAIN + NAMED_GAIN;
-        else if (!changes && is_repeated_later(all, i, count))
-            c->cost += REPEAT_COST;
-        else if (names_effect(message, call) ||
-                 names_effect(all[count - 1].text, call))
+        if (later < LAST_CALLS || names_effect(message, call) ||
+            names_effect(all[count - 1].text, call))
             c->cost -= CHANGE_GAIN + NAMED_GAIN;
         else if (changes)
             c->cost -= CHANGE_GAIN;
+        else if (is_repeated_later(all, i, count))
+            c->cost += REPEAT_COST;
         later += c->cost < REPEAT_COST;
     }
 }

@@ -594,11 +594,10 @@ START_TEST(a_hunt_ends_at_the_first_failure)
     ck_assert_int_eq(sim(text, "SEED=1 T=circle", options), 1);
     failure = strstr(text, "FAILED  victims sim: circle");
     ck_assert_ptr_nonnull(failure);
-    assert_said(failure, "    deadlock: no thread can run");
+    assert_said(failure, "  deadlock: no thread can run");
     assert_said(failure, "a circle:");
     ck_assert_int_eq(sim(text, "SEED=1 T=keeps", options), 1);
-    assert_said(strstr(text, "FAILED "),
-                "    mutex still locked at the end of");
+    assert_said(strstr(text, "FAILED "), "  mutex still locked at the end of");
     free(options);
 }
 END_TEST

@@ -76,9 +76,9 @@ static int count_steps(const char *words)
 static void every_kind_occurs(struct cluster *c)
 {
     static const char *const steps[] = {
-        " crash s",     " pause s",     " hold s",  " -> s",
-        " -> center",   "<-> center s", "<-> c1",   "requests lost",
-        "replies lost", "% late",       "% delayed"};
+        " crash s",   " pause s",     " hold s",  " -> s",
+        " -> center", "<-> center s", "<-> c1",   "% of requests,",
+        " replies",   " ms late",     "calls by "};
     struct nemesis_spec spec =
         begin(c, FAULTS | ALLOW_LOSS | ALLOW_RESTART, false);
     spec.allows |= ALLOW_RESTART;
