@@ -250,7 +250,7 @@ void source_print_short(FILE *out, int indent, const struct source_stack *s,
         print_place(out, indent, "", &s->frames[s->first], "");
         if (quotes)
             source_quote(out, indent, &s->frames[s->first], 0);
-        print_callers(out, indent, s, 1, false);
+        print_callers(out, indent, s, 1, quotes && s->is_students);
     } else if (s->count > 0) {
         print_place(out, indent, "in ", &s->frames[0], "");
     }

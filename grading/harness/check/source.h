@@ -55,7 +55,7 @@ char *source_place(const struct symbol *at);
 // student's report must not show those of solutions or hidden tests.
 void source_print(FILE *out, int indent, const struct source_stack *s,
                   bool quotes);
-// The same, but it quotes only the marked line, and names only one caller.
+// The same, with no lines around the marked one, and only one caller.
 void source_print_short(FILE *out, int indent, const struct source_stack *s,
                         bool quotes);
 void source_quote(FILE *out, int indent, const struct symbol *at, int around);

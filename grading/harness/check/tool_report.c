@@ -32,7 +32,10 @@ static const struct tool {
 
 static const char MARGIN[] = "^(==[0-9]+==)? *";
 static const char FRAME[] = "^(#[0-9]+ (0x[0-9a-f]+ in )?|(at|by) 0x[^ ]+ )";
-static const char END[] = "^(VALGRIND-END|SUMMARY: |Thread T.* created by)";
+// The node's other threads keep logging while a report is printed.
+static const char LOG_LINE[] = "^ *[0-9]+\\.[0-9]{3} ";
+static const char END[] = "^(VALGRIND-END|SUMMARY: |Thread T.* created by)"
+                          "|can not provide additional info";
 // Addresses (except small ones, such as NULL), registers and process ids.
 static const char NOISE[] = "( at| on| on address)? 0x[[:xdigit:]]{5,}"
                             "|( at | \\()pc .*| \\(pid=.*";
@@ -57,8 +60,10 @@ static bool remove_match(char *text, const char *pattern)
 // Reads a report's next line, without its margin. False: the report has ended.
 static bool read_line(FILE *in, char line[LINE_BYTES])
 {
-    if (fgets(line, LINE_BYTES, in) == NULL)
-        return false;
+    do {
+        if (fgets(line, LINE_BYTES, in) == NULL)
+            return false;
+    } while (remove_match(line, LOG_LINE));
     line[strcspn(line, "\n")] = '\0';
     remove_match(line, MARGIN);
     return !remove_match(line, END);
@@ -94,7 +99,8 @@ static void print_stacks(FILE *out, FILE *in, bool quotes)
     for (int i = 0; i < STACKS_SHOWN && has_line; i++) {
         char heading[LINE_BYTES] = "";
         while (has_line && !remove_match(line, FRAME)) {
-            snprintf(heading, sizeof heading, "%s", line);
+            if (line[0] != '\0')
+                snprintf(heading, sizeof heading, "%s", line);
             has_line = read_line(in, line);
         }
         if (heading[0] != '\0')

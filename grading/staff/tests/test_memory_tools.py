@@ -41,7 +41,7 @@ MISTAKES = {
 # What each tool says above the line of the use, and above that of the free.
 WORDS = {
     "valgrind": ("Invalid read", "free'd"),
-    "asan": ("heap-use-after-free", "freed by"),
+    "asan": ("heap-use-after-free\n  READ of size", "freed by"),
 }
 
 
