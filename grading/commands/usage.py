@@ -272,7 +272,7 @@ COMMANDS = {
         """
         A new upload or due date can make your entries in the CSV files outdated, so the
         grader withholds the grade until you confirm them. docs/reference/doubts.md
-        lists the other cases in which the grader asks for `confirm`.
+        has an example. In other cases, the grader tells you when to use `confirm`.
         """,
     ),
     "withdraw": Command(

@@ -1,6 +1,6 @@
 """Finds the reason why a grade may be wrong, and must not be exported yet.
 
-docs/reference/doubts.md has tables of these doubts and their remedies.
+docs/reference/doubts.md explains those whose message may not suffice.
 """
 import collections
 import datetime
