@@ -39,8 +39,8 @@ struct auditor {
 void audit_with(struct cluster *c, const struct auditor *auditor);
 
 // A replica with wrong data may only make the service hang, until it takes
-// over. After this call, a simulated audit runs the auditor's read_back a
-// second time, while the server that the clients have called most is paused.
+// over. After this call, a simulated audit reads and judges a second time,
+// while the server that the clients have called most is paused.
 void audit_with_failover(struct cluster *c);
 
 // --- For an auditor that keeps its own history -------------------------------

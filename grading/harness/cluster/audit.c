@@ -28,7 +28,7 @@ struct audit {
     int64_t deadline_ms;
     uint64_t calls[NAMES_MAX]; // of clients to each node, before the audit
     bool has_failed_over;
-    bool is_judging;
+    bool has_judged; // what was read last
     struct {
         char *path;
         off_t size; // before the audit
@@ -175,6 +175,7 @@ static void read_after_failover(struct cluster *c)
     const struct member *busiest = find_busiest(c);
     if (busiest == NULL)
         return;
+    c->audit->has_judged = false;
     cluster_pause(c, busiest->name);
     c->auditor.read_back(c->auditor.arg);
 }
@@ -203,16 +204,22 @@ void audit_failure(struct cluster *c, struct failure first)
     audit_go_on(c);
 }
 
+static void judge_once(struct cluster *c)
+{
+    if (c->audit->has_judged || c->auditor.judge == NULL)
+        return;
+    c->audit->has_judged = true;
+    clients_observe(c, true);
+    c->auditor.judge(c->auditor.arg);
+}
+
 void audit_go_on(struct cluster *c)
 {
     struct audit *a = c->audit;
+    judge_once(c); // before the failover, in which faulty code may crash
     if (!a->has_failed_over)
         read_after_failover(c);
-    if (!a->is_judging && c->auditor.judge != NULL) {
-        a->is_judging = true;
-        clients_observe(c, true);
-        c->auditor.judge(c->auditor.arg);
-    }
+    judge_once(c);
     if (c->story != NULL)
         cut_evidence(c);
     trial_restore_notes(a->notes);
