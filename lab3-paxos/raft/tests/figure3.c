@@ -69,8 +69,10 @@ struct figure3_had had;
 static uint64_t extend(uint64_t digest, const struct entry *e)
 {
     struct slice command = entry_command(e);
+    // Large commands differ in their first bytes.
+    size_t hashed = command.size < sizeof digest ? command.size : sizeof digest;
     return random_mix(random_mix(digest, e->message.term),
-                      random_hash(command.data, command.size));
+                      random_hash(command.data, hashed) + command.size);
 }
 
 // A snapshot begins with this, and ends with its hash. So equal states have

@@ -12,6 +12,8 @@
 enum {
     EVENTS = 300,
     SERVERS = 5,
+    LARGE_EVERY = 49,             // one in so many runs has large commands
+    LARGE = 4,                    // of them
     CALLS = 24,                   // under way in all
     OPEN = APPENDS_IN_FLIGHT + 1, // from one server to another
     WRITES = 4 * EVENTS,          // on one disk
@@ -24,10 +26,11 @@ static bool notes_calls;
     (notes_calls ? noted_##function(__VA_ARGS__) : function(__VA_ARGS__))
 
 static enum scope scope;
-static unsigned schedule; // its number
-static unsigned count;    // of servers
-static unsigned active;   // the server that most events are about
-static uint32_t reached;  // the servers that it calls
+static unsigned schedule;   // its number
+static unsigned count;      // of servers
+static unsigned active;     // the server that most events are about
+static unsigned large_left; // large commands that this run may still have
+static uint32_t reached;    // the servers that it calls
 
 // What this run has much or little of, per mille.
 static struct {
@@ -296,16 +299,26 @@ static void give_turn(unsigned i)
         reached |= server_bit(below(count)) & ~server_bit(i);
 }
 
+// No request has room for two large commands.
+static void submit_command(unsigned i)
+{
+    static uint64_t command[APPEND_BYTES / 2 / sizeof(uint64_t) + 1];
+    command[0] = random_next(&chance);
+    bool is_large = large_left > 0 && raft_of(i)->role == RAFT_LEADER &&
+                    command[0] % 4 != 0;
+    large_left -= is_large;
+    CORE(replication_propose, raft_of(i),
+         slice_of(command, is_large ? sizeof command : sizeof command[0]));
+    figure3_check(i);
+}
+
 static void act(unsigned i)
 {
     struct raft *r = raft_of(i);
     if (r->role == RAFT_FOLLOWER || happens(odds.timeouts))
         time_out(i);
-    if (happens(odds.commands)) {
-        uint64_t command = random_next(&chance);
-        CORE(replication_propose, r, slice_of(&command, sizeof command));
-        figure3_check(i);
-    }
+    if (happens(odds.commands))
+        submit_command(i);
     if (happens(500))
         step_disk(i);
     pass(1);
@@ -420,6 +433,7 @@ void schedule_run(enum scope of_run, unsigned number)
     unit_step("schedule %u", number);
     figure3_begin(scope, notes_calls ? NULL : repeat_with_notes);
     draw_odds();
+    large_left = scope == SCOPE_LOGS && number % LARGE_EVERY == 0 ? LARGE : 0;
     bool has_logs = scope == SCOPE_ELECTIONS && happens(300);
     if (has_logs)
         draw_logs();
