@@ -102,6 +102,12 @@ void kv_end_largest(struct cluster *c, const struct kv_largest *l);
 void kv_fill_sessions(struct cluster *c, const char *direct, const char *key);
 void kv_expect_sessions(struct cluster *c, const char *direct, const char *key);
 
+// Sessions append to a new, large value until their answers exceed `bytes`.
+// Then the first one retries. It may be refused, but must not get another
+// answer.
+void kv_retry_beyond(struct cluster *c, const char *direct, const char *key,
+                     size_t bytes);
+
 // --- Many at once ----------------------------------------------------------
 
 // Then, a workload: several clients at the same time, on a few keys that they
@@ -196,6 +202,7 @@ struct swarm_work load_as_work(struct load *l); // borrows `l`
 #define kv_expect_awkward(...) CLUSTER_AT(kv_expect_awkward(__VA_ARGS__))
 #define kv_begin_largest(...) CLUSTER_AT(kv_begin_largest(__VA_ARGS__))
 #define kv_end_largest(...) CLUSTER_AT(kv_end_largest(__VA_ARGS__))
+#define kv_retry_beyond(...) CLUSTER_AT(kv_retry_beyond(__VA_ARGS__))
 #define kv_fill_sessions(...) CLUSTER_AT(kv_fill_sessions(__VA_ARGS__))
 #define kv_expect_sessions(...) CLUSTER_AT(kv_expect_sessions(__VA_ARGS__))
 #define kv_append_after_outage(...)                                            \

@@ -245,3 +245,25 @@ void kv_expect_sessions(struct cluster *c, const char *direct, const char *key)
     append_as(c, direct, SESSIONS - 1, key,
               "a duplicate must not run after the Close of its session");
 }
+
+void kv_retry_beyond(struct cluster *c, const char *direct, const char *key,
+                     size_t bytes)
+{
+    const size_t size = STORE_VALUE_MAX - SESSIONS;
+    unsigned char *value = make_bytes();
+    run(c, direct, KV__KIND__PUT,
+        (struct pair){slice_text(key), slice_of(value, size)}, KV__STATUS__OK);
+    free(value);
+    for (size_t i = 0; i <= bytes / size + 1; i++)
+        eventually(c, try_as(c, direct, i, KV__KIND__APPEND, key), KV_SOON,
+                   "the Append in session %zu is answered OK", i + 1);
+    if (!try_as(c, direct, 0, KV__KIND__APPEND, key))
+        return;
+    size_t found = kv_done(c, direct)->value.len;
+    if (found != size)
+        cluster_fail_answer(c,
+                            "a retry of the first Append, after more than %zu "
+                            "MiB of later answers: expected SESSION_EXPIRED, "
+                            "or an old value of %zu bytes; got %zu bytes",
+                            bytes >> 20, size, found);
+}
