@@ -1,6 +1,7 @@
 // Jobs with generated input, and under generated faults (grading/swarm.h).
 #include <stdio.h>
 
+#include "common/rpc/faults.h"
 #include "grading/harness/check/rule.h"
 #include "grading/swarm.h"
 #include "lab1-mapreduce/api.pb-c.h"
@@ -34,6 +35,8 @@ static struct swarm_promise promise_of_part_two(void)
 
 enum {
     WORKERS = 4,
+    MANY_MAPS = 40,
+    FEW_MAPS = 7, // so that their late reports reach the reduce phase
     TEXT_BYTES = 40 << 10,
 };
 
@@ -76,9 +79,9 @@ static bool is_over(void *progress)
 }
 
 // Returns the number of reduce tasks.
-static uint32_t start_job(struct cluster *c, const char *app)
+static uint32_t start_job(struct cluster *c, const char *app, int most_maps)
 {
-    int maps = swarm_draw(c, "map tasks, roughly", 2, 40);
+    int maps = swarm_draw(c, "map tasks, roughly", 2, most_maps);
     int reduces = swarm_draw(c, "reduce tasks", 1, 16);
     write_words(inputs[0], cluster_seed(c), 4 * (size_t)maps); // 40 bytes each
     write_words(inputs[1], ~cluster_seed(c), 2 * (size_t)maps);
@@ -98,6 +101,23 @@ static uint32_t start_job(struct cluster *c, const char *app)
     return (uint32_t)reduces;
 }
 
+// A task that counts as done too early is missing from the output only if its
+// worker never got it. So late reports must meet lost assignments.
+static void lose_tasks_and_repeat_reports(struct cluster *c)
+{
+    cluster_flags(c, cluster_last_flags(c) | FAULT_FAST_LOSS);
+    int ticks = swarm_draw(c, "ticks by which a report is late", 4, 15);
+    cluster_inject(c, &(struct cluster_rule){.at = "master",
+                                             .method = "Master.ReportTask",
+                                             .late_percent = 60,
+                                             .late_ticks = ticks});
+    cluster_inject(c, &(struct cluster_rule){.at = "master",
+                                             .method = "Master.RequestTask",
+                                             .lose_reply_percent = 50,
+                                             .delay_percent = 100,
+                                             .delay_max_ticks = 4});
+}
+
 static void finish_job(struct cluster *c, struct swarm_promise promised)
 {
     struct progress p = {.c = c};
@@ -107,6 +127,8 @@ static void finish_job(struct cluster *c, struct swarm_promise promised)
                                                       .answered = tasks_done,
                                                       .is_done = is_over,
                                                       .call_ticks = 1});
+    if (promised.spared != 0 && swarm_draws(c, "all calls are unreliable", 75))
+        lose_tasks_and_repeat_reports(c);
     if (swarm_next_round(s)) { // two storms in a row would be too long
         swarm_storm(s);
         swarm_outlast(s);
@@ -125,16 +147,17 @@ static void finish_job(struct cluster *c, struct swarm_promise promised)
 
 static void word_count_survives(struct cluster *c)
 {
-    start_job(c, "wc");
+    start_job(c, "wc", MANY_MAPS);
     finish_job(c, promise());
     unit_answers_begin();
     expect_word_counts("files/out", inputs, 2);
     unit_answers_end();
 }
 
-static void build_index(struct cluster *c, struct swarm_promise promised)
+static void build_index(struct cluster *c, int most_maps,
+                        struct swarm_promise promised)
 {
-    uint32_t reduces = start_job(c, "index");
+    uint32_t reduces = start_job(c, "index", most_maps);
     finish_job(c, promised);
     char *why =
         sequential_run(&app_index, NULL, inputs, 2, reduces, "files/oracle");
@@ -146,12 +169,12 @@ static void build_index(struct cluster *c, struct swarm_promise promised)
 
 static void survives_generated_faults(struct cluster *c)
 {
-    build_index(c, promise());
+    build_index(c, MANY_MAPS, promise());
 }
 
 static void survives_an_unreliable_network(struct cluster *c)
 {
-    build_index(c, promise_of_part_two());
+    build_index(c, FEW_MAPS, promise_of_part_two());
 }
 
 // Any bytes, between runs of one letter. Short runs make frequent words.
