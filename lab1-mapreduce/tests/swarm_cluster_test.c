@@ -226,7 +226,7 @@ int main(int argc, char **argv)
             "I", 60, "w1", "1.1", 0, GRADED_SAFETY, "any text is counted",
             any_text_is_counted,
             "The counts are right for any bytes, and for words of any length.",
-            .published_seeds = 20),
+            .generated = true, .published_seeds = 20),
         CLUSTER_TEST("II", 60, "master w1 w2 w3 w4", "2.6", 0, GRADED_SAFETY,
                      "reports survive generated faults",
                      survives_an_unreliable_network,

@@ -188,7 +188,9 @@ static enum finding finding_of_published(const struct seeds *s, uint64_t seed,
 {
     if (t->finding == FINDING_UNWRITTEN && t->hides_wrong_answer)
         return FINDING_WRONG_ANSWER;
-    if (t->finding == FINDING_CRASHED && crashes_without_faults(s, seed))
+    // A scripted test has its faults in every run.
+    if (t->finding == FINDING_CRASHED && s->test->generated &&
+        crashes_without_faults(s, seed))
         return FINDING_CRASHED_FAULT_FREE;
     return t->finding;
 }
