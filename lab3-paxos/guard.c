@@ -232,14 +232,14 @@ static char *check_disk(const struct entry *e, const struct engine_spec *log)
 static bool starts_afresh(const struct entry *e, struct node *n,
                           const struct guard_spec *spec)
 {
-    if (!e->cluster_runs)
-        return true;
-    if (!e->group_ran || e->group_runs)
-        return false;
     // STAFF BEGIN raft
     if (spec->log->disk != NULL && has_files(spec->log->disk))
         return false;
     // STAFF END
+    if (!e->cluster_runs)
+        return true;
+    if (!e->group_ran || e->group_runs)
+        return false;
     return spec->is_relied_on == NULL || !spec->is_relied_on(n, spec->arg);
 }
 

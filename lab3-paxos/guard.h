@@ -11,6 +11,7 @@
 //  - A server is refused if its options differ from those of a running peer.
 //  - When no server runs, all records are deleted: the cluster starts afresh.
 // STAFF BEGIN raft
+//    A server that brings a disk with data continues the old cluster instead.
 //  - A new disk is labeled with its group, and refused in any other group.
 // STAFF END
 //

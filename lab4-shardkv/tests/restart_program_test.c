@@ -95,6 +95,18 @@ START_TEST(a_wrong_disk_is_refused)
            "lear\n");
 }
 END_TEST
+
+START_TEST(a_disk_keeps_its_group_alive)
+{
+    expect("raft='shardkvd --gid 1 --peers a1,a2,a3 --log raft'\n"
+           "start a1 $raft --disk d1; first=$!\n"
+           "start a2 $raft --disk d2; crash $!; crash $first\n"
+           "start a2 $raft --disk d2\n"
+           "refused a1 $raft --disk typo\n",
+           "lab4: a1 has run before, but --disk typo is empty\n"
+           "1\n");
+}
+END_TEST
 // STAFF END
 
 int main(int argc, char **argv)
@@ -108,6 +120,8 @@ int main(int argc, char **argv)
          a_peer_with_another_gid_is_refused, LIMIT_S},
         // STAFF BEGIN
         {"4b", "a wrong disk is refused", a_wrong_disk_is_refused, LIMIT_S},
+        {"4b", "a disk keeps its group alive", a_disk_keeps_its_group_alive,
+         LIMIT_S},
         // STAFF END
     };
     size_t count = sizeof tests / sizeof tests[0];
