@@ -514,12 +514,13 @@ static int compare_parts(const void *a, const void *b)
 }
 
 // Lists the parts, if the run has no test because PART is not one of them.
+// With T, it has only some of the programs, and so may not know all parts.
 static void explain_part(struct run *run)
 {
-    if (run->test_count > 0 || run->failed > 0 || setting("PART") == NULL)
+    if (run->test_count > 0 || run->failed > 0 || setting("PART") == NULL ||
+        setting("T") != NULL)
         return;
     char *part = setting_take("PART");
-    char *name = setting_take("T");
     struct run all = *run;
     all.asked = 0;
     all.rows = NULL;
@@ -542,9 +543,7 @@ static void explain_part(struct run *run)
     }
     release(&all);
     setenv("PART", part, 1);
-    setenv("T", name != NULL ? name : "", 1);
     free(part);
-    free(name);
 }
 
 // After the build. False: there is no result, and that has been said.
