@@ -191,9 +191,15 @@ static void propose_waits_for_the_decision(struct cluster *c)
                 "paxos_wait at s2 for the unstarted instance 2");
     cluster_expect_eq(c, cluster_sent(c, "s2", NULL, NULL).calls - before, 0,
                       "calls of s2 during a Wait");
+    // The wait begins before s2 hears of the instance.
+    cluster_inject(c, &(struct cluster_rule){.at = "s2",
+                                             .delay_percent = 100,
+                                             .delay_min_ticks = 3,
+                                             .delay_max_ticks = 3});
     peers_start(p, "s1", 2, "e");
     expect_enum(fate_name, peers_wait_for_end(p, "s2", 2, SOON), FATE_DECIDED,
                 "after s1 has started instance 2, paxos_wait at s2");
+    cluster_clear(c);
     expect_others_to_take_over(c, p, 3);
     expect_a_wait_to_go_on(c, p);
     peers_begin_wait(p, "s2", 9, 100 * SOON); // until s2 is stopped

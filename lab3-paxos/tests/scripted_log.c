@@ -15,6 +15,7 @@
 enum {
     TICK_MS = 25,
     SOON_MS = 8000,
+    WAIT_MS = 40 * TICK_MS, // of a client, whose slot then looks like a gap
 };
 
 struct replica {
@@ -189,13 +190,13 @@ void expect_no_gap_after_a_late_decision(void)
                   "which no replica has started");
 }
 
-// There is no quorum for 120 ticks from the first proposal on.
+// There is no quorum for 160 ticks from the first proposal on.
 static int cut_propose(void *self, int64_t slot, struct slice batch,
                        int64_t deadline_ms)
 {
     mutex_lock(&slow.lock);
     if (slow.heal_ms == 0)
-        slow.heal_ms = clock_now_ms() + 120L * TICK_MS;
+        slow.heal_ms = clock_now_ms() + 160L * TICK_MS;
     int64_t heal_ms = slow.heal_ms;
     mutex_unlock(&slow.lock);
     if (deadline_ms < heal_ms)
@@ -205,18 +206,29 @@ static int cut_propose(void *self, int64_t slot, struct slice batch,
     return slow_propose(self, slot, batch, deadline_ms);
 }
 
+static int submit_until(struct replica *r, int64_t deadline_ms)
+{
+    struct buf reply;
+    buf_init(&reply, GROUP_COMMIT_REPLY_MAX);
+    int err = rsm_submit(r->rsm, slice_text("add"), deadline_ms, &reply);
+    buf_release(&reply);
+    return err;
+}
+
 void expect_a_gap_to_be_tried_again(void)
 {
     struct replica r = {.log = slow_log};
     r.log.propose = cut_propose;
     r.log.highest = first_is_highest;
     start_slow_replica(&r);
+    submit_until(&r, clock_now_ms() + WAIT_MS);
     int64_t deadline_ms = clock_now_ms() + 2L * SOON_MS;
     while (!slow_is_done(1) && clock_now_ms() < deadline_ms)
         clock_sleep_ms(TICK_MS);
     ck_assert_msg(slow_is_done(1),
-                  "a gap stays: the first proposals for it had no quorum, and "
-                  "it is still not filled now that there is one");
+                  "a gap stays: without a quorum, a client's thread proposed "
+                  "for slot 0 until its deadline. Later there is a quorum, but "
+                  "catch_up does not fill the slot");
     stop_slow_replica(&r);
 }
 
@@ -255,17 +267,14 @@ static int64_t stuck_highest(void *self)
 // log was given more time than the client has.
 void expect_one_proposer_until_the_deadline(void)
 {
-    enum { WAIT_MS = 40 * TICK_MS, LATE_MS = 60 * TICK_MS };
+    enum { LATE_MS = 60 * TICK_MS };
     struct replica r = {.log = slow_log};
     r.log.propose = stuck_propose;
     r.log.highest = stuck_highest;
     start_slow_replica(&r);
-    struct buf reply;
-    buf_init(&reply, GROUP_COMMIT_REPLY_MAX);
     int64_t begun_ms = clock_now_ms();
-    int err = rsm_submit(r.rsm, slice_text("add"), begun_ms + WAIT_MS, &reply);
+    int err = submit_until(&r, begun_ms + WAIT_MS);
     int64_t took_ms = clock_now_ms() - begun_ms;
-    buf_release(&reply);
     expect_enum(unit_err, err, ERR_TIMEOUT,
                 "with a log that decides nothing, rsm_submit");
     stop_slow_replica(&r);

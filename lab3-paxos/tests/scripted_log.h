@@ -10,7 +10,8 @@ void expect_patience(void);
 // A slot whose decision arrives just after the wait has timed out is not a gap.
 void expect_no_gap_after_a_late_decision(void);
 
-// A replica keeps proposing for a gap until there is a quorum again.
+// A replica keeps proposing for a gap until there is a quorum again, also if a
+// client's thread was proposing when it noticed the gap.
 void expect_a_gap_to_be_tried_again(void);
 
 // A client waits for so long that its slot looks like a gap. No second thread
