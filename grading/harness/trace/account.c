@@ -47,12 +47,24 @@ static void add_line(struct account *a, struct line line)
     a->lines[a->count++] = line;
 }
 
+// Cited operations come first, but leave room for a call that explains them.
+static bool is_needed(const struct scene *s, const struct scene_series *series)
+{
+    if (series->bearing == BEARING_CITED)
+        return series->rank <= NEEDED_CALLS;
+    int place = series->rank;
+    for (size_t i = 0; i < s->series_count; i++)
+        place -= s->series[i].bearing == BEARING_CITED &&
+                 s->series[i].rank < series->rank;
+    return place <= NEEDED_CALLS ||
+           (series->cost <= CLOSE_COST && series->rank <= NEEDED_CLOSE_CALLS);
+}
+
 static void add_series(struct account *a, const struct scene_series *series)
 {
     if (series->rank == 0 || series->rank > CALLS_MAX)
         return;
-    int needed = series->cost <= CLOSE_COST ? NEEDED_CLOSE_CALLS : NEEDED_CALLS;
-    int tier = series->rank <= needed ? SCREEN_NEEDED : SCREEN_CAUSE;
+    int tier = is_needed(a->s, series) ? SCREEN_NEEDED : SCREEN_CAUSE;
     if (series->cost > BEARING_EVENTFUL)
         tier = SCREEN_ROUTINE;
     add_line(a, (struct line){.ms = call_text_ms(

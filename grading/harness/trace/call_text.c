@@ -25,7 +25,6 @@ static const char *const fillers[] = {
     "done: {needs: [0, 0, 0, 0, 0]}",
     "found: true",
     "closed: false",
-    "leader_id",
     "shard.Config.groups",
     "shard.MasterOperation.checks_gids",
     "txn.Operation.condition: NONE",
@@ -40,13 +39,7 @@ static const char *const fillers[] = {
 };
 // These go first when a message is too long.
 static const char *const details[] = {
-    "px.Request.done",
-    "txn.Transaction.timestamp",
-    "servers",
-    "answer",
-    "time_ms",
-    "time_count",
-    "runs",
+    "px.Request.done", "txn.Transaction.timestamp", "servers", "answer", "runs",
 };
 // Several methods share these fields, and only one uses each.
 static const struct {
@@ -172,6 +165,26 @@ static char *late_text(const struct scene *s, const struct printer *p,
                      call_text_ms(p, s->items[c->ran].time_ns));
 }
 
+// When a handler gives no reply, the connection is closed. Unlike a server
+// that has crashed or stopped, this one then receives further requests.
+static bool has_handler_returned(const struct scene *s,
+                                 const struct scene_call *c)
+{
+    if (!scene_is_closed_at_once(s, c) ||
+        scene_is_cut_at(s, c->end, c->source, c->target))
+        return false;
+    for (size_t i = c->ran; i < s->count; i++) {
+        const struct scene_item *item = &s->items[i];
+        if (item->step == NULL || item->step->node != c->target)
+            continue;
+        if (scene_kind(item) == TRACE_START || scene_kind(item) == TRACE_CRASH)
+            return false;
+        if (i > c->end && scene_kind(item) == TRACE_RECEIVE)
+            return true;
+    }
+    return false;
+}
+
 char *call_text_outcome(const struct scene *s, const struct printer *p,
                         const struct scene_call *c)
 {
@@ -186,6 +199,8 @@ char *call_text_outcome(const struct scene *s, const struct printer *p,
         return reply_text(s, p, c->reply, " (reply not received)");
     if (c->lost != SCENE_NONE)
         return xstrdup("request lost");
+    if (has_handler_returned(s, c))
+        return xstrdup("the handler returned without a reply");
     if (c->arrived != SCENE_NONE)
         return xstrdup("arrived, no reply");
     if (scene_is_cut_at(s, c->send, c->source, c->target))

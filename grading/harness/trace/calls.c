@@ -3,6 +3,7 @@
 #include <string.h>
 #include <uthash.h>
 
+#include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/random.h"
 #include "grading/harness/trace/streams.h"
@@ -119,6 +120,13 @@ static uint64_t hash_message(const struct scene *s, size_t item)
     return random_mix(random_hash(e->bytes, e->kept), e->head.length);
 }
 
+bool scene_is_closed_at_once(const struct scene *s, const struct scene_call *c)
+{
+    return c->ran < c->end && c->end != SCENE_NONE &&
+           scene_reply(c) == SCENE_NONE && !scene_is_slow(s, c) &&
+           s->items[c->end].step->event->head.reason == RPC_REASON_CLOSED;
+}
+
 // Equal for calls whose outcomes read the same, except for their times.
 static uint64_t hash_outcome(const struct scene *s, const struct scene_call *c)
 {
@@ -132,7 +140,7 @@ static uint64_t hash_outcome(const struct scene *s, const struct scene_call *c)
     if (c->ran != SCENE_NONE && c->ran != c->arrived)
         hash = random_mix(hash, c->ran);
     if (c->end == SCENE_NONE || c->arrived != SCENE_NONE)
-        return hash;
+        return hash + scene_is_closed_at_once(s, c);
     hash += scene_is_cut_at(s, c->send, c->source, c->target);
     return random_mix(hash, s->items[c->end].step->event->head.reason);
 }

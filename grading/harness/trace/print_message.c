@@ -117,9 +117,12 @@ static void add_text(struct printing *out, struct slice text, size_t true_size)
         text = slice_of(text.data + text.size - TERSE_SHOWN, TERSE_SHOWN);
         true_size = text.size;
     }
-    size_t most =
-        out->is_terse && text.size < true_size ? TERSE_SHOWN : TEXT_SHOWN;
+    bool is_brief = out->is_terse && text.size < true_size;
+    size_t most = is_brief ? TERSE_SHOWN / 2 : TEXT_SHOWN;
     size_t shown = text.size < most ? text.size : most;
+    for (size_t i = 1; is_brief && i < shown; i++)
+        if (text.data[i] == '\n') // a test's filler follows the value's name
+            shown = i;
     add(out, "\"");
     for (size_t i = 0; i < shown; i++) {
         unsigned char byte = text.data[i];
@@ -601,8 +604,10 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
     size_t count = repeated ? *(const size_t *)quantifier : 0;
     if (repeated ? count == 0 : !is_there(message, field))
         return false;
-    if (out->is_terse && !repeated &&
-        (is_minor_flag(message, field) || is_default(out, field, at)))
+    if (out->is_terse && !repeated && is_minor_flag(message, field))
+        return false;
+    if ((out->is_terse || out->is_partial) && !repeated &&
+        is_default(out, field, at))
         return false;
     if (out->is_terse && repeated && field->type == PROTOBUF_C_TYPE_FIXED64)
         return false;

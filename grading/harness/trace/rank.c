@@ -12,6 +12,7 @@ enum {
     RARE_MAX = 3,           // calls of a method
     LIVELOCK_MIN = 5,       // equal calls
     RECENT_NS = 1500000000, // before the failure
+    MOMENT_NS = 100000,     // from a reply to a crash at the end of its handler
 };
 
 struct method {
@@ -30,6 +31,7 @@ struct ranking {
     const char *log;        // a method of the replicated log, or NULL
     bool is_log_beneath;    // servers also call each other for another service
     bool *is_near_fault;    // by call; owned
+    const struct scene_call *cited[FOCUS_MAX]; // by subject: its last attempt
 };
 
 static bool is_by_client(const struct scene *s, const struct scene_call *c)
@@ -76,10 +78,10 @@ static bool is_poll(const struct ranking *r, const struct scene_call *c)
 
 // An operation also has other calls, such as those that look for its server.
 // Returns its last call with a key of the focus, or else its last one.
-static const struct scene_call *find_failed(const struct ranking *r)
+static const struct scene_call *last_attempt(const struct ranking *r,
+                                             const struct subject *op)
 {
     const struct scene *s = r->s;
-    const struct subject *op = focus_find(&s->focus, FOCUS_OPERATION, NULL);
     const struct scene_call *last = NULL;
     for (size_t i = s->call_count; op != NULL && i-- > 0;) {
         const struct scene_call *c = &s->calls[i];
@@ -188,7 +190,10 @@ static bool is_stuck(const struct ranking *r, const struct scene_call *c)
         if (s->links[i].last == c)
             return s->failed == NULL || c->op != s->failed->op;
     if (s->crash != NULL && c->target == s->crash->node)
-        return c->ran != SCENE_NONE && scene_reply(c) == SCENE_NONE;
+        return c->ran != SCENE_NONE &&
+               (scene_reply(c) == SCENE_NONE ||
+                s->crash->time_ns - s->items[scene_reply(c)].time_ns <
+                    MOMENT_NS);
     return s->has_waited && !is_by_client(s, c) && s->items[c->send].poll &&
            c->series->count >= LIVELOCK_MIN &&
            r->streams.end_ns - scene_sent_ns(s, c) <= RECENT_NS &&
@@ -268,6 +273,9 @@ static enum bearing bearing_of(const struct ranking *r,
     const struct scene *s = r->s;
     if (c == s->failed || is_stuck(r, c))
         return BEARING_FAILED;
+    if (c->op != NULL && c->op->kind == FOCUS_OPERATION &&
+        c == r->cited[c->op - s->focus.all])
+        return BEARING_CITED;
     // All faults of a run that was searched or shrunk are needed to fail.
     if (s->chosen.count > 0 &&
         (chosen_delays(s, c) || scene_has_injected(s, c)))
@@ -339,8 +347,11 @@ static int repeat_cost(const struct ranking *r, const struct scene_call *c,
     bool is_same_request = scene_is_same_message(s, c->send, picked->send);
     if (!scene_is_same_message(s, scene_reply(c), scene_reply(picked)))
         return is_same_request && is_troubled(r, picked) ? 0 : 1;
+    // The first failure is the reason for all retries.
+    bool is_first = c < picked && c->source == picked->source &&
+                    c->target == picked->target && !s->items[c->send].again;
     if (is_same_request && is_troubled(r, c) && is_troubled(r, picked))
-        return BEARING_ROUTINE;
+        return is_first ? 0 : BEARING_ROUTINE;
     return is_by_client(s, c) ? 1 : REPEAT_COST;
 }
 
@@ -368,7 +379,9 @@ void rank_series(struct scene *s)
     streams_init(&r.streams, s);
     evidence_read_keys(&r.keys, &s->focus);
     evidence_find(&r.subject, s);
-    s->failed = find_failed(&r);
+    for (size_t i = 0; i < s->focus.count; i++)
+        r.cited[i] = last_attempt(&r, &s->focus.all[i]);
+    s->failed = last_attempt(&r, focus_find(&s->focus, FOCUS_OPERATION, NULL));
     survey_methods(&r);
     survey_faults(&r);
     set_bearings(&r);

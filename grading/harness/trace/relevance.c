@@ -97,9 +97,10 @@ void rank_mark_items(struct scene *s)
     mark_steps_and_logs(s);
     for (size_t i = 0; i < s->series_count; i++) {
         const struct scene_series *series = &s->series[i];
-        // Beside a chain, routine calls are only in the way.
+        // Beside a chain or a failed operation, routine calls are in the way.
+        bool has_lead = s->link_count > 0 || s->failed != NULL;
         if (series->rank == 0 ||
-            (s->link_count > 0 && series->bearing == BEARING_ROUTINE))
+            (has_lead && series->bearing == BEARING_ROUTINE))
             continue;
         for (int server = -1; server < (int)s->story->node_count; server++)
             mark_series(s, series, server);

@@ -41,6 +41,7 @@ struct scene_item {
 // while it handles the failed operation.
 enum bearing {
     BEARING_FAILED, // the failed operation's last attempt, or what is stuck
+    BEARING_CITED,  // the last attempt of another operation in the verdict
     BEARING_TROUBLED_SUBJECT, // or its retry
     BEARING_CHANGE,           // a write or a transfer of the subject
     BEARING_SUBJECT,
@@ -175,8 +176,10 @@ bool scene_is_same_message(const struct scene *s, size_t a, size_t b);
 int64_t scene_sent_ns(const struct scene *s, const struct scene_call *c);
 // Did the caller get a reply?
 bool scene_is_answered(const struct scene *s, const struct scene_call *c);
-// Of an answered call: did it take long enough for its end to be worth a word?
+// Of an ended call: did it take long enough for its end to be worth a word?
 bool scene_is_slow(const struct scene *s, const struct scene_call *c);
+// Did the connection close without a reply, soon after the handler began?
+bool scene_is_closed_at_once(const struct scene *s, const struct scene_call *c);
 // The item with the server's reply, also if that is lost; or SCENE_NONE.
 size_t scene_reply(const struct scene_call *c);
 // "Service.Method" of an item of a call, and "Method"; borrowed.

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/trace/account.h"
@@ -113,8 +114,47 @@ START_TEST(cited_operations_and_their_key_rank_first)
     char *text = account_of(&f, account_print);
     expect_in(text, "1001 0  157 ms c1 to s1: Say");
     expect_in(text, "1002 0    1 ms c1 to s1: Say");
-    expect_in(text, "2003 0    5 ms s1 to s2: Ask({1: \"k\"}");
+    expect_in(text, "1003 0    5 ms s1 to s2: Ask({1: \"k\"}");
     ck_assert_ptr_null(strstr(text, "004 0 ")); // the others have no rank
+    free(text);
+}
+END_TEST
+
+START_TEST(a_cited_operation_outranks_a_lost_reply)
+{
+    struct fiction f;
+    fiction_init(&f);
+    fiction_write("log/.focus", "operation 1009000000 9000000000 c1\n"
+                                "operation 0 1004000000 c1\nkey 0 0 k\n");
+    call(&f, 1, first, "\x10\x01");
+    happens(&f, CLIENT, TRACE_SEND, 2, second);
+    happens(&f, SERVER, TRACE_RECEIVE, 2, second);
+    happens(&f, SERVER, TRACE_LOST_REPLY, 2, "\x10\x02");
+    happens(&f, CLIENT, TRACE_UNKNOWN, 2, "");
+    call(&f, 3, second, "\x10\x03");
+    char *text = account_of(&f, account_print);
+    expect_in(text, "1002 0    1 ms c1 to s1: Say");
+    free(text);
+}
+END_TEST
+
+START_TEST(the_first_outcome_of_a_repeated_call_is_shown)
+{
+    struct fiction f;
+    fiction_init(&f);
+    call(&f, 1, second, "\x10\x01");
+    const struct story_node *client = &f.story.nodes[CLIENT];
+    for (uint64_t id = 2; id <= 3; id++) {
+        happens(&f, CLIENT, TRACE_SEND, id, first);
+        happens(&f, SERVER, TRACE_RECEIVE, id, first);
+        happens(&f, CLIENT, TRACE_UNKNOWN, id, "");
+        client->events[client->count - 1].head.reason = RPC_REASON_CLOSED;
+    }
+    happens(&f, CLIENT, TRACE_SEND, 4, first);
+    happens(&f, CLIENT, TRACE_REFUSED, 4, "");
+    char *text = account_of(&f, account_print);
+    expect_in(text, "1002 0    5 ms c1 to s1: Say(text \"k\", number 1) -> the "
+                    "handler returned without a reply; 2 times");
     free(text);
 }
 END_TEST
@@ -258,6 +298,10 @@ int main(int argc, char **argv)
          changing_retries_are_shown_after_a_timeout, 0},
         {"grading", "cited operations and their key rank first",
          cited_operations_and_their_key_rank_first, 0},
+        {"grading", "a cited operation outranks a lost reply",
+         a_cited_operation_outranks_a_lost_reply, 0},
+        {"grading", "the first outcome of a repeated call is shown",
+         the_first_outcome_of_a_repeated_call_is_shown, 0},
         {"grading", "a call that never arrived has its target",
          a_call_that_never_arrived_has_its_target, 0},
         {"grading", "a thread that waits with a mutex is named",

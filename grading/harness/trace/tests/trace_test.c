@@ -160,10 +160,10 @@ START_TEST(each_kind_of_event_is_readable)
         "c1    starts\n"
         "c1    c1 -> s1      asks     Master.Heartbeat  #1     "
         "{attempt: {kind: REDUCE_TASK,\n"
-        "                  task: 7, attempt: 0}}\n"
+        "                  task: 7, attempt: 0}, job: 0}\n"
         "s1    c1 -> s1      gets     Master.Heartbeat  #1     "
         "{attempt: {kind: REDUCE_TASK,\n"
-        "                  task: 7, attempt: 0}}\n"
+        "                  task: 7, attempt: 0}, job: 0}\n"
         "s1    c1 <- s1      replies  Master.Heartbeat  #1     "
         "{wanted: true}\n"
         "c1    c1 <- s1      ok       Master.Heartbeat  #1     "
@@ -202,7 +202,7 @@ START_TEST(a_long_message_is_wrapped_and_its_length_told)
     head.method = count_method(c.counts[2], "Nobodys.Own");
     trace_note(c.traces[2], &head, slice_text("\1abc\xff"), NULL, 0, NULL);
     char *text = told(0, (char *[]){c.folder, NULL});
-    ck_assert_ptr_nonnull(strstr(text, "(512 of 3000 bytes)"));
+    ck_assert_msg(strstr(text, "(512 of 3000 bytes)") != NULL, "%s", text);
     ck_assert_ptr_nonnull(strstr(text, "<01 \"abc\" ff>"));
     for (char *line = strtok(text, "\n"); line != NULL;
          line = strtok(NULL, "\n"))
