@@ -110,6 +110,8 @@ START_TEST(words_are_maximal_runs)
     expect_pairs(map(&app_wc, "@[`{AZaz"), "AZaz=1 ");
     struct slice piece = slice_of("to be", 4); // other bytes follow a slice
     expect_pairs(map_at(&app_wc, NULL, "f", 0, piece), "to=1 b=1 ");
+    struct slice nul = slice_of("a\0b", 3);
+    expect_pairs(map_at(&app_wc, NULL, "f", 0, nul), "a=1 b=1 ");
     expect_a_long_word();
 }
 END_TEST
@@ -126,8 +128,6 @@ START_TEST(nothing_has_no_words)
 {
     expect_pairs(map(&app_wc, ""), "");
     expect_pairs(map(&app_wc, "\n 12 34\n"), "");
-    struct slice nul = slice_of("a\0b", 3);
-    expect_pairs(map_at(&app_wc, NULL, "f", 0, nul), "a=1 b=1 ");
 }
 END_TEST
 

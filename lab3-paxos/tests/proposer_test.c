@@ -425,8 +425,7 @@ static void no_schedule_decides_two_values(void *arg)
     uint64_t seed = random_seed();
     for (unsigned i = 0; i < SCHEDULES; i++) {
         peer_count = 3 + i % (PEERS - 2);
-        unit_step("schedule %u of %d, with %u peers", i + 1, SCHEDULES,
-                  peer_count);
+        unit_step("%u peers get their messages in a random order", peer_count);
         some += run_schedule(random_mix(seed, i));
     }
     expect_gt(some, SCHEDULES / 2,

@@ -659,9 +659,9 @@ static void expect_a_large_shard_in_pieces(void)
                   pieces);
     expect_value(2, 0, "xxxxxxxxxxxxxxxxxxxx");
     expect_eq(describe(2, 0).keys, 41,
-              "the number of keys of the shard (shards_describe)");
+              "the number of keys of 2/0 (shards_describe)");
     expect_eq(describe(2, 0).sessions, 21,
-              "the number of sessions of the shard (shards_describe)");
+              "the number of sessions of 2/0 (shards_describe)");
     end();
 }
 
@@ -691,7 +691,7 @@ static void expect_malformed_pieces_to_be_refused(void)
               "(shards_each_task)");
     fetch_all(2, 0);
     expect_eq(describe(2, 0).keys, 25,
-              "the number of keys of the shard (shards_describe)");
+              "the number of keys of 2/0 (shards_describe)");
     end();
 }
 
@@ -760,7 +760,7 @@ static void each_piece_is_installed_once(void *arg)
     expect_not_installed(2, task.id, 0, &piece, last); // late
     expect_value(2, 0, "new");
     expect_eq(describe(2, 0).keys, 26,
-              "the number of keys of the shard (shards_describe)");
+              "the number of keys of 2/0 (shards_describe)");
     expect_eq(deletes_of(2).count, 1,
               "the number of deletions that group 2 has to request "
               "(shards_each_task)");
@@ -1105,7 +1105,9 @@ static void any_client(struct model *m, struct random *r)
             strcat(m->values[shard], letter);
         ck_assert_msg(status == KV__STATUS__OK ||
                           status == KV__STATUS__WRONG_GROUP,
-                      "an Append is answered %s", kv_status_name(status));
+                      "an Append to shard %zu at group %d (%d/%zu) is answered "
+                      "%s; expected OK or WRONG_GROUP",
+                      shard, (int)gid, (int)gid, shard, kv_status_name(status));
         if (status == KV__STATUS__OK)
             expect_value(gid, shard, m->values[shard]);
     }

@@ -35,7 +35,7 @@ static bool draw(int run)
 {
     int last[SERVERS_MAX] = {0};
     random_init(&rng, random_seed());
-    unit_step("run %d", run);
+    unit_step("draw random events for run %d", run);
     for (int i = 1; i < EVENTS; i++) {
         struct event *e = &events[i];
         *e = (struct event){.node = below(SERVERS_MAX)};

@@ -399,16 +399,12 @@ static void add_rule(struct screen *s, const struct block *b)
     const char *section = is_rule ? b->trial->rule.section : b->test->section;
     if (text == NULL)
         return;
-    if (section == NULL || !isdigit((unsigned char)section[0])) {
-        add_text(s, SCREEN_ALWAYS, label, xstrdup(text));
-    } else if (!is_rule && b->rows > 0 && strstr(text, ". ") != NULL) {
-        // Most of a claim of several sentences is about the other checks.
-        add_text(s, SCREEN_ALWAYS, label, xasprintf("see section %s", section));
-        add_text(s, SCREEN_CAUSE + LIST_LINES, "", xstrdup(text));
-    } else {
-        add_text(s, SCREEN_ALWAYS, label,
-                 xasprintf("%s (section %s)", text, section));
-    }
+    // Most of a claim of several sentences is about the other checks.
+    bool is_broad = !is_rule && strstr(text, ". ") != NULL;
+    bool is_numbered = section != NULL && isdigit((unsigned char)section[0]);
+    add_text(s, is_broad && is_numbered ? SCREEN_CAUSE : SCREEN_ALWAYS, label,
+             is_numbered ? xasprintf("%s (section %s)", text, section)
+                         : xstrdup(text));
     add_text(s, SCREEN_WHOLE, "", keep_section(b, section));
 }
 
@@ -423,8 +419,11 @@ static char *cost_of(const struct block *b)
     if ((finding_price(finding, step) & PRICE_CAP) == 0 ||
         term_wrong_answer_cap() == 100)
         return NULL;
+    // The finding's text speaks of a client, which not every test has.
     return xasprintf("caps its part at %d %%: %s", term_wrong_answer_cap(),
-                     finding_text(finding));
+                     finding == FINDING_WRONG_ANSWER
+                         ? "this counts as a wrong answer"
+                         : finding_text(finding));
 }
 
 // --- The commands -----------------------------------------------------------
@@ -445,6 +444,19 @@ static void put_command(FILE *out, const struct block *b, int margin,
     again_print(out, command, SCREEN_INDENT + SCREEN_LABEL_COLUMNS, margin,
                 b->columns);
     free(command);
+}
+
+// A path must stay one line to be copied. A long one is moved to the right, so
+// that the terminal wraps it after a slash.
+static void put_page(FILE *out, const struct block *b)
+{
+    char *path = xasprintf("%s/page.html", b->folder);
+    int room = b->columns - SCREEN_INDENT - SCREEN_LABEL_COLUMNS;
+    bool wraps = b->rows > 0 && room > 0 && (int)strlen(path) > room;
+    const char *slash = wraps ? memrchr(path, '/', (size_t)room) : NULL;
+    int blanks = slash != NULL ? room - (int)(slash + 1 - path) : 0;
+    put_labeled(out, "page", xasprintf("%*s%s", blanks, "", path));
+    free(path);
 }
 
 static void put_logs(FILE *out, const struct block *b)
@@ -489,7 +501,7 @@ static char *commands_of(const struct block *b)
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     if (b->kept && block_has_file(b, ".", "page.html"))
-        put_labeled(out, "page", xasprintf("%s/page.html", b->folder));
+        put_page(out, b);
     put_command(out, b, SCREEN_INDENT, "again",
                 is_saved ? again_replay(b) : again_test(b));
     if (b->rows == 0) {
@@ -508,6 +520,23 @@ static char *commands_of(const struct block *b)
 
 // --- All of it --------------------------------------------------------------
 
+// What the test has printed, without a crash report that the verdict repeats;
+// owned.
+static char *output_of(const struct block *b)
+{
+    char *text = read_end(b->output);
+    if (b->rows == 0 || !is_explained_by_code(b))
+        return text;
+    char *lines = xstrdup(text);
+    for (char *rest = lines; rest != NULL;) {
+        const char *line = strsep(&rest, "\n");
+        if (crash_begins_report(line, false))
+            text[line - lines] = '\0';
+    }
+    free(lines);
+    return text;
+}
+
 static void add_explanation(struct screen *s, const struct block *b)
 {
     char *details = xstrdup(strchrnul(b->trial->message, '\n'));
@@ -523,7 +552,7 @@ static void add_explanation(struct screen *s, const struct block *b)
     add_text(s, SCREEN_WHOLE, NULL, read_kept(b, "waits"));
     add_threads(s, b);
     if (b->output != NULL && !b->follows_output)
-        add_last_lines(s, (struct screen_entry){.text = read_end(b->output),
+        add_last_lines(s, (struct screen_entry){.text = output_of(b),
                                                 .label = "output",
                                                 .rank = SCREEN_CAUSE,
                                                 .list = PRINTED});

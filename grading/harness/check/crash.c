@@ -168,6 +168,15 @@ enum finding crash_finding(const struct crash *c, const char *message)
     return FINDING_CRASHED;
 }
 
+bool crash_begins_report(const char *line, bool in_report)
+{
+    return strstr(line, ": Assertion `") != NULL ||
+           strncmp(line, "deadlock: ", 10) == 0 ||
+           (!in_report && (strncmp(line, "mutex ", 6) == 0 ||
+                           strstr(line, " ends by signal ") != NULL ||
+                           strstr(line, " spins: ") != NULL));
+}
+
 char *crash_explain(const struct crash *c, const char *message)
 {
     int number = signal_in(message);

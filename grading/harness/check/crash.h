@@ -51,4 +51,9 @@ enum finding crash_finding(const struct crash *c, const char *message);
 // Returns Check's failure message with the recorded details added. Owned.
 char *crash_explain(const struct crash *c, const char *message);
 
+// Whether the line begins a crash report. Within a report (`in_report`), only
+// an assertion or a deadlock begins a new one: they say more than the other
+// kinds.
+bool crash_begins_report(const char *line, bool in_report);
+
 #endif

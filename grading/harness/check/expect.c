@@ -1,5 +1,6 @@
 #include "grading/harness/check/expect.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,12 +8,12 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
-#include "common/runtime/words.h"
 #include "grading/harness/check/unit.h"
 
 enum {
     TEXTS = 16,
     TEXT_BYTES = 512,
+    ESCAPE_BYTES = sizeof "\\xff",
     SHOWN_BYTES = 96, // of a longer value, only the beginning is shown
 };
 
@@ -42,16 +43,31 @@ const char *unit_number(const char *words, __int128 number)
     return unit_text("%s%llu", words, (unsigned long long)number);
 }
 
+// Writes a byte as in a string of C, where \x takes all digits that follow.
+static void escape(char out[ESCAPE_BYTES], unsigned char byte, int next)
+{
+    if (byte == '\n' || byte == '\t')
+        snprintf(out, ESCAPE_BYTES, "\\%c", byte == '\n' ? 'n' : 't');
+    else if (byte == '"' || byte == '\\')
+        snprintf(out, ESCAPE_BYTES, "\\%c", byte);
+    else if (byte >= ' ' && byte <= '~')
+        snprintf(out, ESCAPE_BYTES, "%c", byte);
+    else
+        snprintf(out, ESCAPE_BYTES, isxdigit(next) ? "\\%03o" : "\\x%02x",
+                 byte);
+}
+
 const char *unit_quoted(struct slice bytes)
 {
     if (bytes.data == NULL && bytes.size > 0)
         return "NULL";
     bool is_cut = bytes.size > SHOWN_BYTES;
     size_t size = is_cut ? SHOWN_BYTES / 8 : bytes.size;
-    char *shown = words_fit(slice_of(bytes.data, size), TEXT_BYTES, true);
-    const char *text = unit_text("\"%s\"%s", shown, is_cut ? "..." : "");
-    free(shown);
-    return text;
+    char shown[SHOWN_BYTES * ESCAPE_BYTES] = "";
+    for (size_t i = 0; i < size; i++)
+        escape(strchr(shown, '\0'), bytes.data[i],
+               i + 1 < size ? bytes.data[i + 1] : 0);
+    return unit_text("\"%s\"%s", shown, is_cut ? "..." : "");
 }
 
 const char *unit_bytes(struct slice bytes)

@@ -13,7 +13,8 @@
 enum {
     STATES_MAX = 64,
     // A call's cost is the number of different calls after it, changed by:
-    LAST_CALLS = 2, // so many come first anyway
+    LAST_CALLS = 2,  // so many come first anyway
+    NAMED_CALLS = 3, // and so many changes of what the message names
     CHANGE_GAIN = 5,
     NAMED_GAIN = 5,
     REPEAT_COST = SCENARIO_CALLS,
@@ -275,18 +276,49 @@ static bool has_word(const char *text, const char *word, size_t size)
 }
 
 // Does `text` name a state that the call has changed? Each effect begins with
-// its name.
+// its name, or with an owner such as "group 1:".
 static bool names_effect(const char *text, const struct scenario_call *call)
 {
     char *effects = xasprintf("%.*s", TEXT_MAX, call->effects);
     bool found = false;
     for (char *rest = effects; rest != NULL && !found;) {
         const char *name = strsep(&rest, ",");
+        if (strstr(name, ": ") != NULL)
+            name = strstr(name, ": ") + 1;
         name += strspn(name, " ");
         found = name[0] != '\0' && has_word(text, name, strcspn(name, " "));
     }
     free(effects);
     return found;
+}
+
+// The small numbers that follow `word` in `text`, as bits.
+static uint64_t numbers_after(const char *text, const char *word)
+{
+    uint64_t numbers = 0;
+    for (const char *at = strstr(text, word); at != NULL;
+         at = strstr(at, word)) {
+        at += strlen(word);
+        unsigned long number = strtoul(at, NULL, 10);
+        if (isdigit((unsigned char)*at) && number < 64)
+            numbers |= UINT64_C(1) << number;
+    }
+    return numbers;
+}
+
+// Is the call only about other shards or servers than the message names?
+static bool is_unrelated(const char *message, const char *call)
+{
+    static const char *const nouns[] = {"shard ", "server "};
+    uint64_t peers =
+        numbers_after(call, "(to ") | numbers_after(call, "(from ");
+    for (size_t i = 0; i < sizeof nouns / sizeof *nouns; i++) {
+        uint64_t named = numbers_after(message, nouns[i]);
+        uint64_t own = numbers_after(call, nouns[i]);
+        if (named != 0 && own != 0 && (named & (own | peers)) == 0)
+            return true;
+    }
+    return false;
 }
 
 static bool is_repeated_later(const struct candidate *all, int i, int count)
@@ -302,19 +334,25 @@ static void weigh_calls(const struct scenario *s, const char *message,
                         struct candidate *all, int count)
 {
     int later = 0;
+    int named = 0; // later calls that changed what the message names
     for (int i = count; i-- > 0;) {
         const struct scenario_call *call =
             &s->calls[(s->count - (unsigned)(count - i)) % SCENARIO_CALLS];
         struct candidate *c = &all[i];
         *c = (struct candidate){.text = call_text(call), .cost = later};
         bool changes = call->effects[0] != '\0';
-        if (later < LAST_CALLS || names_effect(message, call) ||
-            names_effect(all[count - 1].text, call))
+        bool is_repeat =
+            later >= LAST_CALLS && !changes && is_repeated_later(all, i, count);
+        if (is_repeat || (later > 0 && is_unrelated(message, c->text)))
+            c->cost += REPEAT_COST;
+        else if (later > 0 && names_effect(message, call) &&
+                 named < NAMED_CALLS)
+            c->cost = ++named - CHANGE_GAIN - NAMED_GAIN;
+        else if (later < LAST_CALLS || names_effect(message, call) ||
+                 names_effect(all[count - 1].text, call))
             c->cost -= CHANGE_GAIN + NAMED_GAIN;
         else if (changes)
             c->cost -= CHANGE_GAIN;
-        else if (is_repeated_later(all, i, count))
-            c->cost += REPEAT_COST;
         later += c->cost < REPEAT_COST;
     }
 }

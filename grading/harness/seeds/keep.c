@@ -11,6 +11,7 @@
 #include "common/runtime/sim/digest.h"
 #include "grading/harness/check/again.h"
 #include "grading/harness/check/block.h"
+#include "grading/harness/check/crash.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/seeds/seeds.h"
 #include "grading/harness/seeds/states.h"
@@ -109,18 +110,6 @@ void seeds_note_chosen(const struct seeds *s, const char *folder)
     fclose(file);
 }
 
-// Whether the line begins a crash report. Within a report (`in_report`), only
-// an assertion or a deadlock begins a new one: they say more than the other
-// kinds.
-static bool begins_report(const char *line, bool in_report)
-{
-    return strstr(line, ": Assertion `") != NULL ||
-           strncmp(line, "deadlock: ", 10) == 0 ||
-           (!in_report && (strncmp(line, "mutex ", 6) == 0 ||
-                           strstr(line, " ends by signal ") != NULL ||
-                           strstr(line, " spins: ") != NULL));
-}
-
 // Returns the last crash report in a log: the assertion or lock, and the stack.
 // Owned; "" if there is no report.
 static char *crash_text(const char *path)
@@ -131,7 +120,7 @@ static char *crash_text(const char *path)
     size_t room = 0;
     int lines = 0;
     while (file != NULL && getline(&line, &room, file) > 0) {
-        bool begins = begins_report(line, lines > 0);
+        bool begins = crash_begins_report(line, lines > 0);
         lines = begins ? 1 : lines > 0 ? lines + 1 : 0;
         if (lines == 0 || lines > CRASH_LINES)
             continue;

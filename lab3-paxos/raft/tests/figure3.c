@@ -44,11 +44,13 @@ static void begin_failure(void)
 // A digest is a hash of a log's prefix, so equal prefixes have equal digests.
 // It also serves as the state machine's state.
 static struct known {
-    struct {
+    struct seen {
         uint64_t term, digest;
-    } seen[TERMS];           // in some log; term 0: the end
-    uint64_t digest;         // of the committed log; 0: not committed
-    uint64_t committed_term; // the lowest term in which it was committed
+        unsigned server, bytes; // the first that had it; of the command
+    } seen[TERMS];              // in some log; term 0: the end
+    uint64_t digest;            // of the committed log; 0: not committed
+    uint64_t committed_term;    // the lowest term in which it was committed
+    unsigned committer;         // the first
 } known[INDEX_MAX];
 static uint64_t highest; // committed index
 static uint64_t longest; // index in any log
@@ -103,8 +105,11 @@ static uint64_t snapshot_digest(const struct raft_log *log)
 
 // --- Figure 3 --------------------------------------------------------------
 
-static void check_matching(uint64_t index, uint64_t term, uint64_t digest)
+static void check_matching(unsigned server, uint64_t index,
+                           const struct entry *e, uint64_t digest)
 {
+    uint64_t term = e->message.term;
+    unsigned bytes = (unsigned)entry_command(e).size;
     if (index >= INDEX_MAX)
         ck_abort_msg("a log has grown to %d entries", INDEX_MAX);
     if (index > longest)
@@ -115,26 +120,33 @@ static void check_matching(uint64_t index, uint64_t term, uint64_t digest)
         i++;
     if (i >= TERMS)
         ck_abort_msg("entry %d has had too many terms", (int)index);
-    if (known[index].seen[i].term == 0) {
+    struct seen *first = &known[index].seen[i];
+    if (first->term == 0) {
         had.conflicts += i > 0;
-        known[index].seen[i].term = term;
-        known[index].seen[i].digest = digest;
+        *first = (struct seen){term, digest, server, bytes};
     }
-    expect_safe(
-        known[index].seen[i].digest == digest,
-        "Log Matching: two logs have entry %d of term %d, but differ up to it",
-        (int)index, (int)term);
+    expect_safe(first->bytes == bytes,
+                "Log Matching: entry %d of term %d has a command of %u bytes "
+                "at server %u, but had one of %u bytes at server %u",
+                (int)index, (int)term, bytes, server, first->bytes,
+                first->server);
+    expect_safe(first->digest == digest,
+                "Log Matching: server %u has entry %d of term %d, as server %u "
+                "had, but their logs differ up to it",
+                server, (int)index, (int)term, first->server);
 }
 
-static void check_committed(uint64_t index, uint64_t term, uint64_t digest)
+static void check_committed(unsigned server, uint64_t index, uint64_t digest)
 {
+    uint64_t term = servers[server].raft.current_term;
     struct known *k = &known[index];
     if (k->digest == 0)
-        *k = (struct known){.digest = digest, .committed_term = term};
+        *k = (struct known){
+            .digest = digest, .committed_term = term, .committer = server};
     expect_safe(k->digest == digest,
-                "State Machine Safety: two servers commit different logs up "
-                "to entry %d",
-                (int)index);
+                "State Machine Safety: server %u commits another log up to "
+                "entry %d than server %u did",
+                server, (int)index, k->committer);
     if (term < k->committed_term)
         k->committed_term = term;
     if (index > highest)
@@ -180,9 +192,9 @@ static uint64_t check_log(unsigned i)
     for (size_t k = 0; k < r->log.count; k++) {
         uint64_t index = r->log.snapshot_index + k + 1;
         digest = extend(digest, r->log.entries[k]);
-        check_matching(index, r->log.entries[k]->message.term, digest);
+        check_matching(i, index, r->log.entries[k], digest);
         if (index <= r->commit_index)
-            check_committed(index, r->current_term, digest);
+            check_committed(i, index, digest);
         if (leads)
             check_append_only(&lives[i], index, digest);
     }
@@ -253,7 +265,7 @@ static void load_snapshot(unsigned i)
     had.installed += life->applied > 0;
     life->applied = log->snapshot_index;
     life->state = snapshot_digest(log);
-    check_committed(life->applied, servers[i].raft.current_term, life->state);
+    check_committed(i, life->applied, life->state);
 }
 
 static void apply(unsigned i)

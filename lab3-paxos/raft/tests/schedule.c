@@ -430,7 +430,6 @@ void schedule_run(enum scope of_run, unsigned number)
     servers_begin(count, number);
     if (!notes_calls)
         unit_scenario_mute();
-    unit_step("schedule %u", number);
     figure3_begin(scope, notes_calls ? NULL : repeat_with_notes);
     draw_odds();
     large_left = scope == SCOPE_LOGS && number % LARGE_EVERY == 0 ? LARGE : 0;

@@ -77,7 +77,7 @@ START_TEST(sections_are_shared_and_wrong_answers_cap)
                       "             in 'weighted: g'\n"
                       "points  all    24 of 28\n"
                       "not checked: ");
-    assert_said(text, "caps its part at 75 %: a client got");
+    assert_said(text, "caps its part at 75 %: this counts as");
 
     // Shares are unknown unless all tests are there.
     const char *const none[] = {NULL};
