@@ -11,10 +11,10 @@ const char *crash_kind_text(enum crash_kind kind)
         [CRASH_AFTER_REPLY] = "after the reply of",
         [CRASH_BEFORE_PUT] = "before the put of",
         [CRASH_AFTER_PUT] = "after the put of",
-        [CRASH_OUTFILE_BEGIN] = "as it began the file",
-        [CRASH_OUTFILE_APPEND] = "as it wrote the file",
-        [CRASH_BEFORE_COMMIT] = "before the commit of",
-        [CRASH_AFTER_COMMIT] = "after the commit of",
+        [CRASH_OUTFILE_BEGIN] = "when it begins to write",
+        [CRASH_OUTFILE_APPEND] = "while it writes",
+        [CRASH_BEFORE_COMMIT] = "before it commits",
+        [CRASH_AFTER_COMMIT] = "after it commits",
         [CRASH_BEFORE_LOAD] = "before it unpacks",
     };
     return kind < sizeof texts / sizeof *texts ? texts[kind] : "?";

@@ -90,6 +90,7 @@ struct cluster {
     uint32_t last_flags;
     unsigned last_fault;
     struct partition *partitions; // that have not healed, newest first: owned
+    struct told_rule *told_rules; // the words for each injected rule: owned
     struct random random;
     int64_t started_ms;
     int64_t lost_ms;  // in which the machine stood still
@@ -305,6 +306,8 @@ void cluster_link_new(struct cluster *c, struct member *m);
 void partitions_undo(struct cluster *c, unsigned fault);
 
 // --- spoil.c ---
+
+void told_rules_free(struct cluster *c);
 
 // Whether the point is in a call, so that it has a method.
 bool crash_is_in_call(enum crash_kind kind);

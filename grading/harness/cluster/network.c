@@ -206,11 +206,13 @@ static void set_cuts(struct cluster *c)
 static void add_partition(struct cluster *c, const char *from, const char *to,
                           bool both_ways, enum cluster_cut how)
 {
-    const char *arrow = both_ways ? "<->" : "->";
-    char *text = strcmp(from, to) == 0 ? xasprintf("all links among %s", from)
-                                       : xasprintf("%s %s %s", from, arrow, to);
-    cluster_log_fault(c, "cut %s, %s", text,
-                      how == CUT_REFUSE ? "refusing" : "silent");
+    char *text = strcmp(from, to) == 0
+                     ? xasprintf("all links among %s", from)
+                     : xasprintf(both_ways ? "links between %s and %s"
+                                           : "links from %s to %s",
+                                 from, to);
+    cluster_log_fault(c, "cut %s (calls are %s)", text,
+                      how == CUT_REFUSE ? "refused" : "lost");
     cluster_each(c, from, check_cuttable, NULL);
     cluster_each(c, to, check_cuttable, NULL);
     struct partition *p = xmalloc(sizeof *p);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/cluster/cluster_private.h"
@@ -39,8 +40,8 @@ static bool put_share(FILE *out, const struct cluster_rule *r, const char *verb,
     return true;
 }
 
-// The rule in words, for log/harness.
-static void tell_rule(struct cluster *c, const struct cluster_rule *r)
+// The rule in words, for log/harness; owned.
+static char *rule_text(const struct cluster_rule *r)
 {
     char *text = NULL;
     size_t size = 0;
@@ -60,8 +61,7 @@ static void tell_rule(struct cluster *c, const struct cluster_rule *r)
     if (r->from != NULL)
         fprintf(out, " (caller %s)", r->from);
     fclose(out);
-    cluster_log(c, "%s", text);
-    free(text);
+    return text;
 }
 
 static void add_rule(struct cluster *c, struct member *m, void *arg)
@@ -105,10 +105,28 @@ static void add_rules_from(struct cluster *c, struct member *caller, void *arg)
     cluster_each(c, one.at, add_rule, &one);
 }
 
+struct told_rule {
+    unsigned fault;
+    char *text; // owned
+    struct told_rule *next;
+};
+
+void told_rules_free(struct cluster *c)
+{
+    while (c->told_rules != NULL) {
+        struct told_rule *told = c->told_rules;
+        c->told_rules = told->next;
+        free(told->text);
+        free(told);
+    }
+}
+
 void cluster_inject(struct cluster *c, const struct cluster_rule *rule)
 {
-    tell_rule(c, rule);
-    c->last_fault++;
+    struct told_rule *told = xmalloc(sizeof *told);
+    *told = (struct told_rule){++c->last_fault, rule_text(rule), c->told_rules};
+    c->told_rules = told;
+    cluster_log(c, "%s", told->text);
     struct cluster_rule copy = *rule;
     if (rule->from == NULL)
         cluster_each(c, rule->at, add_rule, &copy);
@@ -234,7 +252,7 @@ static void add_point(struct cluster *c, const char *name, enum crash_kind kind,
     if (count > 1)
         snprintf(passing, sizeof passing, " (occurrence %llu)",
                  (unsigned long long)count);
-    const char *any = crash_is_in_call(kind) ? "any method" : "(any name)";
+    const char *any = crash_is_in_call(kind) ? "any method" : "a file";
     const char *verb = holds ? "hold" : "crash";
     if (what == NULL && (kind == CRASH_BEFORE_PUT || kind == CRASH_AFTER_PUT))
         cluster_log_fault(c, "%s %s %s a write to its disk%s", verb, name,
@@ -293,7 +311,7 @@ void cluster_release(struct cluster *c, const char *name)
 void cluster_disarm(struct cluster *c, const char *name)
 {
     struct member *m = cluster_member(c, name);
-    cluster_log(c, "stop holding or crashing %s", name);
+    cluster_log(c, "cancel planned faults of %s", name);
     if (m->point_count == 0)
         cluster_fact(c, FACT_DETAIL, 0, 0, "");
     fault_disarm(m->faults);
@@ -325,7 +343,7 @@ static void undo_point(struct cluster *c, struct member *m, unsigned fault)
     for (int i = 0; i < m->point_count; i++) {
         if (m->points[i] != fault)
             continue;
-        cluster_log(c, "cancel one hold or crash of %s", m->name);
+        cluster_log(c, "cancel a planned fault of %s", m->name);
         fault_remove_crash(m->faults, i);
     }
 }
@@ -338,6 +356,7 @@ void cluster_undo(struct cluster *c, unsigned fault)
         was_rule = undo_rule(&c->members[i], fault) || was_rule;
         undo_point(c, &c->members[i], fault);
     }
-    if (was_rule)
-        cluster_log(c, "end one of the losses or delays");
+    for (const struct told_rule *r = c->told_rules; r != NULL; r = r->next)
+        if (was_rule && r->fault == fault)
+            cluster_log(c, "no longer %s", r->text);
 }

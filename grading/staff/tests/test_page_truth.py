@@ -127,9 +127,12 @@ def cuts_by_item(page, harness):
     active, cuts = [], {}
     for i, e in sorted(page.events.items()):
         word, _, rest = e["title"].partition(" ")
-        rest = re.sub("all links among ([^,]*)", r"\1 <-> \1", rest)
+        rest = rest.partition(" (")[0]
+        rest = re.sub("all links among (.*)", r"\1 <-> \1", rest)
+        rest = re.sub("links between (.*) and ", r"\1 <-> ", rest)
+        rest = re.sub("links from (.*) to ", r"\1 -> ", rest)
         if e["node"] is None and word == "cut":
-            active.append(rest.rpartition(",")[0])
+            active.append(rest)
         elif e["node"] is None and word == "heal":
             active.remove(rest) if rest else active.clear()
         cuts[i] = {

@@ -76,8 +76,8 @@ static int count_steps(const char *words)
 static void every_kind_occurs(struct cluster *c)
 {
     static const char *const steps[] = {
-        " crash s",   " pause s",     " hold s",  " -> s",
-        " -> center", "<-> center s", "<-> c1",   "% of requests,",
+        " crash s",   " pause s",     " hold s",  " to s",
+        " to center", "and center s", "and c1",   "% of requests,",
         " replies",   " ms late",     "calls by "};
     struct nemesis_spec spec =
         begin(c, FAULTS | ALLOW_LOSS | ALLOW_RESTART, false);
