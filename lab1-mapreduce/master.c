@@ -26,9 +26,9 @@
 #include "common/runtime/ticker.h"
 #include "lab1-mapreduce/api.pb-c.h"
 #include "lab1-mapreduce/job.h"
-#include "lab1-mapreduce/job_filter.h"
 #include "lab1-mapreduce/message.h"
 #include "lab1-mapreduce/peer.pb-c.h"
+#include "lab1-mapreduce/report_filter.h"
 
 // These check that the caller holds the lock.
 #define job_request(...) MUTEX_NEEDED(job_request, __VA_ARGS__)
@@ -52,7 +52,7 @@ struct inspect {
 struct master {
     Mr__Master_Service service; // first: handlers find the master by it
     struct inspect inspect;
-    struct job_filter filter;
+    struct report_filter filter;
 
     // Constant from master_start on.
     const struct master_spec *spec;
@@ -250,7 +250,7 @@ static struct master *master_new(const struct master_spec *spec)
 static int serve(struct master *m, struct node *node)
 {
     ProtobufCService *const services[] = {
-        job_filter_init(&m->filter, &m->service, m->spec->output->job),
+        report_filter_init(&m->filter, &m->service, m->spec->output->job),
         &m->inspect.service.base};
     int err = rpc_server_start(node, NULL, services, 2, &m->server);
     if (err == ERR_OK)
