@@ -232,7 +232,7 @@ static const struct cluster_test tests[] = {
     TEST("1.2", 3, GRADED_SAFETY, "there is no leader without a quorum",
          there_is_no_leader_without_a_quorum,
          "Without a majority, no server is the leader or follows one."),
-    TEST("1.3", 4, GRADED_SAFETY, "each term has one leader",
+    TEST("1.3", 6, GRADED_SAFETY, "each term has one leader",
          each_term_has_one_leader,
          "While servers pause and are partitioned, no term has two leaders.",
          .load = true),

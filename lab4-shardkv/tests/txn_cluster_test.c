@@ -715,7 +715,7 @@ static const struct cluster_test tests[] = {
     TEST("T1", "1.1", 10, SAFETY, "transfers within a group",
          transfers_within_a_group,
          "Transactions within one group are serializable.", .load = true),
-    TEST("T1", "1.2", 11, SAFETY, "a retry within a group runs once",
+    TEST("T1", "1.2", 22, SAFETY, "a retry within a group runs once",
          a_retry_within_a_group_runs_once,
          "A transaction runs once, although replies are lost."),
     TEST("T2", "2.1", 3, SAFETY, "write skew does not happen",
@@ -733,7 +733,7 @@ static const struct cluster_test tests[] = {
          a_wounded_transaction_begins_again,
          "A client gets the decision in the log, which may differ from the "
          "votes."),
-    TEST("T2", "2.3", 1, SAFETY, "a retry gets the decision after a crash",
+    TEST("T2", "2.3", 2, SAFETY, "a retry gets the decision after a crash",
          a_retry_gets_the_decision_after_a_crash,
          "A retry gets the answer that was decided before the crash."),
     TEST("T2", "2.3", 1, SAFETY, "transfers while servers crash",
