@@ -6,9 +6,9 @@
 
 struct replica;
 
-// Their replica.c defines it, and their transfer.c calls it for a state that is
-// larger than any that the store accepts. It is weak because `make update`
-// replaces a replica.c that the student has not begun.
+// Their code calls it for a state that is larger than any that the store
+// accepts. It is weak because `make update` replaces the file that defines it,
+// if the student has not begun that file.
 __attribute__((weak)) void replica_go_alone(struct replica *r, uint64_t view);
 
 #endif
