@@ -1,5 +1,6 @@
 """Reads a term's pages in a browser, on a laptop and on a phone. The results and
 handouts are stand-ins, so nothing is compiled."""
+import gzip
 import re
 import shutil
 import subprocess
@@ -211,10 +212,18 @@ def test_search_results_keep_text_as_text(browser, visit):
     assert not texts(browser, "u")
 
 
+def text_in(path):
+    """Compressed bytes and embedded pictures spell short words by chance."""
+    data = path.read_bytes()
+    if path.suffix == ".gz":
+        data = gzip.decompress(data)
+    return re.sub(r"base64,[\w+/=\s]+", "", data.decode("latin-1"))
+
+
 def everything_in(site):
     """Returns the names and contents of all files, the search index included."""
     files = filter(Path.is_file, site.rglob("*"))
-    return "".join(f"{path}\n{path.read_text('latin-1')}" for path in files)
+    return "".join(f"{path}\n{text_in(path)}" for path in files)
 
 
 def test_the_site_has_only_what_is_published(top, tmp_path):

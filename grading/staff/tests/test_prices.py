@@ -114,8 +114,9 @@ for (int i = 0; i < 3; i++) {
 }
 if (kept == NULL)
     kept = fopen("kept.log", "w");
-if (fputs("a line\n", kept) < 0 || fflush(kept) != 0)
+if (fputs("a line\n", kept) < 0 || fflush(kept) != 0) {
     exit(1);
+}
 """
 WORD_COUNT = "lab1-mapreduce/app_wc.c"
 IN_MAP = "    const unsigned char *at = in->text.data;"
