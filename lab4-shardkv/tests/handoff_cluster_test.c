@@ -444,7 +444,7 @@ static const struct cluster_test tests[] = {
                  a_move_outlasts_deleted_sockets,
                  "A shard arrives, though the servers that send and receive it "
                  "lose their sockets.",
-                 OPEN_WEIGHT(1)),
+                 OPEN_WEIGHT(1), .published_seeds = 1),
     TEST("2.4", 1, "a move outlasts lost replies", a_move_outlasts_lost_replies,
          "A shard arrives with all its sessions, though for a long time all "
          "replies between the groups are lost."),

@@ -24,7 +24,7 @@ static int script_level(const struct graded_test *test)
 {
     if (test->generated || test->faults > 0)
         return 2;
-    return test->load ? 1 : 0;
+    return test->load || test->published_seeds > 0 ? 1 : 0;
 }
 
 // Section 2.9 comes before 2.10, and a test without a section comes last.

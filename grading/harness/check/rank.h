@@ -4,8 +4,8 @@
 // with the lowest one, and a graded report says to start with it.
 //
 //   1. Unit tests, then simulated nodes, then nodes in real time.
-//   2. Scripted tests, then tests under load, then searches and generated
-//      faults.
+//   2. Scripted tests, then tests under load and the rare cases that have
+//      published seeds, then searches and generated faults.
 //   3. The cause of the failure.
 //   4. Unit tests by the assignment's section; other tests by their position in
 //      their program, which begins with the simplest scenario of any section.
