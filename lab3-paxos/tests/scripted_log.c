@@ -8,6 +8,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/mutex.h"
 #include "grading/harness/check/expect.h"
+#include "grading/harness/check/scenario.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/rsm.h"
 #include "lab3-paxos/tests/counter.h"
@@ -35,7 +36,7 @@ static struct {
     int64_t heal_ms;                     // when cut_propose gets a quorum
 } slow;
 
-static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
+static int wait_until(int64_t deadline_ms)
 {
     int err = ERR_TIMEOUT;
     mutex_lock(&slow.lock);
@@ -52,9 +53,16 @@ static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
     return err;
 }
 
+static int slow_wait(void *self, int64_t slot, int64_t deadline_ms)
+{
+    unit_call("wait(slot %d)", (int)slot);
+    return wait_until(deadline_ms);
+}
+
 static int slow_propose(void *self, int64_t slot, struct slice batch,
                         int64_t deadline_ms)
 {
+    unit_call("propose(slot %d) -> ERR_OK", (int)slot);
     mutex_lock(&slow.lock);
     if (slot < 2 && slow.filled_ms[slot] == 0)
         slow.filled_ms[slot] = clock_now_ms();
@@ -68,12 +76,15 @@ static bool slow_read(void *self, int64_t *slot, struct buf *batch)
     mutex_lock(&slow.lock);
     bool can_read = *slot < 2 && slow.filled_ms[*slot] != 0;
     mutex_unlock(&slow.lock);
+    if (can_read)
+        unit_call("read(slot %d) -> true", (int)*slot);
     buf_clear(batch);
     return can_read;
 }
 
 static void slow_done(void *self, int64_t slot)
 {
+    unit_call("done(slot %d)", (int)slot);
     mutex_lock(&slow.lock);
     if (slot >= slow.done)
         slow.done = slot + 1;
@@ -111,6 +122,7 @@ static const struct engine slow_log = {.propose = slow_propose,
 // Starts a replica without a node on r->log, which is slow_log or a variant.
 static void start_slow_replica(struct replica *r)
 {
+    unit_scenario("of the replica to its log");
     memset(&slow, 0, sizeof slow);
     const struct state_machine machine = {counter_apply, &r->counter};
     mutex_init(&slow.lock);
@@ -130,12 +142,14 @@ static void stop_slow_replica(struct replica *r)
 static void await_done(struct replica *r, int64_t slots)
 {
     int64_t deadline_ms = clock_now_ms() + SOON_MS;
-    while (!slow_is_done(slots) && clock_now_ms() < deadline_ms)
+    bool is_done = slow_is_done(slots);
+    for (; !is_done && clock_now_ms() < deadline_ms;
+         is_done = slow_is_done(slots))
         clock_sleep_ms(1);
-    expect_ge(rsm_status(r->rsm).next, slots,
-              "%d ms after another replica has started a slot and crashed, "
-              "rsm_status().next",
-              SOON_MS);
+    expect_ge(
+        rsm_status(r->rsm).next, slots, "%s, rsm_status().next",
+        is_done ? "after the replica's call of done"
+                : "long after another replica has started a slot and crashed");
     ck_assert_msg(slow_is_done(slots),
                   "a replica has applied a slot, and does not call done");
 }
@@ -199,9 +213,11 @@ static int cut_propose(void *self, int64_t slot, struct slice batch,
         slow.heal_ms = clock_now_ms() + 160L * TICK_MS;
     int64_t heal_ms = slow.heal_ms;
     mutex_unlock(&slow.lock);
-    if (deadline_ms < heal_ms)
-        return slow_wait(self, slot, deadline_ms);
-    if (slow_wait(self, slot, heal_ms) == ERR_CLOSED)
+    if (deadline_ms < heal_ms) {
+        unit_call("propose(slot %d), without a quorum", (int)slot);
+        return wait_until(deadline_ms);
+    }
+    if (wait_until(heal_ms) == ERR_CLOSED)
         return ERR_CLOSED;
     return slow_propose(self, slot, batch, deadline_ms);
 }
@@ -248,7 +264,8 @@ static int stuck_propose(void *self, int64_t slot, struct slice batch,
     if (++stuck.threads > stuck.most)
         stuck.most = stuck.threads;
     mutex_unlock(&slow.lock);
-    int err = slow_wait(self, slot, deadline_ms);
+    unit_call("propose(slot %d), without a quorum", (int)slot);
+    int err = wait_until(deadline_ms);
     mutex_lock(&slow.lock);
     stuck.threads--;
     mutex_unlock(&slow.lock);

@@ -122,6 +122,21 @@ static bool fits_map(const Txn__Transaction *txn, const Txn__Answer *answer)
     return true;
 }
 
+// Adds each value of a wrong answer to the story.
+static void tell_values(const Txn__Transaction *txn, const Txn__Answer *answer)
+{
+    for (size_t i = 0; i < txn->n_ops; i++) {
+        unsigned key = key_of(txn->ops[i]);
+        const char *found = text_of(answer->found[i]);
+        story_step(ALL_KEYS, "found[%zu], for key %u of group %d, is %s%s", i,
+                   key, (int)txn->ops[i]->gid,
+                   found[0] == '\0'   ? "no value"
+                   : found[1] == '\0' ? "empty"
+                                      : found + 1,
+                   strcmp(found, map[key]) == 0 ? " (right)" : " (wrong)");
+    }
+}
+
 // Checks a new decision against the map, and applies its writes.
 static void check_with_map(const Txn__Transaction *txn,
                            const Txn__Answer *answer)
@@ -141,6 +156,8 @@ static void check_with_map(const Txn__Transaction *txn,
     expect_eq(answer->n_found, txn->n_ops,
               "n_found in the answer to a committed transaction");
     unit_answers_end();
+    if (!fits_map(txn, answer))
+        tell_values(txn, answer);
     for (size_t i = 0; i < txn->n_ops; i++) {
         expect_in_map(txn->ops[i], answer->found[i]);
         if (!holds(txn->ops[i]))
