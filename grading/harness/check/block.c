@@ -26,11 +26,12 @@ enum {
     LIST_LINES = 24,    // of a file
     HEAD_LINES = 2, // of a message's details, which then count from their end
     NEEDED_DETAILS = 14,
-    NEEDED_CALLS = 5,    // of a unit test
-    VERDICT_BYTES = 400, // on a terminal
-    PRINTED_BYTES = 200, // of a line
-    FILE_BYTES = 16384,  // of the end of a file
-    LOCK_LINES = 4,      // of what nodes say of their locks
+    NEEDED_CALLS = 5,               // of a unit test
+    AFTER_CALLS = SCREEN_CAUSE + 6, // a rank behind a story's best calls
+    VERDICT_BYTES = 400,            // on a terminal
+    PRINTED_BYTES = 200,            // of a line
+    FILE_BYTES = 16384,             // of the end of a file
+    LOCK_LINES = 4,                 // of what nodes say of their locks
 };
 
 // The story's lists have the positive numbers.
@@ -282,7 +283,7 @@ static void add_states(struct screen *s, const struct block *b, char *states)
     bool has_waited = b->trial->cause == CAUSE_WAIT;
     int first = has_waited ? SCREEN_NEEDED : SCREEN_CAUSE;
     int others =
-        has_waited ? SCREEN_CAUSE + count_lines(states) : SCREEN_ROUTINE;
+        has_waited ? AFTER_CALLS + count_lines(states) : SCREEN_ROUTINE;
     for (char *line = strtok_r(states, "\n", &states); line != NULL;
          line = strtok_r(NULL, "\n", &states)) {
         bool is_asked = is_in_focus(&focus, line);
@@ -301,7 +302,7 @@ static void add_threads(struct screen *s, const struct block *b)
     char *rest = all;
     for (int i = 0; i < LIST_LINES && rest != NULL; i++) {
         bool is_first = i == 1 && !block_has_file(b, ".", "lead");
-        add_text(s, is_first ? SCREEN_CAUSE : SCREEN_WHOLE, NULL,
+        add_text(s, is_first ? AFTER_CALLS : SCREEN_WHOLE, NULL,
                  xstrdup(strsep(&rest, "\n")));
     }
     free(all);
@@ -402,7 +403,13 @@ static void add_rule(struct screen *s, const struct block *b)
     // Most of a claim of several sentences is about the other checks.
     bool is_broad = !is_rule && strstr(text, ". ") != NULL;
     bool is_numbered = section != NULL && isdigit((unsigned char)section[0]);
-    add_text(s, is_broad && is_numbered ? SCREEN_CAUSE : SCREEN_ALWAYS, label,
+    int rank = is_broad && is_numbered ? SCREEN_CAUSE : SCREEN_ALWAYS;
+    // Almost any mistake can lead to a timeout or a wrong answer.
+    if (!is_rule && block_has_file(b, ".", "story") &&
+        (b->trial->cause == CAUSE_WAIT ||
+         b->trial->finding == FINDING_WRONG_ANSWER))
+        rank = AFTER_CALLS + 2;
+    add_text(s, rank, label,
              is_numbered ? xasprintf("%s (section %s)", text, section)
                          : xstrdup(text));
     add_text(s, SCREEN_WHOLE, "", keep_section(b, section));

@@ -13,7 +13,7 @@
 enum {
     SCREEN_INDENT = 2,
     SCREEN_LABEL_COLUMNS = 7,
-    SCREEN_EXTRA_ROWS = 9,
+    SCREEN_EXTRA_ROWS = 7,
     SCREEN_TIER = 1000,
 };
 

@@ -20,8 +20,7 @@ enum {
     GAP = 2,
     OUTPUT_MAX = 64 << 10, // bytes that are shown of what a test printed
     // On a quiet terminal:
-    BLOCK_ROWS =
-        16, // 20 with the title, the points, the counts and make's line
+    BLOCK_ROWS = 18, // 20 with the title and the line of progress
     LISTED_MAX = 12, // a run of so few tests names those that pass
 };
 

@@ -23,6 +23,7 @@ enum line_kind {
     LINE_TEST_CALL, // FACT_CALL
     LINE_MINOR,     // FACT_SET_UP, or a node that exits by itself
     LINE_CALL,
+    LINE_FUNCTIONS, // of the call above it
 };
 
 // A series of calls, or the steps of one millisecond.
@@ -72,6 +73,9 @@ static void add_series(struct account *a, const struct scene_series *series)
                               .text = call_text_series(a->s, a->p, series),
                               .kind = LINE_CALL,
                               .rank = tier + series->rank});
+    add_line(a, (struct line){.text = call_text_functions(a->s, series),
+                              .kind = LINE_FUNCTIONS,
+                              .rank = SCREEN_ROUTINE});
 }
 
 static void add_step(struct account *a, int64_t time_ns, const char *text,
@@ -183,8 +187,12 @@ void account_print(const struct scene *s, const struct printer *p)
     rank_steps(&a, LINE_MINOR, 0);
     for (size_t i = 0; i < a.count; i++) {
         const struct line *l = &a.lines[i];
-        fprintf(p->out, "%d %d %4.0f ms %s\n", l->rank,
-                l->kind < LINE_MINOR ? (int)l->kind + 1 : 0, l->ms, l->text);
+        if (l->kind != LINE_FUNCTIONS)
+            fprintf(p->out, "%d %d %4.0f ms %s\n", l->rank,
+                    l->kind < LINE_MINOR ? (int)l->kind + 1 : 0, l->ms,
+                    l->text);
+        else if (l->text[0] != '\0')
+            fprintf(p->out, "%d 0         %s\n", l->rank, l->text);
         free(l->text);
     }
     free(a.lines);

@@ -9,6 +9,8 @@
 
 enum {
     TEXT_BYTES = 100, // of a message that is shown
+    PEER_BYTES = 150, // between servers, if it has no more items to lose
+    SIMILAR_MIN = 10, // calls
     WORD_BYTES = FOCUS_TEXT_BYTES + 16,
 };
 
@@ -27,6 +29,7 @@ static const char *const fillers[] = {
     "closed: false",
     "shard.Config.groups",
     "shard.MasterOperation.checks_gids",
+    "shard.MasterOperation.stopped_gid: 0",
     "txn.Operation.condition: NONE",
     "txn.Operation.writes: true",
     "txn.Transaction.groups",
@@ -118,7 +121,13 @@ static char *print_tersely(const struct scene *s, const struct printer *p,
     hide_fields(&style, s, item, items_max > 0);
     prefer_subjects(&style, s);
     struct printing contents;
-    printing_init(&contents, TEXT_BYTES);
+    size_t begin = s->items[item].begin;
+    bool is_by_server =
+        begin != SCENE_NONE && !s->is_client[s->items[begin].step->node];
+    printing_init(&contents,
+                  is_by_server && items_max == 1 ? PEER_BYTES : TEXT_BYTES);
+    contents.shows_zeros = is_by_server && item == begin;
+    contents.shows_empty_lists = is_by_server;
     contents.is_terse = contents.is_bare = true;
     contents.hidden = style.hidden;
     contents.items_max = items_max;
@@ -246,6 +255,36 @@ static bool is_answered_alone(const struct scene *s, const struct scene_call *c)
     return false;
 }
 
+// A server that makes no progress may still vary its request, or get varying
+// replies. Counts back from a call, up to the test's previous step.
+static void put_similar(FILE *out, const struct scene *s,
+                        const struct printer *p, const struct scene_call *last)
+{
+    size_t step = last->send;
+    while (step > 0 && (s->items[step].step != NULL ||
+                        scene_fact(s, step, FACT_DETAIL) != NULL))
+        step--;
+    bool by_request =
+        last->previous != NULL && scene_is_whole(s, last->send) &&
+        scene_is_same_message(s, last->previous->send, last->send);
+    const struct scene_call *first = last;
+    size_t count = 0;
+    for (const struct scene_call *c = last;
+         c != NULL && c->send >= step && scene_is_answered(s, c);
+         c = c->previous) {
+        if (!(by_request ? scene_is_same_message(s, c->send, last->send)
+                         : scene_is_same_message(s, c->end, last->end)))
+            break;
+        first = c;
+        count++;
+    }
+    if (count >= SIMILAR_MIN &&
+        (by_request || (s->has_waited && scene_is_whole(s, last->end))))
+        fprintf(out, "; %zu calls with this %s since %.0f ms", count,
+                by_request ? "request" : "reply",
+                call_text_ms(p, scene_sent_ns(s, first)));
+}
+
 static void put_repetitions(FILE *out, const struct scene *s,
                             const struct printer *p,
                             const struct scene_series *series)
@@ -268,6 +307,8 @@ static void put_repetitions(FILE *out, const struct scene *s,
         fprintf(out, "; %zu %s until %.0f ms", series->count,
                 scene_is_whole(s, series->first->send) ? "times" : "such calls",
                 last_ms);
+    else if (!s->is_client[s->items[series->last->send].step->node])
+        put_similar(out, s, p, series->last);
 }
 
 static void put_function(FILE *out, const char *what, const struct scene *s,
@@ -278,7 +319,8 @@ static void put_function(FILE *out, const char *what, const struct scene *s,
     if (s->program != NULL && place != 0)
         symbols_find(s->program, &place, 1, &at);
     if (at.line != 0)
-        fprintf(out, "; %s by %s", what, at.function);
+        fprintf(out, "%s%s by %s", ftell(out) > 0 ? "; " : "", what,
+                at.function);
 }
 
 char *call_text_series(const struct scene *s, const struct printer *p,
@@ -305,6 +347,17 @@ char *call_text_series(const struct scene *s, const struct printer *p,
     if (c->op != NULL && series->count == 1 && is_answered_alone(s, c))
         fprintf(out, "; %s made no call meanwhile", print_node(p, c->target));
     put_repetitions(out, s, p, series);
+    fclose(out);
+    return text;
+}
+
+char *call_text_functions(const struct scene *s,
+                          const struct scene_series *series)
+{
+    const struct scene_call *c = series->first;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
     if (series->cost == BEARING_FAILED &&
         !s->is_client[s->items[c->send].step->node]) {
         put_function(out, "sent", s, c->send);

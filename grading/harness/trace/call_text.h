@@ -25,4 +25,8 @@ char *call_text_outcome(const struct scene *s, const struct printer *p,
 char *call_text_series(const struct scene *s, const struct printer *p,
                        const struct scene_series *series);
 
+// "sent by F; answered by G" for a server's calls that are stuck, or else "".
+char *call_text_functions(const struct scene *s,
+                          const struct scene_series *series);
+
 #endif

@@ -560,12 +560,30 @@ static bool is_named(const ProtobufCFieldDescriptor *field,
     return *names != NULL;
 }
 
+// Fields are sent in order, so a record with later data has not cut this one.
+static bool is_recorded(const struct printing *out,
+                        const ProtobufCMessage *message,
+                        const ProtobufCFieldDescriptor *field)
+{
+    const ProtobufCMessageDescriptor *type = message->descriptor;
+    const void *values = NULL;
+    while (out->is_partial && ++field < type->fields + type->n_fields)
+        if (field == out->cut.field ||
+            (field->type == PROTOBUF_C_TYPE_MESSAGE &&
+             wire_values(message, field, &values) > 0))
+            return true;
+    return !out->is_partial;
+}
+
 // In some fields 0 is a number like any other.
 static bool is_default(const struct printing *out,
+                       const ProtobufCMessage *message,
                        const ProtobufCFieldDescriptor *field, const void *at)
 {
     static const char *const from_zero[] = {
         "task", "shard", "instance", "slot", "number", "origin", NULL};
+    if (out->shows_zeros && is_recorded(out, message, field))
+        return false;
     if (out->is_partial) // the record may end before the field
         return prints_as(out, field, at, "0") ||
                prints_as(out, field, at, "false");
@@ -602,12 +620,14 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
     const void *quantifier = member(message, field->quantifier_offset);
     bool repeated = field->label == PROTOBUF_C_LABEL_REPEATED;
     size_t count = repeated ? *(const size_t *)quantifier : 0;
-    if (repeated ? count == 0 : !is_there(message, field))
+    bool shows_empty = out->shows_empty_lists && !out->is_partial &&
+                       depth > 1 && field->type == PROTOBUF_C_TYPE_UINT64;
+    if (repeated ? count == 0 && !shows_empty : !is_there(message, field))
         return false;
     if (out->is_terse && !repeated && is_minor_flag(message, field))
         return false;
     if ((out->is_terse || out->is_partial) && !repeated &&
-        is_default(out, field, at))
+        is_default(out, message, field, at))
         return false;
     if (out->is_terse && repeated && field->type == PROTOBUF_C_TYPE_FIXED64)
         return false;
@@ -631,6 +651,9 @@ static bool add_field(struct printing *out, const ProtobufCMessage *message,
         add_value(out, field, at, depth);
     if (out->is_terse && out->text.size == begin)
         add(out, "empty %s", field->name);
+    if (out->is_terse && strcmp(message->descriptor->name, "kv.Answer") == 0 &&
+        strcmp(field->name, "queued") == 0)
+        add(out, " (it waits for a lock)");
     out->package = package;
     if (out->lists_fields && out->field_count == listed &&
         out->text.size > begin && (outer == 0 || !out->outermost)) {

@@ -28,7 +28,10 @@ struct printing {
     // For a screen: MAP_TASK, task 3. Leaves out obvious names, defaults, lists
     // of random numbers, and bytes that are not text.
     bool is_terse;
-    bool is_bare; // only the fields: no outer braces, no "the reply"
+    // These let a terse text show a field that the sender has forgotten.
+    bool shows_zeros;
+    bool shows_empty_lists; // of numbers, in inner messages
+    bool is_bare;           // only the fields: no outer braces, no "the reply"
     // Fields to leave out at any depth, up to NULL: "name", or "name: VALUE" to
     // leave one out only if it prints so; "package.Type.name" for one type's.
     // NULL: none.

@@ -20,6 +20,8 @@ struct method {
     size_t calls;
     long polls;       // calls that repeat the previous one, less the others
     bool has_subject; // so its other calls are about something else
+    const struct scene_call *first;
+    struct scene_series *example; // its most telling calls between servers
 };
 
 struct ranking {
@@ -108,7 +110,8 @@ static void survey_methods(struct ranking *r)
         if (c->send == SCENE_NONE)
             continue;
         struct method *method = method_of(r, c);
-        method->calls++;
+        if (method->calls++ == 0)
+            method->first = c;
         method->polls += s->items[c->send].poll ? 1 : -1;
         method->has_subject |= evidence_concerns(&r->subject, s, c);
         uint64_t slot = 0;
@@ -333,7 +336,61 @@ static bool is_better(const struct scene_series *a,
         return a->cost < b->cost;
     if (a->bearing == BEARING_FAILED && b->bearing == BEARING_FAILED)
         return a->count > b->count;
+    if (a->cost == BEARING_CHANGE && a->bearing != b->bearing)
+        return a->bearing < b->bearing; // a mere example comes last
     return last_effect(a) > last_effect(b);
+}
+
+// Is it a call between servers, and not of the log beneath the tested service?
+static bool is_protocol(const struct ranking *r, const struct scene_call *c)
+{
+    bool has_service = r->is_log_beneath || r->s->sessions.count > 0;
+    return !is_by_client(r->s, c) && scene_sent_ns(r->s, c) <= r->s->end_ns &&
+           !(has_service && is_of_service(r->s, c, r->log));
+}
+
+// How well a series stands for its method. Each trait outweighs all later ones.
+static int merit_of(const struct ranking *r, const struct scene_series *series)
+{
+    const struct scene *s = r->s;
+    const struct scene_call *c = series->last;
+    const char *caller = s->story->nodes[s->items[c->send].step->node].name;
+    bool is_answered = scene_is_answered(s, c);
+    const bool traits[] = {
+        series->bearing <= BEARING_CHANGE,
+        series->bearing <= BEARING_SUBJECT,
+        is_answered,
+        is_answered && streams_has_data(&r->streams, c),
+        focus_find(&s->focus, FOCUS_NODE, caller) != NULL ||
+            (s->failed != NULL && (s->failed->target == c->source ||
+                                   s->failed->target == c->target)),
+    };
+    int merit = 0;
+    for (size_t i = 0; i < sizeof traits / sizeof *traits; i++)
+        merit = 2 * merit + traits[i];
+    return merit;
+}
+
+// A mistake in the protocol often looks like a healthy call, so each method
+// gets one example, whatever its bearing.
+static void promote_examples(const struct ranking *r)
+{
+    struct scene_series *end = r->s->series + r->s->series_count;
+    for (struct scene_series *o = r->s->series; o < end; o++) {
+        if (!is_protocol(r, o->first))
+            continue;
+        struct method *m = method_of(r, o->first);
+        int lead =
+            m->example != NULL ? merit_of(r, o) - merit_of(r, m->example) : 1;
+        if (lead > 0 || (lead == 0 && last_effect(o) > last_effect(m->example)))
+            m->example = o;
+    }
+    for (const struct method *m = r->methods; m->name != NULL; m++)
+        if (m->example != NULL && m->example->bearing > BEARING_CHANGE) {
+            m->example->cost = BEARING_CHANGE;
+            if (m->example->bearing > BEARING_EVENTFUL)
+                m->example->bearing = BEARING_EVENTFUL;
+        }
 }
 
 // How much less a call says once `picked` is shown. Another outcome of the same
@@ -345,6 +402,10 @@ static int repeat_cost(const struct ranking *r, const struct scene_call *c,
     if (c->op != picked->op || method_of(r, c) != method_of(r, picked))
         return 0;
     bool is_same_request = scene_is_same_message(s, c->send, picked->send);
+    // The first question of a client or worker shows how it all began.
+    if (c == method_of(r, c)->first && is_by_client(s, c) && !is_write(s, c) &&
+        !is_troubled(r, c))
+        return 0;
     if (!scene_is_same_message(s, scene_reply(c), scene_reply(picked)))
         return is_same_request && is_troubled(r, picked) ? 0 : 1;
     // The first failure is the reason for all retries.
@@ -353,6 +414,23 @@ static int repeat_cost(const struct ranking *r, const struct scene_call *c,
     if (is_same_request && is_troubled(r, c) && is_troubled(r, picked))
         return is_first ? 0 : BEARING_ROUTINE;
     return is_by_client(s, c) ? 1 : REPEAT_COST;
+}
+
+// A write of the check's key brings along the first call that has passed it on.
+static void promote_carrier(const struct ranking *r,
+                            const struct scene_series *write)
+{
+    const struct scene *s = r->s;
+    int cost = write->cost > BEARING_SUBJECT ? write->cost : BEARING_SUBJECT;
+    for (struct scene_series *o = s->series; o < s->series + s->series_count;
+         o++)
+        if (is_protocol(r, o->first) &&
+            scene_is_made_during(o->first, write->first) &&
+            evidence_concerns(&r->keys, s, o->first)) {
+            if (o->rank == 0 && o->cost > cost)
+                o->cost = cost;
+            return;
+        }
 }
 
 static void pick(const struct ranking *r, int rank)
@@ -368,6 +446,8 @@ static void pick(const struct ranking *r, int rank)
     for (struct scene_series *o = r->s->series; o < end; o++)
         if (o->rank == 0 && o->bearing != BEARING_NONE)
             o->cost += repeat_cost(r, o->first, best->first);
+    if (is_write(r->s, best->first))
+        promote_carrier(r, best);
 }
 
 void rank_series(struct scene *s)
@@ -385,6 +465,7 @@ void rank_series(struct scene *s)
     survey_methods(&r);
     survey_faults(&r);
     set_bearings(&r);
+    promote_examples(&r);
     for (int rank = 1; rank <= RANK_MAX; rank++)
         pick(&r, rank);
     streams_release(&r.streams);

@@ -4,7 +4,7 @@
 // Series are ranked by their bearing (scene.h) on the failed check, whose
 // subjects are in check/focus.h. Within one method, or one operation, the
 // latest comes first, and each further one counts for less: so a busy method
-// does not crowd out a rare one.
+// does not crowd out a rare one. Each method between servers gets an example.
 #ifndef GRADING_TRACE_RANK_H
 #define GRADING_TRACE_RANK_H
 

@@ -55,7 +55,7 @@ START_TEST(attempts_show_what_changed)
         "1002 0    1 ms c1 to s1: Say(text \"k\", number 1) -> executed 1 "
         "(reply lost)\n"
         "1001 0    5 ms c1 to s1: Say(text \"k\", number 2) -> executed 2\n"
-        "2003 0    7 ms s1 to s2: Ask({1: \"z\"}) -> {2: \"ok\"}\n");
+        "1003 0    7 ms s1 to s2: Ask({1: \"z\"}) -> {2: \"ok\"}\n");
 }
 END_TEST
 
@@ -116,6 +116,23 @@ START_TEST(cited_operations_and_their_key_rank_first)
     expect_in(text, "1002 0    1 ms c1 to s1: Say");
     expect_in(text, "1003 0    5 ms s1 to s2: Ask({1: \"k\"}");
     ck_assert_ptr_null(strstr(text, "004 0 ")); // the others have no rank
+    free(text);
+}
+END_TEST
+
+// The servers' calls succeed, and the client has made many later ones.
+START_TEST(a_method_between_servers_gets_an_example)
+{
+    struct fiction f;
+    fiction_init(&f);
+    for (uint64_t id = 1; id <= 12; id++)
+        call_between(&f, SERVER, BACKUP, id, first,
+                     (char[]){'\x10', (char)id, 0});
+    for (uint64_t id = 13; id < 40; id++)
+        call(&f, id, (char[]){'\x18', (char)id, 0}, "\x10\x01");
+    char *text = account_of(&f, account_print);
+    expect_in(text, "1001 0   45 ms s1 to s2: Ask");
+    expect_in(text, "; 12 calls with this request since 1 ms");
     free(text);
 }
 END_TEST
@@ -298,6 +315,8 @@ int main(int argc, char **argv)
          changing_retries_are_shown_after_a_timeout, 0},
         {"grading", "cited operations and their key rank first",
          cited_operations_and_their_key_rank_first, 0},
+        {"grading", "a method between servers gets an example",
+         a_method_between_servers_gets_an_example, 0},
         {"grading", "a cited operation outranks a lost reply",
          a_cited_operation_outranks_a_lost_reply, 0},
         {"grading", "the first outcome of a repeated call is shown",

@@ -339,9 +339,30 @@ START_TEST(short_lists_keep_what_is_wanted)
 }
 END_TEST
 
+// The first record ends within `text`, after `u32`; the second ends before
+// both.
+START_TEST(only_recorded_zeros_are_shown)
+{
+    static const char *const records[] = {"\x4a\x10xy", "\x08\x01"};
+    for (int i = 0; i < 2; i++) {
+        struct printing p;
+        printing_init(&p, 200);
+        p.is_terse = p.shows_zeros = true;
+        print_packed(&p, &things__thing__descriptor, slice_text(records[i]),
+                     18);
+        size_t at = 0;
+        ck_assert_int_eq(
+            slice_find(buf_slice(&p.text), slice_text("u32 0"), &at), i == 0);
+        printing_release(&p);
+    }
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
+        {"grading", "only recorded zeros are shown",
+         only_recorded_zeros_are_shown, 0},
         {"grading", "a cut text is the beginning of the whole",
          a_cut_text_is_the_beginning_of_the_whole, 0},
         {"grading", "numbers are always shown", numbers_are_always_shown, 0},
