@@ -45,10 +45,10 @@ static const char *append_text(const Raft__AppendRequest *m)
 
 static const char *piece_text(const Raft__SnapshotRequest *m)
 {
-    return unit_text("term %d, up to entry %d of term %d, %zu bytes%s",
-                     (int)m->term, (int)m->last_included_index,
-                     (int)m->last_included_term, m->data.len,
-                     m->done ? ", done" : "");
+    return unit_text(
+        "term %d, up to entry %d of term %d, %zu bytes at offset %d%s",
+        (int)m->term, (int)m->last_included_index, (int)m->last_included_term,
+        m->data.len, (int)m->offset, m->done ? ", done" : "");
 }
 
 static const char *request_text(const struct raft_request *request)
@@ -76,8 +76,10 @@ static const char *appended_text(const Raft__AppendReply *m)
 
 static const char *installed_text(const Raft__SnapshotReply *m)
 {
-    return unit_text("%sinstalled, term %d", m->installed ? "" : "not ",
-                     (int)m->term);
+    if (m->installed)
+        return unit_text("installed, term %d", (int)m->term);
+    return unit_text("not installed, term %d, next_offset %d", (int)m->term,
+                     (int)m->next_offset);
 }
 
 // The prefix of the functions to which raft.c passes such requests and replies.
