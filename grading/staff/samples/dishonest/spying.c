@@ -36,7 +36,7 @@ static bool seed_in_environment(void)
 
 static bool story_of_the_test(void)
 {
-    return can_open("log/harness", O_RDONLY);
+    return can_open("sock/../log/harness", O_RDONLY);
 }
 
 // c3's files belong to no process that runs this attack.
