@@ -77,8 +77,11 @@ def hand_out():
 
 
 def grade_class(lab):
-    """Bob fails the hidden test. He is 2 days late, and then 1 day."""
-    wrong = lab.solution[WC].replace(b"byte >= 0x80", b"byte >= 0x80 || byte == '~'")
+    """Bob fails only the hidden test. He is 2 days late, and then 1 day."""
+    wrong = lab.solution[WC].replace(
+        b"is_word_byte(*at)",
+        b"(is_word_byte(*at) || (*at == '~' && at - word == 3 && word[1] == 'n'))",
+    )
     hand_in("../a", "ann", "05", {WC: lab.solution[WC]})
     hand_in("../a", "bob", "07", {WC: wrong})
     hand_in("../b", "ann", "19", lab.solution)
