@@ -302,7 +302,7 @@ static void add_threads(struct screen *s, const struct block *b)
     char *rest = all;
     for (int i = 0; i < LIST_LINES && rest != NULL; i++) {
         bool is_first = i == 1 && !block_has_file(b, ".", "lead");
-        add_text(s, is_first ? AFTER_CALLS : SCREEN_WHOLE, NULL,
+        add_text(s, is_first ? SCREEN_CAUSE : SCREEN_WHOLE, NULL,
                  xstrdup(strsep(&rest, "\n")));
     }
     free(all);
