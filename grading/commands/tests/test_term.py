@@ -143,7 +143,7 @@ def correct():
         for _, result in sorted(results.load_brief("grades/lab1-a", "1").items())
     ] == [[], ["search"]]
     assert "points changed" not in grade("1-a", "../a")
-    assert runs() == before[0] + 2, "only the corrected test has run again"
+    assert runs() == before[0] + 2 + 3, "only the corrected test, and published seeds"
     grade("term", "export", "canvas")
     assert rows("term.csv")[1:] == [
         ["Ann A", "1", "40", "40", "100", "1", ""],
