@@ -20,7 +20,7 @@ enum {
     GAP = 2,
     OUTPUT_MAX = 64 << 10, // bytes that are shown of what a test printed
     // On a quiet terminal:
-    BLOCK_ROWS = 18, // 20 with the title and the line of progress
+    BLOCK_ROWS = 17, // 20 with the title, the count of tests and make's error
     LISTED_MAX = 12, // a run of so few tests names those that pass
 };
 
