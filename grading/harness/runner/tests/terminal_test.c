@@ -126,9 +126,10 @@ START_TEST(a_failure_is_reported_while_gdb_runs)
 {
     struct terminal t;
     char folder[256];
-    run_in_gdb(&t, "s1", "echo_say", folder);
-    terminal_type(&t, "set var request->text[0] = 0\ncontinue\n");
-    terminal_await(&t, "the test has failed: the text from the Say of c1");
+    // Skips the handler, whose variables an optimized build may not have.
+    run_in_gdb(&t, "s1", "*echo_say", folder);
+    terminal_type(&t, "with confirm off -- return\ncontinue\n");
+    terminal_await(&t, "the test has failed: the outcome of the Say of c1");
     terminal_type(&t, "\003");
     terminal_await(&t, "(gdb) ");
     quit(&t);
