@@ -45,9 +45,8 @@ def repeats(table: Table) -> str:
     return (
         f"A repeated failure counts if {table.numbers['REPEATS_FAILING']} of "
         f"{table.numbers['REPEATS']} further runs with the same seed fail too.\n"
-        "The grader skips these repeats if the test fails both with real processes "
-        "and in the simulation, each time for one of these "
-        f"reasons: {', or '.join(by_twin)}.\n"
+        "It counts at once if the simulated test fails too, and both findings are "
+        f"among these: {', or '.join(by_twin)}.\n"
     )
 
 
