@@ -1,1 +1,1 @@
-"""Writes the pages for students and instructors. Start with report.py."""
+"""Writes the pages for students and instructors. Start with commands/report.py."""
