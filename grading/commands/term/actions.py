@@ -116,19 +116,27 @@ def copy_settings(old: str, top: Path) -> None:
     files = {path.relative_to(source): path.read_bytes() for path in paths}
     old_page = source / own_page.FILE
     page = old_page.read_bytes() if old_page.exists() else own_page.template()
-    make_private(top)
-    write_whole(str(top / own_page.FILE), page)
-    for path, data in files.items():
-        write_whole(str(top / path), data)
+    create(top, {Path(own_page.FILE): page, **files})
     print(
         f"change the name and the dates in {top / FILE}, update {own_page.FILE}, "
         f"then run in that directory: {COMMAND} term check"
     )
 
 
-def make_private(top: Path) -> None:
+def create(top: Path, files: dict[Path, bytes]) -> None:
+    """Leaves no file after a failure, so that the command can be repeated."""
     top.mkdir(parents=True, exist_ok=True)
     top.chmod(0o700)  # it will have solutions and grades
+    try:
+        for path, data in files.items():
+            write_whole(str(top / path), data)
+    except BaseException:
+        for path in files:
+            with contextlib.suppress(OSError):  # a directory goes with its last file
+                (top / path).unlink(missing_ok=True)
+                for directory in path.parents[:-1]:
+                    (top / directory).rmdir()
+        raise
 
 
 def new(directory: str, old: str | None) -> int:
@@ -140,7 +148,6 @@ def new(directory: str, old: str | None) -> int:
     if old:
         copy_settings(old, top)
         return 0
-    make_private(top)
     text = Path(__file__).with_name("template.toml").read_text("utf-8")
     placeholders = {
         "COMMAND": COMMAND,
@@ -150,8 +157,7 @@ def new(directory: str, old: str | None) -> int:
     }
     for name, value in placeholders.items():
         text = text.replace(f"@{name}@", value)
-    write_whole(str(top / FILE), text.encode())
-    write_whole(str(top / own_page.FILE), own_page.template())
+    create(top, {Path(FILE): text.encode(), Path(own_page.FILE): own_page.template()})
     print(
         f"edit {top / FILE} and {own_page.FILE}, then run there: {COMMAND} term check"
     )

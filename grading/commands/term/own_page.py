@@ -1,6 +1,7 @@
 """Writes and reads TERM/home.md, the instructor's part of the site's home page."""
 import itertools
 import re
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple, NoReturn
 
@@ -38,6 +39,7 @@ The site adds the dates and deadlines from course.toml. -->
 
 <!-- Your policy. The manual has three to choose from, in teach/language-models.md. -->
 """
+HAS_TEXT = re.compile(r"[^-|:\s]")  # unlike the line below a table's header
 CODE = r"(?ms:^```.*?^```)|`[^`\n]+`"
 COMMENT = re.compile(rf"{CODE}|(?P<comment>(?s:<!--.*?(?:-->|(?=<!--)|\Z)))")
 
@@ -140,8 +142,41 @@ def begins_schedule(line: Line) -> bool:
     return not line.is_code and bool(re.match(r"(?i)[|\s]*week\s*\|", line.text))
 
 
-def continues_table(line: Line) -> bool:
-    return "|" in line.text or not line.text.strip()
+def table_headers(lines: list[Line]) -> set[Line]:
+    return {
+        line
+        for line, below in itertools.pairwise(lines)
+        if "|" in line.text and "-" in below.text and not HAS_TEXT.search(below.text)
+    }
+
+
+def schedule_in(lines: list[Line]) -> Iterator[Line]:
+    """Yields the lines up to the next text or table. Blank lines may divide rows."""
+    headers = table_headers(lines)
+    after_blank = False
+    for line in lines:
+        is_blank = not line.text.strip()
+        is_text = not is_blank and "|" not in line.text
+        if is_text or (after_blank and line in headers):
+            return
+        after_blank = is_blank
+        yield line
+
+
+def refuse_stray_rows(lines: list[Line]) -> None:
+    """Markdown would show them as running text."""
+    headers = table_headers(lines)
+    in_table = False
+    for line in lines:
+        if line in headers:
+            in_table = True
+        elif not line.text.strip():
+            in_table = False
+        elif line.text.startswith("|") and not in_table and not line.is_code:
+            line.refuse(
+                "this row is outside of a table: remove any text between the rows, "
+                f"or restore the table's header, such as {HEADER}"
+            )
 
 
 def read(term: Term) -> Page | None:
@@ -152,15 +187,18 @@ def read(term: Term) -> Page | None:
     lines = without_empty_sections(lines_of(path))
     header = next(filter(begins_schedule, lines), None)
     if header is None:
+        refuse_stray_rows(lines)
         return Page([*lines, Line(str(path), "\n## Schedule", False)], [], [])
     if cells_of(header.text.lower()) != cells_of(HEADER):
         header.refuse(f"the schedule's columns must be {HEADER}")
     start = lines.index(header)
     rest = lines[start + 1 :]
-    table = list(itertools.takewhile(continues_table, rest))
-    rows = [row_of(line) for line in table if re.search(r"[^-|:\s]", line.text)]
+    table = list(schedule_in(rest))
+    rows = [row_of(line) for line in table if HAS_TEXT.search(line.text)]
+    page = Page(lines[:start], rows, rest[len(table) :])
+    refuse_stray_rows(page.above + page.below)
     warn_of_late_topics(term, rows)
-    return Page(lines[:start], rows, rest[len(table) :])
+    return page
 
 
 def warn_of_late_topics(term: Term, rows: list[Row]) -> None:

@@ -8,6 +8,7 @@ import pickle
 import re
 import shutil
 import tarfile
+import tempfile
 import zlib
 from pathlib import Path
 
@@ -16,7 +17,7 @@ from grading.commands.term.editions import Edition
 from grading.commands.usage import COMMAND
 from grading.gradebook.settings.term_settings import Term
 from grading.grader.intake.lab_releases import word_in
-from grading.support import suites, terminal
+from grading.support import disk_space, suites, terminal
 from grading.support.errors import Fatal
 from grading.support.text import clean
 from handout import leaks, tree
@@ -122,6 +123,7 @@ def build(term: Term, published: list[Edition]) -> Path:
     try:
         is_written = website.publish(files, course.name, secrets, term.top / "site")
     except tree.Unusable as error:
+        disk_space.expect(tempfile.gettempdir())
         raise Fatal(str(error)) from None
     if not is_written:
         raise Fatal("the site has the faults that are listed above")

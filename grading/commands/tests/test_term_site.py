@@ -7,13 +7,14 @@ from unittest import mock
 
 import pytest
 
-from grading.commands.term import editions, publish, website
+from grading.commands.term import actions, editions, publish, website
 from grading.gradebook.exports import github
 from grading.gradebook.settings import term_settings
 from grading.gradebook.tests.stored_term import StoredTerm
 from grading.grader.tests.builders import a_handout, write
-from grading.support import workbench
-from handout import leaks
+from grading.support import disk_space, workbench
+from grading.support.storage import write_whole
+from handout import leaks, tree
 
 ARCHIVE, PAGE = "handouts/lab1.tar.gz", "lab1-mapreduce/assignment.md"
 
@@ -86,6 +87,14 @@ def test_a_full_disk_leaves_the_old_site(term, monkeypatch):
     assert sorted(term.top.rglob("*")) == before
 
 
+def test_a_full_disk_is_named_when_mkdocs_fails(term, monkeypatch):
+    render = mock.Mock(side_effect=tree.Unusable("Traceback"))
+    monkeypatch.setattr(website.website, "render", render)
+    assert "Traceback" in term.run("term", "site", refused=True)
+    monkeypatch.setattr(disk_space, "is_over_quota", lambda _: True)
+    assert "the disk is full" in term.run("term", "site", refused=True)
+
+
 def test_a_link_is_not_replaced_by_the_site(term):
     hand_out(term)
     write(term.place / "www", "mine.html", "")
@@ -102,6 +111,7 @@ def test_a_backslash_in_a_name_escapes_nothing():
 # --- the instructor's page ---------------------------------------------------
 
 TABLE = "| week | topic | reading |\n|--:|---|---|\n"
+ROOMS = "| TA | room |\n|---|---|\n| Ann | 1 |\n"
 RAFT = "handout/background/raft.md"
 
 
@@ -129,6 +139,21 @@ def test_a_new_page_publishes_the_plan_and_no_placeholder(term):
 def test_the_next_term_gets_the_page(term):
     term.write("home.md", "Ours")
     assert new_page(term, "--from", str(term.top)) == "Ours"
+
+
+@pytest.mark.parametrize("is_copy", [False, True])
+def test_a_term_can_be_created_again_after_a_full_disk(term, is_copy):
+    def write_until_full(path, data):
+        if path.endswith("course.toml" if is_copy else "home.md"):  # the last file
+            raise OSError(errno.ENOSPC, "full")
+        write_whole(path, data)
+
+    write(term.top / "tests/1", "own_test.c", "")
+    options = ["--from", str(term.top)] if is_copy else []
+    with mock.patch.object(actions, "write_whole", write_until_full):
+        with pytest.raises(OSError, match="full"):
+            new_page(term, *options)
+    assert "Paxos" in new_page(term, *options)
 
 
 def test_a_term_without_a_page_gets_none_but_the_next_one_does(term):
@@ -164,6 +189,9 @@ def test_a_page_from_windows_is_read(term, encoding):
         ("```\n# a\n# b\n```", "```\n# a\n# b\n```"),
         ("a\n<!-- b\nc -->\nd <!-- e -->f", "a\nd f"),
         (TABLE + "<!-- | 1 | a | -->\n\n2 | b \\| c", "<span>b | c</span>"),
+        (TABLE + "| 1 | a |\n\n" + ROOMS, "\n\n" + ROOMS),
+        (ROOMS + "\n" + TABLE, ROOMS),
+        ("```\n| a\n```", "```\n| a\n```"),
     ],
 )
 def test_the_page_is_published_with_the_due_dates(term, text, shown):
@@ -190,6 +218,8 @@ def test_the_page_is_published_with_the_due_dates(term, text, shown):
         ("| week | topic | slides | reading |", "columns"),
         (TABLE + "| 54 | a | |", "from 1 to 53"),
         (TABLE + "| 1 | a | b | c |", "three cells"),
+        (TABLE + "| 1 | a |\nSpring break\n| 2 | b |", "outside of a table"),
+        (ROOMS + "\n|--:|---|---|", "outside of a table"),
         (TABLE + "| 1 | a | [b](c) |", "not a page for students"),
     ],
 )
