@@ -1,6 +1,7 @@
 // command.c - see command.h.
 #include "grading/linear/tests/command.h"
 
+#include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,8 +21,7 @@ enum {
     ARGUMENTS_MAX = 16,
 };
 
-static const char template[] = "/tmp/linear-XXXXXX";
-char path[sizeof template];
+char path[PATH_MAX];
 
 void write_file(const char *text)
 {
@@ -33,7 +33,7 @@ void write_file(const char *text)
 
 void setup(const char *text)
 {
-    memcpy(path, template, sizeof template);
+    snprintf(path, sizeof path, "%s/linear-XXXXXX", getenv("TMPDIR"));
     int fd = mkstemp(path);
     ck_assert_int_ge(fd, 0);
     close(fd);

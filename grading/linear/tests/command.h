@@ -8,7 +8,7 @@ enum {
 
 extern char path[]; // the file's path
 
-// Creates the file; the test unlinks it.
+// Creates the file in TMPDIR, which the harness removes after the test.
 void setup(const char *text);
 void write_file(const char *text);
 

@@ -135,10 +135,10 @@ END_TEST
 
 START_TEST(packed_files_are_read)
 {
-    char command[128];
+    char command[SAID_MAX];
     setup(BAD);
-    snprintf(command, sizeof command, "gzip <%s >%s.gz && mv %s.gz %s", path,
-             path, path, path);
+    snprintf(command, sizeof command, "gzip '%s' && mv '%s.gz' '%s'", path,
+             path, path);
     ck_assert_int_eq(system(command), 0);
     expect("check FILE", 1, "NOT linearizable (2 operations");
     expect("check FILE", 1, "certain from line 1 on");

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/random.h"
@@ -138,7 +137,6 @@ START_TEST(values_are_equal_whatever_their_spelling)
         }
     }
     free(model);
-    unlink(path);
 }
 END_TEST
 
@@ -151,7 +149,6 @@ START_TEST(quotes_are_kept_only_where_they_matter)
     expect_of(DOES("read", "\"7\""), "check --init 7 FILE", 0, "linearizable");
     expect_of(DOES("write", "1") DOES("append", "2") DOES("read", "\"12\""),
               "check FILE", 0, "linearizable");
-    unlink(path);
 }
 END_TEST
 
@@ -169,7 +166,6 @@ START_TEST(a_list_is_its_items)
                                 {"txn", "[['r',1,_]]", "[['r',1,[B]]]"}}},
         JSON, large, large);
     expect("check FILE", 0, ": strictly serializable");
-    unlink(path);
 }
 END_TEST
 
@@ -206,7 +202,6 @@ START_TEST(a_return_must_agree_with_its_call)
         expect_of(wrong[i], "check FILE", 2, ":2: ");
         expect("check FILE", 2, " returns ");
     }
-    unlink(path);
 }
 END_TEST
 
@@ -260,7 +255,6 @@ START_TEST(an_error_is_not_a_contradiction)
         expect_unsuccessful(wrong[i][0], wrong[i][1], 2, ":2: it returns");
     for (size_t i = 0; i < sizeof right / sizeof right[0]; i++)
         expect_unsuccessful(right[i][0], right[i][1], 3, "has succeeded");
-    unlink(path);
 }
 END_TEST
 

@@ -164,7 +164,6 @@ START_TEST(watch_says_what_check_says)
     ck_assert_uint_gt(forgetful, wanted / 5);
     ck_assert_uint_gt(statuses[JUDGED_WRONG], wanted / 10);
     free(counter);
-    unlink(path);
 }
 END_TEST
 
@@ -225,7 +224,6 @@ START_TEST(long_histories_need_little_memory)
     ck_assert_ptr_null(linear_gen(&gen, out));
     fclose(out);
     expect(BOUNDED "FILE", 0, ": linearizable (4000 operations, 2 keys)");
-    unlink(path);
 }
 END_TEST
 
@@ -240,7 +238,6 @@ START_TEST(a_doubt_lasts_to_the_end)
     expect(BOUNDED "FILE", 3, "a call returned after leaving the window");
     expect_of("1 :invoke :write 1\nx\n1 :ok :write 1\n",
               WATCH "--lenient yes FILE", 3, "skipped: 1 line");
-    unlink(path);
 }
 END_TEST
 
@@ -290,7 +287,6 @@ static void expect_live(bool piped, struct writer w, int status,
            says);
     kill(child, SIGKILL);
     waitpid(child, NULL, 0);
-    unlink(path);
 }
 
 START_TEST(a_growing_file_is_followed)
@@ -321,7 +317,6 @@ static void expect_change(bool renewed, const char *text, const char *says)
                   "the file was %s, but that is not reported", says);
     source_release(&s);
     buf_release(&bytes);
-    unlink(path);
 }
 
 START_TEST(a_file_may_only_grow)
@@ -358,7 +353,6 @@ START_TEST(transactions_may_be_empty)
     setup(MANY("[1 :invoke :txn []][1 :ok :txn []]\n") //
           "[1 :invoke :txn [[:w 1 1]]][1 :ok :txn [[:w 1 1]]]\n");
     expect(WATCH "--window 1 FILE", 0, "(13 transactions");
-    unlink(path);
 }
 END_TEST
 

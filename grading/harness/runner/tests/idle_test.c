@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "grading/harness/check/row.h"
+#include "grading/harness/check/shell.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/runner/idle.h"
 
@@ -44,18 +45,16 @@ END_TEST
 
 START_TEST(quotas_of_enclosing_groups_count)
 {
-    char place[] = "/tmp/idle-XXXXXX";
-    ck_assert(mkdtemp(place) != NULL && chdir(place) == 0);
+    shell_folder();
     const char *make =
         "mkdir -p a cpu/b && echo 1 2 >a/cpu.max && "
         "echo 1 >cpu/b/cpu.cfs_quota_us && echo 0::/a/job >v2 && "
         "printf '3:pids:/\\n2:cpu,cpuacct:/b/job\\n' >v1 && "
         "printf '2:cpuset:/b\\n1:cpu:/a\\n0::/b\\n' >free";
     ck_assert_int_eq(system(make), 0);
-    bool found[] = {idle_has_quota("v2", "."), idle_has_quota("v1", "."),
-                    idle_has_quota("free", ".")};
-    ck_assert_int_eq(system("rm -r a cpu v1 v2 free") | rmdir(place), 0);
-    ck_assert(found[0] && found[1] && !found[2]);
+    ck_assert(idle_has_quota("v2", "."));
+    ck_assert(idle_has_quota("v1", "."));
+    ck_assert(!idle_has_quota("free", "."));
 }
 END_TEST
 
