@@ -31,7 +31,7 @@ def test_pytest_leaves_no_temporary_file(tmp_path, scratch, fixture, statement, 
     test = tmp_path / "test_it.py"
     test.write_text(TEST.format(fixture=fixture, statement=statement))
     done = subprocess.run(
-        [sys.executable, "-Bm", "pytest", test],
+        [sys.executable, "-Bm", "pytest", "--rootdir", tmp_path, test],
         env=os.environ | {"TMPDIR": scratch, "PYTEST_ADDOPTS": ""},
     )
     assert done.returncode == status
