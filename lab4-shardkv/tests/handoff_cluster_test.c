@@ -65,7 +65,7 @@ static struct calls await_calls(struct cluster *c, int count)
         .caller = &servers[0], .at_a = &servers[0], .at_b = &servers[REPLICAS]};
     has_new_call(c, &calls);
     for (int quiet = 0; count > 0 && quiet < WHILE; quiet++) {
-        never(c, false, 1);
+        wait_ticks(c, 1);
         if (has_new_call(c, &calls)) {
             count--;
             quiet = 0;
@@ -78,7 +78,7 @@ static struct calls await_calls(struct cluster *c, int count)
 // partition's fault number.
 static unsigned prepare_move(struct cluster *c, unsigned shard)
 {
-    never(c, false, 2 * FLIGHT); // the previous move's calls end
+    wait_ticks(c, 2 * FLIGHT); // the previous move's calls end
     cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
     unsigned partition = cluster_last_fault(c);
     move(c, shard, 'b');
@@ -118,7 +118,7 @@ static struct straggler strand(struct cluster *c, const struct server *server,
     s.from_peers = cluster_last_fault(c);
     cluster_cut(c, "k1 k2", s.server->name, CUT_REFUSE);
     if (end == ANSWERED)
-        never(c, false, 2 * FLIGHT);
+        wait_ticks(c, 2 * FLIGHT);
     cluster_partition(c, s.server->name, s.server->others, CUT_REFUSE);
     s.from_others = cluster_last_fault(c);
     return s;
@@ -215,7 +215,7 @@ static void a_shard_survives_the_crash_of_its_first_receiver(struct cluster *c)
     const struct server *alone = move_until(c, shard, 1).at_b;
     cluster_partition(c, alone->name, alone->peers, CUT_SILENT);
     cluster_partition(c, alone->peers, GROUP_A, CUT_REFUSE);
-    never(c, false, LONG);
+    wait_ticks(c, LONG);
     cluster_kill(c, alone->name);
     expect_values(c, shard, 'x', 1);
 }
@@ -289,9 +289,9 @@ static void a_repeated_step_of_a_move_changes_nothing(struct cluster *c)
         write_values(c, shard, (char)('0' + i), 1);
         cluster_undo(c, s.from_others);
         if (i == 1)
-            never(c, false, 2 * WHILE);
+            wait_ticks(c, 2 * WHILE);
         cluster_heal(c);
-        never(c, false, WHILE);
+        wait_ticks(c, WHILE);
         expect_values(c, shard, (char)('0' + i), 1);
     }
     repeat_during_a_move(c, shard);
@@ -312,9 +312,9 @@ static void meet_in_an_old_move(struct cluster *c, unsigned shard)
     cluster_undo(c, partition);
     cluster_undo(c, s.from_others);
     cluster_undo(c, called.from_others);
-    never(c, false, WHILE / 4);
+    wait_ticks(c, WHILE / 4);
     cluster_undo(c, called.from_peers);
-    never(c, false, WHILE);
+    wait_ticks(c, WHILE);
     expect_values(c, shard, 'm', 1);
 }
 
@@ -331,7 +331,7 @@ static void requests_of_an_old_move_change_nothing(struct cluster *c)
         cluster_partition(c, s.server->peers, s.server->others, CUT_REFUSE);
         cluster_undo(c, partition);
         cluster_undo(c, s.from_others);
-        never(c, false, LONG);
+        wait_ticks(c, LONG);
         expect_values(c, shard, (char)('0' + step), 1);
     }
     meet_in_an_old_move(c, shard);
@@ -351,7 +351,7 @@ static void fall_behind_by_a_move(struct cluster *c, unsigned shard)
     move(c, shard, 'b');
     await_transit(c, "a2", "b2", shard);
     cluster_undo(c, behind);
-    never(c, false, WHILE);
+    wait_ticks(c, WHILE);
     expect_values(c, shard, 'n', 1);
 }
 
@@ -370,7 +370,7 @@ static void replies_of_an_old_move_change_nothing(struct cluster *c)
             move_until(c, shard, step);
         cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
         cluster_undo(c, s.from_peers);
-        never(c, false, WHILE);
+        wait_ticks(c, WHILE);
         expect_values(c, shard, (char)('0' + step), LARGE);
     }
     fall_behind_by_a_move(c, shard);

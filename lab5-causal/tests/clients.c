@@ -259,7 +259,7 @@ int run_do(struct run *r, bool put, int client, int server, int key)
         if (r->ops[i].outcome == UNKNOWN)
             cluster_fail_waiting(r->c, "not available: s%d does not answer c%d",
                                  server, client);
-        never(r->c, false, AGAIN);
+        wait_ticks(r->c, AGAIN);
     }
     cluster_fail_waiting(r->c, "s%d never catches up with c%d", server, client);
 }
@@ -278,7 +278,7 @@ void run_await(struct run *r, int client, int server, int put)
     for (int waited = 0; waited < SOON; waited += AGAIN) {
         if (run_sees(r, client, server, put))
             return;
-        never(r->c, false, AGAIN);
+        wait_ticks(r->c, AGAIN);
     }
     cluster_fail_waiting(r->c,
                          "v%d, written at s%d, has not reached s%d in %d ticks",
@@ -317,7 +317,7 @@ void run_settle(struct run *r)
     for (int key = 0; key < KEYS; key++)
         while (used[key] && !has_converged(r, key, waited >= SOON)) {
             waited += 4 * AGAIN;
-            never(r->c, false, 4 * AGAIN);
+            wait_ticks(r->c, 4 * AGAIN);
         }
 }
 

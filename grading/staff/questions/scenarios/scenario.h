@@ -25,11 +25,6 @@
                             sizeof(tests) / sizeof(tests)[0]);                 \
     }
 
-static inline void wait_ticks(struct cluster *c, int ticks)
-{
-    never(c, false, ticks);
-}
-
 // These three rules last until cluster_clear. A NULL method means all methods.
 static inline void lose_requests(struct cluster *c, const char *at,
                                  const char *method)
