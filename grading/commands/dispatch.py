@@ -12,7 +12,7 @@ from grading.commands import (
     report,
     withdraw,
 )
-from grading.gradebook.ledger.class_scores import Given
+from grading.gradebook.ledger.term_ledger import CommandInputs
 from grading.gradebook.records import grading_dir
 from grading.grader import results_v1
 from grading.grader.intake.lab_releases import Lab, Releases
@@ -47,7 +47,7 @@ def run_export(out: str, args: argparse.Namespace, lab: Lab | None) -> next_step
     """Runs `grade export`. `lab` is the lab as the term handed it out, or None outside
     a term."""
     prepare_directory(out, args)
-    given = Given(args.roster, out, args.action)
+    given = CommandInputs(args.roster, out, args.action)
     return export.export(out, args.lab, args.what, args.column, lab, given, args.reveal)
 
 
@@ -67,7 +67,7 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
     if args.action == "replay":
         out = args.out or replay.default_folder(args.student, args.test)
         solutions.private.append(out)
-        with grading_dir.lock(out):
+        with grading_dir.lock_for_grading(out):
             results_v1.convert(out)
             return replay.replay(
                 out,
@@ -77,7 +77,7 @@ def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
                 scheduler.PROCESSORS,
                 term_lab,
             )
-    out = args.out or grading_dir.default(
+    out = args.out or grading_dir.default_for(
         Lab(args.lab).number, move=not is_dry_run(args)
     )
     if args.action == "export":
@@ -104,11 +104,11 @@ def run_in(out: str, args: argparse.Namespace, releases: Releases | None) -> int
         return grade_class.preview(args, out, releases)
     if args.action == "grade" and args.batch:
         out = merge.directory(out, *merge.parse(args.batch), args.key)
-    given = Given(args.roster, out, args.action)
+    given = CommandInputs(args.roster, out, args.action)
     if args.action == "report":
         report.show_changed(report.again(out, args.lab, given, args.reveal))
         return 0
-    with grading_dir.lock(out):
+    with grading_dir.lock_for_grading(out):
         if args.action == "merge":
             report.show(merge.merge(out, args.lab, args.batches, args.roster))
             return merge.status(out, args.lab)

@@ -1,9 +1,9 @@
 """`grade explain`: prints one student's attempts, decisions and arithmetic."""
 import glob
 
-from grading.gradebook.ledger import decisions
+from grading.gradebook.ledger import decision_reader
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.reports import changes, derivation
 from grading.grader import results_v1
@@ -18,14 +18,14 @@ def print_grade(book: Book, uid: str) -> None:
         return
     current = changes.shown(book, grade)
     last_reported = changes.last_shown(book).grades
-    previous = last_reported.get(book.people.local.get(uid, uid), current)
+    previous = last_reported.get(book.people.journal_names.get(uid, uid), current)
     lines = [derivation.decision(decision) for decision in grade.decisions]
     lines += derivation.lines(book, grade, [grade])
     if grade.score:
         lines += [f"not exported: {doubt.text}" for doubt in grade.doubts]
     if change := changes.change_of_points(previous, current):
         lines.append(f"changed since the last report: {change}")
-    lines += [f"ignored: {error}" for error in book.wrong]
+    lines += [f"ignored: {error}" for error in book.errors]
     terminal.say(f"{current.name}, lab {book.name}: {current}")
     terminal.say(*(f"  {line}" for line in lines))
 
@@ -36,18 +36,22 @@ def explain(out: str | None, student: str) -> int:
     if out:
         directories = [out]
     else:
-        directories = sorted(glob.glob(f"{glob.escape(grading_dir.DEFAULT)}/lab*"))
+        directories = sorted(
+            glob.glob(f"{glob.escape(grading_dir.DEFAULT_PARENT)}/lab*")
+        )
     for directory in directories:
         results_v1.convert(directory)
     books = [
         Ledger(directory).book(directory, lab)
         for directory in directories
-        for lab in attempts.labs(directory)
+        for lab in attempts.graded_labs(directory)
     ]
-    decisions.uids_of(books, "explain", student)  # raises if no lab knows the name
+    decision_reader.uids_of(
+        books, "explain", student
+    )  # raises if no lab knows the name
     for book in books:
         try:
-            uids = decisions.uids_of([book], "explain", student)
+            uids = decision_reader.uids_of([book], "explain", student)
         except Fatal:  # the name does not resolve in this lab, but in another
             continue
         for uid in uids:

@@ -15,7 +15,7 @@ from grading.gradebook.exports.gradescope import gradescope
 from grading.gradebook.exports.import_formats import SYSTEMS
 from grading.gradebook.exports.junit import junit
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.records import grading_dir
 from grading.gradebook.reports import changes, class_remarks, doubts
 from grading.grader.intake.lab_releases import Lab
@@ -60,9 +60,9 @@ def check(book: Book, kind: str, column: str = "") -> None:
         raise Fatal(f"export {kind}: unknown format; choose from {', '.join(KINDS)}")
     if column and kind not in SYSTEMS:
         raise Fatal(f"--column applies only to {', '.join(SYSTEMS)}")
-    if not book.checked().scored and book.lab != TOTAL:
+    if not book.require_valid().scored and book.lab != TOTAL:
         raise Fatal(
-            f"lab {book.lab} was not graded into {book.out}: no student's work "
+            f"lab {book.lab} was not graded into {book.directory}: no student's work "
             "has results there; grade it, or resume an interrupted grading"
         )
     if kind in SYSTEMS:
@@ -81,12 +81,12 @@ def print_paths(paths: list[str]) -> None:
 def without_upload_time(book: Book) -> list[str]:
     """Returns the students who are exported without a late penalty, only
     because their upload time is unknown."""
-    if not book.rules.charge:
+    if not book.rules.penalizes_lateness:
         return []
     return [
         result.shown
         for result, score in book.scored
-        if book.rated(result).days is None
+        if book.counted_attempt(result).days_late is None
         and not doubts.of_submission(book, result, score)
     ]
 
@@ -107,10 +107,10 @@ def remarks(book: Book, kind: str) -> list[str]:
     lines = []
     if kind in LMS_FORMATS:
         with_attempt = [
-            uid for uid, cell in book.entered.items() if is_ungraded_attempt(cell)
+            uid for uid, cell in book.lms_conflicts.items() if is_ungraded_attempt(cell)
         ]
         facts = class_remarks.facts_about_students(book, with_attempt)
-        lines += changes.not_yet_printed(book.out, "students", facts)
+        lines += changes.not_yet_printed(book.directory, "students", facts)
         lines += class_remarks.roster_warnings(book)
     if kind not in SYSTEMS:  # course_systems.py lists these students itself
         lines += withheld_lines(book)
@@ -125,13 +125,13 @@ def write(
     """Writes an export of this kind, prints the outcome, and returns the files'
     paths."""
     if kind == "similar":
-        paths = similar(book.out, book, given)
+        paths = similar(book.directory, book, given)
         print_paths(paths)
         return paths
     if kind in LMS_FORMATS:
-        paths = export_to_lms(kind, book.out, book, column)
+        paths = export_to_lms(kind, book.directory, book, column)
     else:
-        paths = KINDS[kind](book.out, book)
+        paths = KINDS[kind](book.directory, book)
     print_outcome(book, kind, column, paths)
     return paths
 
@@ -150,7 +150,7 @@ def export(
     kind: str,
     column: str = "",
     given: Lab | None = None,
-    listed: Given = Given(),
+    listed: CommandInputs = CommandInputs(),
     reveal: str | None = None,
 ) -> next_step.Export:
     """Runs `grade export`.
@@ -158,7 +158,7 @@ def export(
     `column` is the roster's column for the points. `given` is the lab as the term
     handed it out, and `listed` has the roster from the command line.
     """
-    with grading_dir.writing(out):
+    with grading_dir.lock_for_writing(out):
         ledger = Ledger(out, listed)
         book = ledger.book(out, lab)
         check(book, kind, column)

@@ -12,12 +12,12 @@ from pathlib import Path
 from grading.commands import merge, progress, receipt, regrade, report
 from grading.commands.receipt import label_of
 from grading.formats import submission_names
-from grading.gradebook.ledger import decisions
+from grading.gradebook.ledger import decision_reader
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Given, Ledger
-from grading.gradebook.lists import class_list
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
+from grading.gradebook.lists import roster_file
 from grading.gradebook.records import grading_dir
-from grading.gradebook.records.attempts import identity_of, ungraded
+from grading.gradebook.records.attempts import identity_of, placeholder_result
 from grading.grader import recording
 from grading.grader.intake import dry_run as table
 from grading.grader.intake import intake
@@ -54,7 +54,7 @@ def select_submissions(
     labels = {
         rated.attempt.label
         for student in students
-        for grade in decisions.grades_of(deadlines, f"--{option}", student)
+        for grade in decision_reader.grades_of(deadlines, f"--{option}", student)
         for rated in grade.attempts
     }
     return [
@@ -91,7 +91,7 @@ def undecided_attempts(book: Book) -> set[str]:
         rated.attempt.label
         for grade in book.grades.values()
         for rated in grade.attempts
-        if rated.barred or book.rules.attempt == "best"
+        if rated.why_barred or book.rules.attempt == "best"
     }
 
 
@@ -107,9 +107,9 @@ def adjusted_attempts(book: Book) -> set[str]:
 
 def known_ids(out: str, roster: str | None) -> list[str]:
     """Returns the ids of all students in the stored rosters and in the new one."""
-    people = list(Ledger(out).enrollment.register.people.values())
+    people = list(Ledger(out).enrollment.registry.people.values())
     if roster:
-        _, students = class_list.content_of(roster, Path(roster).read_bytes())
+        _, students = roster_file.parse_cached(roster, Path(roster).read_bytes())
         people += students
     return [key for person in people for key in person.keys]
 
@@ -117,15 +117,15 @@ def known_ids(out: str, roster: str | None) -> list[str]:
 def refuse_worksheet_of_another_deadline(ledger: Ledger) -> None:
     """Raises Fatal if a deadline's first Moodle worksheet is another deadline's. The
     ledger itself compares a later worksheet with the first one."""
-    new = ledger.new
+    new = ledger.new_roster
     if new is None or any(
         roster.is_worksheet and roster is not new
-        for roster in ledger.enrollment.given_for(new.place)
+        for roster in ledger.enrollment.rosters_of(new.directory)
     ):
         return
-    places = set(ledger.enrollment.places_of_assignment(new)) - {new.place}
+    places = set(ledger.enrollment.directories_of_assignment(new)) - {new.directory}
     for deadline in ledger.deadlines:
-        if deadline.out in places:
+        if deadline.directory in places:
             raise Fatal(
                 f"{new.path} is the worksheet of lab {deadline.name}: pass this "
                 "deadline's own; if it is right, grade without --roster, and then pass "
@@ -154,7 +154,7 @@ class Grading:
         # The whole class's directory. A batch is graded in a directory below it.
         class_dir = os.path.dirname(out) if args.batch and not scratch else out
         self.class_dir = class_dir
-        stored_options = grading_dir.options(class_dir)
+        stored_options = grading_dir.read_options(class_dir)
         self.release = args.release or stored_options.get(f"release {args.lab}")
         if self.release == "manifest":
             self.release = None
@@ -164,7 +164,7 @@ class Grading:
         self.parts = self.parts_in(
             args.parts or stored_options.get(f"parts {args.lab}", "all")
         )
-        self.given = Given(args.roster, out, "grade")
+        self.given = CommandInputs(args.roster, out, "grade")
         submission_names.describe(args.names, known_ids(class_dir, args.roster))
         self.submissions = submissions or intake.collect(
             args.submissions, self.releases.choose
@@ -213,7 +213,9 @@ class Grading:
 
         def books() -> list[Book]:
             return [
-                self.book_of_class([ungraded(identity_of(s)) for s in self.submissions])
+                self.book_of_class(
+                    [placeholder_result(identity_of(s)) for s in self.submissions]
+                )
             ]
 
         return select_submissions(option, whom, self.submissions, books)
@@ -222,8 +224,8 @@ class Grading:
         """Returns the class's grades, with the ungraded attempts `pending`. A batch's
         directory lacks the instructor's files, so they are read in the class's
         directory."""
-        ledger = Ledger(self.class_dir, self.given._replace(out=self.class_dir))
-        return ledger.book_of(self.class_dir, self.releases.here.number, pending)
+        ledger = Ledger(self.class_dir, self.given._replace(directory=self.class_dir))
+        return ledger.compute_book(self.class_dir, self.releases.here.number, pending)
 
     def warn_of_unreadable_download(self) -> None:
         if len(self.submissions) == 1 and self.submissions[0].rejected:
@@ -249,7 +251,7 @@ class Grading:
         args, release = self.args, self.args.release
         if release not in (None, "manifest", "checkout", HERE):
             release = commit_of(release, trusted=True)  # a branch may move
-        grading_dir.keep_options(
+        grading_dir.save_options(
             self.out,
             reveal=args.reveal,
             **{f"release {args.lab}": release, f"parts {args.lab}": args.parts},
@@ -379,14 +381,14 @@ class Grading:
         """Records the download and the roster in `out`. From now on, the download's
         attempts count as waiting to be graded. A batch's directory records only the
         batch's own attempts."""
-        given = self.given._replace(out=out)
+        given = self.given._replace(directory=out)
         if given.download and out != self.class_dir:
             own = {
                 label_of(s): identity_of(s) for s in self.with_earlier(self.submissions)
             }
             share = dataclasses.replace(given.download, attempts=own)
             given = given._replace(download=share)
-        with grading_dir.writing(out):
+        with grading_dir.lock_for_writing(out):
             ledger = Ledger(out, given)
             refuse_worksheet_of_another_deadline(ledger)
             report.keep(ledger)
@@ -442,7 +444,7 @@ class Grading:
         self.begin(out)
         self.build_courses()
         self.check_levels(box)
-        with grading_dir.writing(out):
+        with grading_dir.lock_for_writing(out):
             with_tests = [judge.Graded(s, self.tests(s.lab)) for s in self.submissions]
             report.check(Ledger(out), out, here, with_tests)
             key = conditions.read_key(out, self.args.key)

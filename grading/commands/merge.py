@@ -17,11 +17,11 @@ import shutil
 from grading.commands import regrade, report
 from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.records import grading_dir
-from grading.gradebook.records.entries import Received
+from grading.gradebook.records.events import DownloadReceived
 from grading.gradebook.records.journal import Journal
-from grading.gradebook.scoring.doubts import WAITING
+from grading.gradebook.scoring.doubts import NOT_GRADED_YET
 from grading.grader.judging import conditions
 from grading.results import results
 from grading.results.results import Result
@@ -111,23 +111,23 @@ def results_of_batch(batch_dir: str, lab: str) -> dict[str, results.Result]:
 def status(out: str, lab: str) -> int:
     """Returns 1 if an attempt is still waiting or could not be judged, or else 0."""
     book = Ledger(out).book(out, lab)
-    if any(grade.doubt == WAITING for grade in book.grades.values()):
+    if any(grade.doubt == NOT_GRADED_YET for grade in book.grades.values()):
         return 1
     return int(any(regrade.is_unjudged(result) for result, _ in book.scored))
 
 
 def downloads_of(
     lab: str, batch_dirs: list[str], merged: list[Result]
-) -> list[Received]:
+) -> list[DownloadReceived]:
     """Returns each download that the batches received, oldest first, with the attempts
     of all batches. If their journals record none, returns one download made up of the
     merged results."""
     entries = [
         entry
         for batch_dir in batch_dirs
-        for entry in Journal(batch_dir).valid(Received)
+        for entry in Journal(batch_dir).valid_events(DownloadReceived)
     ]
-    by_labels: dict[tuple[str, ...], Received] = {}
+    by_labels: dict[tuple[str, ...], DownloadReceived] = {}
     for entry in sorted(entries, key=lambda entry: entry.seen):
         if entry.lab == lab and entry.number:
             other = by_labels.pop(tuple(entry.labels), entry)
@@ -136,11 +136,11 @@ def downloads_of(
     if by_labels or not merged:
         return list(by_labels.values())
     seen = max(result.seen.last for result in merged)
-    return [Received(lab, sorted({result.label for result in merged}), seen)]
+    return [DownloadReceived(lab, sorted({result.label for result in merged}), seen)]
 
 
 def ledger_with_downloads(
-    out: str, downloads: list[Received], roster: str | None
+    out: str, downloads: list[DownloadReceived], roster: str | None
 ) -> Ledger:
     """Returns a ledger that has received the batches' downloads, except withdrawn ones.
     The roster belongs to the newest download."""
@@ -148,12 +148,14 @@ def ledger_with_downloads(
     valid = [
         download
         for download in downloads
-        if journal.number_for(download) not in journal.withdrawn()
+        if journal.number_for(download) not in journal.withdrawn_downloads()
     ]
-    ledger = Ledger(out, Given(roster, out, "grade", valid.pop() if valid else None))
+    ledger = Ledger(
+        out, CommandInputs(roster, out, "grade", valid.pop() if valid else None)
+    )
     for download in valid:
         if journal.number_for(download) not in journal.downloads(download.lab):
-            ledger.journals[out].receive(download, download.seen)
+            ledger.journals[out].add_download(download, download.seen)
     return ledger
 
 
@@ -165,16 +167,16 @@ def merge(out: str, lab: str, batch_dirs: list[str], roster: str | None = None) 
         for batch_dir in batch_dirs
         for result in results_of_batch(batch_dir, lab).values()
     ]
-    with grading_dir.writing(out):
+    with grading_dir.lock_for_writing(out):
         ledger = ledger_with_downloads(
             out, downloads_of(lab, batch_dirs, merged), roster
         )
         # Stop before any change if a line in the instructor's files is wrong.
-        ledger.book(out, lab, merged).checked()
+        ledger.book(out, lab, merged).require_valid()
         report.keep(ledger)
         for batch_dir in batch_dirs:
             copy_new(os.path.join(batch_dir, "runs"), os.path.join(out, "runs"))
-            grading_dir.keep_options(out, **grading_dir.options(batch_dir))
+            grading_dir.save_options(out, **grading_dir.read_options(batch_dir))
         for result in merged:
             regrade.keep(out, result)
         return report.again(out, lab)

@@ -8,8 +8,8 @@ from grading.commands.usage import COMMAND
 from grading.gradebook.exports import course_systems, feedback
 from grading.gradebook.exports.import_formats import SYSTEMS
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.lists import class_list
-from grading.gradebook.records.entries import ROSTER
+from grading.gradebook.lists import roster_file
+from grading.gradebook.records.events import ROSTER_COPY
 from grading.gradebook.reports import changes
 from grading.gradebook.settings.term_settings import Deadline
 from grading.support.text import plural
@@ -32,9 +32,9 @@ def lms_of(directories: list[str]) -> str:
             if os.path.exists(course_systems.path_of(name, directory)):
                 return name
     for roster in filter(
-        Path.exists, (Path(directory, ROSTER) for directory in directories)
+        Path.exists, (Path(directory, ROSTER_COPY) for directory in directories)
     ):
-        table, _ = class_list.content_of(str(roster), roster.read_bytes())
+        table, _ = roster_file.parse_cached(str(roster), roster.read_bytes())
         for name, system in SYSTEMS.items():
             if system.can_fill(table):
                 return name
@@ -56,7 +56,7 @@ def after_report(out: str, lab: str, deadline: Deadline | None = None) -> None:
     """Prints the next step after a command has written a directory's reports. Outside a
     term, it prints nothing unless the LMS is known."""
     grades = changes.load(out).grades
-    lms = lms_of([out, str(deadline.term.top)] if deadline else [out])
+    lms = lms_of([out, str(deadline.term.directory)] if deadline else [out])
     if not grades or (lms == UNKNOWN_LMS and not deadline):
         return
     command = export_command(deadline.name if deadline else lab, lms)
@@ -73,8 +73,10 @@ def after_report(out: str, lab: str, deadline: Deadline | None = None) -> None:
 def has_unsettled_grades(book: Book) -> bool:
     """Returns whether a grade was typed into the LMS, or a listed student's grade is
     withheld."""
-    current = [book.grades[uid] for uid in book.grades.keys() & book.people.listed]
-    return bool(book.entered) or any(grade.doubt for grade in current)
+    current = [
+        book.grades[uid] for uid in book.grades.keys() & book.people.enrolled_uids
+    ]
+    return bool(book.lms_conflicts) or any(grade.doubt for grade in current)
 
 
 def upload_steps(lms: str, top: str, exports: list[Export]) -> list[str]:
@@ -83,7 +85,7 @@ def upload_steps(lms: str, top: str, exports: list[Export]) -> list[str]:
     for book, paths in exports:
         names = [os.path.relpath(path, top) for path in paths]
         zips += [name for name in names if name.endswith(".zip")]
-        if book.with_row:
+        if book.exported_uids:
             imports += [name for name in names if name.endswith(".csv")]
     steps = []
     if imports:
@@ -103,7 +105,7 @@ def after_export(lms: str, top: str, exports: list[Export]) -> None:
     if any(has_unsettled_grades(export.book) for export in exports):
         steps.append("settle the withheld grades")
     for book, paths in exports:
-        if not paths and lms in SYSTEMS and needs_export(book.out, lms):
+        if not paths and lms in SYSTEMS and needs_export(book.directory, lms):
             command = export_command(book.name, lms)
             steps.append(f"with a fresh worksheet, run {command}")
     feedback.say(f"next: {'; '.join(steps)}" if steps else "there is nothing to import")
@@ -113,11 +115,14 @@ def after_table(deadlines: list[Deadline], graded: typing.Container[str]) -> Non
     """Prints the next step after `term table`. `graded` has the names of the graded
     deadlines."""
     lms = lms_of(
-        [*(deadline.out for deadline in deadlines), str(deadlines[0].term.top)]
+        [
+            *(deadline.directory for deadline in deadlines),
+            str(deadlines[0].term.directory),
+        ]
     )
     for deadline in deadlines:
-        if deadline.name in graded and needs_export(deadline.out, lms):
-            after_report(deadline.out, deadline.number, deadline)
+        if deadline.name in graded and needs_export(deadline.directory, lms):
+            after_report(deadline.directory, deadline.lab_number, deadline)
             return
     for deadline in deadlines:
         if deadline.name not in graded:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from grading.formats.file_tree import JOIN
 from grading.gradebook.records import attempts
-from grading.gradebook.records.entries import Received
+from grading.gradebook.records.events import DownloadReceived
 from grading.grader.intake.intake import Submission
 
 # Matches the submission's id in the name of a file in Moodle's zip.
@@ -19,7 +19,7 @@ ZIP_DURATION_MAX = datetime.timedelta(minutes=20)
 
 def label_of(submission: Submission) -> str:
     """Returns the name of a submission's attempt, such as ann@3fa2c1."""
-    return attempts.ungraded(attempts.identity_of(submission)).label
+    return attempts.placeholder_result(attempts.identity_of(submission)).label
 
 
 def archive_of(submission: Submission) -> Path | None:
@@ -51,11 +51,13 @@ def file_dates(archive: Path) -> dict[str, datetime.datetime]:
     return dates
 
 
-def of_download(lab: str, paths: list[str], submissions: list[Submission]) -> Received:
+def of_download(
+    lab: str, paths: list[str], submissions: list[Submission]
+) -> DownloadReceived:
     """Returns the journal's entry for a download. `paths` are the files and directories
     that the command line names."""
     by_label = {label_of(submission): submission for submission in submissions}
-    download = Received(lab, sorted(by_label), submissions[0].seen[0])
+    download = DownloadReceived(lab, sorted(by_label), submissions[0].seen[0])
     download.paths = [os.path.realpath(path) for path in paths]
     cached_file_dates = functools.cache(file_dates)
     for label, submission in by_label.items():

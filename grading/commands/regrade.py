@@ -3,7 +3,7 @@ import dataclasses
 import os
 from collections.abc import Iterable
 
-from grading.gradebook.records.attempts import identity_of, ungraded
+from grading.gradebook.records.attempts import identity_of, placeholder_result
 from grading.grader import results_v1
 from grading.grader.intake.intake import NO_FILES, Submission
 from grading.grader.intake.lab_releases import Lab
@@ -101,5 +101,8 @@ def keep_old_labels(out: str, lab: str, submissions: Iterable[Submission]) -> No
     if results.are_in(out):  # a dry run must not convert format version 1
         labels |= {result.label for result in results.each_of(out, lab)}
     for submission in unreadable:
-        if ungraded(identity_of(submission) | {"hash": NO_FILES}).label in labels:
+        if (
+            placeholder_result(identity_of(submission) | {"hash": NO_FILES}).label
+            in labels
+        ):
             submission.hash = NO_FILES

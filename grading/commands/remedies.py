@@ -17,9 +17,9 @@ from grading.formats import spreadsheet
 from grading.gradebook.exports import feedback
 from grading.gradebook.exports.grade_column import parse_number, sheet_for
 from grading.gradebook.exports.import_formats import SYSTEMS
-from grading.gradebook.ledger import disputes, lateness, old_overrides, point_files
+from grading.gradebook.ledger import disputes, late_file, old_overrides, point_files
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.lists.class_list import WHO
+from grading.gradebook.lists.roster_file import WHO_FILE
 from grading.gradebook.scoring import doubts, points
 from grading.gradebook.scoring.grades import Doubt, Grade
 from grading.support import terminal
@@ -28,17 +28,21 @@ from grading.support.text import clean
 LATE = "late.csv"
 # The columns of each file, if it has to be created.
 COLUMNS = {
-    point_files.OVERRIDES: point_files.OVERRIDE_COLUMNS,
-    LATE: lateness.COLUMNS,
-    WHO: ["submission", "student"],
+    point_files.OVERRIDES_FILE: point_files.OVERRIDE_COLUMNS,
+    LATE: late_file.COLUMNS,
+    WHO_FILE: ["submission", "student"],
 }
 # A column by which each file's header is found.
-KEY_COLUMN = {point_files.OVERRIDES: "reason", LATE: "rule", WHO: "submission"}
+KEY_COLUMN = {
+    point_files.OVERRIDES_FILE: "reason",
+    LATE: "rule",
+    WHO_FILE: "submission",
+}
 # The doubts that a total of 0 settles, and the reason that the student then sees.
 REASONS_FOR_ZERO = {
     points.UNREADABLE: "the submission could not be read",
     doubts.ONLY_DRAFT: "the draft was never submitted",
-    disputes.REMOVED: "the submission was removed",
+    disputes.SUBMISSION_REMOVED: "the submission was removed",
 }
 EXTENSION_DOUBTS = (
     doubts.EXTENSION_SHORTENED,
@@ -72,7 +76,7 @@ class Remedy(NamedTuple):
 def has_teammates(book: Book, grade: Grade) -> bool:
     if grade.counted and len(grade.counted.attempt.members) > 1:
         return True
-    return len(book.people.members([grade.person])) > 1
+    return len(book.people.with_teammates([grade.person])) > 1
 
 
 def name_in_row(book: Book, grade: Grade) -> str:
@@ -89,13 +93,15 @@ def name_of_work(book: Book, grade: Grade) -> str:
 def set_row(purpose: str, who: str, amount: str, reason: str, test: str = "") -> Row:
     """Returns a row of overrides.csv that sets the points of `test`, or the total."""
     cells = {"who": who, "action": "set", "points": amount}
-    return Row(purpose, point_files.OVERRIDES, cells | {"test": test, "reason": reason})
+    return Row(
+        purpose, point_files.OVERRIDES_FILE, cells | {"test": test, "reason": reason}
+    )
 
 
 def lms_row(book: Book, grade: Grade, amount: str, source: str) -> Row:
     """Returns the row that sets one student's total to a grade in the LMS."""
     is_member = has_teammates(book, grade)
-    name = book.people.shown(grade.person)
+    name = book.people.display_name(grade.person)
     whom = f"only {name}" if is_member else name
     purpose = f"to give {whom} {source}"
     row = set_row(purpose, name_in_row(book, grade), amount, AS_IN_LMS)
@@ -105,14 +111,14 @@ def lms_row(book: Book, grade: Grade, amount: str, source: str) -> Row:
 def typed_grade_rows(book: Book, grade: Grade, maximum: float | None) -> Iterator[Row]:
     """Yields the row that adopts a grade that was typed into the LMS, if there is one.
     `maximum` is the maximum of the LMS's column."""
-    cell = book.entered.get(grade.person.uid, "")
+    cell = book.lms_conflicts.get(grade.person.uid, "")
     if cell == EXCUSED_IN_LMS:
         row = lms_row(book, grade, "", "the excuse in the LMS")
         yield row._replace(cells=row.cells | {"action": "excuse"})
     typed = parse_number(cell)
     if typed is None:
         return
-    lab_maximum = grade.score.most if grade.score else book.scored[0][1].most
+    lab_maximum = grade.score.maximum if grade.score else book.scored[0][1].maximum
     total = typed * lab_maximum / maximum if maximum else typed
     if total <= lab_maximum:
         amount = f"{round(total, DECIMALS):.10g}"
@@ -127,7 +133,7 @@ def rows_for_doubt(
     if doubt.text in REASONS_FOR_ZERO:
         yield set_row("to give 0 points", work, "0", REASONS_FOR_ZERO[doubt.text])
     elif doubt.text == doubts.LOCKED and doubt.evidence != (doubts.ALL_LOCKED,):
-        amount = f"GRADE of {points.number(maximum)}" if maximum else "POINTS"
+        amount = f"GRADE of {points.format_number(maximum)}" if maximum else "POINTS"
         yield lms_row(book, grade, amount, "the grade in Moodle's gradebook")
     elif doubt.text in EXTENSION_DOUBTS:
         cells = {"rule": "due", "value": "DATE", "student": student}
@@ -151,9 +157,9 @@ def part_rows(book: Book, grade: Grade) -> Iterator[Row]:
 def all_rows(book: Book, maximum: float | None) -> Iterator[Row]:
     """Yields the rows for all unmatched submissions and all grades. `maximum` is the
     maximum of the LMS's column."""
-    for result in book.strangers:
+    for result in book.unmatched:
         cells = {"submission": result.name, "student": "STUDENT", "who": "STUDENT"}
-        yield Row("to name an author", WHO, cells)
+        yield Row("to name an author", WHO_FILE, cells)
     for grade in book.grades.values():
         for doubt in grade.doubts:
             yield from rows_for_doubt(book, grade, doubt, maximum)
@@ -175,7 +181,7 @@ def as_line(row: Row, path: str) -> str:
     titles, delimiter = spreadsheet.layout(path, KEY_COLUMN[row.file])
     columns = titles if titles else COLUMNS[row.file]
     cells = row.cells
-    if row.file == point_files.OVERRIDES:
+    if row.file == point_files.OVERRIDES_FILE:
         if delimiter == ";":  # there, a spreadsheet program reads 9.125 as 9125
             cells = cells | {"points": cells["points"].replace(".", ",")}
         if point_files.has_old_form(path):
@@ -187,7 +193,7 @@ def row_remedies(book: Book, maximum: float | None) -> Iterator[Remedy]:
     """Yields a remedy for each row. If the row's file does not exist yet, a remedy that
     creates the file comes first."""
     for row in all_rows(book, maximum):
-        path = f"{book.out}/{row.file}"
+        path = f"{book.directory}/{row.file}"
         if not os.path.exists(path):
             header = ",".join(COLUMNS[row.file])
             yield Remedy(f"create {path} with this first line", header)
@@ -200,7 +206,7 @@ def row_remedies(book: Book, maximum: float | None) -> Iterator[Remedy]:
 def confirm_command(book: Book, student: str) -> str:
     words = ["confirm", book.name, student]
     if not book.deadline:
-        words += ["--out", book.out]
+        words += ["--out", book.directory]
     return f"{COMMAND} {shlex.join(words)}"
 
 
@@ -210,8 +216,8 @@ def confirm_remedies(book: Book) -> Iterator[Remedy]:
     settled: set[str] = set()
     for grade in book.grades.values():
         causes: set[str] = set()
-        for doubt in grade.confirmable:
-            causes.update(doubt.lines, doubt.evidence)
+        for doubt in grade.confirmable_doubts:
+            causes.update(doubt.new_bases, doubt.evidence)
         if not causes <= settled:
             settled |= causes
             command = confirm_command(book, book.name_for(grade.person))
@@ -234,8 +240,8 @@ def show_confirmable_doubts(book: Book) -> None:
     that writes a file has named them already."""
     names_by_doubt: dict[str, list[str]] = {}
     for grade in book.grades.values():
-        for doubt in grade.confirmable:
-            name = book.people.shown(grade.person)
+        for doubt in grade.confirmable_doubts:
+            name = book.people.display_name(grade.person)
             names_by_doubt.setdefault(doubt.text, []).append(name)
     for text, names in names_by_doubt.items():
         feedback.say(f"lab {book.name}: in doubt ({text}): {terminal.listing(names)}")

@@ -4,10 +4,10 @@ import os
 import shutil
 
 from grading.formats import submission_names
-from grading.gradebook.ledger import decisions
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger import decision_reader
+from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import grading_dir
-from grading.gradebook.scoring.overrides import close
+from grading.gradebook.scoring.overrides import did_you_mean
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import sim_checks, trees
@@ -27,7 +27,7 @@ def submissions_of(out: str, results: Record, who: str) -> list[str]:
     if who in results["submissions"]:
         return [who]
     book = Ledger(out).book(out, str(results["lab"]))
-    grades = decisions.grades_of([book], "replay", who)
+    grades = decision_reader.grades_of([book], "replay", who)
     names = {grade.result.name for grade in grades if grade.result}
     return sorted(names & results["submissions"].keys())
 
@@ -55,7 +55,7 @@ def find(out: str, who: str, title: str) -> tuple[Record, Record]:
     if not names:
         raise Fatal(
             f'no test of {who} has "{title}" in its name'
-            + close(title, (run["test"].partition(": ")[2] for run in runs))
+            + did_you_mean(title, (run["test"].partition(": ")[2] for run in runs))
         )
     if title in names:
         names = [title]
@@ -85,7 +85,7 @@ def has_work_and_test(out: str, who: str, title: str) -> tuple[bool, bool]:
 def default_folder(who: str, title: str, below: str = "") -> str:
     """Returns the grading directory under `below` that has the student's work. If
     several have it, the test's title decides. Raises Fatal unless one remains."""
-    below = below or grading_dir.DEFAULT
+    below = below or grading_dir.DEFAULT_PARENT
     candidates, with_test = [], []
     not_found = Fatal(
         f'no grading directory below {below} has work of "{who}": name another '

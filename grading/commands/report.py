@@ -7,7 +7,7 @@
         results.json             all of it, for programs
 
 All but the first are generated from the first and from the instructor's files
-(class_scores.py). changes.py announces the grades that have changed.
+(term_ledger.py). changes.py announces the grades that have changed.
 """
 import dataclasses
 import json
@@ -32,7 +32,7 @@ from grading.gradebook.reports import (
 from grading.gradebook.exports.import_formats import SYSTEMS
 from grading.gradebook.ledger import point_files
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.support import record, version
 
 
@@ -43,16 +43,16 @@ def check(ledger: Ledger, out: str, lab: Lab,
     judge.Graded for each submission. While the tests are not known, give it
     submissions without tests."""
     results_v1.convert(out)
-    others = [n for n in attempts.labs(out) if n != lab.number]
+    others = [n for n in attempts.graded_labs(out) if n != lab.number]
     late, lines = f"{out}/late.csv", point_files.read_overrides(out)
-    for path in [lines.path] * bool(lines.lines) + \
+    for path in [lines.path] * bool(lines.overrides) + \
             [late] * os.path.exists(late):
         if others:
             raise Bad(f"{path}: may be meant for lab {others[0]}, which was "
                       "graded into this directory, too: name another with "
                       "--out")
     return ledger.book(out, lab.number,
-                       [recording.of_graded(lab, g) for g in graded]).checked()
+                       [recording.of_graded(lab, g) for g in graded]).require_valid()
 
 
 def show(whole: Book, graded: typing.Iterable[judge.Graded] | None = None) \
@@ -83,11 +83,11 @@ def show_students(whole: Book, uids: set[str]) -> None:
     changes of all grades."""
     rows = [(result, score) for result, score in whole.scored
             if any(grade.person.uid in uids
-                   for grade in whole.members[result.name])]
+                   for grade in whole.grades_by_submission[result.name])]
     remarks = [
-        *changes.not_yet_printed(whole.out, "grading",
+        *changes.not_yet_printed(whole.directory, "grading",
                                  class_remarks.facts_about_grading(whole)),
-        *changes.not_yet_printed(whole.out, "students",
+        *changes.not_yet_printed(whole.directory, "students",
                                  class_remarks.facts_about_students(whole)),
         *class_remarks.warnings(whole)]
     if rows or remarks:
@@ -96,7 +96,7 @@ def show_students(whole: Book, uids: set[str]) -> None:
 
 
 def people(out: str, lab: Lab, submissions: typing.Iterable[Submission],
-           given: Given = Given()) -> tuple[str, list[str]]:
+           given: CommandInputs = CommandInputs()) -> tuple[str, list[str]]:
     """What the class list and the instructor's other files say of submissions
     that were not graded yet, beside those that were, and what is wrong with
     these files. The submissions get the dates that the list has."""
@@ -104,16 +104,16 @@ def people(out: str, lab: Lab, submissions: typing.Iterable[Submission],
              for result in [recording.of_graded(lab, judge.Graded(one, []))]}
     new, ledger = [result for _, result in found.values()], Ledger(out, given)
     whole = ledger.book(out, lab.number, new) if results.are_in(out) else \
-        ledger.book_of(out, lab.number, new)
+        ledger.compute_book(out, lab.number, new)
     for attempt in (one for one in whole.attempts if one.label in found):
         mine, result = found[attempt.label][0], attempt.result
         mine.date, mine.uploaded = result.date, result.uploaded
     return "\n".join([
-        *map(clean, ledger.joined_and_dropped()), *gradebook.said(whole),
+        *map(clean, ledger.describe_enrollment_changes()), *gradebook.said(whole),
         *gradebook.listing(("handed in late", [
-            f"{r.shown} ({one.words})" for r, _ in whole.scored
-            if (one := whole.rated(r)).days and one.attempt.label in found]))
-    ]), whole.wrong
+            f"{r.shown} ({one.lateness_text})" for r, _ in whole.scored
+            if (one := whole.counted_attempt(r)).days_late and one.attempt.label in found]))
+    ]), whole.errors
 
 
 class Effort(typing.NamedTuple):
@@ -129,7 +129,7 @@ def write(out: str, lab: Lab, graded: typing.Iterable[judge.Graded],
     """Stores what was just graded, and writes all reports."""
     now = record.now()
     os.makedirs(out, exist_ok=True)
-    with grading_dir.writing(out):
+    with grading_dir.lock_for_writing(out):
         results_v1.convert(out)
         for one in graded:
             regrade.keep(out, dataclasses.replace(
@@ -140,35 +140,35 @@ def write(out: str, lab: Lab, graded: typing.Iterable[judge.Graded],
         return publish(ledger, ledger.book(out, lab.number))
 
 
-def again(out: str, lab: str, given: Given = Given(),
+def again(out: str, lab: str, given: CommandInputs = CommandInputs(),
           reveal: str | None = None) -> Book:
     """Writes all reports again, after one of the instructor's files has
     changed."""
     results_v1.convert(out)
-    graded = attempts.labs(out)
+    graded = attempts.graded_labs(out)
     if lab not in graded and (
             graded or not os.path.exists(os.path.join(out, "index.html"))):
         raise Bad(f"lab {lab} was not graded into {out}" + "".join(
             f": lab {other} was" for other in graded[:1]))
-    with grading_dir.writing(out):
+    with grading_dir.lock_for_writing(out):
         ledger = Ledger(out, given)
         return publish(ledger, ledger.book(out, lab), reveal)
 
 
 def keep(ledger: Ledger, *books: Book) -> None:
     """Stores a given class list, and says what it changes."""
-    said = ledger.joined_and_dropped()
-    ledger.keep(*(book.checked() for book in books))
+    said = ledger.describe_enrollment_changes()
+    ledger.save(*(book.require_valid() for book in books))
     terminal.say(*said)
 
 
 def publish(ledger: Ledger, whole: Book, reveal: str | None = None) -> Book:
     """Writes all reports. If a line of the instructor's is wrong, it raises
     Bad and writes nothing. The caller holds grading_dir.writing()."""
-    out = whole.checked().out
+    out = whole.require_valid().directory
     changes.save(out, changes.last_shown(whole))
     keep(ledger, whole)
-    grading_dir.keep_options(out, reveal=reveal)
+    grading_dir.save_options(out, reveal=reveal)
     whole.reveal = reveal or whole.reveal
     for result, score in whole.scored:
         write_changed(f"{out}/pages/{result.name}.html",
@@ -197,13 +197,13 @@ def for_programs(whole: Book) -> typing.Iterator[bytes]:
             "unchecked", "sandbox")
     yield json.dumps({
         "format": 2, "version": version.current(), "lab": whole.lab,
-        "sandbox": next(iter(whole.isolation), ""),
+        "sandbox": next(iter(whole.sandbox_levels), ""),
         "submissions": {result.name: {
             **{name: getattr(result, name) for name in kept},
-            "points": score.total, "of": score.most,
-            "free_days": whole.rated(result).free,
+            "points": score.total, "of": score.maximum,
+            "free_days": whole.counted_attempt(result).free_days_used,
             "parts": {part: {"points": score.parts[part], "of": most}
-                      for part, most in score.most_parts.items()},
+                      for part, most in score.part_maximums.items()},
             "outcomes": {title: outcome.word for title, outcome
                          in sorted(result.outcomes.items())},
         } for result, score in scored},

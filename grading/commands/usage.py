@@ -71,7 +71,7 @@ PARTS = Argument(
 REVEAL = Argument(
     "--reveal",
     metavar="WHAT",
-    choices=term_settings.REVEAL,
+    choices=term_settings.REVEAL_CHOICES,
     help="what students' reports show of hidden tests: points, names (the default) or "
     "all. Later commands reuse this setting",
 )

@@ -11,10 +11,10 @@ import os
 from grading.commands import report
 from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
-from grading.gradebook.records.attempts import Attempts
-from grading.gradebook.records.entries import Listed, Received
+from grading.gradebook.records.attempts import ReceivedAttempts
+from grading.gradebook.records.events import DownloadReceived, RosterReceived
 from grading.gradebook.records.journal import Journal
 from grading.gradebook.reports import changes
 from grading.gradebook.settings import term_settings
@@ -33,16 +33,20 @@ UNRECORDED = (
 
 def paths_of(journal: Journal, number: int) -> list[str]:
     """Returns all paths under which a download was graded."""
-    entries = [entry for entry in journal.all(Received) if entry.number == number]
+    entries = [
+        entry
+        for entry in journal.all_events(DownloadReceived)
+        if entry.number == number
+    ]
     return list(dict.fromkeys(path for entry in entries for path in entry.paths))
 
 
-def describe(journal: Journal, download: Received) -> str:
+def describe(journal: Journal, download: DownloadReceived) -> str:
     """Returns a download's line in the list of downloads."""
-    term = term_settings.around(journal.out)
+    term = term_settings.find_term(journal.directory)
     graded = datetime.datetime.fromtimestamp(download.seen, term.zone if term else None)
     facts = f"graded {graded:%F %R}, {plural(len(download.labels), 'attempt')}"
-    if download.number in journal.withdrawn():
+    if download.number in journal.withdrawn_downloads():
         facts += ", withdrawn"
     paths = paths_of(journal, download.number)
     return f"download {download.number} ({facts}): {first(paths)}"
@@ -62,7 +66,7 @@ def has_name(paths: list[str], name: str) -> bool:
     return os.path.realpath(name) in paths or name.rstrip("/") in file_names
 
 
-def find_download(journal: Journal, lab: str, name: str) -> Received:
+def find_download(journal: Journal, lab: str, name: str) -> DownloadReceived:
     """Returns the download with this number, path or file name; raises Fatal unless
     there is exactly one."""
     recorded = {
@@ -82,14 +86,18 @@ def find_download(journal: Journal, lab: str, name: str) -> Received:
     if matches:
         problem = f'{len(matches)} downloads were called "{name}": give its number'
     else:
-        problem = f'no download "{name}" is recorded in {journal.out}; {UNRECORDED}'
+        problem = (
+            f'no download "{name}" is recorded in {journal.directory}; {UNRECORDED}'
+        )
     listed = [describe(journal, download) for download in matches or recorded.values()]
     raise Fatal("\n    ".join([problem, *listed]))
 
 
-def print_effects(before: Attempts, book: Book, download: Received, verb: str) -> None:
+def print_effects(
+    before: ReceivedAttempts, book: Book, download: DownloadReceived, verb: str
+) -> None:
     """Prints which attempts and rosters the withdrawal removes, and which remain."""
-    gone = book.received.withdrawn
+    gone = book.received_attempts.withdrawn_labels
     leaving = [
         attempt for attempt in before.graded + before.waiting if attempt.label in gone
     ]
@@ -100,10 +108,10 @@ def print_effects(before: Attempts, book: Book, download: Received, verb: str) -
         lines.append(
             f"kept, since other downloads have them: {plural(len(kept), 'attempt')}"
         )
-    for roster in before.journal.valid(Listed):
+    for roster in before.journal.valid_events(RosterReceived):
         if roster.download == download.number:
             lines.append(f"{verb} the roster {roster.path}")
-    if current_roster := book.people.own_list:
+    if current_roster := book.people.own_roster:
         lines.append(
             f"the roster is now {current_roster.path}; `report --roster` replaces it"
         )
@@ -118,7 +126,7 @@ def print_effects(before: Attempts, book: Book, download: Received, verb: str) -
 def remove_reports(book: Book) -> None:
     """Removes the reports of a lab that has no attempts left, so that it is ungraded
     again. New reports would give every student 0 for handing in nothing."""
-    out, lab = book.out, book.lab
+    out, lab = book.directory, book.lab
     if results.summary(out).get("lab", lab) == lab:
         cause = {"open": "the only download was withdrawn"}
         no_grades = {
@@ -136,24 +144,24 @@ def remove_reports(book: Book) -> None:
 
 def withdraw(out: str, lab: str, name: str, is_dry_run: bool) -> None:
     """Withdraws a download, rewrites the reports and announces the changes."""
-    with grading_dir.lock(out), grading_dir.writing(out):
-        before = attempts.of_lab(out, lab)
+    with grading_dir.lock_for_grading(out), grading_dir.lock_for_writing(out):
+        before = attempts.load(out, lab)
         download = find_download(before.journal, lab, name)
         ledger = Ledger(out)
         ledger.withdraw(out, download.number)
         book = ledger.book(out, lab)
-        if book.wrong and book.received.graded:
+        if book.errors and book.received_attempts.graded:
             problem = (
                 f"download {download.number} was not withdrawn; first correct or "
                 "remove what would be wrong without it and its roster:"
             )
-            raise Fatal("\n".join([problem, *book.wrong]))
+            raise Fatal("\n".join([problem, *book.errors]))
         if is_dry_run:
             print_effects(before, book, download, "would withdraw")
             return
-        ledger.keep()
+        ledger.save()
         print_effects(before, book, download, "withdrew")
-        if book.received.graded:
+        if book.received_attempts.graded:
             report.show_changed(report.publish(ledger, book))
         else:
             remove_reports(book)

@@ -54,7 +54,7 @@ class Person:
     team: str = ""
     time: str = ""  # of the upload, as the list writes it
     status: Status = Status()
-    uid: str = ""  # the same in all lists: class_list.py
+    uid: str = ""  # the same in all lists: roster_file.py
     ids: dict[str, set[str]] = dataclasses.field(default_factory=dict)  # keys by kind
     since: float = 0  # when a list first had the person
 

@@ -21,11 +21,11 @@ from grading.commands.questions.work import Handout, State, Work
 from grading.commands.term import editions
 from grading.commands.term import grades as term_grades
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.reports import markup
 from grading.gradebook.scoring.grades import Attempt, Grade
-from grading.gradebook.settings.term_settings import Term, nearest
+from grading.gradebook.settings.term_settings import Term, nearest_hint
 from grading.grader import results_v1
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import conditions, trees
@@ -98,7 +98,7 @@ def handout_of(book: Book, result: Result) -> Handout:
     if deadline and (edition := editions.latest(deadline.term, deadline.lab.name)):
         root = editions.sources(deadline.term, edition.course)
     else:
-        root = root_of(result.release, result.lab, book.out)
+        root = root_of(result.release, result.lab, book.directory)
     return handout_in(root, assignment_of(result))
 
 
@@ -107,7 +107,7 @@ def sheets_of(book: Book, team: list[Grade], key: bytes, number: int) -> list[Sh
     `number` is the round."""
     result = team[0].result
     assert result is not None
-    pool, local = pool_of(result), book.people.local
+    pool, local = pool_of(result), book.people.journal_names
     work = Work(result, handout_of(book, result))
     people = {
         local.get(grade.person.uid, grade.person.uid): grade.person for grade in team
@@ -159,22 +159,26 @@ def why_no_sheet(grade: Grade) -> str:
 def column_of(book: Book, wanted: str) -> Column | None:
     """Returns the manual item that gets the points: by default, the only one with
     "oral" in its name."""
-    if wanted and wanted not in book.manual:
+    if wanted and wanted not in book.manual_maximums:
         raise Fatal(
             f'--column: lab {book.name} has no manual item "{wanted}"'
-            + nearest(wanted, book.manual)
+            + nearest_hint(wanted, book.manual_maximums)
         )
-    names = [wanted] if wanted else [n for n in book.manual if "oral" in n.casefold()]
-    return Column(names[0], book.manual[names[0]]) if len(names) == 1 else None
+    names = (
+        [wanted]
+        if wanted
+        else [n for n in book.manual_maximums if "oral" in n.casefold()]
+    )
+    return Column(names[0], book.manual_maximums[names[0]]) if len(names) == 1 else None
 
 
 def where_points_go(book: Book, column: Column | None, most: int) -> str:
     """Returns advice on where to enter the points. `most` is a sheet's maximum."""
-    path = f"{book.out}/manual.csv"
+    path = f"{book.directory}/manual.csv"
     if column:
         return f'enter the points in {path}, column "{column.name}"'
-    if book.manual:
-        items = ", ".join(book.manual)
+    if book.manual_maximums:
+        items = ", ".join(book.manual_maximums)
         return (
             f"for the sheets to name a column of {path}, add --column: one of {items}"
         )
@@ -268,12 +272,12 @@ def directory_of(term: Term | None, args: Namespace) -> tuple[str, str]:
     """Returns the grading directory, and the number of its lab."""
     if term:
         deadline = term_grades.deadline_of(term, args)
-        out, number = deadline.out, deadline.number
+        out, number = deadline.directory, deadline.lab_number
     else:
         number = Lab(args.lab).number
-        out = args.out or grading_dir.default(number)
+        out = args.out or grading_dir.default_for(number)
         results_v1.convert(out)
-    if not os.path.isdir(out) or number not in attempts.labs(out):
+    if not os.path.isdir(out) or number not in attempts.graded_labs(out):
         raise Fatal(f"lab {args.name} was not graded into {out}: grade it first")
     return out, number
 
@@ -284,8 +288,8 @@ def run(term: Term | None, args: Namespace) -> int:
         raise Fatal(f"--round {args.round}: expected a number from 1 to {ROUNDS_MAX}")
     out, number = directory_of(term, args)
     place = Path(out, "questions" if args.round == 1 else f"questions-{args.round}")
-    with grading_dir.writing(out):
-        book = Ledger(out).book(out, number).checked()
+    with grading_dir.lock_for_writing(out):
+        book = Ledger(out).book(out, number).require_valid()
         column = column_of(book, args.column)
         key = conditions.read_key(out, None)
         all_sheets = [

@@ -20,11 +20,11 @@ from grading.commands.term import website, weights
 from grading.commands.term.editions import Edition
 from grading.commands.usage import COMMAND
 from grading.formats import datetimes
-from grading.gradebook.ledger import class_scores, lateness, point_files
+from grading.gradebook.ledger import late_file, point_files, term_ledger
 from grading.gradebook.records import attempts, grading_dir
-from grading.gradebook.scoring.points import number
+from grading.gradebook.scoring.points import format_number
 from grading.gradebook.settings import term_settings
-from grading.gradebook.settings.term_settings import FILE, Term, nearest
+from grading.gradebook.settings.term_settings import FILE, Term, nearest_hint
 from grading.grader.intake.lab_releases import TOP
 from grading.grader.sandbox import solutions
 from grading.results import results
@@ -38,7 +38,7 @@ def term_of(args: Namespace) -> Term | None:
     """Returns the term that contains --term, --out or the working directory. Without a
     term, returns None, or raises Fatal if the command needs one."""
     out = getattr(args, "out", "")  # not every command has this option
-    term = term_settings.around(args.term or out or ".")
+    term = term_settings.find_term(args.term or out or ".")
     if term is None and (args.term or args.action == "term"):
         raise Fatal(
             f"there is no {FILE} in {args.term or 'this directory'}: "
@@ -46,7 +46,7 @@ def term_of(args: Namespace) -> Term | None:
             "grading/grade term new DIR"
         )
     if term:
-        solutions.private.append(str(term.top))
+        solutions.private.append(str(term.directory))
         check_files(term)
     return term
 
@@ -62,39 +62,41 @@ def check_readable(path: str, depth: int) -> None:
 
 def check_has_deadline(term: Term, directory: Path) -> None:
     """Refuses a directory of results that belongs to no deadline."""
-    if any(deadline.out == str(directory) for deadline in term.deadlines):
+    if any(deadline.directory == str(directory) for deadline in term.deadlines):
         return
-    if not attempts.labs(str(directory)):
+    if not attempts.graded_labs(str(directory)):
         return  # all were withdrawn
     ungraded = [
         f"lab{deadline.name}"
         for deadline in term.deadlines
-        if deadline.number in results.labs(str(directory))
-        and not results.any_in(deadline.out)
+        if deadline.lab_number in results.labs(str(directory))
+        and not results.any_in(deadline.directory)
     ]
     raise Fatal(
         f"{directory} has results, but no deadline in {term.path}: "
-        "rename it, or move it out of the term" + nearest(directory.name, ungraded)
+        "rename it, or move it out of the term" + nearest_hint(directory.name, ungraded)
     )
 
 
 def check_files(term: Term) -> None:
     """Refuses files that contradict the settings, or that nothing reads."""
-    result_directories = [f"{deadline.out}/students" for deadline in term.deadlines]
+    result_directories = [
+        f"{deadline.directory}/students" for deadline in term.deadlines
+    ]
     for directory in (*editions.KINDS, "grades", *result_directories):
-        check_readable(str(term.top / directory), 1)
-    for path in term.top.glob("grades/*/students"):
+        check_readable(str(term.directory / directory), 1)
+    for path in term.directory.glob("grades/*/students"):
         check_has_deadline(term, path.parent)
-    for name in class_scores.FILES:
-        if name != "roster.csv" and (term.top / name).exists():
+    for name in term_ledger.INSTRUCTOR_FILES:
+        if name != "roster.csv" and (term.directory / name).exists():
             raise Fatal(
-                f"{term.top / name} belongs in the directory of a "
+                f"{term.directory / name} belongs in the directory of a "
                 "deadline, below grades/"
             )
     for deadline in term.deadlines:
         # Reading these files raises Fatal if they have errors.
-        lateness.read(f"{deadline.out}/late.csv", deadline)
-        point_files.read_manual(deadline.out, deadline)
+        late_file.read(f"{deadline.directory}/late.csv", deadline)
+        point_files.read_manual(deadline.directory, deadline)
 
 
 @contextlib.contextmanager
@@ -102,7 +104,7 @@ def locked(term: Term, name: str) -> Iterator[None]:
     """Locks the lab's grade directories, so tests cannot change mid-run."""
     with contextlib.ExitStack() as locks:
         for deadline in term.deadlines_of(term.lab(name)):
-            locks.enter_context(grading_dir.lock(deadline.out))
+            locks.enter_context(grading_dir.lock_for_grading(deadline.directory))
         yield
 
 
@@ -188,7 +190,7 @@ def describe(term: Term, edition: Edition) -> None:
         parts = ", ".join(publish.parts_of(deadline, edition))
         terminal.say(
             f"lab {deadline.name}: due {datetimes.said(deadline.due)}; parts {parts}; "
-            f"weight {number(weights.of_deadline(deadline, edition))}; "
+            f"weight {format_number(weights.of_deadline(deadline, edition))}; "
             f"points {publish.worth(deadline, edition)}"
         )
 
@@ -225,8 +227,8 @@ def check(term: Term, args: Namespace) -> int:
     for edition in drafts:
         describe(term, edition)
         print(f"  {state_of(term, edition)}")
-    late_rules = term.late.sentences()
-    if not term.late.charge:
+    late_rules = term.late_rules.describe()
+    if not term.late_rules.penalizes_lateness:
         late_rules.append("Late work loses no points here; Canvas may deduct.")
     terminal.say(" ".join(late_rules))
     announce_changes(term)
@@ -238,8 +240,8 @@ def copy_test_file(term: Term, edition: Edition, file: str) -> None:
     lab = editions.unchanged(term, edition)
     given = editions.test_files(lab)
     if file not in given:
-        raise Fatal(f"lab {edition.name} has no {file}" + nearest(file, given))
-    copy = f"{term.top}/tests/{edition.name}/{file}"
+        raise Fatal(f"lab {edition.name} has no {file}" + nearest_hint(file, given))
+    copy = f"{term.directory}/tests/{edition.name}/{file}"
     if os.path.exists(copy):
         raise Fatal(f"{copy} already exists")
     write_whole(copy, lab.read(given[file]))
@@ -332,14 +334,14 @@ def correct(term: Term, args: Namespace, name: str) -> int:
     else:
         announce_changes(term)
         for deadline in grades.graded(term.deadlines_of(term.lab(name))):
-            next_step.after_report(deadline.out, deadline.number, deadline)
+            next_step.after_report(deadline.directory, deadline.lab_number, deadline)
     return status
 
 
 def gradescope(term: Term, args: Namespace, name: str) -> int:
     """Runs `grade term gradescope`: writes a deadline's autograder."""
     deadline = term.deadline(name)
-    path = f"{term.top}/handouts/gradescope-lab{name}.zip"
+    path = f"{term.directory}/handouts/gradescope-lab{name}.zip"
     write_whole(
         path, publish.autograder(deadline, editions.current(term, deadline.lab))
     )
@@ -364,8 +366,8 @@ def site(term: Term, args: Namespace) -> int:
                 f"lab {lab.name} is left out, since {archive} is missing; to publish "
                 f"it again, run {COMMAND} term handout {lab.name}"
             )
-    (term.top / "record").mkdir(exist_ok=True)
-    with record.waiting_lock(f"{term.top}/record/site.lock"):
+    (term.directory / "record").mkdir(exist_ok=True)
+    with record.waiting_lock(f"{term.directory}/record/site.lock"):
         print(website.build(term, published))
         publish.note(term, "site")
     announce_changes(term)

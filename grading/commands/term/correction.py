@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator
 from grading.commands import grade_class
 from grading.commands.term import editions, publish
 from grading.commands.term.editions import Edition
-from grading.gradebook.ledger import class_scores
+from grading.gradebook.ledger import term_ledger
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.records import attempts, journal
 from grading.gradebook.reports import changes
@@ -84,21 +84,21 @@ def outdated(
     release = edition.release
     return [
         result
-        for result in attempts.of_lab(deadline.out, deadline.number).graded
+        for result in attempts.load(deadline.directory, deadline.lab_number).graded
         if result.release != release
         or set(result.parts) != parts
         or (include_retries and needs_another_try(result))
     ]
 
 
-def covers(line: overrides.Line, test: results.Test) -> bool:
+def covers(line: overrides.Override, test: results.Test) -> bool:
     """Returns whether an override is for this test, its part, or the total."""
     # An override of the total has "" as its test.
     names = ["", f"part {test.part}", *overrides.names_of_test(test)]
-    return overrides.plain(line.test) in map(overrides.plain, names)
+    return overrides.normalize(line.test) in map(overrides.normalize, names)
 
 
-def maximum(result: Result, line: overrides.Line) -> float:
+def maximum(result: Result, line: overrides.Override) -> float:
     """Returns the maximum points of the tests that an override covers."""
     return shares.total(test.points for test in result.tests if covers(line, test))
 
@@ -119,12 +119,12 @@ def grades_with(
         dataclasses.replace(result, tests=tests, parts=parts, outcomes={})
         for result in old
     ]
-    book = class_scores.Ledger(deadline.out).book_of(
-        deadline.out, deadline.number, with_new_tests
+    book = term_ledger.Ledger(deadline.directory).compute_book(
+        deadline.directory, deadline.lab_number, with_new_tests
     )
     if not old:  # nothing is graded yet, so there are no decisions to check
         return []
-    return list(book.checked().grades.values())
+    return list(book.require_valid().grades.values())
 
 
 def sets_points(decision: grades.Decision) -> bool:
@@ -151,10 +151,10 @@ def changed_maximums(
         before, now = maximum(old_result, line), maximum(attempt.result, line)
         if before != now:
             warning = (
-                f"{decision.where}: check its {line.points} points: "
+                f"{decision.location}: check its {line.points_text} points: "
                 f"the tests now give {now:g}, not {before:g}"
             )
-            yield decision.where, warning
+            yield decision.location, warning
 
 
 def check_overrides(term: Term, edition: Edition) -> list[str]:
@@ -164,7 +164,7 @@ def check_overrides(term: Term, edition: Edition) -> list[str]:
         str, str
     ] = {}  # by file and line, since a line may cover many students
     for deadline in term.deadlines_of(term.lab(edition.name)):
-        old = attempts.of_lab(deadline.out, deadline.number).graded
+        old = attempts.load(deadline.directory, deadline.lab_number).graded
         for grade in grades_with(edition, deadline, old):
             warnings.update(changed_maximums(grade, old))
     return list(warnings.values())
@@ -176,13 +176,13 @@ def copy_for_dry_run(out: str) -> str:
     copy = f"{out}/dry-run"
     workbench.remove(copy)
     needed = (
-        *class_scores.FILES,
+        *term_ledger.INSTRUCTOR_FILES,
         "students",
         "results.json",
         "key",
         "machine",
         "options",
-        *journal.RECORDS,
+        *journal.INPUT_FILES,
         changes.FILE,
     )
     present = [name for name in needed if os.path.exists(f"{out}/{name}")]
@@ -210,11 +210,11 @@ def chosen(
     stored: list[Submission] = [
         StoredSubmission(result, lab)
         for deadline in deadlines
-        for result in attempts.of_lab(deadline.out, deadline.number).graded
+        for result in attempts.load(deadline.directory, deadline.lab_number).graded
     ]
 
     def books() -> list[Book]:
-        return class_scores.Ledger(str(term.top)).graded_books(deadlines)
+        return term_ledger.Ledger(str(term.directory)).graded_books(deadlines)
 
     return {
         check: {
@@ -257,7 +257,7 @@ def regrade(
         **{
             **vars(args),
             **checks,
-            "lab": deadline.number,
+            "lab": deadline.lab_number,
             "names": "",
             "parts": ",".join(deadline.parts) if deadline.parts else "all",
             "release": None,
@@ -269,7 +269,9 @@ def regrade(
         }
     )
     try:
-        out = copy_for_dry_run(deadline.out) if args.dry_run else deadline.out
+        out = (
+            copy_for_dry_run(deadline.directory) if args.dry_run else deadline.directory
+        )
         replaced = editions.replaced_releases(deadline.term, edition)
         submissions: list[Submission] = [
             StoredSubmission(result, lab, replaced) for result in old
@@ -277,4 +279,4 @@ def regrade(
         grading = grade_class.Grading(options, out, editions.Pinned(lab), submissions)
         return grading.grade()
     finally:
-        workbench.remove(f"{deadline.out}/dry-run")
+        workbench.remove(f"{deadline.directory}/dry-run")

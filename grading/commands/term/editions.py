@@ -22,7 +22,12 @@ from pathlib import Path
 from grading.commands.term import scheme
 from grading.formats import spreadsheet
 from grading.formats.file_tree import File
-from grading.gradebook.settings.term_settings import Assignment, Section, Term, nearest
+from grading.gradebook.settings.term_settings import (
+    Assignment,
+    Term,
+    TomlTable,
+    nearest_hint,
+)
 from grading.grader.intake.lab_releases import (
     OF_TERM,
     TOP,
@@ -138,7 +143,7 @@ class Pinned(Releases):
 
 def history(term: Term, name: str) -> list[Edition]:
     """Returns the editions of a lab that were handed out, oldest first."""
-    path = term.top / f"record/lab{name}.json"
+    path = term.directory / f"record/lab{name}.json"
     try:
         return [Edition(**fields) for fields in json.loads(path.read_bytes())]
     except FileNotFoundError:
@@ -161,7 +166,7 @@ def latest(term: Term, name: str) -> Edition | None:
 
 
 def archive_of(term: Term, course: str) -> Path:
-    return term.top / f"record/course-{course}.tar.gz"
+    return term.directory / f"record/course-{course}.tar.gz"
 
 
 def save(term: Term, edition: Edition) -> None:
@@ -179,7 +184,7 @@ def save(term: Term, edition: Edition) -> None:
         return
     text = json.dumps([vars(entry) for entry in (*known, edition)], indent=1)
     storage.write_whole(
-        f"{term.top}/record/lab{edition.name}.json", text.encode(), 0o660
+        f"{term.directory}/record/lab{edition.name}.json", text.encode(), 0o660
     )
 
 
@@ -202,13 +207,13 @@ def own_files(term: Term, name: str) -> dict[str, str]:
     """Returns the text of the instructor's tests for a lab, by path. Raises Fatal if a
     test file of any lab is misplaced or misnamed."""
     files = {}
-    for path in sorted(own_paths(term.top)):
-        kind, *directories, file = path.relative_to(term.top).parts
+    for path in sorted(own_paths(term.directory)):
+        kind, *directories, file = path.relative_to(term.directory).parts
         lab_name = "/".join(directories)
         if lab_name not in term.labs:
             raise Fatal(
                 f"{path} belongs in {kind}/LAB/, for a lab of {term.path}"
-                + nearest(lab_name, term.labs)
+                + nearest_hint(lab_name, term.labs)
             )
         text, _ = spreadsheet.decode(str(path), path.read_bytes())
         check_file_name(path, text)
@@ -258,7 +263,7 @@ def wrong_answer_cap(
     default: int | None = tests[0].get("wrong_answer_cap") if tests else None
     if lab.wrong_answer_cap is not None:
         if default is None:
-            Section(term.path, f"lab.{lab.name}", {}).refuse(
+            TomlTable(term.path, f"lab.{lab.name}", {}).refuse(
                 "wrong_answer_cap",
                 "the release that was handed out does not record wrong answers: "
                 f"remove this, or run grading/grade term correct {lab.name} --upgrade",
@@ -275,7 +280,7 @@ def wrong_answer_cap(
 
 def cache(term: Term) -> str:
     """Returns the directory that keeps the term's unpacked and built trees."""
-    return trees.place_for_trees(f"{term.top}/grades")
+    return trees.place_for_trees(f"{term.directory}/grades")
 
 
 def installed() -> str:
@@ -410,7 +415,7 @@ def list_tests(term: Term, edition: Edition) -> None:
         if test.points and test.part not in known_parts:
             raise Fatal(
                 f'{where}: there is no part "{test.part}"'
-                + nearest(test.part, edition.parts)
+                + nearest_hint(test.part, edition.parts)
             )
         if test.part not in edition.parts:
             continue

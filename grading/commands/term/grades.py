@@ -17,10 +17,10 @@ from grading.commands.term import correction, editions, weights
 from grading.commands.usage import COMMAND
 from grading.gradebook.exports import course_systems, feedback
 from grading.gradebook.exports.table import Table
-from grading.gradebook.ledger import decisions, point_files
+from grading.gradebook.ledger import decision_reader, point_files
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Given, Ledger
-from grading.gradebook.lists.class_list import ClassList
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
+from grading.gradebook.lists.roster_file import RosterFile
 from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.reports import changes, gradebook
 from grading.gradebook.settings.term_settings import Deadline, Term
@@ -32,7 +32,9 @@ from grading.support.text import clean
 
 def graded(deadlines: list[Deadline]) -> list[Deadline]:
     """Returns the deadlines that have results."""
-    return [deadline for deadline in deadlines if attempts.any_in(deadline.out)]
+    return [
+        deadline for deadline in deadlines if attempts.has_results(deadline.directory)
+    ]
 
 
 def check_corrected(deadline: Deadline) -> None:
@@ -52,8 +54,8 @@ def table_of(term: Term, ledger: Ledger) -> Table:
 
 def refresh_deadline(ledger: Ledger, deadline: Deadline) -> None:
     """Rewrites the reports if a grade differs from the one last shown."""
-    book = ledger.book(deadline.out, deadline.number).checked()
-    if changes.of_book(book) != changes.load(deadline.out).grades:
+    book = ledger.book(deadline.directory, deadline.lab_number).require_valid()
+    if changes.of_book(book) != changes.load(deadline.directory).grades:
         changes.of_deadline(report.publish(ledger, book))
 
 
@@ -63,8 +65,8 @@ def refresh(
     """Announces changed grades and rewrites reports, for all deadlines except
     `done`. An error in one deadline's files does not stop the others."""
     others = [deadline for deadline in term.deadlines if deadline is not done]
-    with grading_dir.writing(str(term.top)):
-        ledger = ledger or Ledger(str(term.top))
+    with grading_dir.lock_for_writing(str(term.directory)):
+        ledger = ledger or Ledger(str(term.directory))
         failed: dict[str, str] = {}  # by error: the last deadline that had it
         for deadline in graded(others):
             try:
@@ -73,7 +75,7 @@ def refresh(
                 failed[str(error)] = deadline.name
         for message, name in failed.items():
             terminal.say(f"lab {name}: its grades were not checked: {message}")
-        has_table = (term.top / changes.FILE).exists()
+        has_table = (term.directory / changes.FILE).exists()
         if has_table and not failed:
             table_of(term, ledger).publish()
 
@@ -81,18 +83,21 @@ def refresh(
 def create_manual_csv(deadline: Deadline) -> None:
     """Writes a blank manual.csv, with a row for each student who has work. Does nothing
     unless the deadline is graded, has manual items, and lacks the file."""
-    path = f"{deadline.out}/{point_files.MANUAL}"
-    if not deadline.manual or os.path.exists(path) or not graded([deadline]):
+    path = f"{deadline.directory}/{point_files.MANUAL_FILE}"
+    if not deadline.manual_maximums or os.path.exists(path) or not graded([deadline]):
         return
-    book = Ledger(deadline.out).book(deadline.out, deadline.number)
-    rows = [["student", *map(gradebook.cell, deadline.manual), "comment"]]
-    blanks = ["" for _item in deadline.manual]
+    book = Ledger(deadline.directory).book(deadline.directory, deadline.lab_number)
+    rows = [["student", *map(gradebook.cell, deadline.manual_maximums), "comment"]]
+    blanks = ["" for _item in deadline.manual_maximums]
     for result, _score in book.scored:
-        names = [book.name_for(member.person) for member in book.members[result.name]]
+        names = [
+            book.name_for(member.person)
+            for member in book.grades_by_submission[result.name]
+        ]
         rows += [[gradebook.cell(name), *blanks, ""] for name in dict.fromkeys(names)]
     write_whole(path, gradebook.as_csv(rows))
     print(
-        f"enter the points for {clean(', '.join(deadline.manual))} in "
+        f"enter the points for {clean(', '.join(deadline.manual_maximums))} in "
         f"{path}, then run: {COMMAND} report {deadline.name}"
     )
 
@@ -108,21 +113,23 @@ def deadline_of(term: Term, args: Namespace) -> Deadline:
             )
     if args.action == "replay":
         out = args.out or replay.default_folder(
-            args.student, args.test, f"{term.top}/grades"
+            args.student, args.test, f"{term.directory}/grades"
         )
         return term.deadline(Path(out).resolve().name.removeprefix("lab"))
     deadline = term.deadline(args.name)
-    if args.out and os.path.realpath(args.out) != deadline.out:
-        raise Fatal(f"--out: in this term, lab {args.name} is in {deadline.out}")
+    if args.out and os.path.realpath(args.out) != deadline.directory:
+        raise Fatal(f"--out: in this term, lab {args.name} is in {deadline.directory}")
     return deadline
 
 
 def report_again(deadline: Deadline, roster: str | None) -> None:
     """Runs `grade report` in a term. One ledger serves all deadlines, so that the
     journals are replayed once."""
-    with grading_dir.writing(deadline.out):
-        ledger = Ledger(deadline.out, Given(roster, deadline.out, "report"))
-        book = ledger.book(deadline.out, deadline.number)
+    with grading_dir.lock_for_writing(deadline.directory):
+        ledger = Ledger(
+            deadline.directory, CommandInputs(roster, deadline.directory, "report")
+        )
+        book = ledger.book(deadline.directory, deadline.lab_number)
         report.show_changed(report.publish(ledger, book))
         create_manual_csv(deadline)
         refresh(deadline.term, deadline, ledger)
@@ -140,23 +147,23 @@ def in_term(term: Term, args: Namespace) -> int:
     check_corrected(deadline)
     if args.action == "report" and graded([deadline]):
         report_again(deadline, args.roster)
-        next_step.after_report(deadline.out, deadline.number, deadline)
+        next_step.after_report(deadline.directory, deadline.lab_number, deadline)
         return 0
     edition = editions.current(term, deadline.lab)
     lab = editions.lab_of(term, edition)
-    args.lab, args.out = deadline.number, deadline.out
+    args.lab, args.out = deadline.lab_number, deadline.directory
     if args.action == "grade":
         args.parts = ",".join(deadline.parts) or "all"
     replaced = editions.replaced_releases(term, edition)
     if args.action == "export":
-        exported = dispatch.run_export(deadline.out, args, lab)
+        exported = dispatch.run_export(deadline.directory, args, lab)
         update_after(deadline)
-        next_step.after_export(args.what, f"{deadline.out}/export", [exported])
+        next_step.after_export(args.what, f"{deadline.directory}/export", [exported])
         return 0
     status = dispatch.run(args, editions.Pinned(lab, replaced))
     if dispatch.writes_reports(args):
         update_after(deadline)
-        next_step.after_report(deadline.out, deadline.number, deadline)
+        next_step.after_report(deadline.directory, deadline.lab_number, deadline)
     return status
 
 
@@ -173,15 +180,17 @@ def examine(term: Term, args: Namespace) -> int:
 
 def explain_all(term: Term, student: str) -> int:
     """Runs `grade explain` for all deadlines and the total."""
-    ledger = Ledger(str(term.top))
+    ledger = Ledger(str(term.directory))
     term_table = table_of(term, ledger)
-    for uid in decisions.uids_of(list(term_table.books.values()), "explain", student):
+    for uid in decision_reader.uids_of(
+        list(term_table.books.values()), "explain", student
+    ):
         for book in term_table.books.values():
             explain.print_grade(book, uid)
         if uid in term_table.rows:
             terminal.say(term_table.arithmetic(term_table.rows[uid]))
         else:
-            name = ledger.enrollment.register.people[uid].name
+            name = ledger.enrollment.registry.people[uid].name
             terminal.say(f"{name} is no longer on the roster, and has no work")
     return 0
 
@@ -191,24 +200,24 @@ def validated_table(term: Term, roster: str | None) -> Table:
     `roster` is the value of --roster."""
     for deadline in graded(term.deadlines):
         check_corrected(deadline)
-    term_table = table_of(term, Ledger(str(term.top), Given(roster)))
+    term_table = table_of(term, Ledger(str(term.directory), CommandInputs(roster)))
     for book in term_table.books.values():
-        book.checked()  # raises Fatal for a wrong line in the instructor's files
+        book.require_valid()  # raises Fatal for a wrong line in the instructor's files
     return term_table
 
 
-def has_other_teams(new_list: ClassList, book: Book) -> bool:
+def has_other_teams(new_list: RosterFile, book: Book) -> bool:
     """Returns whether the new roster puts a student into a different team than the one
     that the deadline was graded with."""
     return any(
-        row.team and row.team != book.people.history[-1].name_by_uid.get(uid)
+        row.team and row.team != book.people.team_history[-1].name_by_uid.get(uid)
         for uid, row in new_list.rows.items()
     )
 
 
 def publish(term_table: Table) -> None:
     """Stores a new roster, and writes the reports of all deadlines."""
-    new_list = term_table.ledger.new
+    new_list = term_table.ledger.new_roster
     report.keep(term_table.ledger, *term_table.books.values())
     for name, book in term_table.books.items():
         report.publish(term_table.ledger, book)
@@ -222,7 +231,7 @@ def publish(term_table: Table) -> None:
 
 def table(term: Term, args: Namespace) -> int:
     """Runs `grade term table`."""
-    with grading_dir.writing(str(term.top)):
+    with grading_dir.lock_for_writing(str(term.directory)):
         term_table = validated_table(term, args.roster)
         publish(term_table)
     print(term_table.text())
@@ -230,7 +239,7 @@ def table(term: Term, args: Namespace) -> int:
     for book in term_table.books.values():
         changes.of_deadline(book)
     term_table.publish()
-    print(f"\n{term.top}/index.html\n{term.top}/term.csv")
+    print(f"\n{term.directory}/index.html\n{term.directory}/term.csv")
     next_step.after_table(term.deadlines, term_table.books)
     return 0
 
@@ -248,12 +257,14 @@ def why_no_total(term_table: Table, system: str, roster: str | None) -> str:
 def refuse_worksheet_of_a_lab(ledger: Ledger) -> None:
     """Raises Fatal if the new roster is a lab's Moodle worksheet, since importing the
     total with it would replace that lab's grades."""
-    new = ledger.new
+    new = ledger.new_roster
     if new is None or not new.is_worksheet:
         return
-    directories = ledger.enrollment.places_of_assignment(new)
+    directories = ledger.enrollment.directories_of_assignment(new)
     names = [
-        deadline.name for deadline in ledger.deadlines if deadline.out in directories
+        deadline.name
+        for deadline in ledger.deadlines
+        if deadline.directory in directories
     ]
     if names or any(row.time for row in new.students):
         raise Fatal(
@@ -271,13 +282,16 @@ def export_deadline(book: Book, system: str) -> next_step.Export:
     worksheet was saved, the reports of groups are never written.
     """
     has_worksheet = course_systems.SYSTEMS[system].is_worksheet
-    if has_worksheet and course_systems.prepare(system, book.out, book).is_roster_old:
+    if (
+        has_worksheet
+        and course_systems.prepare(system, book.directory, book).is_roster_old
+    ):
         remedies.show_confirmable_doubts(book)
         remedies.show(book, system, "")
         changes.of_deadline(book)
         return next_step.Export(book, [])
     if has_worksheet and feedback.is_moodle_group_work(book):
-        paths = course_systems.fill(system, book.out, book)
+        paths = course_systems.fill(system, book.directory, book)
         command = next_step.export_command(book.name, system)
         feedback.say(f"the groups' reports need a fresh worksheet: {command}")
         export.print_outcome(book, system, "", paths)
@@ -291,7 +305,7 @@ def export_deadline(book: Book, system: str) -> next_step.Export:
 def export_total(term_table: Table, system: str, column: str) -> next_step.Export:
     """Writes the LMS's import file for the term's total, and prints its path."""
     totals = term_table.totals()
-    paths = course_systems.fill(system, str(term_table.term.top), totals, column)
+    paths = course_systems.fill(system, str(term_table.term.directory), totals, column)
     print(*paths)
     terminal.say(*term_table.sources(), weights.warning(term_table.term))
     term_table.publish(system)
@@ -304,7 +318,7 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
         raise Fatal(
             f"term export {system}: choose from " + ", ".join(course_systems.SYSTEMS)
         )
-    with grading_dir.writing(str(term.top)):
+    with grading_dir.lock_for_writing(str(term.directory)):
         term_table = validated_table(term, args.roster)
         refuse_worksheet_of_a_lab(term_table.ledger)
         for book in term_table.books.values():
@@ -319,5 +333,5 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
             term_table.publish()
         else:
             exports.append(export_total(term_table, system, args.column))
-    next_step.after_export(system, str(term.top), exports)
+    next_step.after_export(system, str(term.directory), exports)
     return 0

@@ -199,7 +199,7 @@ def refuse_stray_rows(lines: list[Line]) -> None:
 def read(term: Term) -> Page | None:
     """Parses the page, and warns of topics that come too late. Returns None if the term
     has no page."""
-    path = term.top / FILE
+    path = term.directory / FILE
     if not path.exists() and not path.is_symlink():
         return None
     lines = without_empty_sections(lines_of(path))

@@ -16,7 +16,7 @@ from grading.commands.term import editions, own_page, scheme, weights
 from grading.commands.term.editions import Edition
 from grading.formats import datetimes
 from grading.gradebook.exports.github import escape_cell
-from grading.gradebook.scoring.points import number as rounded
+from grading.gradebook.scoring.points import format_number as rounded
 from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.support import disk_space, record, shares, suites, workbench
 from grading.support.errors import Fatal
@@ -41,7 +41,11 @@ def worth(deadline: Deadline, edition: Edition) -> str:
     tests = [test for test in edition.graded if test["part"] in parts]
     hidden = texts.hidden_points(tests)
     visible = shares.total(test["points"] for test in tests if not test["hidden"])
-    items = [("tests", visible), ("hidden tests", hidden), *deadline.manual.items()]
+    items = [
+        ("tests", visible),
+        ("hidden tests", hidden),
+        *deadline.manual_maximums.items(),
+    ]
     total = sum(points for _, points in items)
     details = [f"{name} {points:g}" for name, points in items if points]
     if len(details) > 1:
@@ -72,7 +76,7 @@ def table_of_deadlines(term: Term, edition: Edition) -> list[str]:
 
 def announcement(term: Term, edition: Edition) -> str:
     """Returns the term's dates and rules, in Markdown."""
-    rules = term.late.sentences()
+    rules = term.late_rules.describe()
     if edition.safety_cap is not None:
         rules.append(
             "If a safety test finds a violation, its part gets at "
@@ -151,7 +155,7 @@ def further_points(term: Term, edition: Edition) -> str:
         ("hidden tests", texts.hidden_points(edition.graded))
     ]
     for deadline in term.deadlines_of(term.labs[edition.name]):
-        items += deadline.manual.items()
+        items += deadline.manual_maximums.items()
     return ", ".join(f"{points:g} for {name}" for name, points in items if points)
 
 
@@ -256,7 +260,7 @@ def handout(term: Term, edition: Edition, number: int) -> bytes:
 
 
 def handout_path(term: Term, edition: Edition) -> Path:
-    return term.top / f"handouts/lab{edition.name}.tar.gz"
+    return term.directory / f"handouts/lab{edition.name}.tar.gz"
 
 
 def autograder(deadline: Deadline, edition: Edition) -> bytes:
@@ -286,18 +290,18 @@ def home_page_inputs(term: Term) -> list[object]:
         (deadline.name, str(deadline.due), deadline.parts, deadline.lab.drop)
         for deadline in term.deadlines
     ]
-    archives = sorted(path.name for path in term.top.glob("handouts/lab*.tar.gz"))
-    handouts = record.checksum(archives, f"{term.top}/handouts")
+    archives = sorted(path.name for path in term.directory.glob("handouts/lab*.tar.gz"))
+    handouts = record.checksum(archives, f"{term.directory}/handouts")
     inputs: list[object] = [
         term.name,
         str(term.start),
         term.weeks,
-        term.late.sentences(),
+        term.late_rules.describe(),
         dates,
         handouts,
     ]
-    if (term.top / own_page.FILE).is_file():
-        inputs.append(record.checksum([own_page.FILE], str(term.top)))
+    if (term.directory / own_page.FILE).is_file():
+        inputs.append(record.checksum([own_page.FILE], str(term.directory)))
     return inputs
 
 
@@ -309,10 +313,10 @@ def products(term: Term) -> dict[str, Product]:
         if edition is not None:
             inputs[name] = [edition.release, announcement(term, edition)]
     site_checksum = editions.digest(inputs, home_page_inputs(term))
-    by_command = {"site": Product(term.top / "site", site_checksum)}
+    by_command = {"site": Product(term.directory / "site", site_checksum)}
     for deadline in term.deadlines:
         by_command[f"gradescope {deadline.name}"] = Product(
-            term.top / f"handouts/gradescope-lab{deadline.name}.zip",
+            term.directory / f"handouts/gradescope-lab{deadline.name}.zip",
             editions.digest(inputs.get(deadline.lab.name)),
         )
     return by_command
@@ -322,7 +326,7 @@ def note(term: Term, words: str) -> None:
     """Records the checksum of the inputs from which the command `term WORDS` has just
     made its product."""
     checksum = products(term)[words].checksum
-    write_whole(f"{term.top}/record/published/{words}", checksum.encode())
+    write_whole(f"{term.directory}/record/published/{words}", checksum.encode())
 
 
 def stale(term: Term) -> list[tuple[Path, str]]:
@@ -330,7 +334,7 @@ def stale(term: Term) -> list[tuple[Path, str]]:
     recorded checksum, which an earlier release made, counts as outdated."""
     published = {
         path.name: path.read_text("ascii", "replace")
-        for path in term.top.glob("record/published/*")
+        for path in term.directory.glob("record/published/*")
     }
     return [
         (product.path, words)

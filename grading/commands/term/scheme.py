@@ -6,9 +6,9 @@ from grading.gradebook.scoring import overrides
 from grading.gradebook.settings.term_settings import (
     Assignment,
     Deadline,
-    Section,
     Term,
-    nearest,
+    TomlTable,
+    nearest_hint,
 )
 from grading.results import renamed_tests
 from grading.support import shares
@@ -30,11 +30,11 @@ def whole_shares(total: int, weights: list[int]) -> list[int]:
 
 
 def title_of(
-    table: Section, key: str, name: str, tests: list[Row], others: list[str]
+    table: TomlTable, key: str, name: str, tests: list[Row], others: list[str]
 ) -> str:
     """Returns the title of the test that a setting names, or raises Fatal for `key` of
     `table`. `others` are further names that the error message may suggest."""
-    matches = overrides.find(
+    matches = overrides.find_by_name(
         name, tests, lambda test: renamed_tests.names(test["title"])
     )
     titles = [str(test["title"]) for test in matches]
@@ -45,7 +45,7 @@ def title_of(
         known = list(others)
         for test in tests:
             known += [test["name"], test["title"]]
-        table.refuse(key, f'there is no test "{name}"' + nearest(name, known))
+        table.refuse(key, f'there is no test "{name}"' + nearest_hint(name, known))
     return titles[0]
 
 
@@ -54,11 +54,13 @@ def claim_parts(
 ) -> None:
     """Checks a deadline's parts, and adds them to `due_in`, which maps each part
     to its deadline's name."""
-    table = Section(deadline.term.path, deadline.key, {})
+    table = TomlTable(deadline.term.path, deadline.key, {})
     claimed = deadline.parts if deadline.parts else parts
     for part in claimed:
         if part not in parts:
-            table.refuse("parts", f'there is no part "{part}"' + nearest(part, parts))
+            table.refuse(
+                "parts", f'there is no part "{part}"' + nearest_hint(part, parts)
+            )
         if part in due_in and due_in[part] != deadline.name:
             table.refuse("parts", f"part {part} is in {due_in[part]} too")
         due_in[part] = deadline.name
@@ -76,7 +78,7 @@ def check_deadlines(
     never_due = graded - due_in.keys()
     if never_due:
         part = min(never_due)
-        Section(term.path, f"lab.{lab.name}", {}).refuse(
+        TomlTable(term.path, f"lab.{lab.name}", {}).refuse(
             "deadline",
             f"no deadline has part {part}: add it to one, or "
             f'write drop = ["part {part}"]',
@@ -87,24 +89,24 @@ def titles_by_part(tests: list[Row], parts: list[str]) -> dict[str, list[str]]:
     """Maps each part's normalized label, such as "part ii", to its tests' titles."""
     titles = {}
     for part in parts:
-        label = overrides.plain(f"part {part}")
+        label = overrides.normalize(f"part {part}")
         titles[label] = [test["title"] for test in tests if test["part"] == part]
     return titles
 
 
 def fixed_points(
-    table: Section, lab: Assignment, tests: list[Row], parts: list[str]
+    table: TomlTable, lab: Assignment, tests: list[Row], parts: list[str]
 ) -> dict[str, float]:
     """Returns the points of the tests that the settings name or drop, by title."""
     labels = [f"part {part}" for part in parts]
     titles_of_part = titles_by_part(tests, parts)
     fixed: dict[str, float] = {}
     for name, amount in lab.points.items():
-        if overrides.plain(name) not in titles_of_part:
+        if overrides.normalize(name) not in titles_of_part:
             title = title_of(table.table("points"), name, name, tests, labels)
             fixed[title] = amount
     for name in lab.drop:
-        titles = titles_of_part.get(overrides.plain(name))
+        titles = titles_of_part.get(overrides.normalize(name))
         if not titles:
             titles = [title_of(table, "drop", name, tests, labels)]
         fixed.update(dict.fromkeys(titles, DROPPED))
@@ -118,7 +120,7 @@ def has_fractions(tests: list[Row]) -> bool:
 
 
 def scale_part(
-    table: Section,
+    table: TomlTable,
     name: str,
     total: int,
     current: dict[str, float],
@@ -174,12 +176,12 @@ def points(
 ) -> dict[str, float]:
     """Returns each test's points in this term, by title. Raises Fatal if the settings
     do not fit the tests."""
-    table = Section(term.path, f"lab.{lab.name}", {})
+    table = TomlTable(term.path, f"lab.{lab.name}", {})
     fixed = fixed_points(table, lab, tests, parts)
     by_title = {test["title"]: test["points"] for test in tests} | fixed
     titles_of_part = titles_by_part(tests, parts)
     for name, total in lab.points.items():
-        titles = titles_of_part.get(overrides.plain(name))
+        titles = titles_of_part.get(overrides.normalize(name))
         if titles:
             current = {title: by_title[title] for title in titles}
             by_title |= scale_part(

@@ -109,7 +109,7 @@ def build(term: Term, published: list[Edition]) -> Path:
             "python3-markdown-it and python3-pygments"
         )
     home_page = own_page.read(term)
-    course = home.Course(clean(term.name), rules=term.late.sentences())
+    course = home.Course(clean(term.name), rules=term.late_rules.describe())
     texts: Files = {}
     archives: Files = {}
     assignment_pages = {}  # each assignment's path, by the lab's name
@@ -137,10 +137,12 @@ def build(term: Term, published: list[Edition]) -> Path:
     course.weeks = schedule.weeks(term, assignment_pages, topics)
     files = home.with_page(course, files)
     try:
-        is_written = website.publish(files, course.name, secrets, term.top / "site")
+        is_written = website.publish(
+            files, course.name, secrets, term.directory / "site"
+        )
     except tree.Unusable as error:
         disk_space.expect(tempfile.gettempdir())  # a full disk may be the cause
         raise Fatal(str(error)) from None
     if not is_written:
         raise Fatal("the site has the faults that are listed above")
-    return term.top / "site/index.html"
+    return term.directory / "site/index.html"

@@ -8,7 +8,7 @@ def maximum(deadline: Deadline, edition: Edition) -> float:
     """Returns the sum of a deadline's test points and manual points."""
     parts = deadline.parts or edition.parts
     tests = [test["points"] for test in edition.graded if test["part"] in parts]
-    return float(sum(tests) + sum(deadline.manual.values()))
+    return float(sum(tests) + sum(deadline.manual_maximums.values()))
 
 
 def share(deadline: Deadline, edition: Edition | None) -> float:

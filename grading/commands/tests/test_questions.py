@@ -16,7 +16,7 @@ import pytest
 from grading.commands import report
 from grading.commands.questions import catalog, command, draw, functions, sheets, work
 from grading.commands.term import editions
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.tests.stored_term import SCRIPT, StoredTerm
 from grading.grader.intake import lab_releases
 from grading.grader.intake.lab_releases import Lab
@@ -362,7 +362,7 @@ def test_each_teammate_gets_the_points_of_their_sheet(out, second, points):
         for number in (1, 2)
     )
     write(out, "manual.csv", f"student,oral (15)\n{ann},14\n{bob},{second}\n")
-    grades = Ledger(out).book(out, "2").checked().grades.values()
+    grades = Ledger(out).book(out, "2").require_valid().grades.values()
     given = {g.person.name: g.applied.manual for g in grades if not g.doubt}
     assert given["Ann"] == {"oral": 14} and given.get("Bob", {}) == points
 

@@ -32,7 +32,7 @@ from grading.gradebook.ledger.book import Book
 from grading.gradebook.reports import changes
 from grading.gradebook.reports.class_remarks import Remark
 from grading.gradebook.scoring.grades import Grade
-from grading.gradebook.scoring.points import Score, number
+from grading.gradebook.scoring.points import Score, format_number
 from grading.support import terminal
 from grading.support.storage import write_whole
 from grading.support.text import plural
@@ -90,7 +90,7 @@ class ImportFile:
     def __init__(
         self, system: System, sheet: Sheet, book: Book, history: History
     ) -> None:
-        assert book.people.sheet is not None
+        assert book.people.current_roster is not None
         self.system = system
         self.sheet = sheet
         self.book = book
@@ -98,9 +98,9 @@ class ImportFile:
         self.exports = history.column(sheet.title)
         self.is_new_download = True
         self.is_roster_old = False  # too old to show the last export's points
-        self.listed = book.people.sheet.rows  # by uid
+        self.listed = book.people.current_roster.rows  # by uid
         self.key_column = sheet.table.column(*system.keys)
-        self.without_work = {person.uid for person in book.missing}
+        self.without_work = {person.uid for person in book.students_without_work}
         # By the student's key in the roster: the value that the cell stands for.
         self.values: dict[str, str] = {}
         self.rows: list[list[str]] = []
@@ -128,7 +128,7 @@ class ImportFile:
 
     def _may_be_charged(self, grade: Grade | None) -> bool:
         """Returns whether the LMS may deduct from the student's points."""
-        if not self.system.has_late_policy or self.book.rules.charge:
+        if not self.system.has_late_policy or self.book.rules.penalizes_lateness:
             return False
         if grade is None or not grade.attempts:
             return False
@@ -220,7 +220,7 @@ class ImportFile:
 
     def _remark(self, message: str, grade: Grade, detail: str = "") -> None:
         """Adds the student to the list of names that follows a message."""
-        name = self.book.people.shown(grade.person)
+        name = self.book.people.display_name(grade.person)
         self.remarks[message].append(f"{name} ({detail})" if detail else name)
 
     def _add_student(self, grade: Grade) -> None:
@@ -243,7 +243,7 @@ class ImportFile:
     def _remark_missing_row(self, grade: Grade) -> None:
         """Warns of a current student who is missing from this deadline's roster, but
         has or may have work."""
-        if grade.excused or grade.person.uid not in self.book.people.listed:
+        if grade.excused or grade.person.uid not in self.book.people.enrolled_uids:
             return
         if grade.result:
             self._remark(NO_ROW, grade)
@@ -265,7 +265,7 @@ class ImportFile:
         if is_ungraded_attempt(cell):
             self._remark(UNGRADED_WORK, grade)
         if cell not in ("", "-") and parse_number(cell) != 0:
-            self.book.entered[grade.person.uid] = cell
+            self.book.lms_conflicts[grade.person.uid] = cell
 
     def _points_left_in_lms(self, row: list[str]) -> str:
         """Returns the points that an earlier export has left in the LMS, or "".
@@ -279,7 +279,7 @@ class ImportFile:
         points = self.values[student]
         if not self.is_new_download:
             points = self.exports.last_exported(student)
-        return number(parse_number(points))
+        return format_number(parse_number(points))
 
     def _record_late_deduction(
         self, grade: Grade, score: Score, row: list[str], is_in_lms: bool
@@ -289,8 +289,8 @@ class ImportFile:
         is_lower = is_in_lms and self._cell(row) != self.values[self._key_of(row)]
         if self._may_be_charged(grade) or (is_lower and self.system.has_late_policy):
             points_in_cell = parse_number(self._cell(row)) or 0
-            share = points_in_cell / (self.sheet.maximum(row) or score.most)
-            self.book.charged[grade.person.uid] = share if is_in_lms else None
+            share = points_in_cell / (self.sheet.maximum(row) or score.maximum)
+            self.book.lms_late_shares[grade.person.uid] = share if is_in_lms else None
 
     def _add_points(self, grade: Grade, score: Score, row: list[str]) -> None:
         """Adds a student's row, unless it would overwrite a grade that was typed in."""
@@ -303,14 +303,14 @@ class ImportFile:
         )  # nothing to deduct from
         is_in_lms = is_zero or self.values[student] == normalized(points)
         self._record_late_deduction(grade, score, row, is_in_lms)
-        self.scales.add((score.most, self.sheet.maximum(row) or score.most))
+        self.scales.add((score.maximum, self.sheet.maximum(row) or score.maximum))
         if cell_equals_points and self.values[student] and not is_in_lms:
             self._remark(IMPORT_IGNORED, grade, points)
         elif is_in_lms or origin in (Origin.EMPTY, Origin.EXPORTED):
             self._add_row(grade, score, row, is_in_lms)
         else:
             self._remark_kept(grade, cell, points, origin)
-            self.book.entered[uid] = cell
+            self.book.lms_conflicts[uid] = cell
             return
         self.points_after_import[uid] = normalized(points)
 
@@ -346,7 +346,7 @@ class ImportFile:
         self._warn_of_change(grade, row, points)
         row[self.sheet.column] = points
         self.rows.append(row)
-        self.book.with_row.add(grade.person.uid)
+        self.book.exported_uids.add(grade.person.uid)
 
     def _warn_of_change(self, grade: Grade, row: list[str], points: str) -> None:
         """Warns if the points replace a 0 for missing work or a deduction, or if they
@@ -355,7 +355,7 @@ class ImportFile:
         if cell != value and not value:
             self._remark(ZERO_REPLACED, grade)
         elif cell != value and self._may_be_charged(grade):
-            self._remark(TAKEN_FOR_DEDUCTION, grade, number(parse_number(cell)))
+            self._remark(TAKEN_FOR_DEDUCTION, grade, format_number(parse_number(cell)))
         if self.system.zero_warning and not parse_number(points):
             self._remark(self.system.zero_warning, grade)
 
@@ -396,14 +396,14 @@ class ImportFile:
         title = self.sheet.title
         facts = [
             Remark(
-                f"points out of {number(lab_maximum)} are scaled to "
-                f'{number(column_maximum)}, the maximum of "{title}"'
+                f"points out of {format_number(lab_maximum)} are scaled to "
+                f'{format_number(column_maximum)}, the maximum of "{title}"'
             )
             for lab_maximum, column_maximum in sorted(self.scales)
             if lab_maximum != column_maximum
         ]
         excused = [
-            self.book.people.shown(grade.person)
+            self.book.people.display_name(grade.person)
             for uid, grade in self.book.grades.items()
             if grade.excused and self._cell_of_uid(uid) not in (None, EXCUSED_CELL)
         ]
@@ -412,9 +412,10 @@ class ImportFile:
     def warnings(self) -> list[str]:
         """Returns what the instructor must know before importing the file."""
         messages = self._missing_zero_warnings()
-        if self.book.with_row & self.book.charged.keys():
+        if self.book.exported_uids & self.book.lms_late_shares.keys():
             messages.append(
-                f"late students ({len(self.book.charged)}) get their full points: "
+                f"late students ({len(self.book.lms_late_shares)}) get their full "
+                "points: "
                 "Canvas deducts if its late policy is on"
             )
         for message, names in self.remarks.items():
@@ -434,10 +435,12 @@ class ImportFile:
         """Returns the messages that name the students without work whose 0 is in doubt,
         or is not in the LMS yet."""
         by_doubt = collections.defaultdict(list)
-        for uid in sorted(self.without_work - self.book.entered.keys()):
+        for uid in sorted(self.without_work - self.book.lms_conflicts.keys()):
             grade = self.book.grades[uid]
             if grade.doubt or self._cell_of_uid(uid) not in (None, ZERO):
-                by_doubt[grade.doubt].append(self.book.people.shown(grade.person))
+                by_doubt[grade.doubt].append(
+                    self.book.people.display_name(grade.person)
+                )
         messages = []
         for doubt, names in by_doubt.items():
             when = f" once this is settled ({doubt})" if doubt else ""
@@ -452,8 +455,8 @@ class ImportFile:
             row = list(sheet.maximum_row)
         row[0] = POSSIBLE
         if not row[sheet.column]:
-            maximum = max((score.most for _, score in self.book.scored), default=100)
-            row[sheet.column] = number(maximum)
+            maximum = max((score.maximum for _, score in self.book.scored), default=100)
+            row[sheet.column] = format_number(maximum)
         return row
 
     def contents(self) -> bytes:
@@ -494,7 +497,7 @@ def prepare(system_name: str, out: str, book: Book, wanted: str = "") -> ImportF
     It also records in the book which grades differ in the roster. `wanted` is the value
     of --column.
     """
-    system, roster = SYSTEMS[system_name], book.people.sheet
+    system, roster = SYSTEMS[system_name], book.people.current_roster
     sheet = sheet_for(system, book, wanted)
     assert roster is not None  # sheet_for() has checked it
     import_file = ImportFile(
@@ -503,7 +506,7 @@ def prepare(system_name: str, out: str, book: Book, wanted: str = "") -> ImportF
     import_file.read_download(fingerprint(roster))
     import_file.add_class()
     path = path_of(system_name, out)
-    is_older = os.path.exists(path) and roster.entry.time < os.path.getmtime(path)
+    is_older = os.path.exists(path) and roster.event.time < os.path.getmtime(path)
     import_file.is_roster_old = is_older or not import_file.is_new_download
     return import_file
 

@@ -36,7 +36,7 @@ from pathlib import Path
 
 from grading.formats import spreadsheet
 from grading.gradebook.exports.grade_column import CANVAS_ID, normalized
-from grading.gradebook.lists.class_list import ClassList
+from grading.gradebook.lists.roster_file import RosterFile
 from grading.gradebook.records import earlier
 from grading.gradebook.records.earlier import UNKNOWN
 from grading.support.errors import Fatal
@@ -222,10 +222,10 @@ class ColumnHistory:
             self.files.append(file)
 
 
-def fingerprint(class_list: ClassList) -> str:
+def fingerprint(class_list: RosterFile) -> str:
     """Returns a text that identifies a download by its content and its file's time."""
     content = hashlib.sha256(class_list.data).hexdigest()
-    return f"{content} {class_list.entry.saved_ns}"
+    return f"{content} {class_list.event.saved_ns}"
 
 
 class History:

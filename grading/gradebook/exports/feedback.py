@@ -24,8 +24,8 @@ from pathlib import Path
 from grading.formats.file_tree import JOIN, SOURCE, first
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists import team_names
-from grading.gradebook.records import entries
-from grading.gradebook.records.entries import Returned
+from grading.gradebook.records import events
+from grading.gradebook.records.events import ReportsExported
 from grading.gradebook.records.journal import Journal
 from grading.gradebook.reports import doubts, outcomes, student_page
 from grading.gradebook.scoring import points
@@ -96,21 +96,23 @@ def sentences(book: Book, result: Result, score: Score) -> list[str]:
     """Returns a student's feedback as lines: the total, the points by part, the failed
     tests, the overrides and the notes."""
     result = hidden_tests.masked(result, book.reveal)
-    lines = [f"{outcomes.points_of_maximum(score.total, score.most)} points"]
+    lines = [f"{outcomes.points_of_maximum(score.total, score.maximum)} points"]
     if result.built:
         lines += [
             f"{score.label(part)}: "
             + outcomes.points_of_maximum(score.parts[part], maximum)
-            for part, maximum in score.most_parts.items()
+            for part, maximum in score.part_maximums.items()
         ]
     failed = failed_tests(result)
     if failed:
         lines.append(f"not passed: {first(failed, FAILED_TESTS_MAX)}")
-    overridden = book.members[result.name][0].applied.tests
+    overridden = book.grades_by_submission[result.name][0].applied.tests
     for test in result.tests:
         if test.title in overridden:
             line = overridden[test.title]
-            lines.append(f"{test.name}: set to {line.points} points: {line.reason}")
+            lines.append(
+                f"{test.name}: set to {line.points_text} points: {line.reason}"
+            )
     notes = [
         note
         for note in points.notes(result, doubts.for_student(book, result, score))
@@ -168,7 +170,7 @@ def paths_of_any_upload(
 ) -> list[str]:
     """Returns the possible paths for a report. If its own upload offers none, they come
     from the newest of the student's uploads that does."""
-    attempts = book.members[result.name][0].attempts
+    attempts = book.grades_by_submission[result.name][0].attempts
     newest_first = [rated.attempt.result for rated in reversed(attempts)]
     for upload in [result, *newest_first]:
         paths = paths_of_upload(system, upload, report)
@@ -178,14 +180,16 @@ def paths_of_any_upload(
 
 
 def is_moodle_group_work(book: Book) -> bool:
-    return book.people.sheet is not None and book.people.sheet.has_teams
+    return (
+        book.people.current_roster is not None and book.people.current_roster.has_teams
+    )
 
 
 def current_moodle_group(book: Book, result: Result) -> str | None:
     """Returns the key of the authors' Moodle group, or None if they are in several
     groups, or if their group has other members. Moodle gives a group's report to its
     present members."""
-    rows, members = book.people.rows, book.rated(result).attempt.members
+    rows, members = book.people.rows, book.counted_attempt(result).attempt.members
     groups = {team_names.key_of(rows[uid].team) for uid in members if uid in rows}
     current_members = {
         uid for uid, row in rows.items() if team_names.key_of(row.team) in groups
@@ -198,7 +202,7 @@ def current_moodle_group(book: Book, result: Result) -> str | None:
 def moodle_directories(book: Book, result: Result) -> list[str]:
     """Returns the directory names, each as NAME_NUMBER, under which Moodle gives a
     report only to its authors."""
-    team = book.members[result.name]
+    team = book.grades_by_submission[result.name]
     if not is_moodle_group_work(book):
         people = [grade.person for grade in team if grade.person.number]
         return [
@@ -243,7 +247,9 @@ def is_withheld(book: Book, result: Result, score: Score) -> bool:
     manual points, is handed out and says that it is not final.
     """
     if any(
-        doubt.evidence for grade in book.members[result.name] for doubt in grade.doubts
+        doubt.evidence
+        for grade in book.grades_by_submission[result.name]
+        for doubt in grade.doubts
     ):
         return True
     return score.total is not None and bool(doubts.of_submission(book, result, score))
@@ -252,8 +258,8 @@ def is_withheld(book: Book, result: Result, score: Score) -> bool:
 def is_in_another_section(book: Book, result: Result) -> bool:
     """Returns whether all authors are on some roster, but none is on the roster that
     this export uses."""
-    sheet = book.people.sheet
-    uids = {grade.person.uid for grade in book.members[result.name]}
+    sheet = book.people.current_roster
+    uids = {grade.person.uid for grade in book.grades_by_submission[result.name]}
     return bool(
         sheet and uids <= book.people.rows.keys() and sheet.rows.keys().isdisjoint(uids)
     )
@@ -262,7 +268,7 @@ def is_in_another_section(book: Book, result: Result) -> bool:
 def would_reach_teammates(system: str, book: Book, result: Result) -> bool:
     """Returns whether the report is for only some members, but its path is the team's.
     Only Moodle's individual assignments have a path for each member."""
-    attempt = book.rated(result).attempt
+    attempt = book.counted_attempt(result).attempt
     if len(attempt.copied_for) in (0, len(attempt.members)):
         return False
     return system != "moodle" or is_moodle_group_work(book)
@@ -290,7 +296,7 @@ class Delivery:
     def __init__(self, system: str, journal: Journal, is_zip_deleted: bool) -> None:
         self.delivered: dict[str, str] = {}
         self.in_zip: dict[str, str] = {}
-        for entry in journal.all(Returned):
+        for entry in journal.all_events(ReportsExported):
             if entry.system == system:
                 self._replace_zip(entry.reports, entry.follows_upload)
         # The last zip had reports and was deleted, so it counts as uploaded.
@@ -333,7 +339,10 @@ class Reports:
         book = self.book
         if not is_in_another_section(book, result):
             return True
-        is_listed = book.members[result.name][0].person.uid in book.people.listed
+        is_listed = (
+            book.grades_by_submission[result.name][0].person.uid
+            in book.people.enrolled_uids
+        )
         is_waiting = result.name in self.delivery.undelivered
         return is_waiting and is_listed and not is_moodle_group_work(book)
 
@@ -361,11 +370,13 @@ class Reports:
         """Adds a report to new_files if it differs from the delivered one, or if its
         points have not reached the LMS."""
         book = self.book
-        uids = sorted(grade.person.uid for grade in book.members[result.name])
+        uids = sorted(
+            grade.person.uid for grade in book.grades_by_submission[result.name]
+        )
         content = [result.label, uids, book.reveal, sentences(book, result, score)]
-        checksum = entries.checksum(ascii(content).encode())
+        checksum = events.checksum(ascii(content).encode())
         is_delivered = self.delivery.delivered.get(result.name) == checksum
-        if not is_delivered or book.with_row.intersection(uids):
+        if not is_delivered or book.exported_uids.intersection(uids):
             self.new_files |= files
             self.new_checksums[result.name] = checksum
 
@@ -380,7 +391,7 @@ def may_be_misread(book: Book, paths: typing.Iterable[str]) -> bool:
     return any(
         person.number == number and not person.fits(directory.rpartition("_")[0])
         for directory, number in directories
-        for person in book.people.index.having([number])
+        for person in book.people.index.with_any_word([number])
     )
 
 
@@ -405,7 +416,7 @@ def print_warnings(reports: Reports, all_path: str) -> None:
     for reason, pages in reports.left_out.items():
         say(
             f"reports are left out, since {reason}; send them yourself from "
-            f"{book.out}/pages/: {terminal.listing(pages)}"
+            f"{book.directory}/pages/: {terminal.listing(pages)}"
         )
     if reports.system == "moodle" and may_be_misread(book, reports.new_files):
         say(
@@ -427,7 +438,7 @@ def reports(system: str, out: str, book: Book) -> list[str]:
     its path, or [] if there are no such reports."""
     path = f"{out}/export/{system}-reports.zip"
     all_path = f"{out}/export/{system}-all-reports.zip"
-    journal, is_zip_deleted = book.received.journal, not os.path.exists(path)
+    journal, is_zip_deleted = book.received_attempts.journal, not os.path.exists(path)
     delivery = Delivery(system, journal, is_zip_deleted)
     collected = Reports(system, book, delivery)
     print_warnings(collected, all_path)
@@ -438,7 +449,7 @@ def reports(system: str, out: str, book: Book) -> list[str]:
     if collected.new_files:
         write_zip(path, collected.new_files)
     if collected.new_checksums != delivery.undelivered or delivery.follows_upload:
-        journal.add(Returned(system, collected.new_checksums, is_zip_deleted))
+        journal.add(ReportsExported(system, collected.new_checksums, is_zip_deleted))
         journal.save()
     if collected.new_files:
         return [path]

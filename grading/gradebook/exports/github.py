@@ -9,9 +9,9 @@ workflow command, so all such text is escaped and never starts a line.
 import os
 import re
 
-from grading.gradebook.ledger.book import Book, Scored
+from grading.gradebook.ledger.book import Book, ScoredResult
 from grading.gradebook.reports import doubts
-from grading.gradebook.scoring.points import number
+from grading.gradebook.scoring.points import format_number
 from grading.results.results import Result, Test
 from grading.support import disk_space
 from grading.support.text import clean
@@ -63,7 +63,7 @@ def compiler_errors(result: Result) -> list[str]:
     ]
 
 
-def annotations(scored: Scored) -> list[str]:
+def annotations(scored: ScoredResult) -> list[str]:
     """Returns the workflow commands that show a submission's errors."""
     result, _ = scored
     if not result.built:
@@ -84,10 +84,12 @@ def annotations(scored: Scored) -> list[str]:
     return lines
 
 
-def summary(scored: Scored) -> str:
+def summary(scored: ScoredResult) -> str:
     """Returns a submission's points as a Markdown table."""
     result, score = scored
-    total = f"{number(score.total, '?')} of {number(score.most)} points"
+    total = (
+        f"{format_number(score.total, '?')} of {format_number(score.maximum)} points"
+    )
     if score.doubt:
         total += " (not final yet)"
     rows = [
@@ -101,8 +103,8 @@ def summary(scored: Scored) -> str:
         why = f"<br>{escape_cell(messages[test.name])}" if test.name in messages else ""
         rows.append(
             f"| {escape_cell(test.part)} | {escape_cell(test.name)}{why} | "
-            f"{number(score.tests[test.title], '?')} of "
-            f"{number(test.points)} |"
+            f"{format_number(score.tests[test.title], '?')} of "
+            f"{format_number(test.points)} |"
         )
     if result.version:
         rows += ["", f"Tests of {escape_cell(result.release_name)}."]
@@ -114,7 +116,7 @@ def github(out: str, book: Book) -> list[str]:
     with that file's path, or [] if GITHUB_STEP_SUMMARY is not set."""
     del out  # every export takes it, but this one writes nothing there
     submissions = [
-        (book.for_student(result), doubts.for_student(book, result, score))
+        (book.masked_result(result), doubts.for_student(book, result, score))
         for result, score in book.scored
     ]
     for scored in submissions:

@@ -7,7 +7,7 @@ from grading.formats.columns import Use, titles
 from grading.formats.spreadsheet import Table
 from grading.gradebook.exports.import_formats import POSSIBLE, UNGRADED, System
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.scoring.points import Score, number
+from grading.gradebook.scoring.points import Score, format_number
 from grading.gradebook.settings import term_settings
 from grading.support.errors import Fatal
 
@@ -105,11 +105,11 @@ class Sheet:
         "" if the total is unknown. The cell has no thousands separators, which Canvas
         would read as decimal points."""
         maximum, total = self.maximum(row), score.total
-        if maximum and score.most and total is not None:
-            total *= maximum / score.most
+        if maximum and score.maximum and total is not None:
+            total *= maximum / score.maximum
         if self.has_decimal_comma:
-            return number(total).replace(".", ",")
-        return number(total)
+            return format_number(total).replace(".", ",")
+        return format_number(total)
 
 
 # --- finding the column ------------------------------------------------------
@@ -119,7 +119,7 @@ def roster_table(book: Book, system: System) -> Table:
     """Returns the roster's table. Raises Fatal if there is no roster, or if it does not
     come from this LMS."""
     remedy = f"{system.source}, and pass it with --roster"
-    class_list = book.people.sheet
+    class_list = book.people.current_roster
     if class_list is None:
         raise Fatal(f"there is no roster: {remedy}")
     table = class_list.table
@@ -128,7 +128,7 @@ def roster_table(book: Book, system: System) -> Table:
     for title in system.needed:
         if table.column(title) < 0:
             raise Fatal(f'{class_list.path} has no column "{title}": {remedy}')
-    if system.is_worksheet and not book.people.own_list:
+    if system.is_worksheet and not book.people.own_roster:
         raise Fatal(
             f"lab {book.name} needs its own roster: {remedy} "
             f"to grading/grade report {book.name}"

@@ -13,7 +13,7 @@ from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.reports import compiler_errors, doubts
 from grading.gradebook.reports.student_page import LISTED_MAX
-from grading.gradebook.scoring.points import Score, notes, number
+from grading.gradebook.scoring.points import Score, format_number, notes
 from grading.results.results import Result, Test
 from grading.support.text import clean
 
@@ -57,7 +57,7 @@ def manual_row(score: Score, item: str) -> dict[str, typing.Any]:
     return {
         "name": clean(item),
         "score": score.parts[item],
-        "max_score": score.most_parts[item],
+        "max_score": score.part_maximums[item],
     }
 
 
@@ -90,9 +90,9 @@ def document(result: Result, score: Score) -> bytes:
         fields["output"] += "\nThis submission has no final points yet"
     else:
         fields["tests"] = [test_row(result, score, test) for test in result.tests]
-        fields["tests"] += [manual_row(score, item) for item in score.manual]
+        fields["tests"] += [manual_row(score, item) for item in score.manual_items]
         if score.changes or score.remarks:
-            fields["score"] = float(number(score.total))
+            fields["score"] = float(format_number(score.total))
     return json.dumps(fields, indent=1).encode()
 
 
@@ -102,4 +102,4 @@ def gradescope(out: str, book: Book) -> list[str]:
     def with_doubt(result: Result, score: Score) -> bytes:
         return document(result, doubts.for_student(book, result, score))
 
-    return book.export(f"{out}/export/gradescope", ".json", with_doubt)
+    return book.write_documents(f"{out}/export/gradescope", ".json", with_doubt)

@@ -94,4 +94,4 @@ def junit(out: str, book: Book) -> list[str]:
     def with_doubt(result: Result, score: Score) -> bytes:
         return document(result, doubts.for_student(book, result, score))
 
-    return book.export(f"{out}/export/junit", ".xml", with_doubt)
+    return book.write_documents(f"{out}/export/junit", ".xml", with_doubt)

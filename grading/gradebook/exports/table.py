@@ -13,17 +13,17 @@ from grading.formats.people import Person
 from grading.gradebook.exports.course_systems import TOTAL, UNGRADED_WORK
 from grading.gradebook.exports.grade_column import is_ungraded_attempt
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Ledger
-from grading.gradebook.ledger.roster import Roster
+from grading.gradebook.ledger.deadline_people import DeadlinePeople
 from grading.gradebook.ledger.teams import Teams
-from grading.gradebook.records.attempts import Attempts
-from grading.gradebook.records.entries import Opened
+from grading.gradebook.ledger.term_ledger import Ledger
+from grading.gradebook.records.attempts import ReceivedAttempts
+from grading.gradebook.records.events import LegacyState
 from grading.gradebook.reports import changes, class_page, gradebook, markup
 from grading.gradebook.reports.markup import escaped
 from grading.gradebook.scoring.doubts import OTHER_GRADE
-from grading.gradebook.scoring.grades import Attempt, Doubt, Grade, Rated
-from grading.gradebook.scoring.points import Score, number
-from grading.gradebook.settings.late_rules import Rules
+from grading.gradebook.scoring.grades import Attempt, Doubt, Grade, RatedAttempt
+from grading.gradebook.scoring.points import Score, format_number
+from grading.gradebook.settings.late_rules import LateRules
 from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.results.results import Result
 from grading.support import terminal
@@ -56,8 +56,8 @@ def note_on(grade: Grade) -> str:
         return grade.doubt
     if grade.counted is None:
         return "handed in nothing"
-    if grade.counted.days is None:
-        return grade.counted.words
+    if grade.counted.days_late is None:
+        return grade.counted.lateness_text
     return ""
 
 
@@ -83,9 +83,11 @@ class Table:
         deadlines; both are by the deadline's name."""
         self.weights = weights
         self.term, self.ledger, self.books = term, ledger, books
-        self.roster = Roster(ledger.home, ledger.enrollment, Opened(), [Teams({})])
+        self.roster = DeadlinePeople(
+            ledger.term_dir, ledger.enrollment, LegacyState(), [Teams({})]
+        )
         self.maximums = {
-            name: max(score.most for _, score in book.scored)
+            name: max(score.maximum for _, score in book.scored)
             for name, book in books.items()
         }
         self.rows = {uid: self._row(person) for uid, person in self._people().items()}
@@ -96,8 +98,8 @@ class Table:
         """Returns the listed students, and then all others who have a grade."""
         people = {
             uid: person
-            for uid, person in self.roster.people.items()
-            if uid in self.ledger.listed
+            for uid, person in self.roster.by_uid.items()
+            if uid in self.ledger.enrolled_uids
         }
         for book in self.books.values():
             for uid, grade in book.grades.items():
@@ -110,13 +112,13 @@ class Table:
             for name, book in self.books.items()
         }
         weights = self._weights(grades)
-        days_spent = sum(grade.spent for grade in grades.values())
+        days_spent = sum(grade.free_days_used for grade in grades.values())
         return Row(
             person,
             grades,
             weights,
             notes=self._notes(person, grades),
-            free_days=max(0, self.term.late.free_days - days_spent),
+            free_days=max(0, self.term.late_rules.free_days - days_spent),
             total=self._total(person, grades, weights),
         )
 
@@ -139,7 +141,7 @@ class Table:
             points = grades[name].final_points
             if points is None:
                 return None
-            charged = self.books[name].charged.get(person.uid)
+            charged = self.books[name].lms_late_shares.get(person.uid)
             share = points / self.maximums[name] if charged is None else charged
             weighted_sum += weight * share
         return 100 * weighted_sum / sum(weights.values())
@@ -154,8 +156,8 @@ class Table:
         """Returns the notes for a row: on the student's enrollment, and on each
         grade."""
         notes = []
-        if self.roster.sheet and person.uid not in self.ledger.listed:
-            if person.uid in self.roster.people:
+        if self.roster.current_roster and person.uid not in self.ledger.enrolled_uids:
+            if person.uid in self.roster.by_uid:
                 notes.append("no longer on the roster")
             else:
                 notes.append("not on the roster")
@@ -181,17 +183,17 @@ class Table:
         30/40"}."""
         terms = {}
         for name, weight in row.weights.items():
-            points = number(row.grades[name].final_points, "?")
-            maximum = number(self.maximums[name])
-            terms[f"lab {name}"] = f"{number(weight)} x {points}/{maximum}"
+            points = format_number(row.grades[name].final_points, "?")
+            maximum = format_number(self.maximums[name])
+            terms[f"lab {name}"] = f"{format_number(weight)} x {points}/{maximum}"
         return terms
 
     def arithmetic(self, row: Row) -> str:
         """Returns the line that shows how a student's total is computed."""
         label = "total so far" if self.open else "total"
         weighted_sum = " + ".join(self.terms(row).values())
-        weights = number(sum(row.weights.values()))
-        total = f"{number(row.total, '?')} %"
+        weights = format_number(sum(row.weights.values()))
+        total = f"{format_number(row.total, '?')} %"
         return f"{row.person.name}, {label}: ({weighted_sum}) / {weights} = {total}"
 
     def source_of(self, book: Book) -> str:
@@ -200,14 +202,14 @@ class Table:
         # By submission; a label is NAME@HASH.
         last_download = {
             label.rpartition("@")[0]: (arrival.paths[0], arrival.seen)
-            for arrival in book.received.arrivals
+            for arrival in book.received_attempts.arrivals
             for label in arrival.labels
             if arrival.paths
         }
         # Pairs of a path and a time, oldest first.
         inputs = sorted(set(last_download.values()), key=lambda pair: pair[1])
-        if sheet := book.people.sheet:
-            inputs.append((sheet.path, sheet.entry.time or sheet.entry.saved_ns / 1e9))
+        if sheet := book.people.current_roster:
+            inputs.append((sheet.path, sheet.event.time or sheet.event.saved_ns / 1e9))
         names = [
             f"{os.path.basename(path)} "
             f"({datetime.datetime.fromtimestamp(time, self.term.zone):%F %R})"
@@ -243,14 +245,15 @@ class Table:
     def text(self) -> str:
         """Formats the table for the terminal."""
         weights = [
-            number(self.weights[deadline.name]) for deadline in self.term.deadlines
+            format_number(self.weights[deadline.name])
+            for deadline in self.term.deadlines
         ]
         titles = self.titles()
-        if not self.term.late.free_days:
+        if not self.term.late_rules.free_days:
             titles.pop()  # "free days left"
         rows = [terminal.Row("weight", [*weights, "", ""][: len(titles)])]
         for row in self.rows.values():
-            cells = [number(value) for value in self.values(row)[: len(titles)]]
+            cells = [format_number(value) for value in self.values(row)[: len(titles)]]
             rows.append(terminal.Row(row.person.name, cells, "; ".join(row.notes)))
         if terminal.is_too_long(len(rows)):
             with_total = sum(row.total is not None for row in self.rows.values())
@@ -318,7 +321,7 @@ class Table:
                 [
                     gradebook.cell(row.person.name),
                     gradebook.cell(row.person.id),
-                    *map(number, self.values(row)),
+                    *map(format_number, self.values(row)),
                     "; ".join(row.notes),
                 ]
             )
@@ -329,18 +332,18 @@ class Table:
         facts = {f"lab {deadline.name}": "" for deadline in self.term.deadlines}
         facts |= self.terms(row)
         facts[changes.DOUBT] = doubt_of_grades(row)
-        name = self.roster.shown(row.person)
-        return changes.Shown(name, number(row.total, "unknown"), "100", facts)
+        name = self.roster.display_name(row.person)
+        return changes.Shown(name, format_number(row.total, "unknown"), "100", facts)
 
     def publish(self, exporting: str = "") -> None:
         """Writes index.html and term.csv, and announces the totals that have changed.
 
         exporting: the format that is being written from these totals, if any.
         """
-        write_whole(f"{self.term.top}/index.html", self.page())
-        write_whole(f"{self.term.top}/term.csv", self._csv())
+        write_whole(f"{self.term.directory}/index.html", self.page())
+        write_whole(f"{self.term.directory}/term.csv", self._csv())
         totals = {uid: self._as_shown(row) for uid, row in self.rows.items()}
-        changes.announce(str(self.term.top), totals, "total: ", exporting)
+        changes.announce(str(self.term.directory), totals, "total: ", exporting)
 
     # --- exporting the totals ---
 
@@ -351,10 +354,13 @@ class Table:
         if doubt := doubt_of_grades(row):
             return doubt
         for name in row.weights:
-            cell = self.books[name].entered.get(row.person.uid, "")
+            cell = self.books[name].lms_conflicts.get(row.person.uid, "")
             if is_ungraded_attempt(cell):
                 return f"lab {name}: {UNGRADED_WORK}"
-            if not cell and self.books[name].charged.get(row.person.uid, 0) is None:
+            if (
+                not cell
+                and self.books[name].lms_late_shares.get(row.person.uid, 0) is None
+            ):
                 return f"lab {name}: {NOT_CHARGED}"
             if cell:
                 fact = f'lab {name}: the roster has "{cell}"'
@@ -363,9 +369,9 @@ class Table:
 
     def totals(self) -> Book:
         """Returns the totals as the Book of a lab with 100 points, for an export."""
-        home = self.ledger.home
-        no_attempts = Attempts(self.ledger.journals[home], TOTAL, [])
-        book = Book(TOTAL, self.roster, Rules(), None, home, no_attempts)
+        home = self.ledger.term_dir
+        no_attempts = ReceivedAttempts(self.ledger.journals[home], TOTAL, [])
+        book = Book(TOTAL, self.roster, LateRules(), None, home, no_attempts)
         for uid, row in self.rows.items():
             if self._is_incomplete(row.person):
                 continue
@@ -377,11 +383,18 @@ class Table:
                 continue
             result = Result(uid, row.person.name, title="Lab total")
             attempt = Attempt(result, label=uid, owners=[uid], members=[uid])
-            total.counted = Rated(attempt, due=None, days=0, left=0)
+            total.counted = RatedAttempt(
+                attempt, due=None, days_late=0, free_days_left=0
+            )
             percent = self._total(row.person, row.grades, row.weights)
             total.score = Score(
-                tests={}, parts={}, total=percent, most_parts={}, most=100, changes=[]
+                tests={},
+                parts={},
+                total=percent,
+                part_maximums={},
+                maximum=100,
+                changes=[],
             )
             book.scored.append((result, total.score))
-            book.members[uid] = [total]
+            book.grades_by_submission[uid] = [total]
         return book

@@ -17,7 +17,7 @@ from collections.abc import Callable
 
 from grading.formats import people, submission_names
 from grading.formats.people import Person
-from grading.gradebook.lists.people_index import Index
+from grading.gradebook.lists.people_index import PeopleIndex
 from grading.results.results import Result
 
 # The kind of id that a course system writes into its file names.
@@ -63,17 +63,17 @@ class Author:
         return re.sub("(amp|lt|gt);", "", self.name)
 
     @property
-    def marks(self) -> set[str]:
+    def identifiers(self) -> set[str]:
         """The values that tell this author from a namesake: the ids, or else the
         submission's number."""
         return people.keys_of(self.ids if self.ids else [self.result.id])
 
     def differs_from(self, other: "Author") -> bool:
         """Whether one course system gave the two different ids or numbers."""
-        if self.system != other.system or self.marks & other.marks:
+        if self.system != other.system or self.identifiers & other.identifiers:
             return False
-        shapes = {people.shape_of(mark) for mark in self.marks}
-        return any(people.shape_of(mark) in shapes for mark in other.marks)
+        shapes = {people.shape_of(mark) for mark in self.identifiers}
+        return any(people.shape_of(mark) in shapes for mark in other.identifiers)
 
 
 @dataclasses.dataclass
@@ -111,22 +111,24 @@ def authors_of(result: Result) -> list[Author]:
     return [Author(result, name, ids) for name, *ids, _ in result.named]
 
 
-class Matcher:
+class AuthorMatcher:
     """Matches all submissions of one deadline."""
 
     def __init__(
         self,
-        index: Index,
-        with_teams: list[Index],  # all teams that lists have shown
+        index: PeopleIndex,
+        team_indexes: list[PeopleIndex],  # all teams that lists have shown
         declared: dict[str, list[Person]],
-        known_then: Callable[[Result, list[Person]], list[Person]],
+        enrolled_at_arrival: Callable[[Result, list[Person]], list[Person]],
     ) -> None:
         self.index = index
-        self.with_teams = with_teams
-        self.known_then = known_then  # leaves out those who joined after an upload
+        self.team_indexes = team_indexes
+        self.enrolled_at_arrival = (
+            enrolled_at_arrival  # leaves out those who joined after an upload
+        )
         self.declared = declared  # the authors in who.csv, by submission
         # By course system and shape of an id: the kinds that such ids match.
-        self.kinds: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
+        self.id_kinds: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
 
     def match(self, results: list[Result]) -> list[list[Match]]:
         """Returns, for each result, a match for each of its authors."""
@@ -144,15 +146,15 @@ class Matcher:
 
     def _match(self, author: Author) -> Match:
         """Finds the students whom one author may be."""
-        identified = self._identified(author)
+        identified = self._by_identifier(author)
         match = Match(author, identified) if identified else self._by_name(author)
         if match.is_ambiguous and author.is_alone:
-            known = self.known_then(author.result, match.candidates)
+            known = self.enrolled_at_arrival(author.result, match.candidates)
             if len(known) == 1:
                 match.candidates = known
         return match
 
-    def _identified(self, author: Author) -> list[Person]:
+    def _by_identifier(self, author: Author) -> list[Person]:
         """Returns the people who match the author by id, else by participant number,
         else by a login at the start of the name."""
         matches = [
@@ -170,10 +172,12 @@ class Matcher:
         """Returns the students with the author's Moodle number. A group's number may
         equal that of an anonymous participant, who is then left out."""
         number = author.result.id
-        matches = people.with_number(self.index.having([number]), author.name, number)
+        matches = people.with_number(
+            self.index.with_any_word([number]), author.name, number
+        )
         named = [person for person in matches if not person.is_anonymous]
         if named != matches and any(
-            index.teams_called(author.team_name) for index in self.with_teams
+            index.teams_named(author.team_name) for index in self.team_indexes
         ):
             return named
         return matches
@@ -205,7 +209,7 @@ class Matcher:
     def _by_short_form(self, author: Author) -> list[Person]:
         """Returns the people whom an archive graded by hand names by a short form, such
         as "ann" for ann@example.edu."""
-        is_team = any(index.teams_called(author.name) for index in self.with_teams)
+        is_team = any(index.teams_named(author.name) for index in self.team_indexes)
         if is_team or not author.result.by_hand:
             return []
         return self.index.with_short_form(author.name)
@@ -220,7 +224,7 @@ class Matcher:
             for person in self.index.find("", [key]):
                 if author.name in author.ids or person.fits(author.name):
                     shape = people.shape_of(key)
-                    self.kinds[author.system, shape] |= person.kinds_of(key)
+                    self.id_kinds[author.system, shape] |= person.kinds_of(key)
 
     def _has_other_id(self, author: Author, person: Person) -> bool:
         """Whether the roster has an id or number for this person that rules the author
@@ -235,7 +239,7 @@ class Matcher:
     def _possible_kinds(self, author: Author, key: str) -> set[str]:
         """Returns the kinds of ids that an author's id is comparable with."""
         shape = people.shape_of(key)
-        kinds = set(self.kinds[author.system, shape])
+        kinds = set(self.id_kinds[author.system, shape])
         if shape == people.EMAIL:
             kinds.add(people.EMAIL)
         elif author.system in KIND_IN_FILE_NAMES:

@@ -14,37 +14,37 @@ from collections.abc import Iterable
 from copy import copy as shallow_copy
 
 from grading.formats.people import Person
-from grading.gradebook.ledger import decisions, disputes, lateness, uploads
-from grading.gradebook.ledger.book import Book, Scored
-from grading.gradebook.ledger.free_days import Used
-from grading.gradebook.ledger.uploads import Stamp
+from grading.gradebook.ledger import decision_reader, disputes, late_file, upload_times
+from grading.gradebook.ledger.book import Book, ScoredResult
+from grading.gradebook.ledger.free_days import UsedFreeDays
+from grading.gradebook.ledger.upload_times import UploadTime
 from grading.gradebook.lists import worksheet
-from grading.gradebook.lists.class_list import ClassList
-from grading.gradebook.records import entries
-from grading.gradebook.records.attempts import Attempts
-from grading.gradebook.records.entries import Received
+from grading.gradebook.lists.roster_file import RosterFile
+from grading.gradebook.records import events
+from grading.gradebook.records.attempts import ReceivedAttempts
+from grading.gradebook.records.events import DownloadReceived
 from grading.gradebook.scoring import doubts, evaluation
 from grading.gradebook.scoring.grades import (
     Attempt,
-    Deadline,
+    DeadlineInputs,
     Decision,
-    Decisions,
-    ListedExtension,
-    Ungraded,
+    DecisionIndex,
+    UncertainExtension,
+    UngradedUpload,
 )
 from grading.gradebook.settings import term_settings
-from grading.gradebook.settings.late_rules import Rules
+from grading.gradebook.settings.late_rules import LateRules
 from grading.results.results import Result
 
 
 class DeadlineReader:
     """Fills a Book with one deadline's grades. Call replay(), and then grade()."""
 
-    def __init__(self, book: Book, received: Attempts) -> None:
+    def __init__(self, book: Book, received: ReceivedAttempts) -> None:
         self.book, self.received = book, received
         self.people = people = book.people
-        self.uploads = book.uploads = uploads.at_opening(
-            people.opening, people.register, received.withdrawn
+        self.times = book.upload_times = upload_times.from_legacy_state(
+            people.legacy_state, people.registry, received.withdrawn_labels
         )
         self.graded = [
             result for result in received.graded if not people.is_test_student(result)
@@ -52,146 +52,156 @@ class DeadlineReader:
         self.waiting = [
             result
             for result in received.waiting
-            if result.label not in book.memory.dismissed
+            if result.label not in book.history.dismissed_evidence
             and not people.is_test_student(result)
         ]
-        self.credits = people.assign(self.graded + self.waiting, received)
+        self.credits = people.assign_authors(self.graded + self.waiting, received)
         time_texts = {result.uploaded for result in self.graded}
-        time_texts |= {row.time for listed in people.lists for row in listed.students}
+        time_texts |= {row.time for roster in people.rosters for row in roster.students}
         time_texts |= {
-            stamp.time for stamps in self.uploads.stamps.values() for stamp in stamps
+            upload.text for stamps in self.times.by_label.values() for upload in stamps
         }
-        self.clock = uploads.Clock(book.rules.zone, time_texts)
+        self.parser = upload_times.TimeParser(book.rules.zone, time_texts)
         # By uid: the cells of the student's last worksheet that contradict the due
         # date.
         self.contradictions: dict[str, list[str]] = {}
 
     # --- attempts ---
 
-    def replay(self) -> None:
+    def match_upload_times(self) -> None:
         """Replays downloads and rosters in order, to give each result its upload
         times."""
-        stamper = uploads.Stamper(self.uploads, self.clock)
+        matcher = upload_times.UploadMatcher(self.times, self.parser)
         by_label = {result.label: result for result in self.graded + self.waiting}
-        events: list[Received | ClassList] = [
+        arrivals: list[DownloadReceived | RosterFile] = [
             *self.received.arrivals,
-            *self.people.lists,
+            *self.people.rosters,
         ]
-        for event in sorted(events, key=arrival_time):
-            if isinstance(event, ClassList):
-                self.apply(stamper, event)
+        for event in sorted(arrivals, key=arrival_time):
+            if isinstance(event, RosterFile):
+                self.apply_roster(matcher, event)
                 continue
             for label in filter(by_label.__contains__, event.labels):
-                owners = uids(self.credits[label].owners)
+                owners = uids_of(self.credits[label].owners)
                 group = self.people.group_of.get(label, "")
-                stamper.receive(event, by_label[label], owners, group)
+                matcher.add_download(event, by_label[label], owners, group)
 
-    def rules_for(self, listed: ClassList) -> list[Rules]:
+    def rules_for(self, roster: RosterFile) -> list[LateRules]:
         """Returns the late rules at the end and at the start of the time in which a
         worksheet was current. The end is when a newer worksheet replaced it, or else
         today."""
-        rules, lists = self.book.rules, self.people.lists
+        rules, rosters = self.book.rules, self.people.rosters
         later = [
-            roster for roster in lists[lists.index(listed) + 1 :] if roster.is_worksheet
+            other
+            for other in rosters[rosters.index(roster) + 1 :]
+            if other.is_worksheet
         ]
         successors = [
-            roster for roster in later if roster.rows.keys() & listed.rows.keys()
+            other for other in later if other.rows.keys() & roster.rows.keys()
         ]
-        last = rules.restored(successors[0].entry.rules) if successors else rules
-        return [last, last.restored(listed.entry.rules)]
+        last = (
+            rules.updated_from_json(successors[0].event.rules) if successors else rules
+        )
+        return [last, last.updated_from_json(roster.event.rules)]
 
-    def contradicting_cells(self, listed: ClassList, rules: Rules) -> list[str]:
+    def contradicting_cells(self, roster: RosterFile, rules: LateRules) -> list[str]:
         """Returns the worksheet's cells that contradict the due date, unless the
         instructor has confirmed them."""
         sections = [
-            roster
-            for roster in self.people.lists
-            if roster.rows.keys().isdisjoint(listed.rows)
+            other
+            for other in self.people.rosters
+            if other.rows.keys().isdisjoint(roster.rows)
         ]
-        cells = worksheet.contradictions(listed, sections, rules, self.clock.moment)
-        return [cell for cell in cells if cell not in self.book.memory.dismissed]
+        cells = worksheet.contradictions(roster, sections, rules, self.parser.parse)
+        return [
+            cell for cell in cells if cell not in self.book.history.dismissed_evidence
+        ]
 
-    def apply(self, stamper: uploads.Stamper, listed: ClassList) -> None:
+    def apply_roster(
+        self, matcher: upload_times.UploadMatcher, roster: RosterFile
+    ) -> None:
         """Takes the upload times and extensions from a roster. If a worksheet has never
         fit the due date, its times may be in any zone, and are not used."""
-        if not listed.is_worksheet:
-            stamper.apply(listed, {})
+        if not roster.is_worksheet:
+            matcher.add_roster(roster, {})
             return
-        rules, original_rules = self.rules_for(listed)
-        cells = self.contradicting_cells(listed, rules)
-        if cells and not self.contradicting_cells(listed, original_rules):
+        rules, original_rules = self.rules_for(roster)
+        cells = self.contradicting_cells(roster, rules)
+        if cells and not self.contradicting_cells(roster, original_rules):
             cells, rules = [], original_rules
-        self.contradictions |= dict.fromkeys(listed.rows, cells)
+        self.contradictions |= dict.fromkeys(roster.rows, cells)
         if not cells:
-            stamper.apply(listed, worksheet.extensions(listed, rules))
+            matcher.add_roster(roster, worksheet.extensions(roster, rules))
         if (
-            listed is self.people.lists[0]
-            and listed.entry.checksum == self.people.opening.roster
+            roster is self.people.rosters[0]
+            and roster.event.checksum == self.people.legacy_state.roster
         ):
-            self.review_opening(listed, is_wrong=bool(cells))
+            self.review_legacy_times(roster, is_wrong=bool(cells))
 
-    def review_opening(self, listed: ClassList, is_wrong: bool) -> None:
+    def review_legacy_times(self, roster: RosterFile, is_wrong: bool) -> None:
         """Restores the times that the journal began with, which came from this
         worksheet. Drops them if the worksheet contradicts the due date."""
-        people, withdrawn = self.people, self.received.withdrawn
-        self.uploads.times = uploads.at_opening(
-            people.opening, people.register, withdrawn
-        ).times
+        people, withdrawn = self.people, self.received.withdrawn_labels
+        self.times.roster_times = upload_times.from_legacy_state(
+            people.legacy_state, people.registry, withdrawn
+        ).roster_times
         if is_wrong:
-            self.uploads.forget({row.time for row in listed.students})
-            self.uploads.extensions.clear()
+            self.times.forget({row.time for row in roster.students})
+            self.times.all_extensions.clear()
 
     def is_draft(self, team: list[str], time: str) -> bool:
         """Whether rosters have shown the team's upload at this time only as a draft.
         Work that a teacher has reverted to a draft counts as submitted."""
 
-        def has_time(lists: dict[str, list[str]]) -> bool:
-            texts = (text for uid in team for text in lists.get(uid, ()))
-            return any(self.clock.are_same(time, text) for text in texts)
+        def has_time(times_by_uid: dict[str, list[str]]) -> bool:
+            texts = (text for uid in team for text in times_by_uid.get(uid, ()))
+            return any(self.parser.is_same_minute(time, text) for text in texts)
 
-        return has_time(self.uploads.drafts) and not has_time(self.uploads.submitted)
+        return has_time(self.times.draft_times) and not has_time(
+            self.times.submitted_times
+        )
 
     def attempts_of(self, results: list[Result]) -> list[Attempt]:
         """Returns an attempt for each upload of these results."""
         attempts = []
         for result in results:
-            first, *further = self.uploads.stamps.get(result.label, [Stamp()])
-            attempts.append(self.attempt(result, first))
-            for stamp in [] if result.uploaded else further:
-                attempt = self.attempt(result, stamp)
+            first, *further = self.times.by_label.get(result.label, [UploadTime()])
+            attempts.append(self.make_attempt(result, first))
+            for upload in [] if result.uploaded else further:
+                attempt = self.make_attempt(result, upload)
                 attempt.label = attempt.result.label  # this includes the time
-                first_seen = max(result.seen.first, stamp.received)
+                first_seen = max(result.seen.first, upload.received)
                 attempt.result.seen = result.seen._replace(first=first_seen)
                 attempts.append(attempt)
         return attempts
 
-    def attempt(self, result: Result, stamp: Stamp) -> Attempt:
+    def make_attempt(self, result: Result, upload: UploadTime) -> Attempt:
         """Returns the attempt for one upload of a result. The attempt has its own copy
         of the result, with the roster's time and names."""
         own_result = shallow_copy(result)
         if not result.uploaded:
-            own_result.uploaded = stamp.time
-            own_result.late = True if stamp.is_late else result.late
+            own_result.uploaded = upload.text
+            own_result.late = True if upload.is_late else result.late
         owners, members = self.credits[result.label]
-        attempt = Attempt(own_result, result.label, uids(owners), uids(members))
+        attempt = Attempt(own_result, result.label, uids_of(owners), uids_of(members))
         attempt.group = self.people.group_of.get(result.label, "")
-        attempt.by_hand = result.by_hand and stamp == Stamp()
-        seconds = self.uploads.first_download(result)
+        attempt.by_hand = result.by_hand and upload == UploadTime()
+        seconds = self.times.first_download(result)
         attempt.downloaded = datetime.datetime.fromtimestamp(seconds).astimezone()
-        if not stamp.time and len(self.uploads.stamps.get(result.label, ())) > 1:
+        if not upload.text and len(self.times.by_label.get(result.label, ())) > 1:
             attempt.not_after = attempt.downloaded
-        attempt.is_draft = self.is_draft(attempt.members, stamp.time)
-        attempt.is_inactive = result.label in self.received.inactive
-        attempt.came_again = self.uploads.came_again(result)
-        if time := self.clock.moment(own_result.uploaded):
+        attempt.is_draft = self.is_draft(attempt.members, upload.text)
+        attempt.is_inactive = result.label in self.received.inactive_labels
+        attempt.came_again = self.times.came_again(result)
+        if time := self.parser.parse(own_result.uploaded):
             attempt.set_time(time, self.book.rules.zone)
-        if owners[0].uid in self.people.people:
-            name_from_roster(own_result, owners, members)
+        if owners[0].uid in self.people.by_uid:
+            set_names_from_roster(own_result, owners, members)
         return attempt
 
     # --- evidence in lists ---
 
-    def listed_uploads(self, known: list[Attempt]) -> list[Ungraded]:
+    def uploads_in_rosters(self, known: list[Attempt]) -> list[UngradedUpload]:
         """Returns the uploads that rosters have shown, and whose times match no known
         attempt."""
         times_of = collections.defaultdict(list)
@@ -199,45 +209,49 @@ class DeadlineReader:
             for uid in attempt.members:
                 times_of[uid].append(attempt.result.uploaded)
         ungraded = []
-        for uid, person in self.people.people.items():
-            team = uids(self.people.members([person]))
+        for uid, person in self.people.by_uid.items():
+            team = uids_of(self.people.with_teammates([person]))
             ungraded += [
-                Ungraded(
+                UngradedUpload(
                     f"{uid} {text}",
                     team,
-                    doubts.LISTED,
-                    self.clock.moment(text),
+                    doubts.UPLOAD_IN_ROSTER,
+                    self.parser.parse(text),
                     is_draft=self.is_draft(team, text),
                 )
-                for text in self.uploads.times.get(uid, ())
-                if not any(self.clock.are_same(text, held) for held in times_of[uid])
+                for text in self.times.roster_times.get(uid, ())
+                if not any(
+                    self.parser.is_same_minute(text, held) for held in times_of[uid]
+                )
             ]
         return ungraded
 
-    def uploads_in_histories(self, attempts: list[Attempt]) -> list[Ungraded]:
+    def uploads_in_histories(self, attempts: list[Attempt]) -> list[UngradedUpload]:
         """Returns the uploads that Gradescope's download names, but does not have."""
         by_id = {}
         for attempt in attempts:
-            for time in filter(None, map(self.clock.moment, attempt.result.history)):
+            for time in filter(None, map(self.parser.parse, attempt.result.history)):
                 id_ = f"{min(attempt.owners)} at {time}"
-                by_id[id_] = Ungraded(id_, attempt.members, doubts.HISTORY, time)
+                by_id[id_] = UngradedUpload(
+                    id_, attempt.members, doubts.UPLOAD_IN_HISTORY, time
+                )
         return list(by_id.values())
 
-    def extensions(self) -> tuple[list[Decision], list[ListedExtension]]:
+    def extensions(self) -> tuple[list[Decision], list[UncertainExtension]]:
         """Returns the worksheets' extensions in two lists. The first has those of the
         last worksheet, as decisions. The second has the doubtful ones: those whose date
         is not understood, or that only an earlier worksheet had."""
         adopted, others = [], []
-        where = f"{self.book.out}/{entries.ROSTER}"
-        for uid, texts in self.uploads.extensions.items():
+        location = f"{self.book.directory}/{events.ROSTER_COPY}"
+        for uid, texts in self.times.all_extensions.items():
             for text in texts:
-                end = worksheet.end_of(text, self.book.rules.zone)
-                is_current = text == self.uploads.extension.get(uid)
+                end = worksheet.extension_end(text, self.book.rules.zone)
+                is_current = text == self.times.current_extension.get(uid)
                 if end and is_current:
-                    adopted.append(Decision("due", (uid,), where, end))
+                    adopted.append(Decision("due", (uid,), location, end))
                 elif end or is_current:
                     doubt = doubts.EXTENSION_SHORTENED
-                    others.append(ListedExtension(f"{uid} {text}", uid, doubt, end))
+                    others.append(UncertainExtension(f"{uid} {text}", uid, doubt, end))
         return adopted, others
 
     def is_past_due(self, uid: str, timely: datetime.datetime) -> bool:
@@ -251,99 +265,103 @@ class DeadlineReader:
             return True
         if timely.replace(second=0) <= rules.due:
             return False
-        listed = list(map(self.clock.moment, self.uploads.times.get(uid, [])))
-        return timely in listed
+        roster = list(map(self.parser.parse, self.times.roster_times.get(uid, [])))
+        return timely in roster
 
-    def implied_extensions(self) -> list[ListedExtension]:
+    def implied_extensions(self) -> list[UncertainExtension]:
         """Returns an extension for each upload that a roster shows with less lateness
         than the due date gives."""
         implied = []
-        for uid, texts in self.uploads.on_time.items():
-            for time in filter(None, map(self.clock.moment, texts)):
+        for uid, texts in self.times.timely_moments.items():
+            for time in filter(None, map(self.parser.parse, texts)):
                 if self.is_past_due(uid, time):
                     id_, doubt = f"{uid} on time at {time}", doubts.EXTENSION_IMPLIED
                     end = time.replace(second=0)
-                    implied.append(ListedExtension(id_, uid, doubt, end))
+                    implied.append(UncertainExtension(id_, uid, doubt, end))
         return implied
 
     # --- grades ---
 
     def everyone(self) -> dict[str, Person]:
         """Returns the students and the unmatched authors, by uid."""
-        return {**self.people.people, **self.people.strangers}
+        return {**self.people.by_uid, **self.people.strangers}
 
-    def grade(self, late_lines: list[lateness.Line], used: Used) -> None:
+    def compute_grades(
+        self, late_entries: list[late_file.LateEntry], used: UsedFreeDays
+    ) -> None:
         """Reads the instructor's files, computes all grades, and stores them in the
         book."""
         book = self.book
         attempts = self.attempts_of(self.graded)
         waiting = self.attempts_of(self.waiting)
-        reader = decisions.DecisionReader(book, attempts, waiting)
-        book.manual = reader.read_all(late_lines)
-        book.note_unmatched(attempts)
-        unknown = book.unknown_work(attempts)
+        reader = decision_reader.DecisionReader(book, attempts, waiting)
+        book.manual_maximums = reader.read_all(late_entries)
+        book.record_unmatched(attempts)
+        authorship_doubts = book.authorship_doubts(attempts)
         adopted, in_doubt = self.extensions()
         in_doubt += self.implied_extensions()
-        not_graded = [ungraded(attempt) for attempt in waiting]
-        not_graded += self.listed_uploads(attempts + waiting)
+        not_graded = [as_ungraded_upload(attempt) for attempt in waiting]
+        not_graded += self.uploads_in_rosters(attempts + waiting)
         not_graded += self.uploads_in_histories(attempts)
-        dismissed = book.memory.dismissed
+        dismissed = book.history.dismissed_evidence
         rows = self.people.rows
         teams = {
-            uid: uids(self.people.members([person]))
-            for uid, person in self.people.people.items()
+            uid: uids_of(self.people.with_teammates([person]))
+            for uid, person in self.people.by_uid.items()
         }
-        deadline = Deadline(
+        deadline = DeadlineInputs(
             people=self.everyone(),
             teams=teams,
-            attempts=attempts + reader.empty_attempts(unknown),
-            decisions=Decisions(reader.decisions + adopted),
+            attempts=attempts + reader.empty_attempts(authorship_doubts),
+            decisions=DecisionIndex(reader.decisions + adopted),
             rules=book.rules,
-            source=term_settings.FILE if book.deadline else "late.csv",
-            manual=book.manual,
-            spent=used.spent,
-            unsure=used.unsure,
-            unknown=unknown,
+            rules_file=term_settings.FILE if book.deadline else "late.csv",
+            manual_maximums=book.manual_maximums,
+            free_days_used=used.days,
+            free_days_doubts=used.doubts,
+            authorship_doubts=authorship_doubts,
             disputes=disputes.find(
                 book, attempts + waiting, reader.decisions, self.contradictions
             ),
-            locked={uid for uid, row in rows.items() if row.status.is_locked},
+            locked_uids={uid for uid, row in rows.items() if row.status.is_locked},
             are_all_locked=all(row.status.is_locked for row in rows.values()),
-            with_own_row=reader.with_own_row,
-            ungraded=[
+            with_own_manual_row=reader.with_own_manual_row,
+            ungraded_uploads=[
                 evidence for evidence in not_graded if evidence.id not in dismissed
             ],
-            other_extensions=[
+            uncertain_extensions=[
                 evidence for evidence in in_doubt if evidence.id not in dismissed
             ],
-            has_listed_times=bool(self.uploads.times),
-            dismissed=dismissed,
-            bonuses=book.memory.bonuses,
-            has_undated_lines=book.memory.has_undated_lines,
+            has_roster_times=bool(self.times.roster_times),
+            dismissed_evidence=dismissed,
+            shown_bonuses=book.history.bonuses,
+            lacks_bases=book.history.lacks_bases,
             now=datetime.datetime.now(datetime.timezone.utc),
         )
         grades, errors = evaluation.grade(deadline)
-        book.wrong += errors
-        book.remember(grades, reader.decisions)
-        book.fill(grades, attempts)
-        book.scored.sort(key=by_student)
+        book.errors += errors
+        book.update_history(grades, reader.decisions)
+        book.set_grades(grades, attempts)
+        book.scored.sort(key=student_sort_key)
         may_count = {
-            evidence.id for grade in grades.values() for evidence in grade.ungraded
+            evidence.id
+            for grade in grades.values()
+            for evidence in grade.ungraded_uploads
         }
         book.waiting = [result for result in self.waiting if result.label in may_count]
 
 
-def arrival_time(event: Received | ClassList) -> float:
-    return event.entry.time if isinstance(event, ClassList) else event.time
+def arrival_time(event: DownloadReceived | RosterFile) -> float:
+    return event.event.time if isinstance(event, RosterFile) else event.time
 
 
-def ungraded(attempt: Attempt) -> Ungraded:
+def as_ungraded_upload(attempt: Attempt) -> UngradedUpload:
     """Describes an attempt that is waiting to be graded."""
     result = attempt.result
-    return Ungraded(
+    return UngradedUpload(
         attempt.label,
         attempt.members,
-        doubts.WAITING,
+        doubts.NOT_GRADED_YET,
         attempt.time,
         number=result.upload,
         received=result.seen.last if result.hash else None,
@@ -351,18 +369,18 @@ def ungraded(attempt: Attempt) -> Ungraded:
     )
 
 
-def uids(people: Iterable[Person]) -> list[str]:
+def uids_of(people: Iterable[Person]) -> list[str]:
     return [person.uid for person in people]
 
 
-def by_student(scored: Scored) -> tuple[str, str]:
+def student_sort_key(scored: ScoredResult) -> tuple[str, str]:
     """Returns the key that sorts submissions by their students' names."""
     result, _ = scored
     name = unicodedata.normalize("NFKD", result.called or result.student)
     return name.casefold(), result.name
 
 
-def name_from_roster(
+def set_names_from_roster(
     result: Result, owners: list[Person], members: list[Person]
 ) -> None:
     """Gives a result its authors' names and ids from the roster."""

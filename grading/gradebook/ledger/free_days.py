@@ -10,32 +10,34 @@ import os
 import typing
 
 from grading.formats.people import Person, spellings
-from grading.gradebook.ledger import lateness
+from grading.gradebook.ledger import late_file
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.scoring.grades import Doubt, Grade
 from grading.results.results import summary
 from grading.support.errors import Fatal
 
-Stored = dict[str, typing.Any]  # a submission, as results.json has it
-SubmissionIndex = dict[str, list[Stored]]  # one deadline's submissions, by key and name
+StoredJson = dict[str, typing.Any]  # a submission, as results.json has it
+SubmissionIndex = dict[
+    str, list[StoredJson]
+]  # one deadline's submissions, by key and name
 
 
-class Used(typing.NamedTuple):
+class UsedFreeDays(typing.NamedTuple):
     """The free days that earlier deadlines have used."""
 
-    spent: dict[str, int]  # by uid
-    unsure: dict[str, str]  # by uid: the earlier doubt that may change `spent`
+    days: dict[str, int]  # by uid
+    doubts: dict[str, str]  # by uid: the earlier doubt that may change `spent`
 
 
-def in_term(earlier_books: list[Book]) -> Used:
+def used_in_term(earlier_books: list[Book]) -> UsedFreeDays:
     """Adds up the free days in the earlier deadlines' grades (rule 5)."""
-    used = Used(collections.Counter(), {})
+    used = UsedFreeDays(collections.Counter(), {})
     for book in earlier_books:
         for uid, grade in book.grades.items():
-            used.spent[uid] += grade.spent
+            used.days[uid] += grade.free_days_used
             if grade.free_days_doubt:
                 cause = cause_of_doubt(book, grade, grade.free_days_doubt)
-                used.unsure.setdefault(uid, cause)
+                used.doubts.setdefault(uid, cause)
     return used
 
 
@@ -43,43 +45,43 @@ def cause_of_doubt(book: Book, grade: Grade, doubt: Doubt) -> str:
     """Names the deadline and the person whose doubt has to be resolved."""
     if doubt.cause:
         return doubt.cause
-    whose = f"lab {book.name} of {book.people.shown(grade.person)}"
+    whose = f"lab {book.name} of {book.people.display_name(grade.person)}"
     return "; ".join(f"{whose}: {text}" for text in grade.texts_to_show(doubt))
 
 
-def outside_term(book: Book, people: typing.Iterable[Person]) -> Used:
+def used_outside_term(book: Book, people: typing.Iterable[Person]) -> UsedFreeDays:
     """Adds up the free days in the sibling grading directories (rule 5)."""
     if not book.rules.free_days or not book.rules.due:
-        return Used({}, {})
-    labs = earlier_deadlines(book.rules.due, book.out, book.lab)
-    return Used({person.uid: days_spent(person, labs) for person in people}, {})
+        return UsedFreeDays({}, {})
+    labs = earlier_deadlines(book.rules.due, book.directory, book.lab)
+    return UsedFreeDays({person.uid: days_spent(person, labs) for person in people}, {})
 
 
-def read_results(place: str) -> Stored:
+def read_results(directory: str) -> StoredJson:
     """Returns a grading directory's results.json."""
     try:
-        return summary(place)
+        return summary(directory)
     except ValueError:
         raise Fatal(
-            f"{place}/results.json is damaged, so late days cannot "
+            f"{directory}/results.json is damaged, so late days cannot "
             'be counted: "grade report LAB" rewrites it'
         ) from None
 
 
 def earlier_deadlines(
-    due: datetime.datetime, out: str, lab: str
+    due: datetime.datetime, directory: str, lab: str
 ) -> list[SubmissionIndex]:
     """Returns the results of each earlier deadline. Copies of a grading
     directory have the same due date and lab, and count once."""
-    out = os.path.abspath(out)
-    pattern = os.path.join(glob.escape(os.path.dirname(out)), "*", "results.json")
+    directory = os.path.abspath(directory)
+    pattern = os.path.join(glob.escape(os.path.dirname(directory)), "*", "results.json")
     by_deadline: dict[object, SubmissionIndex] = collections.defaultdict(dict)
     for path in sorted(glob.glob(pattern)):
-        place = os.path.dirname(path)
-        if place == out:
+        sibling = os.path.dirname(path)
+        if sibling == directory:
             continue
-        graded = read_results(place)
-        rules, _ = lateness.read(f"{place}/late.csv")
+        graded = read_results(sibling)
+        rules, _ = late_file.read(f"{sibling}/late.csv")
         # Deadlines are ordered by due date, and then by lab.
         deadline = rules.due or due, int(graded.get("lab", lab))
         if deadline < (due, int(lab)):
@@ -87,7 +89,7 @@ def earlier_deadlines(
     return list(by_deadline.values())
 
 
-def add_submissions(index: SubmissionIndex, graded: Stored) -> None:
+def add_submissions(index: SubmissionIndex, graded: StoredJson) -> None:
     """Indexes a directory's submissions by their students' ids and names."""
     for name, submission in graded.get("submissions", {}).items():
         submission.pop("outcomes", None)  # saves memory
@@ -98,7 +100,7 @@ def add_submissions(index: SubmissionIndex, graded: Stored) -> None:
             index.setdefault(word, []).append(submission)
 
 
-def work_of(person: Person, index: SubmissionIndex) -> list[Stored]:
+def submissions_of(person: Person, index: SubmissionIndex) -> list[StoredJson]:
     """Returns the person's submissions. Matches by id first. Matches by name only if
     the person or the submission has no ids, as in the results of earlier releases."""
     by_key = [work for key in person.keys for work in index.get(f"key {key}", ())]
@@ -115,6 +117,6 @@ def days_spent(person: Person, labs: list[SubmissionIndex]) -> int:
     """Counts the free days that the person has used in these labs."""
     total = 0
     for index in labs:
-        days = [work.get("free_days", 0) for work in work_of(person, index)]
+        days = [work.get("free_days", 0) for work in submissions_of(person, index)]
         total += max(days, default=0)
     return total

@@ -23,17 +23,17 @@ ACTION_OF_SIGN = {"+": "add", "-": "subtract", "\u2212": "subtract"}
 Cells = dict[str, str]  # by column
 
 
-def to_new_form(where: str, cells: Cells) -> Cells:
+def to_new_form(location: str, cells: Cells) -> Cells:
     """Returns a row's cells in the new form. The `who` cell keeps any "only"."""
     action, points = action_and_points(cells["points"])
     if cells["test"].lower() not in ("", "all") and action != "excuse":
         if action != "set" or points.endswith("%"):
             raise Fatal(
-                f'{where}: points "{cells["points"]}": a test takes a plain number; '
+                f'{location}: points "{cells["points"]}": a test takes a plain number; '
                 "+, - and % apply only to the total (no test)"
             )
     if action == "set" and points.endswith("%"):
-        raise Fatal(f'{where}: points "{points}": write -{points} or +{points}')
+        raise Fatal(f'{location}: points "{points}": write -{points} or +{points}')
     return cells | {"who": cells["student"], "action": action, "points": points}
 
 

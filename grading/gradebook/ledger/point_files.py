@@ -28,24 +28,30 @@ import re
 from grading.formats import spreadsheet
 from grading.gradebook.ledger import old_overrides
 from grading.gradebook.scoring.grades import ManualEntry
-from grading.gradebook.scoring.overrides import EXCUSED, Line, plain
-from grading.gradebook.settings.term_settings import Deadline, nearest
+from grading.gradebook.scoring.overrides import EXCUSED, Override, normalize
+from grading.gradebook.settings.term_settings import Deadline, nearest_hint
 from grading.support.errors import Fatal
 
-OVERRIDES = "overrides.csv"
+OVERRIDES_FILE = "overrides.csv"
 OVERRIDE_COLUMNS = ["who", "action", "points", "test", "reason"]
-MANUAL = "manual.csv"
+MANUAL_FILE = "manual.csv"
 EVERYONE = "*"
 # The sign of each action's overrides.Line. A comment adds 0 points.
-SIGNS = {"set": "", "add": "+", "subtract": "-", "excuse": EXCUSED, "comment": "+"}
+SIGN_OF_ACTION = {
+    "set": "",
+    "add": "+",
+    "subtract": "-",
+    "excuse": EXCUSED,
+    "comment": "+",
+}
 NUMBER = r"\d+(?:[.,]\d+)?"
-POINTS = re.compile(
+POINTS_CELL = re.compile(
     rf"(?P<amount>{NUMBER})\s*(?:(?P<percent>%)|of\s+(?P<out_of>{NUMBER}))?"
 )
-TITLE = re.compile(rf"(?P<name>.*?)\s*(?:\((?P<most>{NUMBER})\))?", re.DOTALL)
+ITEM_TITLE = re.compile(rf"(?P<name>.*?)\s*(?:\((?P<most>{NUMBER})\))?", re.DOTALL)
 
 
-def decimal(text: str) -> float:
+def parse_number(text: str) -> float:
     """Converts a NUMBER, which may have a decimal comma."""
     return float(text.replace(",", "."))
 
@@ -54,11 +60,11 @@ def decimal(text: str) -> float:
 
 
 @dataclasses.dataclass
-class Overrides:
+class OverridesFile:
     """The contents of overrides.csv."""
 
     path: str = ""
-    lines: list[Line] = dataclasses.field(default_factory=list)
+    overrides: list[Override] = dataclasses.field(default_factory=list)
     remark: str = ""  # a warning if the encoding was guessed
 
 
@@ -69,95 +75,106 @@ def has_old_form(path: str) -> bool:
     return spreadsheet.has_columns(path, old_overrides.COLUMNS)
 
 
-def read_overrides(out: str) -> Overrides:
+def read_overrides(directory: str) -> OverridesFile:
     """Reads overrides.csv in the directory `out`. A missing file counts as empty."""
-    path = f"{out}/{OVERRIDES}"
+    path = f"{directory}/{OVERRIDES_FILE}"
     if not os.path.exists(path):
-        return Overrides(path)
+        return OverridesFile(path)
     if has_old_form(path):
         rows, remark = spreadsheet.read(path, old_overrides.COLUMNS)
         parse = parse_old_override
     else:
         rows, remark = spreadsheet.read(path, OVERRIDE_COLUMNS)
         parse = parse_override
-    lines = [parse(f"{path}:{row.line}", row.cells) for row in rows]
-    return Overrides(path, lines, remark)
+    overrides = [parse(f"{path}:{row.line}", row.cells) for row in rows]
+    return OverridesFile(path, overrides, remark)
 
 
-def parse_old_override(where: str, cells: dict[str, str]) -> Line:
+def parse_old_override(location: str, cells: dict[str, str]) -> Override:
     """Parses a row of an old-form file."""
-    line = parse_override(where, old_overrides.to_new_form(where, cells))
-    return line._replace(is_old_form=True)
+    override = parse_override(location, old_overrides.to_new_form(location, cells))
+    return override._replace(is_old_form=True)
 
 
-def parse_override(where: str, cells: dict[str, str]) -> Line:
+def parse_override(location: str, cells: dict[str, str]) -> Override:
     """Parses a row. Raises Fatal, naming the cell, if the row is unclear."""
     for column, content in ("who", "student"), ("reason", "reason"):
         if not cells[column]:
-            raise Fatal(f"{where}: the {content} is missing")
+            raise Fatal(f"{location}: the {content} is missing")
     action = cells["action"].casefold()
-    if action not in SIGNS:
-        raise Fatal(f'{where}: action "{cells["action"]}": expected {", ".join(SIGNS)}')
-    line = Line(
-        where,
+    if action not in SIGN_OF_ACTION:
+        raise Fatal(
+            f'{location}: action "{cells["action"]}": '
+            f'expected {", ".join(SIGN_OF_ACTION)}'
+        )
+    override = Override(
+        location,
         student=cells["who"],
         test="" if cells["test"].lower() == "all" else cells["test"],
-        sign=SIGNS[action],
+        sign=SIGN_OF_ACTION[action],
         reason=cells["reason"],
         by=cells.get("by", ""),
         date=cells.get("date", ""),
     )
-    check_scope(line, action)
+    check_scope(override, action)
     if action not in ("excuse", "comment"):
-        return with_points(line, cells["points"])
+        return with_points(override, cells["points"])
     if cells["points"]:
-        raise Fatal(f'{where}: points "{cells["points"]}": "{action}" takes no points')
-    return line
-
-
-def check_scope(line: Line, action: str) -> None:
-    """Raises Fatal if the action cannot apply to the line's test or students."""
-    if action == "excuse" and (line.test or line.student == EVERYONE):
         raise Fatal(
-            f"{line.where}: an excuse covers a whole deadline: name "
+            f'{location}: points "{cells["points"]}": "{action}" takes no points'
+        )
+    return override
+
+
+def check_scope(override: Override, action: str) -> None:
+    """Raises Fatal if the action cannot apply to the line's test or students."""
+    if action == "excuse" and (override.test or override.student == EVERYONE):
+        raise Fatal(
+            f"{override.location}: an excuse covers a whole deadline: name "
             "one student or team, and leave the test empty"
         )
-    if line.test and action != "set":
+    if override.test and action != "set":
         raise Fatal(
-            f'{line.where}: test "{line.test}": "{action}" applies only to the total: '
+            f'{override.location}: test "{override.test}": '
+            f'"{action}" applies only to the total: '
             'leave the test empty, or use "set"'
         )
 
 
-def with_points(line: Line, text: str) -> Line:
+def with_points(override: Override, text: str) -> Override:
     """Returns the line with the number in its `points` cell."""
-    match = POINTS.fullmatch(text)
+    match = POINTS_CELL.fullmatch(text)
     # Only an adjustment may be a percentage, and only "set" may use "45 of 100".
     forbidden_unit, example = (
-        ("out_of", "10%") if line.sign else ("percent", "45 of 100")
+        ("out_of", "10%") if override.sign else ("percent", "45 of 100")
     )
     if match is None or match[forbidden_unit]:
         raise Fatal(
-            f'{line.where}: points "{text}": expected a number such as 2.5 or {example}'
+            f'{override.location}: points "{text}": '
+            f"expected a number such as 2.5 or {example}"
         )
-    amount = decimal(match["amount"])
+    amount = parse_number(match["amount"])
     if not match["out_of"]:
-        return line._replace(amount=amount, percent=bool(match["percent"]))
-    out_of = decimal(match["out_of"])
+        return override._replace(amount=amount, is_percent=bool(match["percent"]))
+    out_of = parse_number(match["out_of"])
     if amount > out_of or not out_of:
-        raise Fatal(f'{line.where}: points "{text}": expected at most the maximum')
-    return line._replace(amount=amount, out_of=out_of)
+        raise Fatal(
+            f'{override.location}: points "{text}": expected at most the maximum'
+        )
+    return override._replace(amount=amount, out_of=out_of)
 
 
 # --- manual.csv --------------------------------------------------------------
 
 
-def item_of(path: str, title: str, deadline: Deadline | None) -> tuple[str, float]:
+def parse_item_title(
+    path: str, title: str, deadline: Deadline | None
+) -> tuple[str, float]:
     """Returns a column's item and its maximum."""
-    match = TITLE.fullmatch(title)
+    match = ITEM_TITLE.fullmatch(title)
     assert match is not None
     name = match["name"]
-    maximum = decimal(match["most"]) if match["most"] else None
+    maximum = parse_number(match["most"]) if match["most"] else None
     if deadline is not None:
         return item_of_deadline(path, title, name, maximum, deadline)
     if maximum is None:
@@ -171,63 +188,65 @@ def item_of_deadline(
     """Returns the item of course.toml that a column stands for, and its maximum. The
     title must be the item's name, alone or with its maximum: "style (10)". Raises Fatal
     if no item matches."""
-    for item, item_maximum in deadline.manual.items():
-        if plain(item) == plain(title):
+    for item, item_maximum in deadline.manual_maximums.items():
+        if normalize(item) == normalize(title):
             return item, item_maximum
-        if plain(item) == plain(name) and maximum == item_maximum:
+        if normalize(item) == normalize(name) and maximum == item_maximum:
             return item, item_maximum
     raise Fatal(
         f'{path}: column "{title}" is not in {deadline.key}.manual '
-        f"of {deadline.term.path}" + nearest(title, deadline.manual)
+        f"of {deadline.term.path}" + nearest_hint(title, deadline.manual_maximums)
     )
 
 
-def points_of(where: str, item: str, text: str, maximum: float) -> float:
+def parse_manual_points(location: str, item: str, text: str, maximum: float) -> float:
     """Parses a cell of manual.csv."""
-    if not re.fullmatch(NUMBER, text) or decimal(text) > maximum:
+    if not re.fullmatch(NUMBER, text) or parse_number(text) > maximum:
         raise Fatal(
-            f'{where}: {item} "{text}": expected a number from 0 to {maximum:g}'
+            f'{location}: {item} "{text}": expected a number from 0 to {maximum:g}'
         )
-    return decimal(text)
+    return parse_number(text)
 
 
-def entry_of(
+def parse_manual_row(
     path: str, row: spreadsheet.Row, deadline: Deadline | None
 ) -> tuple[dict[str, float], ManualEntry]:
     """Returns the maximum of each of a row's items, and the row's entry."""
     cells = dict(row.cells)
     entry = ManualEntry(
-        where=f"{path}:{row.line}",
+        location=f"{path}:{row.line}",
         student=cells.pop("student"),
         points={},
         comment=cells.pop("comment", ""),
     )
     if entry.comment.isdigit():
         raise Fatal(
-            f"{entry.where}: the comment is only a number: write "
+            f"{entry.location}: the comment is only a number: write "
             "decimals as 6.5, or add a word to the comment"
         )
     maximums = {}
     for title, text in cells.items():
-        item, maximum = item_of(path, title, deadline)
+        item, maximum = parse_item_title(path, title, deadline)
         maximums[item] = maximum
         if text:
-            entry.points[item] = points_of(entry.where, item, text, maximum)
+            entry.points[item] = parse_manual_points(
+                entry.location, item, text, maximum
+            )
     return maximums, entry
 
 
 def read_manual(
-    out: str, deadline: Deadline | None
+    directory: str, deadline: Deadline | None
 ) -> tuple[dict[str, float], list[ManualEntry]]:
     """Returns each item's maximum, and the file's rows."""
-    path = os.path.join(out, MANUAL)
-    maximums = dict(deadline.manual) if deadline else {}
+    path = os.path.join(directory, MANUAL_FILE)
+    maximums = dict(deadline.manual_maximums) if deadline else {}
     if not os.path.exists(path):
         return maximums, []
     rows, _ = spreadsheet.read(path, ["student"], "comment")
     entries = []
     for row in rows:
-        row_maximums, entry = entry_of(path, row, deadline)
+        row_maximums, entry = parse_manual_row(path, row, deadline)
         maximums.update(row_maximums)
         entries.append(entry)
     return maximums, entries

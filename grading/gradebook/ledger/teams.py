@@ -7,9 +7,9 @@ import collections
 import json
 
 from grading.gradebook.lists import team_names
-from grading.gradebook.lists.class_list import ClassList
-from grading.gradebook.records import entries
-from grading.gradebook.records.entries import COPIED
+from grading.gradebook.lists.roster_file import RosterFile
+from grading.gradebook.records import events
+from grading.gradebook.records.events import FROM_COPY
 
 
 class Teams:
@@ -35,68 +35,68 @@ class Teams:
         name = self.name_by_uid.get(uid, "")
         return name if team_names.key_of(name) else ""
 
-    def of(self, uid: str) -> frozenset[str]:
+    def team_of(self, uid: str) -> frozenset[str]:
         """Returns the uids of the student and the teammates."""
-        return self.called(self.name_of(uid)) or frozenset([uid])
+        return self.members_of(self.name_of(uid)) or frozenset([uid])
 
-    def called(self, name: str) -> frozenset[str]:
+    def members_of(self, name: str) -> frozenset[str]:
         """Returns the uids of the members of the team with this name."""
         return self._members.get(team_names.key_of(name), frozenset())
 
-    def after(self, roster: ClassList) -> "Teams":
+    def updated_by(self, roster: RosterFile) -> "Teams":
         """Returns the teams as a later roster changes them."""
         new_names = team_names_in(roster)
         if not roster.is_worksheet or not self.are_known:
             new_names |= teams_of_missing(self.name_by_uid, new_names)
-        return Teams(self.name_by_uid | new_names, roster.entry.time)
+        return Teams(self.name_by_uid | new_names, roster.event.time)
 
 
-def team_names_in(roster: ClassList | None) -> dict[str, str]:
+def team_names_in(roster: RosterFile | None) -> dict[str, str]:
     """Returns a roster's team names, by uid."""
     return {uid: row.team for uid, row in roster.rows.items()} if roster else {}
 
 
-def checksum(roster: ClassList) -> str:
+def checksum(roster: RosterFile) -> str:
     """Returns a checksum of a roster's teams, to tell whether an edit changed them."""
     teams = sorted(team_names_in(roster).items()) if roster.has_teams else []
-    return entries.checksum(json.dumps(teams).encode())
+    return events.checksum(json.dumps(teams).encode())
 
 
-def redefines_teams(roster: ClassList, last_checksum: str) -> bool:
+def redefines_teams(roster: RosterFile, last_checksum: str) -> bool:
     """Whether this roster redefines the teams. An edited DIR/roster.csv does so only if
     its teams differ from the previous roster's."""
-    if roster.entry.command == COPIED:
+    if roster.event.command == FROM_COPY:
         return checksum(roster) != last_checksum
-    return roster.is_worksheet or roster.entry.command in ("grade", "report")
+    return roster.is_worksheet or roster.event.command in ("grade", "report")
 
 
-def apply_roster(history: list[Teams], roster: ClassList) -> list[Teams]:
+def apply_roster(history: list[Teams], roster: RosterFile) -> list[Teams]:
     """Returns the history of the teams after a roster that has teams. A correction
     replaces the whole history."""
-    old, new = history[-1], history[-1].after(roster)
-    is_correction = not roster.is_worksheet and roster.entry.command != "grade"
+    old, new = history[-1], history[-1].updated_by(roster)
+    is_correction = not roster.is_worksheet and roster.event.command != "grade"
     if is_correction or not history[0].are_known:
         return [new]
     return history if new.name_by_uid == old.name_by_uid else [*history, new]
 
 
-def apply_roster_without_teams(history: list[Teams], roster: ClassList) -> list[Teams]:
+def apply_roster_without_teams(history: list[Teams], roster: RosterFile) -> list[Teams]:
     """Returns the history after `report` was given a roster without teams. That roster
     may be meant to end the teams, or only to add a student, so the teams become
     doubtful."""
-    if roster.entry.ends_teams:
+    if roster.event.ends_teams:
         return [Teams({})]
     if len(history) > 1:
         return history
     return [Teams(history[0].name_by_uid, is_inherited=True)]
 
 
-def replay(first: Teams, rosters: list[ClassList], last_checksum: str) -> list[Teams]:
+def replay(first: Teams, rosters: list[RosterFile], last_checksum: str) -> list[Teams]:
     """Applies the rosters to the first teams, and returns each version of the teams,
     oldest first."""
     history = [first]
     for roster in rosters:
-        if roster.entry.command == "report" and not roster.has_teams:
+        if roster.event.command == "report" and not roster.has_teams:
             history = apply_roster_without_teams(history, roster)
         if roster.has_teams and redefines_teams(roster, last_checksum):
             history = apply_roster(history, roster)
@@ -111,7 +111,9 @@ def teams_since(history: list[Teams], time: float) -> list[Teams]:
     return history[len(replacements) :]
 
 
-def regrouped(at_upload: Teams, versions: list[Teams], members: set[str]) -> set[str]:
+def affected_by_regrouping(
+    at_upload: Teams, versions: list[Teams], members: set[str]
+) -> set[str]:
     """Returns everyone who was or is a teammate of these members, if their team has
     changed. Otherwise returns an empty set. Forming a team before handing in is not a
     change.
@@ -120,15 +122,15 @@ def regrouped(at_upload: Teams, versions: list[Teams], members: set[str]) -> set
     versions: the versions of the teams to compare them with.
     """
     changed = [
-        version.of(uid)
+        version.team_of(uid)
         for version in versions
         for uid in members
-        if version.of(uid) != at_upload.of(uid)
+        if version.team_of(uid) != at_upload.team_of(uid)
         if version.since > at_upload.since or version.name_of(uid)
     ]
     # The team has also changed if its name now belongs to other people entirely.
     with_same_name = (
-        version.called(at_upload.name_of(min(members))) for version in versions
+        version.members_of(at_upload.name_of(min(members))) for version in versions
     )
     changed += [team for team in with_same_name if team and team.isdisjoint(members)]
     return members.union(*changed) if changed else set()
@@ -137,7 +139,8 @@ def regrouped(at_upload: Teams, versions: list[Teams], members: set[str]) -> set
 def constant_teammates(history: list[Teams], uids: list[str]) -> set[str]:
     """Returns these people, and those who were their teammates at all times."""
     constant = (
-        frozenset.intersection(*(teams.of(uid) for teams in history)) for uid in uids
+        frozenset.intersection(*(teams.team_of(uid) for teams in history))
+        for uid in uids
     )
     return set(uids).union(*constant)
 

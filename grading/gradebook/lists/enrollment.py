@@ -12,10 +12,10 @@ from collections.abc import Iterable
 
 from grading.formats import spreadsheet
 from grading.formats.people import Person
-from grading.gradebook.lists import class_list
-from grading.gradebook.lists.class_list import ClassList, Register, may_be_same
-from grading.gradebook.lists.people_index import Index
-from grading.gradebook.records.entries import COPIED, Listed
+from grading.gradebook.lists import roster_file
+from grading.gradebook.lists.people_index import PeopleIndex
+from grading.gradebook.lists.roster_file import PersonRegistry, RosterFile, may_be_same
+from grading.gradebook.records.events import FROM_COPY, RosterReceived
 from grading.gradebook.records.journal import Journal
 
 # A worksheet that lacks more of an earlier roster's students may show one section.
@@ -29,72 +29,87 @@ class Enrollment:
     journals: the journal of each directory.
     """
 
-    def __init__(self, home: str, journals: dict[str, Journal]) -> None:
-        self.home, self.journals = home, journals
-        self.register = Register(journals[home].opening.register)
-        self._merged: list[ClassList] = []
-        given = [
-            (out, entry) for out in journals for entry in journals[out].valid(Listed)
+    def __init__(self, term_dir: str, journals: dict[str, Journal]) -> None:
+        self.term_dir, self.journals = term_dir, journals
+        self.registry = PersonRegistry(journals[term_dir].legacy_state.register)
+        self._all_rosters: list[RosterFile] = []
+        new_rosters = [
+            (directory, event)
+            for directory in journals
+            for event in journals[directory].valid_events(RosterReceived)
         ]
-        self.add(*sorted(given, key=lambda pair: pair[1].time))
+        self.add_rosters(*sorted(new_rosters, key=lambda pair: pair[1].time))
 
-    def add(self, *given: tuple[str, Listed]) -> None:
+    def add_rosters(self, *new_rosters: tuple[str, RosterReceived]) -> None:
         """Adds rosters, each given as its directory and its journal entry. Then replays
         all rosters, to find the current students."""
-        for place, entry in given:
-            roster = class_list.parse(place, entry, self.journals[place].roster(entry))
-            self.register.merge(roster)
-            self._merged.append(roster)
-        self._merged.sort(key=lambda roster: roster.entry.time)
-        for roster in self._merged:
-            roster.rows = self.register.renamed(roster.rows)
+        for directory, event in new_rosters:
+            roster = roster_file.parse(
+                directory, event, self.journals[directory].read_roster(event)
+            )
+            self.registry.add_roster(roster)
+            self._all_rosters.append(roster)
+        self._all_rosters.sort(key=lambda roster: roster.event.time)
+        for roster in self._all_rosters:
+            roster.rows = self.registry.with_current_uids(roster.rows)
         # Moodle's numbers by directory and uid.
-        self.numbers: dict[str, dict[str, str]] = collections.defaultdict(dict)
-        newest_first = list(filter(self._accept_numbers, reversed(self._merged)))
-        self.lists = newest_first[::-1]
+        self.participant_numbers: dict[str, dict[str, str]] = collections.defaultdict(
+            dict
+        )
+        newest_first = list(filter(self._accept_numbers, reversed(self._all_rosters)))
+        self.rosters = newest_first[::-1]
         self._replay()
         self._find_predecessors()
-        if self.predecessors and self._unite_as_declared():
-            self.add()  # replays again, now that some people are merged
+        if self.predecessors and self._merge_as_declared():
+            self.add_rosters()  # replays again, now that some people are merged
 
-    def _accept_numbers(self, roster: ClassList) -> bool:
+    def _accept_numbers(self, roster: RosterFile) -> bool:
         """Records a roster's participant numbers, and returns True. Returns False
         instead if a later worksheet of the same directory is for another Moodle
         assignment, and so replaces this roster. Must be called for the newest roster
         first."""
-        if are_of_different_assignments(roster.numbers, self.numbers[roster.place]):
+        if are_of_different_assignments(
+            roster.participant_numbers, self.participant_numbers[roster.directory]
+        ):
             return False
-        self.numbers[roster.place] = roster.numbers | self.numbers[roster.place]
+        self.participant_numbers[roster.directory] = (
+            roster.participant_numbers | self.participant_numbers[roster.directory]
+        )
         return True
 
     def _replay(self) -> None:
         """Finds the rosters that are in force, and the current students."""
         # By directory: the rosters that are in force, oldest first.
-        self.current: dict[str, list[ClassList]] = {}
-        self._former = set(map(self.register.uid_now, self.register.enrolled))
-        for roster in self.lists:
+        self.rosters_in_force: dict[str, list[RosterFile]] = {}
+        self._former_uids = set(
+            map(self.registry.current_uid, self.registry.legacy_uids)
+        )
+        for roster in self.rosters:
             if roster.is_worksheet:
-                self.current.setdefault(roster.place, []).append(roster)
+                self.rosters_in_force.setdefault(roster.directory, []).append(roster)
             else:
-                self._replace(roster)
-            self.current.setdefault(self.home, [roster])
-        self.listed = uids_in(itertools.chain(*self.current.values())) - self._former
-        self.listed |= uids_in(self.current.get(self.home, []))
-        self.listed -= dropped_by_worksheets(self.lists)
+                self._put_in_force(roster)
+            self.rosters_in_force.setdefault(self.term_dir, [roster])
+        self.enrolled_uids = (
+            uids_in(itertools.chain(*self.rosters_in_force.values()))
+            - self._former_uids
+        )
+        self.enrolled_uids |= uids_in(self.rosters_in_force.get(self.term_dir, []))
+        self.enrolled_uids -= dropped_by_worksheets(self.rosters)
 
-    def _replace(self, roster: ClassList) -> None:
+    def _put_in_force(self, roster: RosterFile) -> None:
         """Puts a roster in force. A roster that is passed for the term also replaces
         those of the deadlines, except worksheets."""
-        if roster.place == self.home:
-            self._former |= uids_in(self.current.get(self.home, []))
-        if roster.place == self.home and roster.entry.command != COPIED:
-            self._former |= uids_in(self.lists[: self.lists.index(roster)])
-            self.current = {
-                place: rosters
-                for place, rosters in self.current.items()
+        if roster.directory == self.term_dir:
+            self._former_uids |= uids_in(self.rosters_in_force.get(self.term_dir, []))
+        if roster.directory == self.term_dir and roster.event.command != FROM_COPY:
+            self._former_uids |= uids_in(self.rosters[: self.rosters.index(roster)])
+            self.rosters_in_force = {
+                directory: rosters
+                for directory, rosters in self.rosters_in_force.items()
                 if rosters[-1].is_worksheet
             }
-        self.current[roster.place] = [roster]
+        self.rosters_in_force[roster.directory] = [roster]
 
     # --- newcomers ---
 
@@ -103,11 +118,11 @@ class Enrollment:
         name. Two people differ if one roster or Moodle assignment has had both."""
         sources: dict[str, set[object]] = collections.defaultdict(set)
         self._last_listed: dict[str, float] = {}
-        for roster in self.lists:
-            source = roster.place if roster.is_worksheet else roster
+        for roster in self.rosters:
+            source = roster.directory if roster.is_worksheet else roster
             for uid in roster.rows:
                 sources[uid].add(source)
-                self._last_listed[uid] = roster.entry.time
+                self._last_listed[uid] = roster.event.time
         uids_by_sources = collections.defaultdict(list)
         for uid, own_sources in sources.items():
             uids_by_sources[frozenset(own_sources)].append(uid)
@@ -127,12 +142,12 @@ class Enrollment:
     ) -> None:
         """Notes which of the old students each new one may be. People without common
         classmates are in different sections, unless they have the same name."""
-        everyone = self.register.people
-        vanished = Index(
+        everyone = self.registry.people
+        vanished = PeopleIndex(
             [everyone[uid] for uid in old_uids if not everyone[uid].is_anonymous]
         )
         for person in (everyone[uid] for uid in new_uids):
-            namesakes = vanished.having(person.names)
+            namesakes = vanished.with_any_word(person.names)
             for other in vanished.by_uid.values() if share_classmates else namesakes:
                 self._note_predecessor(person, other)
 
@@ -148,74 +163,81 @@ class Enrollment:
             return
         self.predecessors[person.uid].add(other.uid)
         if self._last_listed[other.uid] < person.since:
-            self.listed.discard(other.uid)
+            self.enrolled_uids.discard(other.uid)
 
-    def _unite_as_declared(self) -> bool:
+    def _merge_as_declared(self) -> bool:
         """Merges each newcomer with a predecessor, if a line of who.csv has the old id
         and the new id. Returns whether any people were merged."""
         paths = filter(
-            os.path.exists, (f"{out}/{class_list.WHO}" for out in self.journals)
+            os.path.exists,
+            (f"{directory}/{roster_file.WHO_FILE}" for directory in self.journals),
         )
         lines = [
             line for path in paths for line in spreadsheet.lines(path, {"submission"})
         ]
-        count = len(self.register.people)
+        count = len(self.registry.people)
         for _, cells in lines:
-            old, new = map(self._person_called, [*cells, "", ""][:2])
+            old, new = map(self._find_person, [*cells, "", ""][:2])
             if old and new and old.uid in self.predecessors.get(new.uid, ()):
-                self.register.unite(new, old)
-        return len(self.register.people) < count
+                self.registry.merge_people(new, old)
+        return len(self.registry.people) < count
 
-    def _person_called(self, text: str) -> Person | None:
+    def _find_person(self, text: str) -> Person | None:
         """Returns the person whom a cell of who.csv names, or None. The name of a
         Moodle submission ends in its author's number."""
-        matches = self.register.index.find(text, [text])
+        matches = self.registry.index.find(text, [text])
         if len(matches) == 1:
             return matches[0]
-        return self.register.with_number(text.rpartition("_")[2])
+        return self.registry.with_number(text.rpartition("_")[2])
 
     # --- questions ---
 
-    def last(self, place: str) -> ClassList | None:
+    def current_roster(self, directory: str) -> RosterFile | None:
         """Returns the last roster that is in force for a directory, or None."""
-        return self.current[place][-1] if place in self.current else None
-
-    def given_for(self, place: str) -> list[ClassList]:
-        return [roster for roster in self.lists if roster.place == place]
-
-    def places_of_assignment(self, worksheet: ClassList) -> list[str]:
-        """Returns the directories that have a worksheet of this Moodle assignment."""
-        return [
-            place
-            for place, numbers in self.numbers.items()
-            if worksheet.numbers.items() & numbers.items()
-        ]
-
-    def of_term_at(self, time: float) -> ClassList | None:
-        """Returns the term's roster at this Unix time, or None."""
-        of_term = self.lists[:1] + self.given_for(self.home)
-        return next(
-            (roster for roster in of_term[::-1] if roster.entry.time <= time), None
+        return (
+            self.rosters_in_force[directory][-1]
+            if directory in self.rosters_in_force
+            else None
         )
 
-    def first_passed_after(self, time: float) -> float:
+    def rosters_of(self, directory: str) -> list[RosterFile]:
+        return [roster for roster in self.rosters if roster.directory == directory]
+
+    def directories_of_assignment(self, worksheet: RosterFile) -> list[str]:
+        """Returns the directories that have a worksheet of this Moodle assignment."""
+        return [
+            directory
+            for directory, numbers in self.participant_numbers.items()
+            if worksheet.participant_numbers.items() & numbers.items()
+        ]
+
+    def term_roster_at(self, time: float) -> RosterFile | None:
+        """Returns the term's roster at this Unix time, or None."""
+        of_term = self.rosters[:1] + self.rosters_of(self.term_dir)
+        return next(
+            (roster for roster in of_term[::-1] if roster.event.time <= time), None
+        )
+
+    def next_roster_time(self, time: float) -> float:
         """Returns the time of the first roster that was passed to a command at or after
         `time`, or infinity if there is no such roster."""
         times = (
-            roster.entry.time for roster in self.lists if roster.entry.command != COPIED
+            roster.event.time
+            for roster in self.rosters
+            if roster.event.command != FROM_COPY
         )
         return next((passed for passed in times if passed >= time), math.inf)
 
 
-def uids_in(lists: Iterable[ClassList]) -> set[str]:
-    return {uid for roster in lists for uid in roster.rows}
+def uids_in(rosters: Iterable[RosterFile]) -> set[str]:
+    return {uid for roster in rosters for uid in roster.rows}
 
 
-def dropped_by_worksheets(rosters: list[ClassList]) -> set[str]:
+def dropped_by_worksheets(rosters: list[RosterFile]) -> set[str]:
     """Returns the uids of the students who have left the class, according to Moodle's
     worksheets. rosters: oldest first."""
     dropped: set[str] = set()
-    last_roster: dict[str, ClassList] = {}  # by uid
+    last_roster: dict[str, RosterFile] = {}  # by uid
     for roster in rosters:
         dropped -= roster.rows.keys()
         last_roster |= dict.fromkeys(roster.rows, roster)
@@ -229,13 +251,13 @@ def dropped_by_worksheets(rosters: list[ClassList]) -> set[str]:
 
 
 def missing_from(
-    worksheet: ClassList, earlier: ClassList, dropped: set[str]
+    worksheet: RosterFile, earlier: RosterFile, dropped: set[str]
 ) -> set[str]:
     """Returns the students of an earlier roster whom a worksheet lacks. Returns an
     empty set unless the worksheet is a newer list of the same class or section."""
     students = earlier.rows.keys() - dropped
     missing = students - worksheet.rows.keys()
-    is_newer = worksheet.entry.saved_ns >= earlier.entry.saved_ns
+    is_newer = worksheet.event.saved_ns >= earlier.event.saved_ns
     if is_newer and len(missing) <= DROPPED_SHARE_MAX * len(students):
         return missing
     return set()

@@ -8,7 +8,7 @@ from grading.formats.people import Person
 from grading.gradebook.lists import team_names
 
 # The patterns that may separate team members in a file's name, in the order tried.
-BETWEEN_MEMBERS = (r"[+&;,]| and ", "_", "-")
+MEMBER_SEPARATORS = (r"[+&;,]| and ", "_", "-")
 
 
 def short_form(key: str) -> str:
@@ -22,7 +22,7 @@ def short_form(key: str) -> str:
     return key.partition("@")[0]
 
 
-class Index:
+class PeopleIndex:
     """Finds people by name, id or team."""
 
     def __init__(self, everyone: Sequence[Person]) -> None:
@@ -49,7 +49,7 @@ class Index:
         """Removes a person, who must not be in a team."""
         del self.by_uid[person.uid]
 
-    def having(self, words: Iterable[str]) -> list[Person]:
+    def with_any_word(self, words: Iterable[str]) -> list[Person]:
         """Returns everyone whose name, id or number is one of `words`, in the roster's
         order."""
         by_row = {
@@ -60,10 +60,10 @@ class Index:
         }
         return [by_row[row] for row in sorted(by_row)]
 
-    def find(self, called: str, keys: Sequence[str], number: str = "") -> list[Person]:
+    def find(self, name: str, keys: Sequence[str], number: str = "") -> list[Person]:
         """Finds people as people.find() does: by id, else by number, else by name."""
-        words = [*map(people.key_of, keys), number, *people.spellings(called)]
-        return people.find(self.having(words), called, keys, number)
+        words = [*map(people.key_of, keys), number, *people.spellings(name)]
+        return people.find(self.with_any_word(words), name, keys, number)
 
     def with_short_form(self, text: str) -> list[Person]:
         """Returns everyone who has an id or address with this short_form()."""
@@ -71,12 +71,12 @@ class Index:
         by_uid = {person.uid: person for person in owners if person.uid in self.by_uid}
         return list(by_uid.values())
 
-    def of_team(self, name: str) -> list[Person]:
+    def team_members(self, name: str) -> list[Person]:
         """Returns the members of the only team that this name may mean."""
-        teams = self.teams_called(name)
+        teams = self.teams_named(name)
         return teams[0] if len(teams) == 1 else []
 
-    def teams_called(self, name: str) -> list[list[Person]]:
+    def teams_named(self, name: str) -> list[list[Person]]:
         """Returns the members of each team that this name may mean: the team with
         exactly this name, or else all whose names differ from it only in symbols."""
         key = team_names.key_of(name)
@@ -98,11 +98,11 @@ class Index:
             if team_names.letters_of(key) == letters
         ]
 
-    def named_together(self, called: str) -> list[Person]:
+    def find_joint_name(self, name: str) -> list[Person]:
         """Returns the people in a joint name such as "ann+bob". Returns [] unless each
         piece of the name matches exactly one person."""
-        for separator in BETWEEN_MEMBERS:
-            matches = [self.find(word, [word]) for word in re.split(separator, called)]
+        for separator in MEMBER_SEPARATORS:
+            matches = [self.find(word, [word]) for word in re.split(separator, name)]
             if all(len(candidates) == 1 for candidates in matches):
                 return list({person.row: person for (person,) in matches}.values())
         return []

@@ -15,14 +15,14 @@ from grading.formats.columns import Use, titles
 from grading.formats.people import Person
 from grading.formats.spreadsheet import Table
 from grading.formats.status import YEAR
-from grading.gradebook.lists.class_list import ClassList
-from grading.gradebook.settings.late_rules import DAY, Rules
+from grading.gradebook.lists.roster_file import RosterFile
+from grading.gradebook.settings.late_rules import DAY, LateRules
 
 WORD = re.compile(r"[^\s:\uff1a]+")
 MINUTE_S = 60  # the precision of a worksheet's times
 
 
-def extensions(worksheet: ClassList, rules: Rules) -> dict[str, str]:
+def extensions(worksheet: RosterFile, rules: LateRules) -> dict[str, str]:
     """Returns the text of each student's extension or later due date, by uid."""
     dates = due_dates(worksheet)
     later = {date for date in set(dates.values()) if may_be_later(date, rules)}
@@ -32,14 +32,14 @@ def extensions(worksheet: ClassList, rules: Rules) -> dict[str, str]:
     return {uid: text for uid, text in texts if YEAR.search(text)}
 
 
-def may_be_later(date: str, rules: Rules) -> bool:
+def may_be_later(date: str, rules: LateRules) -> bool:
     """Whether a due date in Moodle may be later than the term's. A date within the
     grace period is not later."""
     due = datetimes.moment(date, rules.zone)
     return not due or not rules.due or rules.days_late(rules.due, due) > 0
 
 
-def due_dates(worksheet: ClassList) -> dict[str, str]:
+def due_dates(worksheet: RosterFile) -> dict[str, str]:
     """Returns the text of each student's due date, by uid, if the worksheet has that
     column."""
     column, rows = due_date_column(worksheet.table), worksheet.table.rows
@@ -58,7 +58,7 @@ def due_date_column(table: Table) -> int:
     return column
 
 
-def end_of(text: str, zone: datetime.tzinfo | None) -> datetime.datetime | None:
+def extension_end(text: str, zone: datetime.tzinfo | None) -> datetime.datetime | None:
     """Parses the date that ends an extension's text; None if it is not understood."""
     for word in WORD.finditer(text):
         if end := datetimes.moment(text[word.start() :], zone):
@@ -69,7 +69,7 @@ def end_of(text: str, zone: datetime.tzinfo | None) -> datetime.datetime | None:
 # --- Moodle's due date and the term's ----------------------------------------
 
 
-def may_be_due(earliest: float, latest: float, rules: Rules) -> bool:
+def may_match_due_date(earliest: float, latest: float, rules: LateRules) -> bool:
     """Whether a due date in Moodle between these two Unix times would agree with the
     term's. Moodle's date may include the grace period. It may also be earlier by whole
     days, if only the term's date was postponed."""
@@ -82,7 +82,7 @@ def may_be_due(earliest: float, latest: float, rules: Rules) -> bool:
 
 
 def fits_due_date(
-    row: Person, uploaded: datetime.datetime | None, rules: Rules
+    row: Person, uploaded: datetime.datetime | None, rules: LateRules
 ) -> bool:
     """Whether a row's upload time and lateness agree with the term's due date."""
     if uploaded is None or row.status.state is None or row.status.unknown:
@@ -92,12 +92,12 @@ def fits_due_date(
     if not row.status.is_late:
         return rules.days_late(rules.due, uploaded) == 0
     if late_s is None:
-        return may_be_due(0, time + MINUTE_S, rules) and uploaded >= rules.due
-    return may_be_due(time - late_s.stop, time + MINUTE_S - late_s.start, rules)
+        return may_match_due_date(0, time + MINUTE_S, rules) and uploaded >= rules.due
+    return may_match_due_date(time - late_s.stop, time + MINUTE_S - late_s.start, rules)
 
 
 def offsets_from_due_date(
-    worksheet: ClassList, rules: Rules
+    worksheet: RosterFile, rules: LateRules
 ) -> dict[str, datetime.timedelta]:
     """Returns how far each of the worksheet's due dates is after the term's."""
     assert rules.due is not None
@@ -109,8 +109,8 @@ def offsets_from_due_date(
     }
 
 
-def unfit_due_dates(
-    worksheet: ClassList, sections: list[ClassList], rules: Rules
+def contradicting_due_dates(
+    worksheet: RosterFile, sections: list[RosterFile], rules: LateRules
 ) -> list[str]:
     """Returns the worksheet's due dates that contradict the term's.
 
@@ -133,27 +133,27 @@ def unfit_due_dates(
 
 
 def contradictions(
-    worksheet: ClassList,
-    sections: list[ClassList],  # the worksheets of other students
-    rules: Rules,
+    worksheet: RosterFile,
+    sections: list[RosterFile],  # the worksheets of other students
+    rules: LateRules,
     moment: Callable[[str], datetime.datetime | None],
 ) -> list[str]:
     """Describes each cell that shows another time zone or due date than the term's.
     moment: parses an upload's time."""
-    if rules.due is None or not rules.charge:
+    if rules.due is None or not rules.penalizes_lateness:
         return []
     extended = extensions(worksheet, rules)
-    unfit = unfit_due_dates(worksheet, sections, rules)
+    unfit = contradicting_due_dates(worksheet, sections, rules)
     cells = [f'its due date is "{text}"' for text in unfit]
     cells += [
-        f'it calls an upload of "{row.time}" {lateness(row)}'
+        f'it calls an upload of "{row.time}" {describe_lateness(row)}'
         for uid, row in worksheet.rows.items()
         if uid not in extended and not fits_due_date(row, moment(row.time), rules)
     ]
     return cells
 
 
-def lateness(row: Person) -> str:
+def describe_lateness(row: Person) -> str:
     """Returns a row's lateness in words."""
     if row.status.late_s is None:
         return "late" if row.status.is_late else "on time"

@@ -15,17 +15,17 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from grading.formats import people
-from grading.gradebook.records.entries import (
-    COPIED,
-    ROSTER,
-    Confirmed,
-    Entry,
-    Fields,
-    Listed,
-    Opened,
-    Received,
-    Shown,
-    Withdrawn,
+from grading.gradebook.records.events import (
+    FROM_COPY,
+    ROSTER_COPY,
+    DoubtsConfirmed,
+    DownloadReceived,
+    DownloadWithdrawn,
+    Event,
+    GradesShown,
+    JsonObject,
+    LegacyState,
+    RosterReceived,
     checksum,
 )
 from grading.results import results
@@ -38,12 +38,14 @@ class Converter:
     """Turns FILES into journal entries. Each file has a method of the same name, which
     takes the file's parsed JSON."""
 
-    def __init__(self, out: str) -> None:
-        self.roster = Path(out, ROSTER)
-        self.opening = Opened(has_undated_lines=Path(out, "results.json").exists())
-        self.entries: list[Entry] = []
+    def __init__(self, directory: str) -> None:
+        self.roster = Path(directory, ROSTER_COPY)
+        self.opening = LegacyState(
+            has_undated_lines=Path(directory, "results.json").exists()
+        )
+        self.entries: list[Event] = []
 
-    def people(self, stored: Fields) -> None:
+    def people(self, stored: JsonObject) -> None:
         for person in stored["people"].values():
             # Without the kinds of ids, a key's shape stands in for its kind.
             by_shape: dict[str, list[str]] = {}
@@ -54,7 +56,7 @@ class Converter:
             key: stored[key] for key in ("people", "rows", "enrolled")
         }
 
-    def teams(self, stored: Fields) -> None:
+    def teams(self, stored: JsonObject) -> None:
         self.opening = dataclasses.replace(
             self.opening,
             teams=dict(stored["teams"]),
@@ -66,7 +68,7 @@ class Converter:
         times = stored.get("times", {})  # before there was uploads.json
         self.opening.uploads["stamps"] = {label: [times[label]] for label in times}
 
-    def uploads(self, stored: Fields) -> None:
+    def uploads(self, stored: JsonObject) -> None:
         roster_checksum, received = stored.pop("checksum"), stored.pop("received")
         self.opening.uploads = stored
         if (
@@ -75,8 +77,8 @@ class Converter:
         ):
             return  # a different roster.csv counts as one that was just copied here
         saved_ns = self.roster.stat().st_mtime_ns
-        listed = Listed(
-            roster_checksum, str(self.roster), saved_ns, COPIED, time=received
+        listed = RosterReceived(
+            roster_checksum, str(self.roster), saved_ns, FROM_COPY, time=received
         )
         if stored.get("drafts") or stored.get("submitted"):
             # Version 7.0 has already checked this worksheet against the late rules.
@@ -85,26 +87,28 @@ class Converter:
         self.opening.roster = roster_checksum
         self.entries.append(listed)
 
-    def decided(self, stored: Fields) -> None:
+    def decided(self, stored: JsonObject) -> None:
         self.opening.has_undated_lines = False
-        self.entries.append(Shown(dict(stored["lines"]), dict(stored["shown"])))
-        self.entries.append(Confirmed({}, stored["dismissed"]))
+        self.entries.append(GradesShown(dict(stored["lines"]), dict(stored["shown"])))
+        self.entries.append(DoubtsConfirmed({}, stored["dismissed"]))
 
-    def downloads(self, stored: Fields) -> None:
+    def downloads(self, stored: JsonObject) -> None:
         for row in stored["downloads"]:
             lab, labels, number = row["lab"], row["labels"], row["number"]
             self.opening.downloads.append(number)
             self.entries += [
-                Received(lab, labels, seen, number, row["paths"], time=seen)
+                DownloadReceived(lab, labels, seen, number, row["paths"], time=seen)
                 for seen in sorted(set(row["seen"]))
             ]
             if row["is_withdrawn"]:
-                self.entries.append(Withdrawn(number))
+                self.entries.append(DownloadWithdrawn(number))
 
-    def withdrawing(self, stored: Fields) -> None:
-        self.entries += [Withdrawn(number) for lab in stored for number in stored[lab]]
+    def withdrawing(self, stored: JsonObject) -> None:
+        self.entries += [
+            DownloadWithdrawn(number) for lab in stored for number in stored[lab]
+        ]
 
-    def begun(self, stored: Fields) -> None:
+    def begun(self, stored: JsonObject) -> None:
         by_name = [
             {"name": name, "student": student, "id": id_, "people": authors}
             for name, (student, id_, authors) in stored["submissions"].items()
@@ -114,7 +118,9 @@ class Converter:
             _, seen = row.pop("seen", (0, 0))
             label = Result(**row).label
             self.entries.append(
-                Received(stored["lab"], [label], seen, attempts={label: row}, time=seen)
+                DownloadReceived(
+                    stored["lab"], [label], seen, attempts={label: row}, time=seen
+                )
             )
 
 
@@ -129,17 +135,17 @@ FILES = {
 }
 
 
-def entries(out: str) -> list[Entry]:
+def entries(directory: str) -> list[Event]:
     """Returns the journal entries that replace a directory's FILES."""
-    converter = Converter(out)
+    converter = Converter(directory)
     for name, convert in FILES.items():
-        path = Path(out, name)
+        path = Path(directory, name)
         try:
             if path.exists():
                 convert(converter, json.loads(path.read_bytes()))
         except (ValueError, TypeError, KeyError, AttributeError):
             raise Fatal(f"{path} is damaged: restore it from a backup") from None
-    if converter.opening == Opened():
+    if converter.opening == LegacyState():
         return converter.entries
     return [converter.opening, *converter.entries]
 
@@ -160,24 +166,24 @@ def first_label(result: Result) -> str:
     return dataclasses.replace(result, uploaded="").label
 
 
-def names_in_runs(out: str) -> set[str]:
+def names_in_runs(directory: str) -> set[str]:
     """Returns the names of all submissions with a recorded run. The first release kept
     only the last invocation's results, but everyone's overrides."""
     names = set()
-    for path in glob.glob(os.path.join(glob.escape(out), "runs", "??", "*.json")):
+    for path in glob.glob(os.path.join(glob.escape(directory), "runs", "??", "*.json")):
         with open(path, encoding="utf-8") as file:
             names.add(json.load(file).get("submission", ""))
     return names
 
 
-def directory_of(lab: str, out: str, move: bool) -> str:
+def directory_of(lab: str, directory: str, move: bool) -> str:
     """Returns the directory that has a lab's files. The first release graded into the
     parent of `out`, the lab's default directory; with `move`, the files are moved to
     `out`."""
-    parent, partial = Path(out).parent, Path(f"{out}.half")
+    parent, partial = Path(directory).parent, Path(f"{directory}.half")
     old = read_json(f"{parent}/results.json")
-    if old is None or old["lab"] != lab or os.path.exists(out):
-        return out
+    if old is None or old["lab"] != lab or os.path.exists(directory):
+        return directory
     if not move:
         return str(parent)
     partial.mkdir(exist_ok=True)  # exists after an interruption
@@ -186,8 +192,8 @@ def directory_of(lab: str, out: str, move: bool) -> str:
     for name in names.split():
         if (parent / name).exists():
             shutil.move(parent / name, partial)
-    partial.rename(out)
-    return out
+    partial.rename(directory)
+    return directory
 
 
 # --- what was shown and exported ---------------------------------------------
@@ -200,16 +206,16 @@ class Summaries:
     """The grades in results.json. Before shown.json, only that file had the grades that
     were last shown."""
 
-    def __init__(self, out: str) -> None:
-        self.by_name: dict[str, Fields] = {}
+    def __init__(self, directory: str) -> None:
+        self.by_name: dict[str, JsonObject] = {}
         with contextlib.suppress(ValueError):  # it is about to be written again
-            self.by_name = results.summary(out).get("submissions", {})
+            self.by_name = results.summary(directory).get("submissions", {})
         self.names_by_key = collections.defaultdict(list)
         for name, summary in self.by_name.items():
             for key in summary.get("keys", ()):
                 self.names_by_key[key].append(name)
 
-    def latest(self, names: list[str], keys: set[str]) -> Fields | None:
+    def latest(self, names: list[str], keys: set[str]) -> JsonObject | None:
         """Returns the summary of a student's most recent graded submission, or None.
 
         The student's submissions are those with one of these names or keys.
@@ -223,8 +229,8 @@ class Summaries:
 
 
 def export_history(
-    stored: Fields | list[list[str]], last_file: Callable[[str], Cells]
-) -> Fields:
+    stored: JsonObject | list[list[str]], last_file: Callable[[str], Cells]
+) -> JsonObject:
     """Returns a stored export history in today's format.
 
     The old format is an unordered list of [column title, student, value]. `last_file`

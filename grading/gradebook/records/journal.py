@@ -14,27 +14,28 @@ from pathlib import Path
 from typing import TypeVar
 
 from grading.gradebook.records import earlier
-from grading.gradebook.records.entries import (
-    KINDS,
-    ROSTER,
-    Entry,
-    Listed,
-    Opened,
-    Received,
-    Withdrawn,
+from grading.gradebook.records.events import (
+    CLASS_BY_KIND,
+    KIND_BY_CLASS,
+    ROSTER_COPY,
+    DownloadReceived,
+    DownloadWithdrawn,
+    Event,
+    LegacyState,
+    RosterReceived,
     checksum,
 )
 from grading.results import results
 from grading.support.errors import Fatal
 from grading.support.storage import write_changed, write_whole
 
-FILE, ROSTERS = "journal.jsonl", "rosters"
-RECORDS = (FILE, ROSTERS, *earlier.FILES)  # all that a Journal reads
+FILE, ROSTERS_DIR = "journal.jsonl", "rosters"
+INPUT_FILES = (FILE, ROSTERS_DIR, *earlier.FILES)  # all that a Journal reads
 # Stands in for a new journal while its first rosters are written.
 PLACEHOLDER = b'{"kind": "placeholder"}\n'
-RESTORE = "restore it from a backup"
+RESTORE_REMEDY = "restore it from a backup"
 
-E = TypeVar("E", bound=Entry)
+EventT = TypeVar("EventT", bound=Event)
 
 
 class Journal:
@@ -45,108 +46,112 @@ class Journal:
     Journal.
     """
 
-    def __init__(self, out: str) -> None:
-        self.out, self.path = out, f"{out}/{FILE}"
+    def __init__(self, directory: str) -> None:
+        self.directory, self.path = directory, f"{directory}/{FILE}"
         self._text = self._read()
         self.exists = bool(self._text)
         self._line_numbers: dict[int, int] = {}  # by the id() of a stored entry
         lines = enumerate(self._text.splitlines(), 1)
-        self.entries = [self._parse(number, line) for number, line in lines if line]
-        self._stored = len(self.entries)
+        self.events = [self._parse(number, line) for number, line in lines if line]
+        self._saved_count = len(self.events)
         self._new_rosters: dict[str, bytes] = {}  # by checksum
         if not self.exists:
-            self.entries = earlier.entries(out)
-            for entry in self.all(Listed):
-                self._new_rosters[entry.checksum] = Path(out, ROSTER).read_bytes()
+            self.events = earlier.entries(directory)
+            for event in self.all_events(RosterReceived):
+                self._new_rosters[event.checksum] = Path(
+                    directory, ROSTER_COPY
+                ).read_bytes()
 
     def _read(self) -> bytes:
         """Returns the file's text, or nothing if no entry was ever stored."""
-        has_rosters = any(Path(self.out, ROSTERS).glob("[0-9a-f]" * 12 + ".csv"))
+        has_rosters = any(
+            Path(self.directory, ROSTERS_DIR).glob("[0-9a-f]" * 12 + ".csv")
+        )
         if not os.path.exists(self.path):
             if has_rosters:
-                raise Fatal(f"{self.path} is missing: {RESTORE}")
+                raise Fatal(f"{self.path} is missing: {RESTORE_REMEDY}")
             return b""
         text = Path(self.path).read_bytes()
         if text.strip():
             return b"" if text == PLACEHOLDER else text
-        if has_rosters or results.any_in(self.out):
-            raise Fatal(f"{self.path}:1: the journal is empty: {RESTORE}")
+        if has_rosters or results.any_in(self.directory):
+            raise Fatal(f"{self.path}:1: the journal is empty: {RESTORE_REMEDY}")
         return b""
 
-    def _parse(self, number: int, line: bytes) -> Entry:
+    def _parse(self, number: int, line: bytes) -> Event:
         """Returns the entry in line `number`, or raises Fatal if the line is
         damaged."""
         try:
             fields = json.loads(line)
-            entry = KINDS[fields.pop("kind")](**fields)
-            entry.check()
+            event = CLASS_BY_KIND[fields.pop("kind")](**fields)
+            event.check()
         except (ValueError, TypeError, KeyError, AttributeError):
-            raise self._damage_at(number) from None
-        self._line_numbers[id(entry)] = number
-        return entry
+            raise self._damage_error_at(number) from None
+        self._line_numbers[id(event)] = number
+        return event
 
-    def _damage_at(self, number: int) -> Fatal:
+    def _damage_error_at(self, number: int) -> Fatal:
         return Fatal(
-            f"{self.path}:{number} is damaged, or from a later version: {RESTORE}"
+            f"{self.path}:{number} is damaged, or from a later version: "
+            f"{RESTORE_REMEDY}"
         )
 
-    def damage_in(self, entry: Entry) -> Fatal:
+    def damage_error(self, event: Event) -> Fatal:
         """Returns the error for an entry whose content a reader cannot use."""
-        return self._damage_at(self._line_numbers.get(id(entry), 1))
+        return self._damage_error_at(self._line_numbers.get(id(event), 1))
 
     # --- reading ---
 
-    def all(self, kind: type[E]) -> list[E]:
+    def all_events(self, kind: type[EventT]) -> list[EventT]:
         """Returns the entries of a kind, including withdrawn ones."""
-        return [entry for entry in self.entries if isinstance(entry, kind)]
+        return [event for event in self.events if isinstance(event, kind)]
 
-    def valid(self, kind: type[E]) -> list[E]:
+    def valid_events(self, kind: type[EventT]) -> list[EventT]:
         """Returns the entries of a kind, without withdrawn downloads and the rosters
         that came with them."""
-        withdrawn, entries = set(), []
+        withdrawn, events = set(), []
         # Backward, since a withdrawal cancels only the entries before it.
-        for entry in reversed(self.entries):
-            if isinstance(entry, Withdrawn):
-                withdrawn.add(entry.download)
-            elif isinstance(entry, kind) and download_of(entry) not in withdrawn:
-                entries.append(entry)
-        return entries[::-1]
+        for event in reversed(self.events):
+            if isinstance(event, DownloadWithdrawn):
+                withdrawn.add(event.download)
+            elif isinstance(event, kind) and download_number_of(event) not in withdrawn:
+                events.append(event)
+        return events[::-1]
 
     @property
-    def opening(self) -> Opened:
+    def legacy_state(self) -> LegacyState:
         """The state that version 7.0 or earlier left; empty for a newer directory."""
-        return next(iter(self.all(Opened)), Opened())
+        return next(iter(self.all_events(LegacyState)), LegacyState())
 
-    def downloads(self, lab: str) -> dict[int, Received]:
+    def downloads(self, lab: str) -> dict[int, DownloadReceived]:
         """Returns each download's last entry by number, even if it is withdrawn."""
-        entries = sorted(self.all(Received), key=download_of)
+        events = sorted(self.all_events(DownloadReceived), key=download_number_of)
         return {
-            entry.number: entry
-            for entry in entries
-            if entry.number and entry.lab == lab
+            event.number: event for event in events if event.number and event.lab == lab
         }
 
-    def withdrawn(self) -> set[int]:
+    def withdrawn_downloads(self) -> set[int]:
         """Returns the numbers of the downloads that are withdrawn."""
-        numbers = {entry.download for entry in self.all(Withdrawn)}
-        return numbers - {entry.number for entry in self.valid(Received)}
+        numbers = {event.download for event in self.all_events(DownloadWithdrawn)}
+        return numbers - {event.number for event in self.valid_events(DownloadReceived)}
 
-    def number_for(self, download: Received) -> int:
+    def number_for(self, download: DownloadReceived) -> int:
         """Returns a download's number, which is new unless it was received before."""
         for number, known in self.downloads(download.lab).items():
             if known.labels == download.labels:
                 return number
-        return max(map(download_of, self.entries), default=0) + 1
+        return max(map(download_number_of, self.events), default=0) + 1
 
-    def roster(self, entry: Listed) -> bytes:
+    def read_roster(self, event: RosterReceived) -> bytes:
         """Returns the content of a roster, as it was given."""
-        if entry.checksum in self._new_rosters:
-            return self._new_rosters[entry.checksum]
-        path = Path(self.out, ROSTERS, f"{entry.checksum}.csv")
+        if event.checksum in self._new_rosters:
+            return self._new_rosters[event.checksum]
+        path = Path(self.directory, ROSTERS_DIR, f"{event.checksum}.csv")
         data = path.read_bytes() if path.exists() else b""
-        if checksum(data) != entry.checksum:
+        if checksum(data) != event.checksum:
             raise Fatal(
-                f"{path}, a copy of {entry.path}, is missing or edited: {RESTORE}"
+                f"{path}, a copy of {event.path}, is missing or edited: "
+                f"{RESTORE_REMEDY}"
             )
         return data
 
@@ -154,23 +159,23 @@ class Journal:
 
     def next_time(self) -> float:
         """Returns the present time, or a later one if the clock was set back."""
-        return max([time.time(), *(entry.time + 0.001 for entry in self.entries)])
+        return max([time.time(), *(event.time + 0.001 for event in self.events)])
 
-    def add(self, entry: Entry, at: float | None = None) -> None:
+    def add(self, event: Event, at: float | None = None) -> None:
         """Appends an entry in memory, with the time `at` or else the present time."""
-        entry.time = self.next_time() if at is None else at
-        self.entries.append(entry)
+        event.time = self.next_time() if at is None else at
+        self.events.append(event)
 
-    def receive(self, download: Received, at: float | None = None) -> int:
+    def add_download(self, download: DownloadReceived, at: float | None = None) -> int:
         """Adds a download, and returns its number."""
         number = self.number_for(download)
         self.add(dataclasses.replace(download, number=number), at)
         return number
 
-    def add_roster(self, entry: Listed, data: bytes) -> None:
+    def add_roster(self, event: RosterReceived, data: bytes) -> None:
         """Appends an entry for a roster, and keeps the roster's content for save()."""
-        self._new_rosters[entry.checksum] = data
-        self.entries.append(entry)
+        self._new_rosters[event.checksum] = data
+        self.events.append(event)
 
     def save(self, until: int | None = None) -> None:
         """Writes the new entries and rosters.
@@ -178,8 +183,8 @@ class Journal:
         until: the index of the first entry that is not to be written yet.
         """
         lines = [
-            json.dumps({"kind": type(entry).__name__.lower(), **vars(entry)}).encode()
-            for entry in self.entries[self._stored : until]
+            json.dumps({"kind": KIND_BY_CLASS[type(event)], **vars(event)}).encode()
+            for event in self.events[self._saved_count : until]
         ]
         if not lines:
             return
@@ -188,14 +193,14 @@ class Journal:
                 self.path, PLACEHOLDER
             )  # rosters without a journal are an error
         for roster_checksum, data in self._new_rosters.items():
-            write_changed(f"{self.out}/{ROSTERS}/{roster_checksum}.csv", data)
+            write_changed(f"{self.directory}/{ROSTERS_DIR}/{roster_checksum}.csv", data)
         self._text = b"\n".join([*self._text.splitlines(), *lines, b""])
         write_whole(self.path, self._text)
-        self._stored += len(lines)
+        self._saved_count += len(lines)
 
 
-def download_of(entry: Entry) -> int:
+def download_number_of(event: Event) -> int:
     """Returns the number of the download that an entry belongs to, or 0."""
-    if isinstance(entry, Received):
-        return entry.number
-    return entry.download if isinstance(entry, Listed) else 0
+    if isinstance(event, DownloadReceived):
+        return event.number
+    return event.download if isinstance(event, RosterReceived) else 0

@@ -21,8 +21,13 @@ from grading.formats.people import number_of
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.records import earlier, grading_dir
 from grading.gradebook.reports.class_remarks import Remark
-from grading.gradebook.scoring.grades import Grade, Rated
-from grading.gradebook.scoring.points import NO_MANUAL, Score, number, total_of
+from grading.gradebook.scoring.grades import Grade, RatedAttempt
+from grading.gradebook.scoring.points import (
+    MANUAL_MISSING,
+    Score,
+    format_number,
+    total_of,
+)
 from grading.support import disk_space, record, terminal
 from grading.support.errors import Fatal
 from grading.support.storage import write_changed
@@ -33,7 +38,7 @@ NONE = "no grade"
 LISTED_MAX = 2  # if more changes have one cause, a terminal shows only their number
 DOUBT = "open"  # the key in Shown.facts for a grade's doubt
 # The doubt while manual points are being entered, which is not worth announcing.
-NOT_ENTERED = NO_MANUAL.format("")
+NOT_ENTERED = MANUAL_MISSING.format("")
 UPGRADED = "rule corrections in this release, or edits since the last report"
 
 
@@ -106,7 +111,7 @@ def not_yet_printed(out: str, topic: str, remarks: list[Remark]) -> list[str]:
     A remark that was printed keeps only its new names. One that ceases to hold is
     forgotten, so it is printed again if it returns.
     """
-    with grading_dir.writing(out):
+    with grading_dir.lock_for_writing(out):
         state = load(out)
         printed = set(state.remarks.get(topic, ()))
         state.remarks[topic] = [key for remark in remarks for key in remark.keys()]
@@ -128,11 +133,11 @@ def format_points(
     """Formats the total, or the test points if manual points are missing."""
     tests = test_points(parts, manual)
     if total is None and tests is not None and None in parts.values():
-        return f"{number(tests)} without manual points"
-    return number(total, "unknown")
+        return f"{format_number(tests)} without manual points"
+    return format_number(total, "unknown")
 
 
-def teammates(book: Book, grade: Grade, rated: Rated) -> str:
+def teammates(book: Book, grade: Grade, rated: RatedAttempt) -> str:
     """Returns the names of an attempt's other members, joined with "and"."""
     names = [
         book.grades[uid].person.name
@@ -142,24 +147,25 @@ def teammates(book: Book, grade: Grade, rated: Rated) -> str:
     return " and ".join(sorted(names))
 
 
-def lateness(rated: Rated) -> str:
-    if rated.percent:
-        return f"{rated.words} (-{rated.percent:g}%)"
-    return rated.words
+def lateness(rated: RatedAttempt) -> str:
+    if rated.penalty_percent:
+        return f"{rated.lateness_text} (-{rated.penalty_percent:g}%)"
+    return rated.lateness_text
 
 
 def format_test_points(score: Score) -> str:
-    return number(test_points(score.parts, score.manual), "unknown")
+    return format_number(test_points(score.parts, score.manual_items), "unknown")
 
 
 def facts_of(book: Book, grade: Grade) -> dict[str, str]:
     """Returns the inputs of a grade, in the order in which causes are named."""
     rated = grade.counted
     manual = [
-        f"{item} {number(points)}" for item, points in grade.applied.manual.items()
+        f"{item} {format_number(points)}"
+        for item, points in grade.applied.manual.items()
     ]
     overrides = [
-        f"{decision.value.test} {decision.value.points}".strip()
+        f"{decision.value.test} {decision.value.points_text}".strip()
         for decision in grade.decisions
         if decision.kind in ("override", "excuse")
     ]
@@ -169,7 +175,9 @@ def facts_of(book: Book, grade: Grade) -> dict[str, str]:
         "tests": format_test_points(grade.score) if grade.score else "",
         "due": datetimes.said(grade.due) if grade.due else "",
         "lateness": lateness(rated) if rated else "",
-        "free days before": str(rated.left) if rated and book.rules.free_days else "",
+        "free days before": str(rated.free_days_left)
+        if rated and book.rules.free_days
+        else "",
         "manual points": ", ".join(manual),
         "overrides": ", ".join(overrides),
         DOUBT: grade.doubt,
@@ -178,27 +186,27 @@ def facts_of(book: Book, grade: Grade) -> dict[str, str]:
 
 def shown(book: Book, grade: Grade) -> Shown:
     """Returns a grade as text, with its inputs."""
-    name, facts = book.people.shown(grade.person), facts_of(book, grade)
+    name, facts = book.people.display_name(grade.person), facts_of(book, grade)
     score = grade.score
     if grade.excused:
         return Shown(name, "excused", "", facts)
     if score is None:
-        return Shown(name, number(grade.points, "unknown"), "", facts)
-    points = format_points(score.parts, score.manual, grade.points)
-    return Shown(name, points, number(score.most), facts)
+        return Shown(name, format_number(grade.points, "unknown"), "", facts)
+    points = format_points(score.parts, score.manual_items, grade.points)
+    return Shown(name, points, format_number(score.maximum), facts)
 
 
 def of_book(book: Book) -> dict[str, Shown]:
     """Returns all grades as text, by uid."""
     return {
-        book.people.local.get(uid, uid): shown(book, grade)
+        book.people.journal_names.get(uid, uid): shown(book, grade)
         for uid, grade in book.grades.items()
     }
 
 
 def in_last_reports(book: Book) -> dict[str, Shown]:
     """Returns the grades in results.json, for a directory without shown.json."""
-    summaries = earlier.Summaries(book.out)
+    summaries = earlier.Summaries(book.directory)
     grades = {}
     for uid, grade in book.grades.items():
         names = [rated.attempt.result.name for rated in grade.attempts]
@@ -208,18 +216,18 @@ def in_last_reports(book: Book) -> dict[str, Shown]:
         parts = {
             name: part["points"] for name, part in summary.get("parts", {}).items()
         }
-        grades[book.people.local.get(uid, uid)] = Shown(
-            book.people.shown(grade.person),
-            format_points(parts, list(book.manual), summary["points"]),
-            number(summary.get("of")),
+        grades[book.people.journal_names.get(uid, uid)] = Shown(
+            book.people.display_name(grade.person),
+            format_points(parts, list(book.manual_maximums), summary["points"]),
+            format_number(summary.get("of")),
         )
     return grades
 
 
 def last_shown(book: Book) -> State:
     """Returns the content of shown.json, or else the grades of the last reports."""
-    if os.path.exists(f"{book.out}/{FILE}"):
-        return load(book.out)
+    if os.path.exists(f"{book.directory}/{FILE}"):
+        return load(book.directory)
     return State(in_last_reports(book))
 
 
@@ -470,7 +478,7 @@ def announce(
     unnamed: the formats to omit from "export again", since the caller will ask for
     them.
     """
-    with grading_dir.writing(out):
+    with grading_dir.lock_for_writing(out):
         old = load(out)
         changes = compare(old.grades, grades)
         state = next_state(out, old, grades, changes, exporting)
@@ -486,15 +494,16 @@ def announce(
 
 def changed_uids(book: Book) -> set[str]:
     """Returns the students whose grade or its inputs differ from those last shown."""
-    last_grades = load(book.out).grades
+    last_grades = load(book.directory).grades
     return {
         uid
         for uid, grade in book.grades.items()
-        if shown(book, grade) != last_grades.get(book.people.local.get(uid, uid))
+        if shown(book, grade)
+        != last_grades.get(book.people.journal_names.get(uid, uid))
     }
 
 
 def of_deadline(book: Book, exporting: str = "", unnamed: Collection[str] = ()) -> None:
     """Announces the changes of a deadline's grades; see announce()."""
     prefix = f"lab {book.name}: " if book.deadline else ""
-    announce(book.out, of_book(book), prefix, exporting, unnamed)
+    announce(book.directory, of_book(book), prefix, exporting, unnamed)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from grading.formats import datetimes
 from grading.formats.people import letters
-from grading.gradebook.ledger.book import Book, Scored
+from grading.gradebook.ledger.book import Book, ScoredResult
 from grading.gradebook.reports import class_remarks, doubts, outcomes
 from grading.gradebook.reports.compiler_errors import summary
 from grading.gradebook.reports.gradebook import (
@@ -32,9 +32,9 @@ from grading.gradebook.reports.markup import (
     tag,
 )
 from grading.gradebook.scoring import points
-from grading.gradebook.scoring.doubts import STRANGERS, WAITING
+from grading.gradebook.scoring.doubts import NOT_GRADED_YET, UNMATCHED_SUBMISSION
 from grading.gradebook.scoring.grades import Grade
-from grading.gradebook.scoring.points import number
+from grading.gradebook.scoring.points import format_number
 from grading.results import identical
 from grading.results.results import Result, Test
 from grading.support import version
@@ -80,12 +80,13 @@ def links(results: list[Result], times: bool = False) -> str:
 # --- the class ---------------------------------------------------------------
 
 
-def percents(scored: list[Scored]) -> list[float]:
+def percents(scored: list[ScoredResult]) -> list[float]:
     """Returns the percentages of the submissions that have a grade."""
     return [
         score.percent
         for result, score in scored
-        if score.percent is not None and points.exported(result, score) is not None
+        if score.percent is not None
+        and points.exportable_total(result, score) is not None
     ]
 
 
@@ -105,13 +106,13 @@ def histogram(values: list[float]) -> str:
     )
 
 
-def statistics_of(scored: list[Scored]) -> list[str]:
+def statistics_of(scored: list[ScoredResult]) -> list[str]:
     """Renders the mean, the median and the histogram; [] if nothing has a grade."""
     values = percents(scored)
     if not values:
         return []
-    mean = number(round(statistics.mean(values), 1))
-    median = number(round(statistics.median(values), 1))
+    mean = format_number(round(statistics.mean(values), 1))
+    median = format_number(round(statistics.median(values), 1))
     figures = {"mean": f"{mean} %", "median": f"{median} %", "graded": len(values)}
     text = "".join(
         f'<div class="dim"><strong>{value}</strong> {what}</div>'
@@ -131,9 +132,9 @@ def statistics_of(scored: list[Scored]) -> list[str]:
 def number_cell(value: float | None, css: str = "n", href: str = "") -> str:
     """Renders a table cell with a number, and the key by which the column sorts it."""
     sort_key = -1 if value is None else round(value, 2)
-    text = number(value)
+    text = format_number(value)
     if href:
-        text = f'<a href="{escaped(href)}">{number(value, "?")}</a>'
+        text = f'<a href="{escaped(href)}">{format_number(value, "?")}</a>'
     return f'<td class="{css}" data-key="{sort_key:g}">{text}</td>'
 
 
@@ -144,7 +145,7 @@ def total_cell(value: float | None, is_in_doubt: bool) -> str:
         return number_cell(value)
     return (
         f'<td class="n doubt" data-key="{round(value, 2):g}" '
-        f'title="in doubt: not exported">{number(value)}?</td>'
+        f'title="in doubt: not exported">{format_number(value)}?</td>'
     )
 
 
@@ -177,24 +178,24 @@ def decisions_of(book: Book, grade: Grade) -> list[str]:
     return lines
 
 
-def notes_of(book: Book, grade: Grade, scored: Scored | None) -> list[str]:
+def notes_of(book: Book, grade: Grade, scored: ScoredResult | None) -> list[str]:
     """Returns the notes below a student's name, as plain text."""
     if scored is None:
-        is_pending = book.is_pending(grade.person, grade.doubt)
+        is_pending = book.may_have_work(grade.person, grade.doubt)
         return [grade.doubt if is_pending else "handed in nothing"]
     result, score = scored
     teammates = [
-        book.people.shown(book.grades[uid].person)
-        for uid in book.rated(result).attempt.members
+        book.people.display_name(book.grades[uid].person)
+        for uid in book.counted_attempt(result).attempt.members
         if uid != grade.person.uid and uid in book.grades
     ]
     notes = own_notes(result, dataclasses.replace(score, partners=[]))
     return [f"with {'; '.join(teammates)}", *notes] if teammates else notes
 
 
-def person_cell(book: Book, grade: Grade, scored: Scored | None) -> str:
+def person_cell(book: Book, grade: Grade, scored: ScoredResult | None) -> str:
     """Renders the cell with a student's name, tags, notes and decisions."""
-    full_name = book.people.shown(grade.person)
+    full_name = book.people.display_name(grade.person)
     name_html = name(full_name) if scored is None else link(scored[0], full_name)
     notes = [escaped(capital(note)) for note in notes_of(book, grade, scored)]
     lines = [" ".join([name_html, *tags_of(book, grade)])]
@@ -204,7 +205,7 @@ def person_cell(book: Book, grade: Grade, scored: Scored | None) -> str:
 
 
 def point_cells(
-    book: Book, scored: Scored | None, parts: dict[str, str], with_percent: bool
+    book: Book, scored: ScoredResult | None, parts: dict[str, str], with_percent: bool
 ) -> str:
     """Renders a student's points by part and in total; empty cells without `scored`."""
     if scored is None:
@@ -222,13 +223,13 @@ def point_cells(
 
 
 def grades_with_work(
-    book: Book, scored: list[Scored]
-) -> list[tuple[Grade, Scored | None]]:
+    book: Book, scored: list[ScoredResult]
+) -> list[tuple[Grade, ScoredResult | None]]:
     """Returns the people of the gradebook with their work, sorted by name."""
     work = {
         grade.person.uid: (result, score)
         for result, score in scored
-        for grade in book.members[result.name]
+        for grade in book.grades_by_submission[result.name]
     }
     grades = [
         grade
@@ -239,7 +240,7 @@ def grades_with_work(
     return [(grade, work.get(grade.person.uid)) for grade in grades]
 
 
-def student_table(book: Book, scored: list[Scored]) -> str:
+def student_table(book: Book, scored: list[ScoredResult]) -> str:
     """Renders the table with a row of points for each student."""
     parts, maximum = parts_of(scored), most_of(scored)
     with_percent = has_percent_column(maximum)
@@ -295,13 +296,15 @@ def other_releases(results: list[Result]) -> list[tuple[str, list[Result]]]:
 def without_points(book: Book) -> list[Item]:
     """Returns an item for each reason why students get no points, with their names.
     Doubts that have an item of their own are left out."""
-    groups = {"Handed in nothing": book.missing}
+    groups = {"Handed in nothing": book.students_without_work}
     for grade in book.grades.values():
         why = "Excused" if grade.excused else grade.doubt
-        if why and why not in (WAITING, STRANGERS):
+        if why and why not in (NOT_GRADED_YET, UNMATCHED_SUBMISSION):
             groups.setdefault(capital(why), []).append(grade.person)
     return [
-        Item(why, "; ".join(name(book.people.shown(person)) for person in people))
+        Item(
+            why, "; ".join(name(book.people.display_name(person)) for person in people)
+        )
         for why, people in groups.items()
         if people
     ]
@@ -309,8 +312,8 @@ def without_points(book: Book) -> list[Item]:
 
 def is_asked_for_time(book: Book, result: Result) -> bool:
     """Returns whether the submission's doubt already asks for its upload time."""
-    grades = book.members[result.name]
-    return any(doubt.untimed for grade in grades for doubt in grade.doubts)
+    grades = book.grades_by_submission[result.name]
+    return any(doubt.untimed_label for grade in grades for doubt in grade.doubts)
 
 
 def class_items(book: Book) -> list[Item]:
@@ -320,28 +323,28 @@ def class_items(book: Book) -> list[Item]:
         names = "; ".join(name(result.student) for result in book.waiting)
         items.append(Item("Not graded yet", names))
     items += without_points(book)
-    if book.strangers:
-        items.append(Item("Not on the roster", links(book.strangers)))
+    if book.unmatched:
+        items.append(Item("Not on the roster", links(book.unmatched)))
     if dropped := class_remarks.dropped_students(book):
         items.append(
             Item(capital(class_remarks.DROPPED), "; ".join(map(name, dropped)))
         )
-    if book.unclear:
+    if book.ambiguous:
         title = "Ambiguous author: add an entry to who.csv"
-        items.append(Item(title, links(book.unclear)))
+        items.append(Item(title, links(book.ambiguous)))
     for result, _ in book.scored:
         if result.hidden_log:
             errors = f"<pre>{escaped(summary(result.hidden_log))}</pre>"
             items.append(Item("A hidden test does not build", link(result) + errors))
-    for remark in book.unknown:
-        title = remark.what[0].upper() + remark.what[1:]
+    for remark in book.unknown_lateness:
+        title = remark.text[0].upper() + remark.text[1:]
         affected = [
             result
-            for result in remark.whose
-            if remark.times or not is_asked_for_time(book, result)
+            for result in remark.results
+            if remark.shows_times or not is_asked_for_time(book, result)
         ]
         if affected:
-            items.append(Item(title, links(affected, remark.times)))
+            items.append(Item(title, links(affected, remark.shows_times)))
     return items
 
 
@@ -381,7 +384,7 @@ def submission_items(results: list[Result]) -> list[Item]:
 def skipped_check_items(book: Book) -> list[Item]:
     return [
         Item("A check was skipped", f"{escaped(why)}<br>{links(results)}")
-        for why, results in (book.not_checked | book.unchecked).items()
+        for why, results in (book.omitted_checks | book.skipped_checks).items()
     ]
 
 
@@ -564,7 +567,7 @@ def grading_history(results: list[Result]) -> str:
 
 def isolation(book: Book) -> list[str]:
     """Renders in which sandbox the tests ran, and for whom if that differs."""
-    levels = book.isolation
+    levels = book.sandbox_levels
     if len(levels) == 1:
         return [f"<div>Tests ran {level}.</div>" for level in levels]
     return [
@@ -601,14 +604,16 @@ def index(book: Book) -> bytes:
     results = submissions(scored)
     title = results[0].title if results else "No submissions"
     subtitle = plural(len(results), "submission")
-    if book.due:
-        subtitle += f", {book.due}"
-    body = [header([book.course, "Class overview"], title, [subtitle])]
+    if book.due_text:
+        subtitle += f", {book.due_text}"
+    body = [header([book.term_name, "Class overview"], title, [subtitle])]
     if results:
         counted = [
             (result, score)
             for result, score in scored
-            if not all(grade.excused for grade in book.members[result.name])
+            if not all(
+                grade.excused for grade in book.grades_by_submission[result.name]
+            )
         ]
         body += [
             *statistics_of(counted),

@@ -10,8 +10,12 @@ from collections.abc import Container, Sequence
 
 from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import FILES
-from grading.gradebook.scoring.doubts import EXTENDED, GROUPS, WAITING
+from grading.gradebook.ledger.term_ledger import INSTRUCTOR_FILES
+from grading.gradebook.scoring.doubts import (
+    EXTENSION_RUNNING,
+    NOT_GRADED_YET,
+    POSSIBLE_GROUP,
+)
 from grading.results.results import Result
 from grading.support import terminal
 from grading.support.text import clean
@@ -59,7 +63,7 @@ def misnamed_files(out: str) -> list[str]:
     if not os.path.isdir(out):
         return []
     names = sorted(os.listdir(out))
-    absent = [expected for expected in FILES if expected not in names]
+    absent = [expected for expected in INSTRUCTOR_FILES if expected not in names]
     lines = []
     for name in names:
         for expected in absent:
@@ -78,9 +82,9 @@ def replaced_attempts(book: Book) -> list[str]:
         if grade.counted:
             position = grade.attempts.index(grade.counted)
             for newer in grade.attempts[position + 1 :]:
-                why_barred[newer.attempt.label] = newer.barred
+                why_barred[newer.attempt.label] = newer.why_barred
     names = []
-    for attempt in book.replaced:
+    for attempt in book.replaced_attempts:
         why = why_barred.get(attempt.label)
         names.append(f"{attempt.label} (newer, but {why})" if why else attempt.label)
     return names
@@ -89,12 +93,12 @@ def replaced_attempts(book: Book) -> list[str]:
 def unknown_lateness(book: Book) -> list[str]:
     """Returns the warnings about submissions whose lateness is unknown."""
     lines = []
-    for remark in book.unknown:
-        if remark.times:
-            names = [f"{result.shown} ({result.uploaded})" for result in remark.whose]
+    for remark in book.unknown_lateness:
+        if remark.shows_times:
+            names = [f"{result.shown} ({result.uploaded})" for result in remark.results]
         else:
-            names = [result.shown for result in remark.whose]
-        lines += listing((remark.what, names))
+            names = [result.shown for result in remark.results]
+        lines += listing((remark.text, names))
     return lines
 
 
@@ -102,15 +106,15 @@ def dropped_students(book: Book) -> list[str]:
     """Returns the names of the students who were on a roster, but are no longer."""
     people = book.people
     return [
-        people.shown(grade.person)
+        people.display_name(grade.person)
         for uid, grade in book.grades.items()
-        if uid in people.people and uid not in people.listed
+        if uid in people.by_uid and uid not in people.enrolled_uids
     ]
 
 
 def students_with_doubt(book: Book, doubt: str) -> list[str]:
     return [
-        book.people.shown(grade.person)
+        book.people.display_name(grade.person)
         for grade in book.grades.values()
         if grade.first_doubt == doubt
     ]
@@ -123,9 +127,9 @@ def facts_about_test_runs(book: Book) -> list[Remark]:
     """Returns remarks on the checks that were left out, and on the sandbox used."""
     remarks = [
         Remark(f"{sentence}: {first_names(results)}")
-        for sentence, results in book.not_checked.items()
+        for sentence, results in book.omitted_checks.items()
     ]
-    isolation = book.isolation
+    isolation = book.sandbox_levels
     for level, results in isolation.items():
         if len(isolation) > 1:
             remarks.append(Remark(f"tests ran {level}: {first_names(results)}"))
@@ -136,7 +140,7 @@ def facts_about_test_runs(book: Book) -> list[Remark]:
 
 def facts_about_grading(book: Book) -> list[Remark]:
     """Returns remarks on the deadline, the replaced attempts and the test runs."""
-    due = [Remark(book.due)] if book.due else []
+    due = [Remark(book.due_text)] if book.due_text else []
     replaced = Remark(REPLACED, replaced_attempts(book))
     return [*due, replaced, *facts_about_test_runs(book)]
 
@@ -149,12 +153,18 @@ def facts_about_students(book: Book, with_attempt: Container[str] = ()) -> list[
     attempt. These students are not listed as having no work.
     """
     people = book.people
-    missing = [person for person in book.missing if person.uid not in with_attempt]
+    missing = [
+        person
+        for person in book.students_without_work
+        if person.uid not in with_attempt
+    ]
     excused = [grade.person for grade in book.grades.values() if grade.excused]
     return [
-        Remark(EXTENDED, students_with_doubt(book, EXTENDED)),
-        Remark("excused", [people.shown(person) for person in excused]),
-        Remark("handed in nothing", [people.shown(person) for person in missing]),
+        Remark(EXTENSION_RUNNING, students_with_doubt(book, EXTENSION_RUNNING)),
+        Remark("excused", [people.display_name(person) for person in excused]),
+        Remark(
+            "handed in nothing", [people.display_name(person) for person in missing]
+        ),
         Remark(DROPPED, dropped_students(book)),
     ]
 
@@ -166,36 +176,37 @@ def roster_warnings(book: Book) -> list[str]:
     """Returns the warnings about submissions and groups that do not fit the roster."""
     people = book.people
     lines = [clean(remark) for remark in people.remarks]
-    if not book.fits:
+    if not book.matches_roster:
         lines.append(
             "no submission matches the roster: the roster may be "
             "for another class, or names may be hidden; for other "
             "file names, use a --names pattern"
         )
-    if people.groups:
+    if people.suspected_groups:
         lines.append(
             clean(
-                f"{first(people.groups)} may be a group, and Canvas names only "
+                f"{first(people.suspected_groups)} may be a group, "
+                "and Canvas names only "
                 "the member who handed in: pass its list of groups to "
                 f"`grading/grade report {book.name} --roster`, or name all "
                 "members in who.csv"
             )
         )
     return lines + listing(
-        ("may be in a group", students_with_doubt(book, GROUPS)),
-        ("not on the roster", [result.shown for result in book.strangers]),
+        ("may be in a group", students_with_doubt(book, POSSIBLE_GROUP)),
+        ("not on the roster", [result.shown for result in book.unmatched]),
     )
 
 
 def warnings(book: Book) -> list[str]:
     """Returns all warnings about the class, as lines for the terminal."""
-    lines = misnamed_files(book.out)
-    lines += listing((WAITING, [result.student for result in book.waiting]))
+    lines = misnamed_files(book.directory)
+    lines += listing((NOT_GRADED_YET, [result.student for result in book.waiting]))
     lines += unknown_lateness(book)
     lines += [
         f"{why}\n  grade again where `grading/grade doctor {book.name}` "
         f"finds no problem: {first_names(results)}"
-        for why, results in book.unchecked.items()
+        for why, results in book.skipped_checks.items()
     ]
     lines += [clean(remark) for remark in book.remarks]
     return lines + roster_warnings(book)

@@ -4,41 +4,42 @@ import datetime
 from grading.formats import datetimes
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.scoring import points
-from grading.gradebook.scoring.grades import Decision, Grade, Rated
-from grading.gradebook.scoring.points import number
+from grading.gradebook.scoring.grades import Decision, Grade, RatedAttempt
+from grading.gradebook.scoring.points import format_number
 
 
-def attempt_facts(book: Book, rated: Rated) -> list[str]:
+def attempt_facts(book: Book, rated: RatedAttempt) -> list[str]:
     """Returns phrases about an attempt's time, lateness and test points."""
     phrases = []
-    if rated.like:
-        phrases.append(f"graded by hand, with the time of {rated.like.label}")
+    if rated.time_source:
+        phrases.append(f"graded by hand, with the time of {rated.time_source.label}")
     if time := rated.upload.time:
         local = time.astimezone(book.rules.zone)
         phrases.append(f"handed in {local:%Y-%m-%d %H:%M:%S %Z}")
     if rated.due:
-        phrases.append(rated.words)
+        phrases.append(rated.lateness_text)
     if not rated.attempt.result.rejected:
         score = points.score(rated.attempt.result)
         phrases.append(
-            f"tests {number(score.total, 'unknown')} of {number(score.most)}"
+            f"tests {format_number(score.total, 'unknown')} of "
+            f"{format_number(score.maximum)}"
         )
     return phrases
 
 
-def why_it_counts(grade: Grade, rated: Rated) -> str:
+def why_it_counts(grade: Grade, rated: RatedAttempt) -> str:
     """Returns a phrase that says whether an attempt counts, and why. For a student's
     only attempt, it is just the reason why the attempt is barred, or ""."""
     if len(grade.attempts) == 1:
-        return rated.barred
+        return rated.why_barred
     if rated is grade.counted:
-        return f"counts, since {grade.why}"
-    if rated.barred:
-        return f"does not count, since {rated.barred}"
+        return f"counts, since {grade.why_counted}"
+    if rated.why_barred:
+        return f"does not count, since {rated.why_barred}"
     return "does not count"
 
 
-def describe_attempt(book: Book, grade: Grade, rated: Rated) -> str:
+def describe_attempt(book: Book, grade: Grade, rated: RatedAttempt) -> str:
     """Returns one line about an attempt."""
     parts = ", ".join(attempt_facts(book, rated)), why_it_counts(grade, rated)
     return f"attempt {rated.attempt.label}: " + "; ".join(filter(None, parts))
@@ -50,21 +51,26 @@ def arithmetic(book: Book, grade: Grade) -> list[str]:
     if score is None:
         return [grade.doubt or "handed in nothing"]
     terms = [
-        f"{number(earned, '?')} ({score.label(part)})"
+        f"{format_number(earned, '?')} ({score.label(part)})"
         for part, earned in score.parts.items()
     ]
     subtotal = points.total_of(list(score.parts.values()))
-    steps = [f"{' + '.join(terms)} = {number(subtotal, '?')}", *score.remarks]
+    steps = [f"{' + '.join(terms)} = {format_number(subtotal, '?')}", *score.remarks]
     for line, total in score.changes:
         is_comment = bool(line.sign) and not line.amount  # such as +0
         if not is_comment:
-            steps.append(points.sentence(line, total))
-    if not book.rules.charge and grade.counted and grade.counted.is_late:
+            steps.append(points.describe_override(line, total))
+    if not book.rules.penalizes_lateness and grade.counted and grade.counted.is_late:
         steps.append("any penalty for late work is left to the LMS")
     if book.rules.free_days and grade.counted:
         counted = grade.counted
-        steps.append(f"late days: {counted.left} before, {counted.free} spent")
-    steps.append(f"grade: {number(score.total, '?')} of {number(score.most)}")
+        steps.append(
+            f"late days: {counted.free_days_left} before, "
+            f"{counted.free_days_used} spent"
+        )
+    steps.append(
+        f"grade: {format_number(score.total, '?')} of {format_number(score.maximum)}"
+    )
     return steps
 
 
@@ -93,14 +99,16 @@ def decision(line: Decision) -> str:
     students, since it may name a hidden test."""
     value = line.value
     if line.kind == "manual":
-        items = [f"{item} {number(earned)}" for item, earned in value.points.items()]
+        items = [
+            f"{item} {format_number(earned)}" for item, earned in value.points.items()
+        ]
         content = ", ".join([*items, value.comment])
     elif line.kind in ("override", "excuse"):
-        content = f"{value.test} {value.points}: {value.reason}"
+        content = f"{value.test} {value.points_text}: {value.reason}"
     elif isinstance(value, datetime.datetime):
         content = f"{line.kind} {datetimes.said(value)}"
     else:
         content = f"{line.kind} {value}"
-    if line.dated:
-        content += f", for {' and '.join(line.dated)}"
-    return f"{line.where}: {content.strip(', ')}"
+    if line.attempt_labels:
+        content += f", for {' and '.join(line.attempt_labels)}"
+    return f"{line.location}: {content.strip(', ')}"

@@ -18,7 +18,9 @@ def all_doubts(book: Book, result: Result, score: Score) -> list[str]:
     """Returns the distinct doubts about a submission's score and its authors'
     grades."""
     of_authors = [
-        doubt.text for grade in book.members[result.name] for doubt in grade.doubts
+        doubt.text
+        for grade in book.grades_by_submission[result.name]
+        for doubt in grade.doubts
     ]
     return list(dict.fromkeys(filter(None, [*of_authors, score.doubt])))
 
@@ -40,7 +42,7 @@ def for_student(book: Book, result: Result, score: Score) -> Score:
 def for_instructor(book: Book, result: Result, score: Score) -> Score:
     """Returns the score with the texts of all its doubts. An author's doubt is omitted
     if the submission's notes already give it as the reason for having no total."""
-    already_noted = points.why_blank(result, score)
+    already_noted = points.why_withheld(result, score)
     doubts = [
         text
         for text in all_doubts(book, result, score)

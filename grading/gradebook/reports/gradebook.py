@@ -2,12 +2,12 @@
 import csv
 import io
 
-from grading.gradebook.ledger.book import Book, Scored
+from grading.gradebook.ledger.book import Book, ScoredResult
 from grading.gradebook.reports import class_remarks, doubts
 from grading.gradebook.scoring import points
-from grading.gradebook.scoring.doubts import WAITING
+from grading.gradebook.scoring.doubts import NOT_GRADED_YET
 from grading.gradebook.scoring.grades import Grade
-from grading.gradebook.scoring.points import Score, number
+from grading.gradebook.scoring.points import Score, format_number
 from grading.results import identical
 from grading.results.results import Result
 from grading.support import terminal
@@ -30,12 +30,12 @@ def cell(text: object) -> str:
     return "'" + line if line.lstrip(" ").startswith(FORMULA_STARTS) else line
 
 
-def parts_of(scored: list[Scored]) -> dict[str, str]:
+def parts_of(scored: list[ScoredResult]) -> dict[str, str]:
     """Maps the parts and manual items to their column titles."""
     return {part: score.label(part) for _, score in scored for part in score.parts}
 
 
-def submissions(scored: list[Scored]) -> list[Result]:
+def submissions(scored: list[ScoredResult]) -> list[Result]:
     """Returns each submission once. A member with a score of their own has a
     second Result for the team's files."""
     distinct = [result for result, score in scored if not score.is_personal]
@@ -47,22 +47,22 @@ def submissions(scored: list[Scored]) -> list[Result]:
     return distinct
 
 
-def most_of(scored: list[Scored], part: str | None = None) -> float | None:
+def most_of(scored: list[ScoredResult], part: str | None = None) -> float | None:
     """Returns the maximum for a part, or for the lab; None if it differs
     between submissions."""
     if part is None:
-        maxima = {score.most for _, score in scored}
+        maxima = {score.maximum for _, score in scored}
     else:
-        maxima = {score.most_parts.get(part, 0) for _, score in scored}
+        maxima = {score.part_maximums.get(part, 0) for _, score in scored}
     return maxima.pop() if len(maxima) == 1 else None
 
 
 def column(title: str, maximum: float | None) -> str:
     """Returns a column's title, followed by its maximum points if these are known."""
-    return title if maximum is None else f"{title} ({number(maximum)})"
+    return title if maximum is None else f"{title} ({format_number(maximum)})"
 
 
-def header(scored: list[Scored], parts: dict[str, str]) -> list[str]:
+def header(scored: list[ScoredResult], parts: dict[str, str]) -> list[str]:
     return [
         "submission",
         *(cell(column(title, most_of(scored, part))) for part, title in parts.items()),
@@ -81,7 +81,9 @@ def member_notes(grade: Grade, result: Result, score: Score) -> list[str]:
     """Returns the notes for a member who did not hand in the submission."""
     notes = [f"handed in by {result.student}"]
     if score.is_personal:
-        notes += [points.sentence(line, total) for line, total in score.changes]
+        notes += [
+            points.describe_override(line, total) for line, total in score.changes
+        ]
     if grade.doubt:
         notes.append(grade.doubt)
     return notes
@@ -95,10 +97,10 @@ def rows_of_submission(
     def row(student: str, student_id: str, notes: list[str]) -> list[str]:
         return [
             cell(result.name),
-            *(number(score.parts.get(part)) for part in parts),
-            number(score.total),
-            number(score.most),
-            number(score.percent),
+            *(format_number(score.parts.get(part)) for part in parts),
+            format_number(score.total),
+            format_number(score.maximum),
+            format_number(score.percent),
             cell(student),
             cell(student_id),
             LATE_CELLS[result.late],
@@ -107,8 +109,10 @@ def rows_of_submission(
         ]
 
     rows = []
-    team = [grade for grade in book.members[result.name] if not grade.excused]
-    attempt = book.rated(result).attempt
+    team = [
+        grade for grade in book.grades_by_submission[result.name] if not grade.excused
+    ]
+    attempt = book.counted_attempt(result).attempt
     notes = points.notes(result, doubts.for_instructor(book, result, score))
     if attempt.copied_for:  # its notes say who handed it in
         return [row(grade.person.name, grade.person.id, notes) for grade in team]
@@ -128,14 +132,14 @@ def needs_blank_row(book: Book, grade: Grade) -> bool:
     submission may be for another class, so its students get no rows."""
     if grade.excused:
         return True
-    if grade.counted or not book.people.sheet:
+    if grade.counted or not book.people.current_roster:
         return False
-    return book.fits or grade.doubt == WAITING
+    return book.matches_roster or grade.doubt == NOT_GRADED_YET
 
 
 def blank_rows(book: Book, parts: dict[str, str]) -> list[list[str]]:
     """Returns the rows of the students without points, each with the reason."""
-    without_work = {person.uid for person in book.missing}
+    without_work = {person.uid for person in book.students_without_work}
     no_points = [""] * (len(parts) + 4)  # 4: "submission", "all", "of", "percent"
     rows = []
     for uid, grade in book.grades.items():
@@ -196,8 +200,8 @@ def table_row(
         values.append(score.percent)
     notes = own_notes(result, score)
     if maximum is None:
-        notes.insert(0, f"of {number(score.most)}")
-    cells = [number(value) for value in values]
+        notes.insert(0, f"of {format_number(score.maximum)}")
+    cells = [format_number(value) for value in values]
     return terminal.Row(result.shown, cells, "; ".join(notes))
 
 
@@ -222,12 +226,12 @@ def footnotes(results: list[Result]) -> list[str]:
 
 
 def summary_rows(
-    scored: list[Scored], parts: list[str], maximum: float | None
+    scored: list[ScoredResult], parts: list[str], maximum: float | None
 ) -> list[terminal.Row]:
     """Returns the rows that stand in for a long table: the number of submissions, and
     the highest, the median and the lowest one."""
 
-    def total_of(submission: Scored) -> float:
+    def total_of(submission: ScoredResult) -> float:
         _, score = submission
         return score.total or 0
 
@@ -248,13 +252,15 @@ def summary_rows(
     return [terminal.Row("", blank, note), *rows]
 
 
-def table(scored: list[Scored], remarks: list[str]) -> str:
+def table(scored: list[ScoredResult], remarks: list[str]) -> str:
     """Formats a row for each submission, and below them the remarks on the class."""
     if not scored:
         return "\n".join(terminal.wrap("\n".join(remarks)))
     parts, maximum = list(parts_of(scored)), most_of(scored)
     titles = [*parts, "all"]
-    maxima = [number(most_of(scored, part)) for part in parts] + [number(maximum)]
+    maxima = [format_number(most_of(scored, part)) for part in parts] + [
+        format_number(maximum)
+    ]
     if has_percent_column(maximum):
         titles.append("%")
         maxima.append("")

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from grading.gradebook.reports import compiler_errors
 from grading.gradebook.reports.markup import capital, escaped, tag
 from grading.gradebook.scoring import points
-from grading.gradebook.scoring.overrides import Applied, Line
-from grading.gradebook.scoring.points import Score, number
+from grading.gradebook.scoring.overrides import AppliedOverrides, Override
+from grading.gradebook.scoring.points import Score, format_number
 from grading.results import failure_pages
 from grading.results.results import Result, Test, WrongAnswer
 from grading.support.text import plural
@@ -102,19 +102,22 @@ def other_caps(result: Result) -> list[WrongAnswer]:
 
 def points_of_maximum(earned: float | None, maximum: float) -> str:
     """Formats points as "7 of 10"."""
-    return f"{number(earned, '?')} of {number(maximum)}"
+    return f"{format_number(earned, '?')} of {format_number(maximum)}"
 
 
-def signature_of(line: Line) -> str:
+def signature_of(line: Override) -> str:
     """Returns who has made an override, and when, as HTML."""
     signature = ", ".join(filter(None, [line.by, line.date]))
     return escaped(signature or "by hand")
 
 
-def override_of(line: Line) -> str:
+def override_of(line: Override) -> str:
     """Renders an override of a test: its points, its reason and its signature."""
     unit = "point" if line.amount == 1 else "points"
-    return f"set to {line.points} {unit}: {escaped(line.reason)} ({signature_of(line)})"
+    return (
+        f"set to {line.points_text} {unit}: "
+        f"{escaped(line.reason)} ({signature_of(line)})"
+    )
 
 
 def anchor(result: Result, test: Test) -> str:
@@ -142,7 +145,7 @@ def verdict(result: Result, test: Test) -> str:
     return tag(state.value, state.tone)
 
 
-def details(result: Result, test: Test, applied: Applied) -> str:
+def details(result: Result, test: Test, applied: AppliedOverrides) -> str:
     """Renders the test's claim, what is unusual about its runs, and its override."""
     lines = [escaped(test.claim)]
     run = result.run_of(test)
@@ -185,7 +188,9 @@ def cap_card(position: int, answer: WrongAnswer) -> str:
     return card(f"cap{position}", summary, body, is_open=True)
 
 
-def failure_card(result: Result, test: Test, applied: Applied, is_open: bool) -> str:
+def failure_card(
+    result: Result, test: Test, applied: AppliedOverrides, is_open: bool
+) -> str:
     """Renders the card with a test's failure and its output."""
     run = result.run_of(test)
     assert run is not None
@@ -210,7 +215,7 @@ def failure_card(result: Result, test: Test, applied: Applied, is_open: bool) ->
     return card(anchor(result, test), summary, body, is_open)
 
 
-def failures(result: Result, applied: Applied) -> list[str]:
+def failures(result: Result, applied: AppliedOverrides) -> list[str]:
     """Renders the section "What went wrong"; [] if nothing did."""
     cards = [
         cap_card(position, answer)
@@ -228,12 +233,14 @@ def points_of(tests: list[Test], score: Score) -> str:
     """Formats the tests' points as "7 of 10", or as "10" if they are the maximum."""
     earned = points.total_of([score.tests[test.title] for test in tests])
     maximum = sum(test.points for test in tests)
-    if number(earned) == number(maximum):
-        return number(maximum)
+    if format_number(earned) == format_number(maximum):
+        return format_number(maximum)
     return points_of_maximum(earned, maximum)
 
 
-def section(result: Result, tests: list[Test], applied: Applied, score: Score) -> str:
+def section(
+    result: Result, tests: list[Test], applied: AppliedOverrides, score: Score
+) -> str:
     """Renders the folded table of the tests for one section of the assignment."""
     name = tests[0].section
     title = f"Section {name}" if name else "Other tests"
@@ -259,7 +266,9 @@ def section(result: Result, tests: list[Test], applied: Applied, score: Score) -
     )
 
 
-def by_section(result: Result, applied: Applied, score: Score) -> Iterator[str]:
+def by_section(
+    result: Result, applied: AppliedOverrides, score: Score
+) -> Iterator[str]:
     """Yields the HTML of "All tests", grouped by part and then by section."""
     if result.tests:
         yield '<h2 id="tests">All tests</h2>'

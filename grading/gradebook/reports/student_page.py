@@ -38,7 +38,7 @@ def handed_in(book: Book, result: Result) -> str:
     if not result.date:
         return "handed in late" if result.late else ""
     late = ", late" if result.late else ""
-    if time := book.rated(result).upload.time:
+    if time := book.counted_attempt(result).upload.time:
         return f"handed in {datetimes.said(time.astimezone(book.rules.zone))}{late}"
     event = "handed in" if result.uploaded else "files of"
     return f"{event} {moment(result.date)}{late}"
@@ -46,8 +46,11 @@ def handed_in(book: Book, result: Result) -> str:
 
 def authors(book: Book, result: Result) -> str:
     """Returns the names of everyone whose grade the page shows."""
-    team = book.members[result.name]
-    if len(team) == 1 and team[0].person.uid in book.rated(result).attempt.shown_owners:
+    team = book.grades_by_submission[result.name]
+    if (
+        len(team) == 1
+        and team[0].person.uid in book.counted_attempt(result).attempt.shown_owners
+    ):
         return result.student
     return " · ".join(sorted((grade.person.name for grade in team), key=letters))
 
@@ -55,15 +58,15 @@ def authors(book: Book, result: Result) -> str:
 def heading(book: Book, result: Result) -> str:
     """Renders the page's header: the lab, the authors, the deadline and the upload
     time."""
-    rated = book.rated(result)
+    rated = book.counted_attempt(result)
     facts = []
     if rated.due:
         extended = " (extended)" if rated.due != book.rules.due else ""
         facts.append(f"due {datetimes.said(rated.due)}{extended}")
     facts.append(handed_in(book, result))
     if book.rules.free_days:
-        facts.append(f"late days left: {rated.left - rated.free}")
-    return header([book.course, result.title], authors(book, result), facts)
+        facts.append(f"late days left: {rated.free_days_left - rated.free_days_used}")
+    return header([book.term_name, result.title], authors(book, result), facts)
 
 
 def not_checked(result: Result) -> list[str]:
@@ -175,10 +178,10 @@ def notes_section(result: Result) -> list[str]:
 def of_class(book: Book, result: Result, score: Score) -> bytes:
     """Renders a submission's whole page, with the class's deadline and `reveal`
     setting."""
-    team, rated = book.members[result.name], book.rated(result)
+    team, rated = book.grades_by_submission[result.name], book.counted_attempt(result)
     applied, derived = team[0].applied, derivation.lines(book, team[0], team)
     score = doubts.for_student(book, result, score)
-    result = dataclasses.replace(book.for_student(result), late=rated.is_late)
+    result = dataclasses.replace(book.masked_result(result), late=rated.is_late)
     body = [
         heading(book, result),
         student_summary.overview(result, applied, score, derived),

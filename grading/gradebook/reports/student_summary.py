@@ -6,8 +6,8 @@ from grading.gradebook.reports import doubts, outcomes
 from grading.gradebook.reports.markup import bar, capital, escaped, tag
 from grading.gradebook.reports.outcomes import State, points_of_maximum, signature_of
 from grading.gradebook.scoring import points
-from grading.gradebook.scoring.overrides import Applied
-from grading.gradebook.scoring.points import Score, number
+from grading.gradebook.scoring.overrides import AppliedOverrides
+from grading.gradebook.scoring.points import Score, format_number
 from grading.results.results import Result, Test
 from grading.support.text import plural
 
@@ -65,7 +65,9 @@ def place_of(tests: list[Test]) -> str:
     return escaped(f"{noun} {', '.join(names)}")
 
 
-def test_reasons(result: Result, applied: Applied, score: Score) -> Iterator[Reason]:
+def test_reasons(
+    result: Result, applied: AppliedOverrides, score: Score
+) -> Iterator[Reason]:
     """Yields the points that tests have lost, grouped by cause, and each override of a
     test."""
     by_state: dict[State, list[Test]] = {state: [] for state in CAUSES}
@@ -89,13 +91,13 @@ def part_reasons(result: Result, score: Score) -> Iterator[Reason]:
     """Yields the points that caps, checks and manual items have cost."""
     for part, earned in score.parts.items():
         remark = escaped(capital(score.part_remarks.get(part, "")))
-        maximum = score.most_parts[part]
+        maximum = score.part_maximums[part]
         test_points = earned_by(
             [test for test in result.tests if test.part == part], score
         )
         if remark:
             yield Reason(remark, difference(earned, test_points))
-        elif part in score.manual and earned != maximum:
+        elif part in score.manual_items and earned != maximum:
             text = f"{label(score, part)}, graded by the staff"
             yield Reason(text, difference(earned, maximum))
         elif earned is None and test_points is not None:
@@ -106,7 +108,7 @@ def total_reasons(score: Score) -> Iterator[Reason]:
     """Yields the late penalty and the overrides of the total."""
     before = points.total_of(list(score.parts.values()))
     for line, total in score.changes:
-        text = escaped(capital(points.sentence(line, total)))
+        text = escaped(capital(points.describe_override(line, total)))
         text += f' <span class="dim">({signature_of(line)})</span>'
         is_comment = bool(line.sign) and not line.amount
         yield Reason(text, 0 if is_comment else difference(total, before))
@@ -118,10 +120,10 @@ def format_change(change: float | None) -> str:
         return "?"
     if change == 0:
         return ""
-    return f"+{number(change)}" if change > 0 else f"−{number(-change)}"
+    return f"+{format_number(change)}" if change > 0 else f"−{format_number(-change)}"
 
 
-def reasons_card(result: Result, applied: Applied, score: Score) -> str:
+def reasons_card(result: Result, applied: AppliedOverrides, score: Score) -> str:
     """Renders the card that lists each step from the maximum to the total."""
     reasons = [
         *test_reasons(result, applied, score),
@@ -133,7 +135,7 @@ def reasons_card(result: Result, applied: Applied, score: Score) -> str:
         f'<td class="n">{format_change(reason.change)}</td></tr>'
         for reason in reasons
     )
-    is_full = result.built and score.total == score.most
+    is_full = result.built and score.total == score.maximum
     title = "Full points" if is_full else "Why not more"
     if not rows:
         text = "Every test passed." if result.built else "No test could be run."
@@ -195,7 +197,7 @@ def advice_card(result: Result, score: Score) -> str:
     steps = list(advice_on_code(result))
     if score.doubt or score.total is None:
         steps.append("Wait for the final report: the staff has not finished grading.")
-    elif not steps and score.total != score.most:
+    elif not steps and score.total != score.maximum:
         steps.append("The tests found nothing to fix. Ask the staff about deductions.")
     elif not steps:
         steps.append("There is nothing to fix.")
@@ -207,13 +209,15 @@ def advice_card(result: Result, score: Score) -> str:
 
 def points_card(score: Score) -> str:
     """Renders the card with the total, or with the points so far if it is unknown."""
-    text = f'<p class="total">{points_of_maximum(score.total, score.most)} points</p>'
+    text = (
+        f'<p class="total">{points_of_maximum(score.total, score.maximum)} points</p>'
+    )
     if score.doubt:
         text += tag(capital(doubts.NOT_FINAL), "warn")
     graded_parts = [part for part, earned in score.parts.items() if earned is not None]
     if score.total is None and graded_parts:
         earned = points.total_of([score.parts[part] for part in graded_parts])
-        maximum = sum(score.most_parts[part] for part in graded_parts)
+        maximum = sum(score.part_maximums[part] for part in graded_parts)
         text += (
             f"<p>The parts graded so far have {points_of_maximum(earned, maximum)}.</p>"
         )
@@ -225,7 +229,7 @@ def parts_card(score: Score, derived: Sequence[str]) -> str:
     rows = "".join(
         f"<tr><td>{label(score, part)}</td><td>{bar(score.parts[part], maximum)}</td>"
         f'<td class="n">{points_of_maximum(score.parts[part], maximum)}</td></tr>'
-        for part, maximum in score.most_parts.items()
+        for part, maximum in score.part_maximums.items()
     )
     steps = "".join(f"<li>{escaped(capital(line))}</li>" for line in derived)
     return (
@@ -235,7 +239,7 @@ def parts_card(score: Score, derived: Sequence[str]) -> str:
 
 
 def overview(
-    result: Result, applied: Applied, score: Score, derived: Sequence[str]
+    result: Result, applied: AppliedOverrides, score: Score, derived: Sequence[str]
 ) -> str:
     """Renders the four cards. `derived` has the steps of the grade's computation."""
     cards = {

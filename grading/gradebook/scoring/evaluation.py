@@ -11,90 +11,101 @@ from collections.abc import Iterable
 
 from grading.formats.submission_names import name_of
 from grading.gradebook.scoring import adjustments, outdated, rules
-from grading.gradebook.scoring.dating import LatenessLines
-from grading.gradebook.scoring.doubts import Doubts
+from grading.gradebook.scoring.doubts import DoubtFinder
 from grading.gradebook.scoring.grades import (
     DRAFT,
     INACTIVE,
     TOO_LATE,
     UNREADABLE,
     Attempt,
-    Deadline,
+    DeadlineInputs,
     Decision,
     Grade,
-    Rated,
+    RatedAttempt,
 )
+from grading.gradebook.scoring.lateness_entries import LatenessEntries
 
 
-def grade(deadline: Deadline) -> tuple[dict[str, Grade], list[str]]:
+def grade(deadline: DeadlineInputs) -> tuple[dict[str, Grade], list[str]]:
     """Returns the grades by uid, and an error for each decision that does not fit its
     attempt. Also sets the basis of each decision that depends on an attempt."""
     evaluation = Evaluation(deadline)
     grades = {uid: Grade(person) for uid, person in deadline.people.items()}
     teams: dict[Attempt, list[Grade]] = collections.defaultdict(list)
     for person_grade in grades.values():
-        evaluation.choose(person_grade)
+        evaluation.choose_attempt(person_grade)
         if person_grade.counted:
             teams[person_grade.counted.attempt].append(person_grade)
     for team in teams.values():
-        evaluation.score(team)
+        evaluation.score_team(team)
     evaluation.find_doubts(grades)
     for person_grade in grades.values():
-        evaluation.excuse(person_grade)
+        evaluation.apply_excuse(person_grade)
     return grades, list(evaluation.errors)
 
 
 class Evaluation:
     """Holds the state that the steps of grade() share."""
 
-    def __init__(self, deadline: Deadline) -> None:
+    def __init__(self, deadline: DeadlineInputs) -> None:
         self.deadline = deadline
         self.rules = deadline.rules
         self.decisions = deadline.decisions
-        self.dating = LatenessLines(deadline)
+        self.lateness = LatenessEntries(deadline)
         self.errors: dict[str, None] = {}  # used as an ordered set
 
     # --- lateness ---
 
-    def due(self, people: Iterable[str]) -> datetime.datetime | None:
+    def due_date(self, people: Iterable[str]) -> datetime.datetime | None:
         """Returns a team's due date, with its extensions."""
-        extensions = [line.value for line in self.decisions.about(people, "due")]
-        return rules.team_deadline(self.rules, extensions)
+        extensions = [
+            decision.value for decision in self.decisions.about(people, "due")
+        ]
+        return rules.team_due_date(self.rules, extensions)
 
     def days_late(
-        self, attempt: Attempt, due: datetime.datetime | None, like: Rated | None
+        self,
+        attempt: Attempt,
+        due: datetime.datetime | None,
+        time_source: RatedAttempt | None,
     ) -> int | None:
         """Returns how many days late an attempt is, or None if that is unknown."""
-        line = self.dating.line_for(attempt)
-        if line and line.kind == "days":
-            return int(line.value)
-        if like and not line:
-            return like.days
+        decision = self.lateness.decision_for(attempt)
+        if decision and decision.kind == "days":
+            return int(decision.value)
+        if time_source and not decision:
+            return time_source.days_late
         return rules.days_late(attempt, due, self.rules)
 
-    def rate(self, attempt: Attempt, like: Rated | None = None) -> Rated:
+    def rate(
+        self, attempt: Attempt, time_source: RatedAttempt | None = None
+    ) -> RatedAttempt:
         """Returns an attempt with its lateness and penalty.
 
         like: the upload whose time an archive that was graded by hand inherits.
         """
-        due = self.due(attempt.members)
-        days = self.days_late(attempt, due, like)
-        spent = [self.deadline.spent.get(uid, 0) for uid in attempt.members]
+        due = self.due_date(attempt.members)
+        days = self.days_late(attempt, due, time_source)
+        spent = [self.deadline.free_days_used.get(uid, 0) for uid in attempt.members]
         free_left = rules.free_days_left(self.rules, spent)
-        rated = Rated(
-            attempt, due, days, free_left, like=like.attempt if like else None
+        rated = RatedAttempt(
+            attempt,
+            due,
+            days,
+            free_left,
+            time_source=time_source.attempt if time_source else None,
         )
-        rated.percent = rules.penalty_percent(self.rules, days or 0, free_left)
-        if rated.percent == 100:
-            rated.barred = TOO_LATE
+        rated.penalty_percent = rules.penalty_percent(self.rules, days or 0, free_left)
+        if rated.penalty_percent == 100:
+            rated.why_barred = TOO_LATE
             return rated
-        rated.free = min(days or 0, free_left)
-        rated.barred = self.why_barred(attempt)
+        rated.free_days_used = min(days or 0, free_left)
+        rated.why_barred = self.why_barred(attempt)
         return rated
 
     def why_barred(self, attempt: Attempt) -> str:
         """Returns why an attempt that is not too late can earn no points, or ""."""
-        is_accepted = rules.acceptance(attempt) in self.deadline.dismissed
+        is_accepted = rules.acceptance_id(attempt) in self.deadline.dismissed_evidence
         if attempt.is_draft and not is_accepted:
             return DRAFT
         if attempt.result.rejected is not None and not attempt.result.has_obstacle:
@@ -103,9 +114,11 @@ class Evaluation:
             return INACTIVE
         return ""
 
-    def rate_all(self, attempts: list[Attempt]) -> list[Rated]:
+    def rate_all(self, attempts: list[Attempt]) -> list[RatedAttempt]:
         """Rates a student's attempts, which are given oldest first."""
-        sources = {attempt: rules.sources(attempt, attempts) for attempt in attempts}
+        sources = {
+            attempt: rules.time_sources(attempt, attempts) for attempt in attempts
+        }
         # Uploads are rated first, since archives graded by hand inherit their times.
         rated = {
             attempt: self.rate(attempt) for attempt in attempts if not sources[attempt]
@@ -113,8 +126,8 @@ class Evaluation:
         for attempt in attempts:
             if sources[attempt]:
                 uploads = [rated[upload] for upload in sources[attempt]]
-                like = rules.inherits_from(attempt, active_uploads(uploads))
-                rated[attempt] = self.rate(attempt, like)
+                time_source = rules.choose_time_source(attempt, active_uploads(uploads))
+                rated[attempt] = self.rate(attempt, time_source)
         return [rated[attempt] for attempt in attempts]
 
     # --- the attempt that counts ---
@@ -124,52 +137,56 @@ class Evaluation:
         to this person's teammates."""
         if not attempt.is_empty:
             return False
-        lines = self.decisions.about(attempt.members, "override", "manual")
+        decisions = self.decisions.about(attempt.members, "override", "manual")
         return not any(
-            line.gives_points_without_work and line.applies_to(grade.person.uid)
-            for line in lines
+            decision.gives_points_without_work and decision.applies_to(grade.person.uid)
+            for decision in decisions
         )
 
-    def choose(self, grade: Grade) -> None:
+    def choose_attempt(self, grade: Grade) -> None:
         """Rates a person's attempts, and finds the one that counts."""
-        attempts = rules.in_order(self.dating.attempts_of[grade.person.uid])
+        attempts = rules.in_order(self.lateness.attempts_of[grade.person.uid])
         if not attempts or self.is_only_for_teammates(attempts[0], grade):
             team = self.deadline.team_of(grade)
-            grade.due = self.due(team)
+            grade.due = self.due_date(team)
             grade.decisions = self.decisions.about(team, "due")
             return
         grade.attempts = self.rate_all(attempts)
-        if self.dating.picked(attempts):
-            grade.counted = grade.attempts[attempts.index(self.dating.last(attempts))]
-            grade.why = "the instructor picked it"
+        if self.lateness.find_pick(attempts):
+            grade.counted = grade.attempts[
+                attempts.index(self.lateness.default_attempt(attempts))
+            ]
+            grade.why_counted = "the instructor picked it"
         elif self.rules.attempt == "best":
-            grade.counted = rules.best(grade.attempts)
-            grade.why = "it is the best one"
+            grade.counted = rules.best_attempt(grade.attempts)
+            grade.why_counted = "it is the best one"
         else:
-            grade.counted = rules.latest(grade.attempts)
-            grade.why = "it is the latest one"
+            grade.counted = rules.latest_attempt(grade.attempts)
+            grade.why_counted = "it is the latest one"
             if grade.counted is not grade.attempts[-1]:
-                grade.why += " that can earn points"
+                grade.why_counted += " that can earn points"
 
     # --- points ---
 
-    def score(self, team: list[Grade]) -> None:
+    def score_team(self, team: list[Grade]) -> None:
         """Scores the people whose grades come from the same attempt. They share one
         score, except that a member with personal overrides gets a separate one. If the
         members' manual points differ, every member does."""
         rated = team[0].counted
         assert rated is not None
         people = [grade.person.uid for grade in team]
-        lines = self.decisions.about(people, "override", "manual")
+        decisions = self.decisions.about(people, "override", "manual")
         if rated.attempt.is_empty:
-            lines = self.decisions.about(rated.attempt.members, "override", "manual")
-        lines_by_uid = {uid: self.lines_of(uid, lines) for uid in people}
+            decisions = self.decisions.about(
+                rated.attempt.members, "override", "manual"
+            )
+        lines_by_uid = {uid: self.decisions_for(uid, decisions) for uid in people}
         same_manual_points = len(set(map(manual_points, lines_by_uid.values()))) == 1
         sharing = []
         for grade in team:
             own_lines = lines_by_uid[grade.person.uid]
             is_shared = same_manual_points and not any(
-                line.is_personal for line in own_lines
+                decision.is_personal for decision in own_lines
             )
             if is_shared or len(team) == 1:
                 sharing.append(grade)
@@ -182,29 +199,35 @@ class Evaluation:
             if len(sharing) < len(team):
                 rated = copy_for(sharing, rated, rated.attempt.result.name)
             self.assign_score(
-                sharing, rated, [line for line in lines if line.applies_to(uid)]
+                sharing,
+                rated,
+                [decision for decision in decisions if decision.applies_to(uid)],
             )
 
-    def lines_of(self, uid: str, lines: list[Decision]) -> list[Decision]:
+    def decisions_for(self, uid: str, decisions: list[Decision]) -> list[Decision]:
         """Returns those of a team's decisions that apply to one member. A member with a
         row in manual.csv gets no points from the teammates' rows."""
-        lines = [line for line in lines if line.applies_to(uid)]
-        if uid not in self.deadline.with_own_row:
-            return lines
-        return [line for line in lines if line.kind != "manual" or line.is_about([uid])]
+        decisions = [decision for decision in decisions if decision.applies_to(uid)]
+        if uid not in self.deadline.with_own_manual_row:
+            return decisions
+        return [
+            decision
+            for decision in decisions
+            if decision.kind != "manual" or decision.is_about([uid])
+        ]
 
     def assign_score(
         self,
         grades: list[Grade],
-        rated: Rated,
-        lines: list[Decision],
+        rated: RatedAttempt,
+        decisions: list[Decision],
         is_personal: bool = False,
     ) -> None:
         """Scores the attempt with these lines, and stores the score in each of the
         grades."""
-        adjusted = adjustments.score(rated, lines, self.deadline)
+        adjusted = adjustments.score(rated, decisions, self.deadline)
         self.errors |= dict.fromkeys(adjusted.errors)
-        rated.free = adjusted.free_days
+        rated.free_days_used = adjusted.free_days
         score = adjusted.score
         score.is_personal = is_personal
         owners = rated.attempt.shown_owners
@@ -216,8 +239,8 @@ class Evaluation:
             assert grade.counted is not None
             grade.attempts[grade.attempts.index(grade.counted)] = rated
             grade.counted, grade.score, grade.applied = rated, score, adjusted.applied
-            grade.due, grade.spent = rated.due, rated.free
-            grade.decisions = late_lines + lines
+            grade.due, grade.free_days_used = rated.due, rated.free_days_used
+            grade.decisions = late_lines + decisions
 
     # --- doubts and excuses ---
 
@@ -225,13 +248,13 @@ class Evaluation:
         """Sets today's facts for each grade and the basis of each line, and then each
         grade's doubts."""
         for grade in grades.values():
-            grade.facts = outdated.facts_of(grade, self.dating)
-        for line in self.decisions.all:
-            if line.people and line.depends_on_attempt:
-                line.basis = outdated.basis_of(
-                    line, grades[line.people[0]], self.deadline
+            grade.facts = outdated.current_facts(grade, self.lateness)
+        for decision in self.decisions.all:
+            if decision.uids and decision.depends_on_attempt:
+                decision.basis = outdated.basis_of(
+                    decision, grades[decision.uids[0]], self.deadline
                 )
-        doubts = Doubts(self.deadline, self.dating)
+        doubts = DoubtFinder(self.deadline, self.lateness)
         for grade in grades.values():
             doubts.check(grade)
         # Pages and some exports are for a whole team, so any member's doubt counts.
@@ -239,30 +262,30 @@ class Evaluation:
             if grade.score and grade.points is not None and not grade.score.doubt:
                 grade.score.doubt = grade.first_doubt
 
-    def excuse(self, grade: Grade) -> None:
+    def apply_excuse(self, grade: Grade) -> None:
         """Applies an excuse: the work is omitted, and spends no late day (rule 8)."""
         excuses = self.decisions.about([grade.person.uid], "excuse")
         if excuses:
             grade.decisions.append(excuses[-1])
             grade.excused = excuses[-1].value
             grade.doubts = []
-            grade.spent, grade.free_days_doubt = 0, None
+            grade.free_days_used, grade.free_days_doubt = 0, None
 
 
-def active_uploads(uploads: list[Rated]) -> list[Rated]:
+def active_uploads(uploads: list[RatedAttempt]) -> list[RatedAttempt]:
     """Returns the uploads that are not inactive in Gradescope, or all uploads if every
     one is inactive."""
     active = [rated for rated in uploads if not rated.attempt.is_inactive]
     return active if active else uploads
 
 
-def manual_points(lines: list[Decision]) -> frozenset[tuple[str, float]]:
+def manual_points(decisions: list[Decision]) -> frozenset[tuple[str, float]]:
     """Returns the pairs of item and points in the lines from manual.csv."""
-    entries = [line.value for line in lines if line.kind == "manual"]
+    entries = [decision.value for decision in decisions if decision.kind == "manual"]
     return frozenset(item for entry in entries for item in entry.points.items())
 
 
-def copy_for(grades: list[Grade], rated: Rated, name: str) -> Rated:
+def copy_for(grades: list[Grade], rated: RatedAttempt, name: str) -> RatedAttempt:
     """Copies an attempt for some members of its team, under their names. Its
     owners and label stay, so the copy has the same doubts."""
     people = [grade.person for grade in grades]
@@ -279,7 +302,7 @@ def copy_for(grades: list[Grade], rated: Rated, name: str) -> Rated:
     return dataclasses.replace(rated, attempt=attempt)
 
 
-def personal_copy(rated: Rated, grade: Grade) -> Rated:
+def personal_copy(rated: RatedAttempt, grade: Grade) -> RatedAttempt:
     """Copies an attempt for one member. The copy has another file name, so that the
     member gets a page."""
     person = grade.person

@@ -10,9 +10,9 @@ from collections.abc import Iterable
 
 from grading.formats.people import Person
 from grading.gradebook.scoring import points
-from grading.gradebook.scoring.overrides import Applied, Line
+from grading.gradebook.scoring.overrides import AppliedOverrides, Override
 from grading.gradebook.scoring.points import Score
-from grading.gradebook.settings.late_rules import Rules
+from grading.gradebook.settings.late_rules import LateRules
 from grading.results.results import Result
 from grading.support.text import plural
 
@@ -49,7 +49,7 @@ class Attempt:
         return self.copied_for if self.copied_for else self.owners
 
     @property
-    def files(self) -> str:
+    def files_hash(self) -> str:
         """Identifies the attempt's content; "" for no work."""
         if self.result.rejected is not None:
             return self.label
@@ -60,7 +60,7 @@ class Attempt:
         self.result.date = f"{time.astimezone(zone):%Y-%m-%dT%H:%M:%S}"
 
 
-class Ungraded(typing.NamedTuple):
+class UngradedUpload(typing.NamedTuple):
     """An upload that is known to exist, but has no results."""
 
     id: str
@@ -83,7 +83,7 @@ class Ungraded(typing.NamedTuple):
         return self.received < attempt.result.seen.last
 
 
-class ListedExtension(typing.NamedTuple):
+class UncertainExtension(typing.NamedTuple):
     """An extension that a roster shows or implies, but that is too uncertain to
     apply."""
 
@@ -117,7 +117,7 @@ class Facts(typing.NamedTuple):
 class ManualEntry:
     """A row of manual.csv."""
 
-    where: str  # "DIR/manual.csv:2"
+    location: str  # "DIR/manual.csv:2"
     student: str
     points: dict[str, float]  # by item, without the empty cells
     comment: str
@@ -137,25 +137,27 @@ class Decision:
     """
 
     kind: str
-    people: tuple[str, ...] | None  # uids; None: the whole class
-    where: str  # "DIR/late.csv:2"
+    uids: tuple[str, ...] | None  # uids; None: the whole class
+    location: str  # "DIR/late.csv:2"
     value: typing.Any
     key: str = ""  # identifies the line wherever it moves; "" if it is from a roster
     basis: Facts | None = None  # the facts that it was written for; None: today's
-    dated: tuple[str, ...] = ()  # the labels that `days` or `uploaded` is about
+    attempt_labels: tuple[
+        str, ...
+    ] = ()  # the labels that `days` or `uploaded` is about
     names_an_attempt: bool = False  # its student is a label: NAME@3fa2c1
     is_personal: bool = False  # it changes one student, and no teammate
 
     def is_about(self, people: Iterable[str]) -> bool:
         """Whether the line names any of these people."""
-        return not set(people).isdisjoint(self.people or ())
+        return not set(people).isdisjoint(self.uids or ())
 
     def applies_to(self, member: str) -> bool:
         """Whether a line about a team applies to this member."""
         return not self.is_personal or self.is_about([member])
 
     @property
-    def dates_an_attempt(self) -> bool:
+    def sets_lateness(self) -> bool:
         return self.kind in ("days", "uploaded")
 
     @property
@@ -177,13 +179,13 @@ class Decision:
     def depends_on_attempt(self) -> bool:
         """Whether a new attempt or due date can make the line outdated."""
         if self.kind == "override":
-            return self.people is not None and self.value.sets_points
+            return self.uids is not None and self.value.sets_points
         if self.kind == "manual":
             return bool(self.value.points)
         return self.kind not in ("due", "excuse")
 
 
-class Decisions:
+class DecisionIndex:
     """Finds a deadline's decisions by the people whom they are about."""
 
     def __init__(self, decisions: list[Decision]) -> None:
@@ -191,7 +193,7 @@ class Decisions:
         # Indexes into `all`, by uid. The key None has the lines for the whole class.
         self._indexes: dict[str | None, list[int]] = collections.defaultdict(list)
         for index, decision in enumerate(decisions):
-            for uid in decision.people or [None]:
+            for uid in decision.uids or [None]:
                 self._indexes[uid].append(index)
 
     def about(self, people: Iterable[str], *kinds: str) -> list[Decision]:
@@ -205,29 +207,31 @@ class Decisions:
 
 
 @dataclasses.dataclass
-class Deadline:
+class DeadlineInputs:
     """Everything that a deadline's grades depend on. Keys are people's uids."""
 
     people: dict[str, Person]
     teams: dict[str, list[str]]  # each person's whole team
     attempts: list[Attempt]
-    decisions: Decisions
-    rules: Rules
-    source: str  # the file that has the late rules
-    manual: dict[str, float]  # the maximum of each manual item
-    spent: dict[str, int]  # the free days that earlier deadlines have used
-    unsure: dict[str, str]  # why `spent` may be wrong
-    unknown: dict[str, str]  # why work that matches no one may be the person's
+    decisions: DecisionIndex
+    rules: LateRules
+    rules_file: str  # the file that has the late rules
+    manual_maximums: dict[str, float]  # the maximum of each manual item
+    free_days_used: dict[str, int]  # the free days that earlier deadlines have used
+    free_days_doubts: dict[str, str]  # why `spent` may be wrong
+    authorship_doubts: dict[
+        str, str
+    ]  # why work that matches no one may be the person's
     disputes: dict[str, "Doubt"]  # what a roster or download says against the grade
-    locked: set[str]  # whose grade the course system locks or overrides
+    locked_uids: set[str]  # whose grade the course system locks or overrides
     are_all_locked: bool
-    with_own_row: set[str]  # who has a row in manual.csv that names no one else
-    ungraded: list[Ungraded]
-    other_extensions: list[ListedExtension]  # those that are not in `decisions`
-    has_listed_times: bool  # some roster has shown upload times
-    dismissed: set[str]  # evidence that the instructor has declared void
-    bonuses: set[str]  # all Facts.bonuses that were last shown
-    has_undated_lines: bool  # the journal does not have the lines' facts
+    with_own_manual_row: set[str]  # who has a row in manual.csv that names no one else
+    ungraded_uploads: list[UngradedUpload]
+    uncertain_extensions: list[UncertainExtension]  # those that are not in `decisions`
+    has_roster_times: bool  # some roster has shown upload times
+    dismissed_evidence: set[str]  # evidence that the instructor has declared void
+    shown_bonuses: set[str]  # all Facts.bonuses that were last shown
+    lacks_bases: bool  # the journal does not have the lines' facts
     now: datetime.datetime
 
     def team_of(self, grade: "Grade") -> list[str]:
@@ -244,52 +248,54 @@ class Doubt:
 
     text: str = ""
     # By the key of each outdated line: its new basis, if the instructor confirms it.
-    lines: dict[str, Facts] = dataclasses.field(default_factory=dict)
+    new_bases: dict[str, Facts] = dataclasses.field(default_factory=dict)
     evidence: tuple[str, ...] = ()  # the ids of the evidence that `confirm` dismisses
     cause: str = ""  # the doubt of an earlier deadline that this one follows from
-    untimed: str = ""  # the label of an attempt whose upload time would resolve it
+    untimed_label: str = (
+        ""  # the label of an attempt whose upload time would resolve it
+    )
 
 
 @dataclasses.dataclass(eq=False)
-class Rated:
+class RatedAttempt:
     """An attempt with its lateness."""
 
     attempt: Attempt
     due: datetime.datetime | None
-    days: int | None  # days late; None: unknown
-    left: int  # the free days that are left before this deadline
-    free: int = 0  # the free days that the attempt spends
-    percent: float = 0  # the late penalty
-    barred: str = ""  # why it can earn no points; "" if it can
-    like: Attempt | None = None  # if graded by hand: whose time it inherits
+    days_late: int | None  # days late; None: unknown
+    free_days_left: int  # the free days that are left before this deadline
+    free_days_used: int = 0  # the free days that the attempt spends
+    penalty_percent: float = 0  # the late penalty
+    why_barred: str = ""  # why it can earn no points; "" if it can
+    time_source: Attempt | None = None  # if graded by hand: whose time it inherits
 
     @property
     def upload(self) -> Attempt:
         """The attempt that determines this one's lateness."""
-        return self.like or self.attempt
+        return self.time_source or self.attempt
 
     @property
     def is_late(self) -> bool:
         """Whether the attempt is late. The LMS's mark decides only if the days are not
         computed, since the LMS may not know of an extension."""
-        if self.due is None or self.days is None:
+        if self.due is None or self.days_late is None:
             return bool(self.attempt.result.late)
-        return self.days > 0
+        return self.days_late > 0
 
     @property
     def is_too_late(self) -> bool:
-        return self.barred == TOO_LATE
+        return self.why_barred == TOO_LATE
 
     @property
-    def words(self) -> str:
+    def lateness_text(self) -> str:
         """The lateness in words, such as "2 days late, 1 of them free"."""
-        if self.days is None:
+        if self.days_late is None:
             return "marked late" if self.upload.result.late else "lateness unknown"
-        if self.days == 0:
+        if self.days_late == 0:
             return "on time"
-        late = f"{plural(self.days, 'day')} late"
-        if self.free:
-            return f"{late}, {self.free} of them free"
+        late = f"{plural(self.days_late, 'day')} late"
+        if self.free_days_used:
+            return f"{late}, {self.free_days_used} of them free"
         return late
 
 
@@ -298,21 +304,23 @@ class Grade:
     """One person's grade for one deadline, and how it came about."""
 
     person: Person
-    attempts: list[Rated] = dataclasses.field(default_factory=list)  # oldest first
-    counted: Rated | None = None
-    why: str = ""  # why that attempt counts
+    attempts: list[RatedAttempt] = dataclasses.field(
+        default_factory=list
+    )  # oldest first
+    counted: RatedAttempt | None = None
+    why_counted: str = ""  # why that attempt counts
     score: Score | None = None
-    applied: Applied = dataclasses.field(default_factory=Applied)
+    applied: AppliedOverrides = dataclasses.field(default_factory=AppliedOverrides)
     decisions: list[Decision] = dataclasses.field(default_factory=list)
-    excused: Line | None = None
+    excused: Override | None = None
     # Why the grade must not be exported yet; the one to resolve first comes first.
     doubts: list[Doubt] = dataclasses.field(default_factory=list)
     due: datetime.datetime | None = None
-    spent: int = 0  # the free days that this deadline uses
+    free_days_used: int = 0  # the free days that this deadline uses
     free_days_doubt: Doubt | None = None  # why `spent` may be wrong
     facts: Facts = Facts()
     # Uploads that could change the grade, once they are graded.
-    ungraded: list[Ungraded] = dataclasses.field(default_factory=list)
+    ungraded_uploads: list[UngradedUpload] = dataclasses.field(default_factory=list)
 
     @property
     def first_doubt(self) -> str:
@@ -327,17 +335,19 @@ class Grade:
     def texts_to_show(self, doubt: Doubt) -> list[str]:
         """Returns the text of a doubt, and of all others that `confirm` settles. The
         instructor must see them together, or would dismiss the others unseen."""
-        others = [other.text for other in self.confirmable if other.text != doubt.text]
+        others = [
+            other.text for other in self.confirmable_doubts if other.text != doubt.text
+        ]
         return [doubt.text, *others]
 
     @property
-    def confirmable(self) -> list[Doubt]:
+    def confirmable_doubts(self) -> list[Doubt]:
         """The doubts that `confirm` settles. These include a doubt that withholds only
         the grades of later deadlines."""
         doubts = self.doubts
         if not doubts and self.free_days_doubt:
             doubts = [self.free_days_doubt]
-        return [doubt for doubt in doubts if doubt.lines or doubt.evidence]
+        return [doubt for doubt in doubts if doubt.new_bases or doubt.evidence]
 
     @property
     def result(self) -> Result | None:

@@ -18,15 +18,15 @@ from grading.support.errors import Fatal
 EXCUSED = "excused"
 
 
-class Line(typing.NamedTuple):
+class Override(typing.NamedTuple):
     """A row of overrides.csv. Late penalties and manual comments take this form too."""
 
-    where: str  # "DIR/overrides.csv:2"
+    location: str  # "DIR/overrides.csv:2"
     student: str = ""
     test: str = ""  # a test, or a part such as "part II"; "" means the total
     sign: str = ""  # "" sets the points; "+" and "-" adjust them; or EXCUSED
     amount: float = 0
-    percent: bool = False  # `amount` is a percentage of the student's total
+    is_percent: bool = False  # `amount` is a percentage of the student's total
     reason: str = ""
     by: str = ""  # who made the decision
     date: str = ""
@@ -39,29 +39,29 @@ class Line(typing.NamedTuple):
         return not self.sign
 
     @property
-    def points(self) -> str:
+    def points_text(self) -> str:
         """The line's points as text, such as "6", "-10%" or "45 of 100"."""
         if self.sign == EXCUSED:
             return EXCUSED
         if self.out_of:
             return f"{self.amount:g} of {self.out_of:g}"
-        unit = "%" if self.percent else ""
+        unit = "%" if self.is_percent else ""
         return f"{self.sign}{self.amount:g}{unit}"
 
 
 @dataclasses.dataclass
-class Applied:
+class AppliedOverrides:
     """The overrides and manual points that apply to one student."""
 
-    tests: dict[str, Line] = dataclasses.field(default_factory=dict)  # by title
-    total: list[Line] = dataclasses.field(default_factory=list)  # applied in order
-    parts: dict[str, Line] = dataclasses.field(default_factory=dict)  # by part
+    tests: dict[str, Override] = dataclasses.field(default_factory=dict)  # by title
+    total: list[Override] = dataclasses.field(default_factory=list)  # applied in order
+    parts: dict[str, Override] = dataclasses.field(default_factory=dict)  # by part
     manual: dict[str, float] = dataclasses.field(default_factory=dict)  # by item
     manual_differs: bool = False  # teammates have different points for a manual item
 
 
 @functools.lru_cache(maxsize=4096)
-def plain(text: str) -> str:
+def normalize(text: str) -> str:
     """Returns the text in a normal form, for comparing names. The form ignores what
     people and spreadsheet programs tend to change: case, spaces, curly quotes, and the
     apostrophe that escapes a formula."""
@@ -74,7 +74,7 @@ def plain(text: str) -> str:
 Candidate = typing.TypeVar("Candidate")
 
 
-def find(
+def find_by_name(
     text: str,
     candidates: list[Candidate],
     names_of: typing.Callable[[Candidate], list[str]],
@@ -87,15 +87,15 @@ def find(
     return [
         candidate
         for candidate in candidates
-        if plain(text) in map(plain, names_of(candidate))
+        if normalize(text) in map(normalize, names_of(candidate))
     ]
 
 
-def close(text: str, names: typing.Iterable[str]) -> str:
+def did_you_mean(text: str, names: typing.Iterable[str]) -> str:
     """Returns a hint for the end of an error message, '; did you mean "NAME"?', or ""
     if no name is similar to `text`."""
-    by_plain = {plain(name): name for name in names if name}
-    similar = difflib.get_close_matches(plain(text), by_plain, 1)
+    by_plain = {normalize(name): name for name in names if name}
+    similar = difflib.get_close_matches(normalize(text), by_plain, 1)
     return f'; did you mean "{by_plain[similar[0]]}"?' if similar else ""
 
 
@@ -104,39 +104,47 @@ def names_of_test(test: Test) -> list[str]:
     return [test.name, *renamed_tests.names(test.title)]
 
 
-def find_test(line: Line, tests: list[Test]) -> Test:
+def find_test(override: Override, tests: list[Test]) -> Test:
     """Returns the test that a line names. Raises Fatal unless exactly one test
     matches."""
-    matches = find(line.test, tests, names_of_test)
+    matches = find_by_name(override.test, tests, names_of_test)
     if len(matches) > 1:
         titles = " or ".join(f'"{test.title}"' for test in matches)
-        raise Fatal(f'{line.where}: "{line.test}" may be {titles}: write one of these')
+        raise Fatal(
+            f'{override.location}: "{override.test}" may be {titles}: '
+            "write one of these"
+        )
     if not matches:
         known_names = [name for test in tests for name in names_of_test(test)]
-        hint = close(line.test, known_names)
-        raise Fatal(f'{line.where}: there is no test "{line.test}"{hint}')
+        hint = did_you_mean(override.test, known_names)
+        raise Fatal(f'{override.location}: there is no test "{override.test}"{hint}')
     return matches[0]
 
 
-def fit_to_maximum(line: Line, scope: str, maximum: float) -> Line:
+def fit_to_maximum(override: Override, scope: str, maximum: float) -> Override:
     """Returns the line, with points such as "45 of 100" scaled to `maximum`. Raises
     Fatal if the line's points exceed the maximum.
 
     scope: "test", "part" or "lab", for the error message.
     """
-    if line.out_of:
-        return line._replace(amount=line.amount * maximum / line.out_of, out_of=0)
-    if line.is_old_form and line.sign:
-        return line  # the old form allows an adjustment of any size
-    limit = 100 if line.percent else maximum
-    if line.amount > limit:
-        raise Fatal(
-            f"{line.where}: {line.points} points for a {scope} worth {maximum:g}"
+    if override.out_of:
+        return override._replace(
+            amount=override.amount * maximum / override.out_of, out_of=0
         )
-    return line
+    if override.is_old_form and override.sign:
+        return override  # the old form allows an adjustment of any size
+    limit = 100 if override.is_percent else maximum
+    if override.amount > limit:
+        raise Fatal(
+            f"{override.location}: "
+            f"{override.points_text} points for a {scope} worth {maximum:g}"
+        )
+    return override
 
 
-def apply_line(line: Line, result: Result, applied: Applied, manual_max: float) -> None:
+def apply_override(
+    override: Override, result: Result, applied: AppliedOverrides, manual_max: float
+) -> None:
     """Adds a line to `applied`, as an override of a part, a test or the total. Raises
     Fatal if the line names no single test, or has too many points.
 
@@ -144,16 +152,16 @@ def apply_line(line: Line, result: Result, applied: Applied, manual_max: float) 
     """
     if not result.tests:
         return  # the attempt's tests are not known yet
-    parts_by_title = {plain(f"part {part}"): part for part in result.parts}
-    part = parts_by_title.get(plain(line.test))
+    parts_by_title = {normalize(f"part {part}"): part for part in result.parts}
+    part = parts_by_title.get(normalize(override.test))
     if part is not None:
         maximum = shares.total(
             test.points for test in result.tests if test.part == part
         )
-        applied.parts[part] = fit_to_maximum(line, "part", maximum)
-    elif line.test:
-        test = find_test(line, result.tests)
-        applied.tests[test.title] = fit_to_maximum(line, "test", test.points)
+        applied.parts[part] = fit_to_maximum(override, "part", maximum)
+    elif override.test:
+        test = find_test(override, result.tests)
+        applied.tests[test.title] = fit_to_maximum(override, "test", test.points)
     else:
         maximum = shares.total(test.points for test in result.tests) + manual_max
-        applied.total.append(fit_to_maximum(line, "lab", maximum))
+        applied.total.append(fit_to_maximum(override, "lab", maximum))

@@ -6,21 +6,21 @@ import dataclasses
 import math
 from typing import NamedTuple
 
-from grading.gradebook.scoring.overrides import Applied, Line
+from grading.gradebook.scoring.overrides import AppliedOverrides, Override
 from grading.results import evidence
 from grading.results.results import Result, Test, WrongAnswer
 from grading.support import shares
 from grading.support.text import clean
 
-NO_MANUAL = "manual.csv lacks {}"
+MANUAL_MISSING = "manual.csv lacks {}"
 UNREADABLE = "the submission could not be read: set its total in overrides.csv"
 DIGITS = 9  # sums are rounded to this many decimals, to remove floating-point error
 
 
-class Change(NamedTuple):
+class TotalChange(NamedTuple):
     """An override of the total, with its result."""
 
-    line: Line
+    override: Override
     total: float | None  # after this override
 
 
@@ -32,14 +32,14 @@ class Score:
     tests: dict[str, float | None]  # by title
     parts: dict[str, float | None]  # by the name of a part or manual item
     total: float | None
-    most_parts: dict[str, float]  # the maximum of each part
-    most: float  # the maximum of the total
-    changes: list[Change]  # in the order in which they were applied
+    part_maximums: dict[str, float]  # the maximum of each part
+    maximum: float  # the maximum of the total
+    changes: list[TotalChange]  # in the order in which they were applied
     # The team members who did not hand in this attempt.
     partners: list[str] = dataclasses.field(default_factory=list)
     doubt: str = ""  # why the total must not be exported yet
     # The keys of `parts` that are manual items.
-    manual: list[str] = dataclasses.field(default_factory=list)
+    manual_items: list[str] = dataclasses.field(default_factory=list)
     # By part, why its points differ from the sum of its tests.
     part_remarks: dict[str, str] = dataclasses.field(default_factory=dict)
     is_personal: bool = False  # the score is for one team member only
@@ -48,31 +48,33 @@ class Score:
 
     def label(self, part: str) -> str:
         """Returns a part's title, such as "part I", or a manual item's name."""
-        return part if part in self.manual else f"part {part}"
+        return part if part in self.manual_items else f"part {part}"
 
     @property
     def remarks(self) -> list[str]:
         return list(self.part_remarks.values())
 
     @property
-    def not_entered(self) -> list[str]:
+    def missing_manual_items(self) -> list[str]:
         """The manual items that have no points yet."""
-        return [item for item in self.manual if self.parts[item] is None]
+        return [item for item in self.manual_items if self.parts[item] is None]
 
     @property
     def test_points(self) -> float | None:
         """The sum of the parts, without manual items."""
         parts = self.parts.items()
-        return total_of([points for part, points in parts if part not in self.manual])
+        return total_of(
+            [points for part, points in parts if part not in self.manual_items]
+        )
 
     @property
     def percent(self) -> float | None:
-        if self.total is None or not self.most:
+        if self.total is None or not self.maximum:
             return None
-        return 100 * self.total / self.most
+        return 100 * self.total / self.maximum
 
 
-def number(points: float | None, unknown: str = "") -> str:
+def format_number(points: float | None, unknown: str = "") -> str:
     """Formats points with up to two decimals; `unknown` stands for None."""
     return unknown if points is None else f"{round(points, 2):g}"
 
@@ -82,10 +84,10 @@ def is_decided(result: Result, score: Score) -> bool:
     be used only if an override sets it."""
     if result.rejected is None:
         return True
-    return any(change.line.sets_points for change in score.changes)
+    return any(change.override.sets_points for change in score.changes)
 
 
-def why_blank(result: Result, score: Score) -> str:
+def why_withheld(result: Result, score: Score) -> str:
     """Returns the reason why the total must not be exported yet, or "" if it is
     final."""
     if not is_decided(result, score) and not result.has_obstacle:
@@ -94,23 +96,25 @@ def why_blank(result: Result, score: Score) -> str:
         return score.doubt
     if score.gaps:
         return score.gaps[0].why
-    if score.not_entered:
-        return clean(NO_MANUAL.format(", ".join(score.not_entered)))
+    if score.missing_manual_items:
+        return clean(MANUAL_MISSING.format(", ".join(score.missing_manual_items)))
     return evidence.why_unjudged(result)
 
 
-def exported(result: Result, score: Score) -> float | None:
+def exportable_total(result: Result, score: Score) -> float | None:
     """Returns the total for a course system, or None if it is in doubt."""
-    return None if why_blank(result, score) else score.total
+    return None if why_withheld(result, score) else score.total
 
 
-def violates(result: Result, test: Test) -> bool:
+def found_violation(result: Result, test: Test) -> bool:
     """Whether the test found a safety violation."""
     outcome = result.outcomes.get(test.title)
     return test.kind == "safety" and outcome is not None and outcome.is_unsafe
 
 
-def points_of_test(result: Result, test: Test, applied: Applied) -> float | None:
+def points_of_test(
+    result: Result, test: Test, applied: AppliedOverrides
+) -> float | None:
     """Returns a test's points, or None if the test was not judged."""
     if test.title in applied.tests:
         return applied.tests[test.title].amount
@@ -126,15 +130,19 @@ def total_of(points: list[float | None]) -> float | None:
     return round(sum(known), DIGITS) if len(known) == len(points) else None
 
 
-def total_after(total: float | None, line: Line, maximum: float) -> float | None:
+def total_after(
+    total: float | None, override: Override, maximum: float
+) -> float | None:
     """Returns the total after one override (rule 7). The line either sets the total, or
     adjusts it within the range from 0 to `maximum`."""
-    if line.sets_points:
-        return line.amount
+    if override.sets_points:
+        return override.amount
     if total is None:
         return None
-    adjustment = total * line.amount / 100 if line.percent else line.amount
-    if line.sign == "+":
+    adjustment = (
+        total * override.amount / 100 if override.is_percent else override.amount
+    )
+    if override.sign == "+":
         adjusted = total + adjustment
     else:
         adjusted = total - adjustment
@@ -154,8 +162,12 @@ def safety_cap(score: Score, result: Result, part: str) -> Cap | None:
     if result.safety_cap is None:
         return None
     for test in result.tests:
-        if test.part == part and not score.tests[test.title] and violates(result, test):
-            points = score.most_parts[part] * result.safety_cap / 100
+        if (
+            test.part == part
+            and not score.tests[test.title]
+            and found_violation(result, test)
+        ):
+            points = score.part_maximums[part] * result.safety_cap / 100
             return Cap(points, "a safety test found a violation")
     return None
 
@@ -168,32 +180,36 @@ def name_of_test(result: Result, answer: WrongAnswer) -> str:
     return f'"{answer.test}"'
 
 
-def overridden_points(applied: Applied) -> dict[str, float]:
+def overridden_points(applied: AppliedOverrides) -> dict[str, float]:
     """Returns the points that overrides set, by test title."""
-    return {title: line.amount for title, line in applied.tests.items()}
+    return {title: override.amount for title, override in applied.tests.items()}
 
 
 def wrong_answer_cap(
-    score: Score, result: Result, part: str, applied: Applied
+    score: Score, result: Result, part: str, applied: AppliedOverrides
 ) -> Cap | None:
     """Returns the part's cap for a wrong answer, or None."""
     wrong_answers = result.caps_of(part, overridden_points(applied))
     if result.wrong_answer_cap is None or not wrong_answers:
         return None
-    points = shares.percent_of(score.most_parts[part], result.wrong_answer_cap)
+    points = shares.percent_of(score.part_maximums[part], result.wrong_answer_cap)
     first = wrong_answers[0]
     return Cap(points, f"{first.why} in {name_of_test(result, first)}")
 
 
-def add_part(score: Score, result: Result, part: str, applied: Applied) -> None:
+def add_part(
+    score: Score, result: Result, part: str, applied: AppliedOverrides
+) -> None:
     """Adds a part's points to the score. An override of the part sets them. Otherwise
     they are the sum of the part's tests, limited by the lowest cap."""
     tests = [test for test in result.tests if test.part == part]
-    score.most_parts[part] = shares.total(test.points for test in tests)
+    score.part_maximums[part] = shares.total(test.points for test in tests)
     if part in applied.parts:
-        line = applied.parts[part]
-        score.parts[part] = line.amount
-        remark = f"part {part} set to {number(line.amount)}: {line.reason}"
+        override = applied.parts[part]
+        score.parts[part] = override.amount
+        remark = (
+            f"part {part} set to {format_number(override.amount)}: {override.reason}"
+        )
         score.part_remarks[part] = remark
         return
 
@@ -210,35 +226,39 @@ def add_part(score: Score, result: Result, part: str, applied: Applied) -> None:
     cap = min(filter(None, caps), default=None)
     if cap is not None and earned > cap.points:
         score.parts[part] = cap.points
-        capped = f"part {part} is capped at {number(cap.points)} points"
+        capped = f"part {part} is capped at {format_number(cap.points)} points"
         score.part_remarks[part] = f"{capped}, since {cap.reason}"
 
 
-def add_manual_item(score: Score, item: str, maximum: float, applied: Applied) -> None:
+def add_manual_item(
+    score: Score, item: str, maximum: float, applied: AppliedOverrides
+) -> None:
     """Adds a manual item to the score's parts. If a part already has the item's name,
     the item is called "NAME (manual)"."""
     name = f"{item} (manual)" if item in score.parts else item
-    score.manual.append(name)
-    score.most_parts[name] = maximum
+    score.manual_items.append(name)
+    score.part_maximums[name] = maximum
     score.parts[name] = applied.manual.get(item)
     if item not in applied.manual:
         score.part_remarks[name] = f"{item} is not graded yet"
 
 
-def override_total(score: Score, lines: list[Line]) -> None:
+def override_total(score: Score, overrides: list[Override]) -> None:
     """Applies the overrides of the total, in order (rule 7)."""
-    for line in lines:
-        unlimited = total_after(score.total, line, math.inf)
-        score.total = total_after(score.total, line, score.most)
+    for override in overrides:
+        unlimited = total_after(score.total, override, math.inf)
+        score.total = total_after(score.total, override, score.maximum)
         if score.total != unlimited:
-            line = line._replace(reason=f"{line.reason} (limited by the maximum)")
-        score.changes.append(Change(line, score.total))
+            override = override._replace(
+                reason=f"{override.reason} (limited by the maximum)"
+            )
+        score.changes.append(TotalChange(override, score.total))
 
 
 def score(
     result: Result,
-    applied: Applied | None = None,
-    manual: dict[str, float] | None = None,
+    applied: AppliedOverrides | None = None,
+    manual_maximums: dict[str, float] | None = None,
 ) -> Score:
     """Returns a result's score: the sum of its parts and manual items, changed by the
     overrides of the total.
@@ -246,13 +266,15 @@ def score(
     manual: the maximum of each manual item.
     """
     if applied is None:
-        applied = Applied()
-    if manual is None:
-        manual = {}
+        applied = AppliedOverrides()
+    if manual_maximums is None:
+        manual_maximums = {}
     by_test = {
         test.title: points_of_test(result, test, applied) for test in result.tests
     }
-    points = Score(by_test, parts={}, total=None, most_parts={}, most=0, changes=[])
+    points = Score(
+        by_test, parts={}, total=None, part_maximums={}, maximum=0, changes=[]
+    )
     gaps = evidence.gaps(result, overridden_points(applied))
     points.gaps = [gap for gap in gaps if gap.part not in applied.parts]
     for gap in gaps:
@@ -261,23 +283,26 @@ def score(
     parts_of_tests = [test.part for test in result.tests]
     for part in dict.fromkeys(result.parts + parts_of_tests):  # each part once
         add_part(points, result, part, applied)
-    for item, maximum in manual.items():
+    for item, maximum in manual_maximums.items():
         add_manual_item(points, item, maximum, applied)
-    points.most = round(sum(points.most_parts.values()), DIGITS)
+    points.maximum = round(sum(points.part_maximums.values()), DIGITS)
     points.total = total_of(list(points.parts.values()))
     override_total(points, applied.total)
     return points
 
 
-def sentence(line: Line, total: float | None) -> str:
+def describe_override(override: Override, total: float | None) -> str:
     """Describes an override's effect on the total."""
-    if line.sets_points:
-        return f"total set to {line.points}: {line.reason}"
-    if line.amount == 0:  # the line is only a comment
-        return line.reason
+    if override.sets_points:
+        return f"total set to {override.points_text}: {override.reason}"
+    if override.amount == 0:  # the line is only a comment
+        return override.reason
     if total is None:
-        return f"total changed by {line.points}: {line.reason}"
-    return f"total changed by {line.points}, to {number(total)}: {line.reason}"
+        return f"total changed by {override.points_text}: {override.reason}"
+    return (
+        f"total changed by {override.points_text}, to {format_number(total)}: "
+        f"{override.reason}"
+    )
 
 
 def notes(result: Result, score: Score) -> list[str]:
@@ -286,7 +311,9 @@ def notes(result: Result, score: Score) -> list[str]:
     remarks = [outcome.why for outcome in result.outcomes.values() if outcome.why]
     remarks += result.notes + score.remarks
     remarks += [gap.why for gap in score.gaps if not gap.test]
-    remarks += [sentence(change.line, change.total) for change in score.changes]
+    remarks += [
+        describe_override(change.override, change.total) for change in score.changes
+    ]
     if score.partners:
         remarks.append(f"counts for {'; '.join(score.partners)} as well")
     if score.doubt:

@@ -7,8 +7,8 @@ import datetime
 import typing
 
 from grading.gradebook.scoring import points
-from grading.gradebook.scoring.grades import Attempt, Grade, Rated
-from grading.gradebook.settings.late_rules import Rules
+from grading.gradebook.scoring.grades import Attempt, Grade, RatedAttempt
+from grading.gradebook.settings.late_rules import LateRules
 
 # --- the order of attempts ---------------------------------------------------
 
@@ -81,7 +81,7 @@ def predecessors(attempt: Attempt, placed: list[Attempt]) -> list[Attempt]:
     return [other for other in placed if was_graded_before(other, attempt)]
 
 
-def sources(attempt: Attempt, attempts: list[Attempt]) -> list[Attempt]:
+def time_sources(attempt: Attempt, attempts: list[Attempt]) -> list[Attempt]:
     """Returns the uploads whose time an archive graded by hand may inherit (rule 2)."""
     if not attempt.by_hand:
         return []
@@ -93,19 +93,21 @@ def sources(attempt: Attempt, attempts: list[Attempt]) -> list[Attempt]:
     ]
 
 
-def inherits_from(attempt: Attempt, candidates: list[Rated]) -> Rated:
+def choose_time_source(
+    attempt: Attempt, candidates: list[RatedAttempt]
+) -> RatedAttempt:
     """Returns the upload whose time an archive graded by hand inherits: the one with
     the same files, or else the last one that was not too late (rule 2)."""
     twins = [other for other in candidates if has_same_files(other.attempt, attempt)]
     if twins:
         return twins[-1]
-    return timely(candidates)[-1]
+    return not_too_late(candidates)[-1]
 
 
 def last_upload(attempts: list[Attempt]) -> Attempt:
     """Returns the last readable attempt that has a lateness of its own, or else
     the last unreadable one. attempts: oldest first."""
-    uploads = [attempt for attempt in attempts if not sources(attempt, attempts)]
+    uploads = [attempt for attempt in attempts if not time_sources(attempt, attempts)]
     readable = [upload for upload in uploads if upload.result.rejected is None]
     return readable[-1] if readable else uploads[-1]
 
@@ -113,60 +115,62 @@ def last_upload(attempts: list[Attempt]) -> Attempt:
 # --- the attempt that counts -------------------------------------------------
 
 
-def acceptance(draft: Attempt) -> str:
+def acceptance_id(draft: Attempt) -> str:
     """Returns the id by which `grade confirm` accepts a draft as submitted."""
     return f"{draft.label} accepted"
 
 
-def timely(attempts: list[Rated]) -> list[Rated]:
+def not_too_late(attempts: list[RatedAttempt]) -> list[RatedAttempt]:
     """Returns the attempts that are not too late, or all attempts if every one is too
     late."""
     in_time = [rated for rated in attempts if not rated.is_too_late]
     return in_time if in_time else attempts
 
 
-def candidates(attempts: list[Rated]) -> list[Rated]:
+def eligible_attempts(attempts: list[RatedAttempt]) -> list[RatedAttempt]:
     """Returns the attempts that can earn points (rule 1). If there are none, it returns
     the unreadable ones and drafts, or else those that are too late."""
-    able = [rated for rated in attempts if not rated.barred]
-    return able if able else timely(attempts)
+    able = [rated for rated in attempts if not rated.why_barred]
+    return able if able else not_too_late(attempts)
 
 
-def latest(attempts: list[Rated]) -> Rated:
+def latest_attempt(attempts: list[RatedAttempt]) -> RatedAttempt:
     """Returns the latest attempt that can earn points (rule 1)."""
-    return candidates(attempts)[-1]
+    return eligible_attempts(attempts)[-1]
 
 
-def best(attempts: list[Rated]) -> Rated:
+def best_attempt(attempts: list[RatedAttempt]) -> RatedAttempt:
     """Returns the attempt with the most test points after the penalty (rule 1, with
     attempt = "best"). Ties go to fewer free days, and then to the latest."""
-    return max(reversed(candidates(attempts)), key=rank_for_best)
+    return max(reversed(eligible_attempts(attempts)), key=rank_for_best)
 
 
-def rivals(grade: Grade, rules: Rules, is_picked: bool) -> list[Rated]:
+def rival_attempts(
+    grade: Grade, rules: LateRules, is_picked: bool
+) -> list[RatedAttempt]:
     """Returns the attempts whose lateness can change the grade (rule 1)."""
     assert grade.counted is not None
     if is_picked:
         return [grade.counted]
-    if rules.attempt == "best" or grade.counted.barred:
+    if rules.attempt == "best" or grade.counted.why_barred:
         return grade.attempts
     return grade.attempts[grade.attempts.index(grade.counted) :]
 
 
-def rank_for_best(rated: Rated) -> tuple[float, int]:
+def rank_for_best(rated: RatedAttempt) -> tuple[float, int]:
     """Returns the key by which best() ranks attempts. An attempt that is not fully
     judged ranks first, since it may be the best."""
     total = points.score(rated.attempt.result).total
     if total is None:
-        return float("inf"), -rated.free
-    return round(total * (100 - rated.percent), 6), -rated.free
+        return float("inf"), -rated.free_days_used
+    return round(total * (100 - rated.penalty_percent), 6), -rated.free_days_used
 
 
 # --- what lateness costs -----------------------------------------------------
 
 
-def team_deadline(
-    rules: Rules, extensions: list[datetime.datetime]
+def team_due_date(
+    rules: LateRules, extensions: list[datetime.datetime]
 ) -> datetime.datetime | None:
     """Returns the latest of the due date and the members' extensions (rule 3)."""
     if rules.due is None:
@@ -175,7 +179,7 @@ def team_deadline(
 
 
 def days_late(
-    attempt: Attempt, due: datetime.datetime | None, rules: Rules
+    attempt: Attempt, due: datetime.datetime | None, rules: LateRules
 ) -> int | None:
     """Returns the days late, or None if they are unknown (rule 4)."""
     if due is None:
@@ -188,19 +192,19 @@ def days_late(
     return 0 if is_marked_on_time else None
 
 
-def free_days_left(rules: Rules, spent_by_members: list[int]) -> int:
+def free_days_left(rules: LateRules, spent_by_members: list[int]) -> int:
     """Returns the free days of the team member who has the fewest (rule 5)."""
     return max(0, rules.free_days - max(spent_by_members))
 
 
-def free_days_spent(rated: Rated, total: float | None) -> int:
+def free_days_spent(rated: RatedAttempt, total: float | None) -> int:
     """Returns the free days that an attempt spends. Work that earns nothing spends none
     (rule 5)."""
     has_tests = bool(rated.attempt.result.tests)
-    return 0 if total == 0 and has_tests else rated.free
+    return 0 if total == 0 and has_tests else rated.free_days_used
 
 
-def penalty_percent(rules: Rules, days: int, free_days: int) -> float:
+def penalty_percent(rules: LateRules, days: int, free_days: int) -> float:
     """Returns the late penalty: percent_a_day for each day beyond the free ones (rule
     6). Work is too late at 100 %, or after last_day days, free days included."""
     if rules.last_day is not None and days > rules.last_day:

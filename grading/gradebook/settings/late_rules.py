@@ -6,27 +6,27 @@ from typing import Any, NamedTuple
 DAY = datetime.timedelta(days=1)
 
 
-class Setting(NamedTuple):
+class AllowedValues(NamedTuple):
     """A rule's allowed values."""
 
-    most: int = 10_000  # numbers go from 0 to this
-    whole: bool = True  # whether a number must be an integer
+    maximum: int = 10_000  # numbers go from 0 to this
+    is_integer: bool = True  # whether a number must be an integer
     words: tuple[str, ...] = ()  # if there are any, they replace the numbers
 
 
 # Each key is a field of Rules, and a key of [late] in course.toml. late.csv writes
 # spaces for "_".
 SETTINGS = {
-    "percent_a_day": Setting(100, whole=False),
-    "free_days": Setting(),
-    "last_day": Setting(),
-    "grace_minutes": Setting(),
-    "attempt": Setting(words=("latest", "best")),
+    "percent_a_day": AllowedValues(100, is_integer=False),
+    "free_days": AllowedValues(),
+    "last_day": AllowedValues(),
+    "grace_minutes": AllowedValues(),
+    "attempt": AllowedValues(words=("latest", "best")),
 }
 
 
 @dataclasses.dataclass
-class Rules:
+class LateRules:
     """The late rules of one deadline."""
 
     zone: datetime.tzinfo | None = None  # None: the machine's
@@ -38,16 +38,16 @@ class Rules:
     attempt: str = "latest"  # which attempt counts: "latest" or "best"
 
     @property
-    def charge(self) -> bool:
+    def penalizes_lateness(self) -> bool:
         """Whether late work can lose points."""
         return self.percent_a_day != 0 or self.last_day is not None
 
-    def stored(self) -> dict[str, Any]:
+    def to_json(self) -> dict[str, Any]:
         """Returns the rules as JSON fields for the journal, without the zone."""
         due = self.due.timestamp() if self.due else None
         return {"due": due} | {name: getattr(self, name) for name in SETTINGS}
 
-    def restored(self, stored: dict[str, Any] | None) -> "Rules":
+    def updated_from_json(self, stored: dict[str, Any] | None) -> "LateRules":
         """Returns a copy of these rules with the values from stored(), if any are
         given."""
         values = dict(stored or {})
@@ -73,7 +73,7 @@ class Rules:
         local = datetime.datetime.fromtimestamp(timestamp, self.zone)
         return local.replace(tzinfo=None)
 
-    def sentences(self) -> list[str]:
+    def describe(self) -> list[str]:
         """Describes the rules for the assignment's text."""
         sentences = []
         if self.percent_a_day:

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
 
 from grading.formats import datetimes, spreadsheet
-from grading.gradebook.settings.late_rules import SETTINGS, Rules, Setting
+from grading.gradebook.settings.late_rules import SETTINGS, AllowedValues, LateRules
 from grading.support import libraries
 from grading.support.errors import Fatal
 from grading.support.text import clean
@@ -21,7 +21,7 @@ from handout import assignments, tree
 FILE = "course.toml"
 FORMAT = 2  # of course.toml. In format 1, each deadline's default weight is 1.
 # The first value is the default.
-REVEAL = ("names", "points", "all")  # what students see of hidden tests
+REVEAL_CHOICES = ("names", "points", "all")  # what students see of hidden tests
 NUMBER_MAX = 10_000
 WEEKS_MAX = 53
 DEADLINE_KEYS = ("due", "weight", "column", "manual")
@@ -61,16 +61,16 @@ class Deadline:
     due: datetime.datetime
     weight: float | None  # None: the default; see commands/term/weights.py
     column: str
-    manual: dict[str, float]  # the maximum of each item
+    manual_maximums: dict[str, float]  # the maximum of each item
 
     @property
-    def number(self) -> str:
+    def lab_number(self) -> str:
         return self.name.partition("-")[0]
 
     @property
-    def out(self) -> str:
+    def directory(self) -> str:
         """The deadline's grading directory."""
-        return str(self.term.top / "grades" / f"lab{self.name}")
+        return str(self.term.directory / "grades" / f"lab{self.name}")
 
 
 class OwnWeek(NamedTuple):
@@ -84,10 +84,10 @@ class OwnWeek(NamedTuple):
 class Term:
     """The contents of course.toml."""
 
-    top: Path  # the term's directory
+    directory: Path  # the term's directory
     name: str
     zone: datetime.tzinfo
-    late: Rules  # without a due date
+    late_rules: LateRules  # without a due date
     labs: dict[str, Assignment] = dataclasses.field(default_factory=dict)
     # Sorted by due date.
     deadlines: list[Deadline] = dataclasses.field(default_factory=list)
@@ -97,11 +97,13 @@ class Term:
 
     @property
     def path(self) -> Path:
-        return self.top / FILE
+        return self.directory / FILE
 
     def lab(self, name: str) -> Assignment:
         if name not in self.labs:
-            raise Fatal(f"{self.path} has no [lab.{name}]" + nearest(name, self.labs))
+            raise Fatal(
+                f"{self.path} has no [lab.{name}]" + nearest_hint(name, self.labs)
+            )
         return self.labs[name]
 
     def deadline(self, name: str) -> Deadline:
@@ -113,10 +115,10 @@ class Term:
             )
         return known[name]
 
-    def deadline_at(self, out: str) -> Deadline | None:
+    def deadline_at(self, directory: str) -> Deadline | None:
         """Returns the deadline whose directory is or contains `out`."""
         for deadline in self.deadlines:
-            if Path(out).resolve().is_relative_to(deadline.out):
+            if Path(directory).resolve().is_relative_to(deadline.directory):
                 return deadline
         return None
 
@@ -124,7 +126,7 @@ class Term:
         return [deadline for deadline in self.deadlines if deadline.lab is lab]
 
 
-def nearest(text: str, names: Iterable[str]) -> str:
+def nearest_hint(text: str, names: Iterable[str]) -> str:
     """Returns a hint that names the most similar of `names`, for the end of an error
     message."""
     known = {name.casefold(): name for name in names}
@@ -132,34 +134,34 @@ def nearest(text: str, names: Iterable[str]) -> str:
     return f'; the nearest is "{known[similar[0]]}"' if similar else ""
 
 
-class Section:
+class TomlTable:
     """A TOML table. Its methods return checked values, or raise Fatal with the file and
     the key."""
 
     def __init__(self, path: Path, key: str, values: dict[str, Any]) -> None:
         self.path, self.key, self.values = path, key, values
 
-    def key_of(self, name: str) -> str:
+    def full_key(self, name: str) -> str:
         """Returns a setting's full key, such as lab.1.due."""
         quoted = name if re.fullmatch(r"[\w-]+", name) else f'"{name}"'
         return f"{self.key}.{quoted}".removeprefix(".")
 
-    def refuse(self, name: str, why: str) -> NoReturn:
+    def refuse(self, name: str, reason: str) -> NoReturn:
         """Raises Fatal with the file, the setting's full key, and the reason."""
-        raise Fatal(clean(f"{self.path}: {self.key_of(name)}: {why}"))
+        raise Fatal(clean(f"{self.path}: {self.full_key(name)}: {reason}"))
 
-    def allow(self, *names: str) -> "Section":
+    def check_keys(self, *names: str) -> "TomlTable":
         """Returns this table, or raises Fatal if it has a key other than `names`."""
         for name in self.values:
             if name not in names:
-                self.refuse(name, "unknown key" + nearest(name, names))
+                self.refuse(name, "unknown key" + nearest_hint(name, names))
         return self
 
-    def table(self, name: str) -> "Section":
+    def table(self, name: str) -> "TomlTable":
         values = self.values.get(name, {})
         if not isinstance(values, dict):
-            self.refuse(name, f"expected a table: [{self.key_of(name)}]")
-        return Section(self.path, self.key_of(name), values)
+            self.refuse(name, f"expected a table: [{self.full_key(name)}]")
+        return TomlTable(self.path, self.full_key(name), values)
 
     def text(self, name: str, default: str | None = None) -> str:
         value = self.values.get(name, default)
@@ -174,7 +176,7 @@ class Section:
             self.refuse(
                 name,
                 f"\"{value}\" is not one of {', '.join(choices)}"
-                + nearest(value, choices),
+                + nearest_hint(value, choices),
             )
         return value
 
@@ -187,30 +189,30 @@ class Section:
             self.refuse(name, 'expected a list: ["one", "another"]')
         return value
 
-    def number(self, name: str, default: int = 0, most: int = NUMBER_MAX) -> float:
+    def number(self, name: str, default: int = 0, maximum: int = NUMBER_MAX) -> float:
         """Returns a number from 0 to `most`."""
         value = self.values.get(name, default)
-        if type(value) not in (int, float) or not 0 <= value <= most:
+        if type(value) not in (int, float) or not 0 <= value <= maximum:
             self.refuse(
-                name, f"expected a number from 0 to {most}, without quotation marks"
+                name, f"expected a number from 0 to {maximum}, without quotation marks"
             )
         return float(value)
 
-    def whole(self, name: str, most: int = NUMBER_MAX) -> int:
+    def integer(self, name: str, maximum: int = NUMBER_MAX) -> int:
         """Returns a whole number from 0 to `most`."""
-        if not self.number(name, most=most).is_integer():
+        if not self.number(name, maximum=maximum).is_integer():
             self.refuse(name, "expected a whole number")
         return int(self.number(name))
 
-    def setting(self, name: str, allowed: Setting) -> str | float:
+    def setting(self, name: str, allowed: AllowedValues) -> str | float:
         """Returns a word or number that `allowed` permits."""
         if allowed.words:
             return self.choice(name, allowed.words)
-        if allowed.whole:
-            return self.whole(name, allowed.most)
-        return self.number(name, most=allowed.most)
+        if allowed.is_integer:
+            return self.integer(name, allowed.maximum)
+        return self.number(name, maximum=allowed.maximum)
 
-    def moment(self, name: str, zone: datetime.tzinfo) -> datetime.datetime:
+    def date_time(self, name: str, zone: datetime.tzinfo) -> datetime.datetime:
         """Returns a date and time in the zone. A date alone means 23:59."""
         text = str(self.values.get(name, ""))
         parsed, in_utc = (
@@ -225,7 +227,7 @@ class Section:
         return local
 
 
-def parse(path: Path) -> Section:
+def parse_toml(path: Path) -> TomlTable:
     """Reads a TOML file, and returns its top table."""
     toml = libraries.load("tomllib" if sys.version_info >= (3, 11) else "tomli", FILE)
     try:
@@ -236,7 +238,7 @@ def parse(path: Path) -> Section:
         ) from None
     text = text.replace("\xa0", " ")  # in text copied from a web page
     try:
-        return Section(path, "", toml.loads(text))
+        return TomlTable(path, "", toml.loads(text))
     except (ValueError, RecursionError) as error:
         position = re.search(r"at line (\d+)", str(error))
         line = text.split("\n")[int(position[1]) - 1].strip() if position else ""
@@ -248,7 +250,7 @@ def parse(path: Path) -> Section:
         raise Fatal(clean(f"{path}: {error}: {line[:100]}{hint}")) from None
 
 
-def deadline_of(term: Term, lab: Assignment, name: str, table: Section) -> Deadline:
+def read_deadline(term: Term, lab: Assignment, name: str, table: TomlTable) -> Deadline:
     """Returns the deadline that a table of course.toml describes."""
     manual = table.table("manual")
     return Deadline(
@@ -257,57 +259,61 @@ def deadline_of(term: Term, lab: Assignment, name: str, table: Section) -> Deadl
         name,
         table.key,
         table.texts("parts"),
-        table.moment("due", term.zone),
+        table.date_time("due", term.zone),
         table.number("weight") if "weight" in table.values else None,
         table.text("column", ""),
         {item: manual.number(item) for item in manual.values},
     )
 
 
-def add_lab(term: Term, name: str, table: Section) -> None:
+def add_lab(term: Term, name: str, table: TomlTable) -> None:
     """Adds a [lab.N] table to the term, with its deadlines."""
-    table.allow(*LAB_KEYS, *DEADLINE_KEYS)
+    table.check_keys(*LAB_KEYS, *DEADLINE_KEYS)
     points, deadlines = table.table("points"), table.table("deadline")
     lab = term.labs[name] = Assignment(
         name,
-        {test: points.whole(test) for test in points.values},
+        {test: points.integer(test) for test in points.values},
         table.texts("drop"),
-        table.number("safety_cap", most=100) if "safety_cap" in table.values else None,
-        table.choice("reveal", REVEAL),
+        table.number("safety_cap", maximum=100)
+        if "safety_cap" in table.values
+        else None,
+        table.choice("reveal", REVEAL_CHOICES),
         table.choice("earlier", tree.EARLIER),
     )
     if "wrong_answer_cap" in table.values:
-        lab.wrong_answer_cap = table.whole("wrong_answer_cap", most=100)
+        lab.wrong_answer_cap = table.integer("wrong_answer_cap", maximum=100)
     if not deadlines.values:
-        term.deadlines.append(deadline_of(term, lab, name, table))
+        term.deadlines.append(read_deadline(term, lab, name, table))
     for label in deadlines.values:
         for key in sorted(table.values.keys() & DEADLINE_KEYS):
             table.refuse(
                 key,
                 "this lab has several deadlines: move the key "
-                f"into one, such as [{deadlines.key_of(label)}]",
+                f"into one, such as [{deadlines.full_key(label)}]",
             )
         if (
             not re.fullmatch("[A-Za-z0-9]{1,20}", label)
             or f"{name}-{label}" in assignments.NAMES
         ):
             deadlines.refuse(label, "choose another name, of letters and digits")
-        deadline_table = deadlines.table(label).allow("parts", *DEADLINE_KEYS)
+        deadline_table = deadlines.table(label).check_keys("parts", *DEADLINE_KEYS)
         if not deadline_table.texts("parts"):
             deadline_table.refuse("parts", "list the parts due at this deadline")
-        term.deadlines.append(deadline_of(term, lab, f"{name}-{label}", deadline_table))
+        term.deadlines.append(
+            read_deadline(term, lab, f"{name}-{label}", deadline_table)
+        )
 
 
-def add_late_rules(term: Term, late: Section) -> None:
+def add_late_rules(term: Term, late: TomlTable) -> None:
     for key in late.values:
-        setattr(term.late, key, late.setting(key, SETTINGS[key]))
+        setattr(term.late_rules, key, late.setting(key, SETTINGS[key]))
 
 
-def add_schedule(term: Term, table: Section) -> None:
+def add_schedule(term: Term, table: TomlTable) -> None:
     """Adds the term's first day, and the instructor's own weeks."""
     weeks = table.table("week")
     if "start" in table.values:
-        term.start = table.moment("start", term.zone).date()
+        term.start = table.date_time("start", term.zone).date()
         if term.deadlines and term.deadlines[0].due.date() < term.start:
             table.refuse("start", f"is after lab {term.deadlines[0].name} is due")
     elif weeks.values:
@@ -315,21 +321,21 @@ def add_schedule(term: Term, table: Section) -> None:
     for number in weeks.values:
         if number not in map(str, range(1, WEEKS_MAX + 1)):
             weeks.refuse(number, f"expected a week's number, from 1 to {WEEKS_MAX}")
-        week = weeks.table(number).allow("topic", "reading")
+        week = weeks.table(number).check_keys("topic", "reading")
         topic, reading = week.text("topic"), week.text("reading", "")
         term.weeks[int(number)] = OwnWeek(clean(topic), clean(reading))
 
 
-def read(top: Path) -> Term:
+def read(directory: Path) -> Term:
     """Reads the settings of the term in the directory `top`."""
-    table = parse(top / FILE)
+    table = parse_toml(directory / FILE)
     if table.number("format", FORMAT) not in range(1, FORMAT + 1):
         table.refuse(
             "format",
             f"this release reads formats 1 to {FORMAT}; a "
             "higher format needs a newer release of the course",
         )
-    table.allow("format", "name", "zone", "start", "late", "lab", "week")
+    table.check_keys("format", "name", "zone", "start", "late", "lab", "week")
     for key in sorted({"format", "name", "zone"} - table.values.keys()):
         table.refuse(key, "is missing")
     zone_name = table.text("zone")
@@ -338,15 +344,19 @@ def read(top: Path) -> Term:
     except Fatal as error:
         table.refuse("zone", str(error))
     term = Term(
-        top, table.text("name"), zone, Rules(zone), format=table.whole("format")
+        directory,
+        table.text("name"),
+        zone,
+        LateRules(zone),
+        format=table.integer("format"),
     )
-    add_late_rules(term, table.table("late").allow(*SETTINGS))
-    labs = table.table("lab").allow(
+    add_late_rules(term, table.table("late").check_keys(*SETTINGS))
+    labs = table.table("lab").check_keys(
         *(name for name in assignments.NAMES if name != "0"),
-        *(path.stem[3:] for path in top.glob("record/lab*.json")),
+        *(path.stem[3:] for path in directory.glob("record/lab*.json")),
     )
-    for name, why in assignments.given_away(list(labs.values)).items():
-        labs.refuse(name, why)
+    for name, reason in assignments.given_away(list(labs.values)).items():
+        labs.refuse(name, reason)
     for name in labs.values:
         add_lab(term, name, labs.table(name))
     term.deadlines.sort(key=lambda deadline: deadline.due)
@@ -354,7 +364,7 @@ def read(top: Path) -> Term:
     return term
 
 
-def around(directory: str) -> Term | None:
+def find_term(directory: str) -> Term | None:
     """Returns the term that contains `directory`, or None."""
     start = Path(directory).resolve()
     return next(

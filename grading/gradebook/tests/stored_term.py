@@ -83,7 +83,7 @@ def once(function, key_of):
 
 def page_stand_in(book, result, score, *_) -> bytes:
     """Says whose work a student's page would show, and with which points."""
-    return f"{score.total} of {score.most}\nfrom {result.path}".encode()
+    return f"{score.total} of {score.maximum}\nfrom {result.path}".encode()
 
 
 def table_key(path, data, known):
@@ -251,7 +251,7 @@ class StoredTerm(contextlib.ExitStack):
                 lambda _: cached(path.read_bytes()),
             ),
             (
-                "gradebook.settings.term_settings.around",
+                "gradebook.settings.term_settings.find_term",
                 lambda _: cached(path.read_bytes()),
             ),
             ("formats.spreadsheet.table_in", once(spreadsheet.table_in, table_key)),

@@ -16,7 +16,7 @@ from grading.commands.term import correction
 from grading.formats import datetimes
 from grading.gradebook.lists import worksheet
 from grading.gradebook.settings import term_settings
-from grading.gradebook.settings.late_rules import Rules
+from grading.gradebook.settings.late_rules import LateRules
 from grading.gradebook.tests.stored_term import (
     CANVAS,
     Interruption,
@@ -627,10 +627,11 @@ def test_extensions_in_other_languages_and_columns(place, titles, cells):
     ann = cells.format(due="2020-10-29 23:59")
     bob = cells.format(due="2020-10-24 23:59") if "{" in cells else "x"
     text = f"Identifier,Full name,{titles},Grade\nP 7,Ann,{ann},\nP 8,Bob,{bob},\n"
-    (listed,) = enrolled(place, text).lists
-    rules = Rules(due=datetimes.moment("2020-10-24 23:59"))
+    (listed,) = enrolled(place, text).rosters
+    rules = LateRules(due=datetimes.moment("2020-10-24 23:59"))
     ends = [
-        worksheet.end_of(t, None) for t in worksheet.extensions(listed, rules).values()
+        worksheet.extension_end(t, None)
+        for t in worksheet.extensions(listed, rules).values()
     ]
     assert [f"{end:%F %R}" for end in ends] == ["2020-10-29 23:59"]
 

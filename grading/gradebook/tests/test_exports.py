@@ -8,7 +8,7 @@ import re
 import pytest
 
 from grading.commands import export, merge
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.reports import gradebook
 from grading.gradebook.scoring import points
 from grading.gradebook.tests import export_validators as readers
@@ -47,7 +47,7 @@ def test_roster(place):
     assert (
         whole.scored[0][0].student == "Doe, Jane"
         and whole.scored[0][1].total == 87
-        and not whole.wrong
+        and not whole.errors
     ), "roster: its names are shown, and the old ones still match"
     write(place, "roster.csv", "name,id\nDoe Jane,J77\nMax Roe,J78\n")
     override(place, "J77,,-1,r", "J78,,-1,r")
@@ -61,8 +61,8 @@ def test_roster(place):
     write(place, "roster.csv", "name,id\nAnn One,101\nAnn Two,101\n")
     whole = a_book(place)
     assert (
-        not whole.missing
-        and len(whole.unclear) == 1
+        not whole.students_without_work
+        and len(whole.ambiguous) == 1
         and "doejane may be Ann One or Ann Two" in whole.people.remarks[0]
     ), "roster: an id that two people share matches neither"
     write(place, "roster.csv", "colour\nred\n")
@@ -94,10 +94,10 @@ def test_roster(place):
 def test_roster_formats(place, what, text):
     write(place, "roster.csv", text)
     whole = a_book(place)
-    assert [re.sub(r"\W", "", p.name) for p in whole.missing] in (
+    assert [re.sub(r"\W", "", p.name) for p in whole.students_without_work] in (
         ["RoeMax"],
         ["MaxRoe"],
-    ) and [r.name for r in whole.strangers] == [
+    ) and [r.name for r in whole.unmatched] == [
         "zoe"
     ], f"roster: {what} shows who has handed in nothing"
 
@@ -154,7 +154,9 @@ def test_late(place):
     write(f"{os.path.dirname(place)}/lab1", "results.json", json.dumps(earlier))
     got = total_of(place, "eva")
     assert got == 81, "late: free days spent in lab 1 are gone"
-    unknown = [[r.name for r in remark.whose] for remark in a_book(place).unknown]
+    unknown = [
+        [r.name for r in remark.results] for remark in a_book(place).unknown_lateness
+    ]
     assert unknown == [
         ["zoe"],
         ["doejane_101"],
@@ -185,7 +187,7 @@ def test_late(place):
     fresh.outcomes = {}
     assert not a_book(
         place, [fresh]
-    ).wrong, "the files can be checked before a test has run"
+    ).errors, "the files can be checked before a test has run"
 
 
 # --- what others read --------------------------------------------------------
@@ -264,7 +266,7 @@ def test_similar(place):
     write(f"{place}/ann/lab1-mapreduce", "job.c", "int mine;\n")
     handed_in = intake.Submission("ann", f"{place}/ann", lab)
     result = recording.of_graded(lab, judge.Graded(handed_in, []))
-    whole = Ledger(place).book_of(place, "1", [result])
+    whole = Ledger(place).compute_book(place, "1", [result])
     top = export.similar(place, whole)[0]
     rows = rows_of(f"{top}/info.csv")
     with open(f"{top}/students/ann/{path}", encoding="utf-8") as file:

@@ -229,7 +229,7 @@ def test_teammates_in_an_unknown_order(term):
     ],
 )
 def test_the_same_people_in_other_lists(place, lists, people):
-    assert len(enrolled(place, *lists).register.people) == people
+    assert len(enrolled(place, *lists).registry.people) == people
 
 
 def test_a_namesake_who_joins_takes_no_grade(term):
@@ -318,7 +318,7 @@ def test_merged_batches_still_lack_what_was_skipped(term):
 def test_assistants_work_side_by_side(term):
     grade_all(term)
     download = term.download([(*BOB, ON_TIME, "one")])
-    with grading_dir.lock(f"{term.top}/grades/lab1-a"):
+    with grading_dir.lock_for_grading(f"{term.top}/grades/lab1-a"):
         term.run("1-b", download)
         for words in ("report 1-a", "export 1-a canvas", "term table", "explain 901"):
             term.run(*words.split())

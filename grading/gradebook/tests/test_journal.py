@@ -8,7 +8,7 @@ from unittest import mock
 
 import pytest
 
-from grading.gradebook.records.entries import Withdrawn
+from grading.gradebook.records.events import DownloadWithdrawn
 from grading.gradebook.records.journal import Journal
 from grading.gradebook.tests.stored_term import StoredTerm
 
@@ -154,8 +154,8 @@ def test_entries_stay_in_order_when_the_clock_is_set_back(scratch):
     journal = Journal(scratch)
     for seconds in 2000, 1000, 1000:
         with mock.patch("time.time", return_value=seconds):
-            journal.add(Withdrawn(1))
-    first, second, third = (entry.time for entry in journal.entries)
+            journal.add(DownloadWithdrawn(1))
+    first, second, third = (entry.time for entry in journal.events)
     assert 2000 == first < second < third
 
 

@@ -8,7 +8,7 @@ import pytest
 from grading.commands import report
 from grading.formats import datetimes
 from grading.formats.people import Person, spellings
-from grading.gradebook.ledger import free_days, lateness
+from grading.gradebook.ledger import free_days, late_file
 from grading.gradebook.reports import class_page, gradebook
 from grading.grader.tests.builders import (
     LAB,
@@ -27,7 +27,7 @@ OSLO = HEAD + "due,2027-03-05 18:00,\nzone,europe/oslo,\n"
 
 def days(place: str, found: list[Result]) -> dict[str, int | None]:
     return {
-        grade.result.name: grade.counted.days
+        grade.result.name: grade.counted.days_late
         for grade in a_book(place, found).grades.values()
     }
 
@@ -54,7 +54,7 @@ def test_zones(place):
     }, "late: moments are compared, not what clocks showed"
     whole = a_book(place, found)
     assert (
-        whole.due == "due Friday, 5 March 2027, 18:00 CET"
+        whole.due_text == "due Friday, 5 March 2027, 18:00 CET"
         and whole.scored[0][0].date == "2027-03-05T17:59:59"
     ), "late: times are shown in the course's zone"
 
@@ -73,7 +73,7 @@ def test_zones(place):
 )
 def test_due(place, lines, wanted):
     write(place, "late.csv", HEAD + lines)
-    due = lateness.read(f"{place}/late.csv")[0].due
+    due = late_file.read(f"{place}/late.csv")[0].due
     assert due and datetimes.said(due).startswith(wanted)
 
 

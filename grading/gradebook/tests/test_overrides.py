@@ -39,7 +39,7 @@ RESULTS = [
 ]
 
 
-def read(place: str, data: str | bytes) -> point_files.Overrides:
+def read(place: str, data: str | bytes) -> point_files.OverridesFile:
     write(place, "overrides.csv", data)
     return point_files.read_overrides(place)
 
@@ -47,12 +47,12 @@ def read(place: str, data: str | bytes) -> point_files.Overrides:
 def said(place: str, data: str | bytes) -> str:
     """Returns the error message for the file, or ""."""
     write(place, "overrides.csv", data)
-    return error_of(lambda: a_book(place, RESULTS).checked())
+    return error_of(lambda: a_book(place, RESULTS).require_valid())
 
 
 def total(place: str, lines: str, result: Result) -> float | None:
     write(place, "overrides.csv", HEAD + lines)
-    return a_book(place, [result]).checked().scored[0][1].total
+    return a_book(place, [result]).require_valid().scored[0][1].total
 
 
 def test_files(place):
@@ -92,8 +92,8 @@ def test_files(place):
     for what, data in saved.items():
         found = read(place, data)
         got = [
-            (line.student, line.test, line.points, line.reason, line.by)
-            for line in found.lines
+            (line.student, line.test, line.points_text, line.reason, line.by)
+            for line in found.overrides
         ]
         assert got == [
             ("Müller, Eva", "each word is counted", "2.5", 'für "Fleiß"', "ta"),
@@ -103,7 +103,7 @@ def test_files(place):
             b"M\xfc" in data and b"\0" not in data
         ), f"overrides: {what}: a guessed encoding is reported"
     assert (
-        point_files.read_overrides("/nowhere").lines == []
+        point_files.read_overrides("/nowhere").overrides == []
     ), "overrides: the file is optional"
 
 
@@ -228,7 +228,7 @@ def test_totals(place):
 )
 def test_a_word_says_what_a_row_does(place, rows, points):
     write(place, "overrides.csv", NEW_HEAD + rows)
-    ((_, score),) = a_book(place, [a_result("ann")]).checked().scored
+    ((_, score),) = a_book(place, [a_result("ann")]).require_valid().scored
     assert score.total == pytest.approx(points)
 
 

@@ -15,7 +15,7 @@ import pytest
 
 from grading.formats import people, submission_names
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.reports import class_page, gradebook
 from grading.grader import recording
 from grading.grader.intake import intake
@@ -256,11 +256,11 @@ def read(place: str, lab: Lab, case: Case) -> tuple[dict[str, str], Book]:
     ]
     submission_names.describe("")
     whole = a_book(place, found)
-    known = whole.people.people
+    known = whole.people.by_uid
     return {
         " + ".join(
             f"{shown(known[uid].name)} {known[uid].id}"
-            for uid in whole.rated(r).attempt.owners
+            for uid in whole.counted_attempt(r).attempt.owners
             if uid in known
         ): r.date
         if r.uploaded
@@ -329,7 +329,7 @@ def test_doubts(place, lab):
         Path(f"{place}/who.csv").write_text(text)
         try:
             again = a_book(place, found)
-            got = again.members["Kim_Lee"][0].person.id
+            got = again.grades_by_submission["Kim_Lee"][0].person.id
         except Fatal as error:
             got = str(error)
         assert (
@@ -341,7 +341,7 @@ def test_strangers(place, lab):
     anonymous: Tree = {"anon_x1Y_5_a.zip": ONE, "LATE_anon_77_6_a.zip": ONE}
     _, whole = read(place, lab, ("", "", anonymous, CANVAS, {}))
     assert (
-        not whole.missing
+        not whole.students_without_work
     ), "people: without names, it is not said that anyone has handed in nothing"
     assert "no submission matches the roster" in str(
         gradebook.said(whole)
@@ -349,7 +349,8 @@ def test_strangers(place, lab):
     group: Tree = {"owls_73_5_a.zip": ONE}
     _, whole = read(place, lab, ("", "", group, CANVAS, {}))
     assert (
-        "owls may be a group" in str(gradebook.said(whole)) and not whole.missing
+        "owls may be a group" in str(gradebook.said(whole))
+        and not whole.students_without_work
     ), "people: the members of Canvas's groups are unknown"
     _, whole = read(
         place,
@@ -365,9 +366,11 @@ def test_strangers(place, lab):
             {},
         ),
     )
-    assert [p.name for p in whole.missing] == [
+    assert [p.name for p in whole.students_without_work] == [
         "Kim Lee"
-    ] and not whole.people.groups, "people: a list of groups names the members"
+    ] and not whole.people.suspected_groups, (
+        "people: a list of groups names the members"
+    )
 
 
 def test_one_of_two_namesakes_in_a_group(place, lab):
@@ -378,7 +381,7 @@ def test_one_of_two_namesakes_in_a_group(place, lab):
         recording.of_graded(lab, judge.Graded(each, []))
         for each in intake.collect([f"{place}/class"], lab)
     ]
-    assert [one.id for one in a_book(place, found).missing] == ["71"]
+    assert [one.id for one in a_book(place, found).students_without_work] == ["71"]
 
 
 def test_patterns(place, lab):
@@ -453,15 +456,15 @@ def collect(place, lab):
 def book_with(place: str, listed: str, attempts: list[results.Result]) -> Book:
     """Scores the attempts, and stores the roster."""
     Path(place, "list.csv").write_text(listed, encoding="utf-8")
-    ledger = Ledger(place, Given(f"{place}/list.csv", place, "grade"))
-    book = ledger.book_of(place, "1", attempts)
-    ledger.keep(book)
+    ledger = Ledger(place, CommandInputs(f"{place}/list.csv", place, "grade"))
+    book = ledger.compute_book(place, "1", attempts)
+    ledger.save(book)
     return book
 
 
 def credited(book: Book) -> dict[str, list[str]]:
     """Returns the listed students for whom each submission may count."""
-    listed = book.people.people
+    listed = book.people.by_uid
     return {
         attempt.result.name: sorted(
             listed[uid].name for uid in attempt.members if uid in listed
@@ -511,7 +514,7 @@ def test_a_namesake_with_another_id_is_a_stranger(place, collect, case):
     listed, tree = OTHER_IDS[case]
     book = book_with(place, listed, collect(tree))
     assert ["Ann Ames"] not in credited(book).values()
-    assert len(book.strangers) == 1
+    assert len(book.unmatched) == 1
     assert "does not count for Ann Ames" in book.people.remarks[0]
 
 
@@ -549,7 +552,7 @@ def test_a_teammate_with_another_address_waits_for_who_csv(place, collect):
     attempts = collect(gradescope(submission_1=team))
     book = book_with(place, listed, attempts)
     assert credited(book) == {"submission_1": ["Bo Li"]}
-    assert not book.missing
+    assert not book.students_without_work
     Path(place, "who.csv").write_text("submission_1,aa@u\n")
     book = book_with(place, listed, attempts)
     assert credited(book) == {"submission_1": ["Ann Ames", "Bo Li"]}
@@ -568,12 +571,12 @@ def test_two_authors_of_one_listed_name_wait_for_who_csv(place, collect, names):
     book_with(place, NAMES_ONLY, [first])
     book = book_with(place, NAMES_ONLY, [first, second])
     assert credited(book) == {first.name: [], second.name: []}
-    assert book.people.maybe == {"Ann Ames"}
+    assert book.people.possible_authors == {"Ann Ames"}
     assert f"names its author: {second.name},Ann Ames" in book.people.remarks[1]
     Path(place, "who.csv").write_text(f"{second.name},Ann Ames\n")
     book = book_with(place, NAMES_ONLY, [first, second])
     assert credited(book) == {first.name: [], second.name: ["Ann Ames"]}
-    assert not book.unclear
+    assert not book.ambiguous
 
 
 def test_a_stored_match_with_a_namesake_is_dropped(place, collect):
@@ -605,12 +608,12 @@ def test_an_ambiguous_upload_does_not_inherit_an_author(place, collect):
     book_with(place, GRADEBOOK, [earlier])
     later, _ = collect({"Ann Ames": {"job.c": OLD}, "Bo Li": ONE})
     book = book_with(place, GRADEBOOK + "Ann Ames,55,903,aa2\n", [earlier, later])
-    listed = book.people.people
+    listed = book.people.by_uid
     assert [attempt.owners[0] in listed for attempt in book.attempts] == [True, False]
 
 
 def test_a_later_list_does_not_merge_a_namesake_with_another_id(place):
-    register = enrolled(place, GRADEBOOK, "name,canvas_user_id\nAnn Ames,55\n").register
+    register = enrolled(place, GRADEBOOK, "name,canvas_user_id\nAnn Ames,55\n").registry
     assert sorted(register.people) == ["41", "42", "55"]
 
 
@@ -619,7 +622,7 @@ def test_a_later_list_does_not_merge_a_namesake_with_another_id(place):
 )
 def test_letters_that_an_encoding_has_lost_do_not_stay(place, names):
     rosters = [f"name,id\n{name},1\n" for name in names.split()]
-    register = enrolled(place, *rosters).register
+    register = enrolled(place, *rosters).registry
     assert [person.name for person in register.people.values()] == ["Dvořák"]
 
 
@@ -653,7 +656,7 @@ def test_letters_that_two_teams_have_wait_for_who_csv(place, collect, name, othe
     book = book_with(place, listed, [attempt])
     assert credited(book) == {attempt.name: []}
     assert f"may be team C++ or team {other}" in book.people.remarks[0]
-    assert not book.missing
+    assert not book.students_without_work
     Path(place, "who.csv").write_text(f"{attempt.name},1\n")
     assert credited(book_with(place, listed, [attempt])) == {
         attempt.name: ["Ann", "Bo"]

@@ -27,7 +27,7 @@ PURE = (
     "unicodedata",
     "grading.support.errors",
     "grading.support.text",
-    "grading.gradebook.settings.late_rules.Rules",
+    "grading.gradebook.settings.late_rules.LateRules",
     "grading.formats.people.Person",
     "grading.formats.submission_names.name_of",
     "grading.results.evidence",
@@ -83,5 +83,5 @@ def test_an_evaluation_calls_nothing_that_touches_a_file(place, monkeypatch):
         "student,test,points,reason,by,date\nann,words are counted,2,right,,\n",
     )
     write(place, "manual.csv", "student,style (10)\nann,8\n")
-    assert a_book(place, [result]).checked().scored[0][1].total == 10
+    assert a_book(place, [result]).require_valid().scored[0][1].total == 10
     assert called <= {"fspath"}  # it only converts a path to a string

@@ -10,7 +10,7 @@ from unittest import mock
 import pytest
 
 from grading.commands import grade_class, receipt, regrade, report
-from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.records import attempts
 from grading.gradebook.reports import gradebook
 from grading.gradebook.tests import stored_term
@@ -97,7 +97,9 @@ def test_the_course_system_orders_attempts(out, older, newer, step):
 
 
 def receive(out, *submissions):
-    Ledger(out, Given(download=receipt.of_download("1", [], submissions))).keep()
+    Ledger(
+        out, CommandInputs(download=receipt.of_download("1", [], submissions))
+    ).save()
 
 
 def test_lab():
@@ -155,7 +157,7 @@ def test_lists(out):
         Path(f"{out}/{name}.csv").write_text(f"name\n{people}\n")
     for name in "wrong", "right", "other":
         said = error_of(
-            report.again, out, "1", Given(f"{out}/{name}.csv", out, "report")
+            report.again, out, "1", CommandInputs(f"{out}/{name}.csv", out, "report")
         )
     assert "other.csv has no students in common" in said and "ann" in read(
         out, "roster.csv"
@@ -262,7 +264,7 @@ def term(scratch):
 
 
 def waiting(term) -> list[results.Result]:
-    return attempts.of_lab(f"{term.top}/grades/lab1-a", "1").waiting
+    return attempts.load(f"{term.top}/grades/lab1-a", "1").waiting
 
 
 def interrupt(term, download: str, where: object, step: str) -> None:
@@ -336,7 +338,7 @@ def test_an_interrupted_grading_notices_files_that_came_again(term):
         term.run("1-a", f"{term.place}/in")
     term.write(path, "one two")
     interrupt(term, f"{term.place}/in", stored_term.Bench, "grade")
-    stored = attempts.of_lab(f"{term.top}/grades/lab1-a", "1").graded
+    stored = attempts.load(f"{term.top}/grades/lab1-a", "1").graded
     latest = results.complete(max(stored, key=lambda attempt: attempt.seen.last))
     assert list(latest.code.values()) == ["one two"]
 
@@ -346,4 +348,4 @@ def test_entries_of_earlier_releases_are_compared_by_name(out):
     os.makedirs(out)
     Path(out, "begun.json").write_text(json.dumps({"lab": "1", "submissions": entries}))
     write(out, a_graded("ann"))
-    assert [attempt.name for attempt in attempts.of_lab(out, "1").waiting] == ["bob"]
+    assert [attempt.name for attempt in attempts.load(out, "1").waiting] == ["bob"]

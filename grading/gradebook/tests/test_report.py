@@ -9,7 +9,7 @@ import types
 from pathlib import Path
 
 from grading.commands import report
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.term_ledger import Ledger
 from grading.grader.judging import judge
 from grading.grader.tests.builders import (
     ABOUT,

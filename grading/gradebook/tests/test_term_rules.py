@@ -14,7 +14,7 @@ from grading.commands import export, report
 from grading.commands.term import actions, editions, grades, scheme
 from grading.formats import people, submission_names
 from grading.gradebook.ledger import point_files
-from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.scoring import overrides, points
 from grading.gradebook.settings import term_settings
 from grading.grader.sandbox import solutions
@@ -141,7 +141,7 @@ def test_shares_keep_proportions(weights, times):
 def test_contradictions(scratch, place):
     write(place, "late.csv", LATE + "due,2026-10-05,\ndue,2026-10-19,\n")
     assert "contradicts line 2" in refused(place)
-    out = a_term(scratch).deadlines[0].out
+    out = a_term(scratch).deadlines[0].directory
     write(out, "late.csv", LATE + "free days,3,\n")
     assert "contradicts late.free_days in" in refused(out)
 
@@ -195,7 +195,7 @@ def test_a_cap_names_no_hidden_test_and_ends_with_an_override():
     result.wrong_answer_cap = 75
     result.wrong_answers = [results.WrongAnswer("2a", failed.title)]
     assert points.score(result).remarks[0].endswith("wrong answer in a hidden test")
-    applied = overrides.Applied(tests={failed.title: Namespace(amount=1)})
+    applied = overrides.AppliedOverrides(tests={failed.title: Namespace(amount=1)})
     assert points.score(result, applied).total == 91
 
 
@@ -234,7 +234,7 @@ def test_an_earlier_release_refuses_a_cap(scratch):
     "reveal, shown", [("points", []), ("names", ["Put"]), ("all", ["Put", "forged"])]
 )
 def test_hidden(scratch, reveal, shown):
-    out = a_term(scratch, SETTINGS + f'reveal = "{reveal}"').deadlines[0].out
+    out = a_term(scratch, SETTINGS + f'reveal = "{reveal}"').deadlines[0].directory
     result = a_result("ann", "ann")
     result.tests[0].hidden = True
     store(out, result)
@@ -249,7 +249,7 @@ def test_hidden(scratch, reveal, shown):
 
 
 def test_page(scratch):
-    out = a_term(scratch).deadlines[0].out
+    out = a_term(scratch).deadlines[0].directory
     result = a_result(
         "ann", "ann", code={"a.c": "#include <x.h>"}, uploaded="2026-10-13 12:00"
     )
@@ -279,7 +279,7 @@ def test_manual_items_and_overrides_for_all(place):
 
 def test_unread_work_is_not_zero(scratch):
     term = a_term(scratch)
-    out = term.deadlines[0].out
+    out = term.deadlines[0].directory
     write(scratch, "roster.csv", CANVAS.replace("Roe,", "=<b>"))
     store(
         out, a_result("j", "Jane Doe"), a_result("e", "Eva Müller", rejected="damaged")
@@ -307,7 +307,9 @@ def test_who_is_who(place, monkeypatch):
         assert not people.spellings(one) & people.spellings(other)
     write(place, "roster.csv", CANVAS)
     write(place, "who.csv", "Lab 2, who\nstudent;submission\n102;x\n")
-    assert not a_book(place, [a_result("t", "jdoe+mroe"), a_result("x", "x")]).missing
+    assert not a_book(
+        place, [a_result("t", "jdoe+mroe"), a_result("x", "x")]
+    ).students_without_work
 
 
 def test_update_loses_no_work(scratch):
@@ -388,10 +390,10 @@ def test_sandboxes_hide_solutions(path, read_, monkeypatch):
 )
 def test_an_unreadable_directory_is_not_empty(scratch, closed, mode):
     term = a_term(scratch)
-    (term.top / closed).mkdir(parents=True)
-    term.top.chmod(0o755)
+    (term.directory / closed).mkdir(parents=True)
+    term.directory.chmod(0o755)
     actions.check_files(term)
-    (term.top / closed).chmod(mode)
+    (term.directory / closed).chmod(mode)
     user = os.geteuid()
     os.seteuid(user or 65534)  # root reads everything
     try:
@@ -412,7 +414,7 @@ def test_a_decimal_comma_does_not_become_a_comment(scratch):
 def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):
     write(scratch, "roster.csv", "name,id\nAnn Lee,1\nCy Doe,2\n")
     write(scratch, "new.csv", "name,id\nAnn Lee,1\n")
-    report.keep(Ledger(scratch, Given(f"{scratch}/new.csv")))
+    report.keep(Ledger(scratch, CommandInputs(f"{scratch}/new.csv")))
     assert capsys.readouterr().out.endswith("no longer listed: Cy Doe\n")
     assert any("Cy Doe" in path.read_text() for path in Path(scratch).glob("rosters/*"))
 
@@ -428,16 +430,16 @@ def test_a_new_class_list_names_the_students_it_drops(scratch, capsys):
 def test_other_tables_do_not_replace_the_class_list(scratch, name, text, said):
     term = a_term(scratch)
     write(scratch, "roster.csv", CANVAS)
-    store(term.deadlines[0].out, a_result("j", "Jane Doe"))
+    store(term.deadlines[0].directory, a_result("j", "Jane Doe"))
     write(scratch, name, text)
-    assert said in error_of(Ledger, scratch, Given(f"{scratch}/{name}"))
+    assert said in error_of(Ledger, scratch, CommandInputs(f"{scratch}/{name}"))
     assert "Roe" in read(scratch, "roster.csv")
 
 
 def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
     monkeypatch.setattr(grades, "check_corrected", lambda _: None)
     term = a_term(scratch, SETTINGS + "manual = {style = 20}")
-    out = term.deadlines[0].out
+    out = term.deadlines[0].directory
     write(
         scratch,
         "roster.csv",
@@ -458,7 +460,7 @@ def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
 
 
 def test_the_column_of_a_deadline(scratch):
-    out = a_term(scratch).deadlines[0].out
+    out = a_term(scratch).deadlines[0].directory
     write(
         out,
         "roster.csv",
@@ -481,6 +483,6 @@ def test_a_renamed_deadline_is_suggested(scratch):
         for name in "ab"
     )
     for each in a_term(scratch, text).deadlines[1:]:
-        store(each.out, a_result("ann", "ann"))
+        store(each.directory, a_result("ann", "ann"))
     renamed = a_term(scratch, text.replace(".a]", ".views]"))
     assert error_of(actions.check_files, renamed).endswith('"lab2-views"')

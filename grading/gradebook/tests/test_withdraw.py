@@ -196,7 +196,7 @@ def test_an_attempt_that_the_first_release_stored_without_its_time_leaves(term):
 
 def test_a_running_grading_stops_the_command(term):
     grade_both(term)
-    with grading_dir.lock(str(term.top / OUT)):
+    with grading_dir.lock_for_grading(str(term.top / OUT)):
         assert "another grader" in term.run("withdraw", "1-a", "2", refused=True)
 
 

@@ -13,7 +13,7 @@ from grading.commands import export
 from grading.commands.term import grades
 from grading.gradebook.exports import feedback
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Ledger
+from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.reports import class_page, gradebook, student_page
 from grading.gradebook.scoring import evaluation, points
 from grading.gradebook.scoring.grades import Doubt
@@ -34,7 +34,7 @@ def book(request, place):
     ann = a_result("ann", "Ann", "1", path=UPLOAD)
     bob = a_result("bob", "Bob", "2", path="c.zip/bob_2_901_a.zip")
     graded = a_book(place, [ann, bob])
-    grade = graded.members["ann"][0]
+    grade = graded.grades_by_submission["ann"][0]
     grade.doubts = [Doubt(DOUBT)]
     if request.param == "the score too":
         grade.score.doubt = DOUBT
@@ -46,21 +46,23 @@ def assert_marked_for_a_student(text: str) -> None:
 
 
 def test_gradescope_gets_no_score(book):
-    ann, bob = (Path(path).read_text() for path in export.gradescope(book.out, book))
+    ann, bob = (
+        Path(path).read_text() for path in export.gradescope(book.directory, book)
+    )
     assert (readers.gradescope(ann), readers.gradescope(bob)) == (None, 90)
     assert_marked_for_a_student(json.loads(ann)["output"])
 
 
 def test_junit_is_marked(book):
-    ann, bob = (Path(path).read_text() for path in export.junit(book.out, book))
+    ann, bob = (Path(path).read_text() for path in export.junit(book.directory, book))
     assert readers.junit(ann) == readers.junit(bob) and "final" not in bob
     assert_marked_for_a_student(ann)
 
 
 def test_githubs_summary_is_marked(book, monkeypatch):
-    monkeypatch.setenv("GITHUB_STEP_SUMMARY", f"{book.out}/summary")
-    export.github(book.out, book)
-    _, ann, bob = read(book.out, "summary").split("###")
+    monkeypatch.setenv("GITHUB_STEP_SUMMARY", f"{book.directory}/summary")
+    export.github(book.directory, book)
+    _, ann, bob = read(book.directory, "summary").split("###")
     assert_marked_for_a_student(ann)
     assert "final" not in bob
 
@@ -71,14 +73,14 @@ def test_a_page_and_a_comment_are_marked(book):
 
 
 def test_the_zip_lacks_the_report(book):
-    (path,) = feedback.reports("canvas", book.out, book)
+    (path,) = feedback.reports("canvas", book.directory, book)
     assert zipfile.ZipFile(path).namelist() == ["bob_2_901_a.zip"]
 
 
 def test_an_old_zip_is_removed_if_all_reports_are_withheld(book):
-    (path,) = feedback.reports("canvas", book.out, book)
-    book.members["bob"][0].doubts = [Doubt(DOUBT)]
-    assert feedback.reports("canvas", book.out, book) == []
+    (path,) = feedback.reports("canvas", book.directory, book)
+    book.grades_by_submission["bob"][0].doubts = [Doubt(DOUBT)]
+    assert feedback.reports("canvas", book.directory, book) == []
     assert not Path(path).exists()
 
 
@@ -113,13 +115,13 @@ def with_personal_score(place: str, class_list: str) -> Book:
     write(place, "roster.csv", class_list)
     book = a_book(place, [a_result("ann", "Ann", "1", path=UPLOAD)])
     ((result, score),) = book.scored
-    bob = book.members["ann"].pop()
+    bob = book.grades_by_submission["ann"].pop()
     bob.score = dataclasses.replace(score, total=45)
     bob.score.is_personal = True
-    for grade in bob, *book.members["ann"]:
+    for grade in bob, *book.grades_by_submission["ann"]:
         grade.counted = evaluation.copy_for([grade], grade.counted, result.name)
         grade.attempts = [grade.counted]
-    book.members["ann-bob"] = [bob]
+    book.grades_by_submission["ann-bob"] = [bob]
     book.scored.append((dataclasses.replace(result, name="ann-bob"), bob.score))
     return book
 
@@ -130,19 +132,19 @@ def team(place):
 
 
 def test_a_member_does_not_get_the_report_of_teammates_with_other_points(team, capsys):
-    assert feedback.reports("canvas", team.out, team) == []
+    assert feedback.reports("canvas", team.directory, team) == []
     assert "pages/: ann.html; ann-bob.html" in capsys.readouterr().err
 
 
 def test_a_members_report_does_not_replace_a_withheld_one(team):
-    team.members["ann"][0].doubts = [Doubt(DOUBT)]
-    assert feedback.reports("canvas", team.out, team) == []
+    team.grades_by_submission["ann"][0].doubts = [Doubt(DOUBT)]
+    assert feedback.reports("canvas", team.directory, team) == []
 
 
 def test_moodles_individual_assignment_gives_each_member_their_own_report(place):
     write(place, "roster.csv", "name,team\nAnn,red\nBob,red\n")
     ledger = Ledger(place)
-    ledger.keep(ledger.book_of(place, "2", [a_result("ann", "Ann", "1")]))
+    ledger.save(ledger.compute_book(place, "2", [a_result("ann", "Ann", "1")]))
     worksheet = "Identifier,Full name\nParticipant 1,Ann\nParticipant 2,Bob\n"
     (path,) = feedback.reports("moodle", place, with_personal_score(place, worksheet))
     with zipfile.ZipFile(path) as archive:
@@ -167,6 +169,6 @@ def test_an_upgrade_costs_no_points_without_a_doubt(substitute, fault):
         result.missing = list(results.LATER)
     score = points.score(result)
     if substitute and fault != "fails a test":
-        assert points.why_blank(result, score) == evidence.NEEDS_UPDATE
+        assert points.why_withheld(result, score) == evidence.NEEDS_UPDATE
     else:
-        assert points.exported(result, score) < score.most
+        assert points.exportable_total(result, score) < score.maximum

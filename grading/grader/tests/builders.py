@@ -12,7 +12,7 @@ import typing
 from grading.commands import report
 from grading.formats.file_tree import File
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.class_scores import Given, Ledger
+from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.lists.enrollment import Enrollment
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
@@ -129,14 +129,14 @@ def write(place: str, name: str, text: str | bytes) -> None:
 
 
 def a_book(place: str, found: list[Result] | None = None) -> Book:
-    return Ledger(place).book_of(place, "2", found or CLASS)
+    return Ledger(place).compute_book(place, "2", found or CLASS)
 
 
 def enrolled(place: str, *rosters: str) -> Enrollment:
     """Passes rosters with these texts, each to a command of its own."""
     for text in rosters:
         write(place, "list.csv", text)
-        Ledger(place, Given(f"{place}/list.csv")).keep()
+        Ledger(place, CommandInputs(f"{place}/list.csv")).save()
     return Ledger(place).enrollment
 
 
@@ -166,7 +166,7 @@ def error_of(call: typing.Callable[..., object], *words: object) -> str:
 
 def refused(place: str) -> str:
     try:
-        return "\n".join(a_book(place).wrong)
+        return "\n".join(a_book(place).errors)
     except Fatal as error:
         return str(error)
 

@@ -29,7 +29,7 @@ def failing(number: int):
 def test_a_file_system_without_locks_is_named(out, monkeypatch, number):
     monkeypatch.setattr(fcntl, "flock", failing(number))
     for take in (
-        lambda: grading_dir.lock(out),
+        lambda: grading_dir.lock_for_grading(out),
         record.waiting_lock(f"{out}/lock").__enter__,
     ):
         with pytest.raises(OSError) as caught:

@@ -144,7 +144,7 @@ def test_a_build_that_was_ended_is_withheld(why, log, points_now):
 def test_a_violation_still_triggers_a_terms_safety_cap():
     for message, is_unsafe in ("it is '1'", True), ("not within 4 ticks", False):
         result = stored("fail", ("graded", "fail", message))
-        assert points.violates(result, result.tests[0]) == is_unsafe
+        assert points.found_violation(result, result.tests[0]) == is_unsafe
 
 
 def test_checks_that_did_not_run_are_named_and_cost_nothing():

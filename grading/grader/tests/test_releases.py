@@ -89,7 +89,7 @@ def test_an_installed_grader_withholds_earlier_work_that_loses_points(
 
     def why_blank(substitute, word):
         result = a_result("ann", "Ann", word=word, substitute=substitute)
-        return points.why_blank(*a_book(place, [result]).scored[0])
+        return points.why_withheld(*a_book(place, [result]).scored[0])
 
     assert why_blank(choice.substitute, "fail") == evidence.NEEDS_RELEASE
     assert why_blank(choice.substitute, "pass") == "", "it has lost no point"

@@ -33,7 +33,7 @@ def a_book_with(place, written, test):
                 outcomes={test.title: Outcome("fail")},
             )
         ],
-    ).checked()
+    ).require_valid()
 
 
 @EITHER

@@ -56,7 +56,7 @@ def test_clocks_can_be_due_early(scratch, example, deadlines, graded_parts):
 def test_oral_points_are_added_to_those_of_the_tests(scratch):
     [settings] = blocks_of("language-models.md", "toml")
     manual, overrides = blocks_of("language-models.md", "")
-    out = term_of(scratch, settings).deadline("2").out
+    out = term_of(scratch, settings).deadline("2").directory
     write(scratch, "roster.csv", ROSTER)
     write(out, "manual.csv", manual + "cy,10,\n")
     write(out, "overrides.csv", overrides)

@@ -16,19 +16,19 @@ from typing import TypeVar
 
 from grading.formats import people, spreadsheet
 from grading.formats.people import Person
-from grading.gradebook.lists.people_index import Index
-from grading.gradebook.records.entries import Fields, Listed
+from grading.gradebook.lists.people_index import PeopleIndex
+from grading.gradebook.records.events import JsonObject, RosterReceived
 from grading.support.errors import Fatal
 
-WHO = "who.csv"
-LOST = "?"  # what Excel writes for a letter that the file's encoding lacks
+WHO_FILE = "who.csv"
+LOST_LETTER = "?"  # what Excel writes for a letter that the file's encoding lacks
 # The tables that name students but are not rosters. Each file name maps to its sorted
 # column titles, or to "" if the titles vary.
-NOT_LISTS = {
+DECISION_FILES = {
     "late.csv": "rule,student,value",
     "overrides.csv": "by,date,points,reason,student,test",
     "manual.csv": "",
-    WHO: "student,submission",
+    WHO_FILE: "student,submission",
 }
 
 
@@ -36,11 +36,11 @@ T = TypeVar("T")
 
 
 @dataclasses.dataclass(eq=False)
-class ClassList:
+class RosterFile:
     """One roster, as it was given."""
 
-    place: str  # the directory that it was given for
-    entry: Listed
+    directory: str  # the directory that it was given for
+    event: RosterReceived
     data: bytes
     table: spreadsheet.Table
     students: list[Person]
@@ -50,10 +50,10 @@ class ClassList:
 
     @property
     def path(self) -> str:
-        return self.entry.path
+        return self.event.path
 
     @property
-    def numbers(self) -> dict[str, str]:
+    def participant_numbers(self) -> dict[str, str]:
         """Moodle's participant numbers, by uid."""
         return {uid: row.number for uid, row in self.rows.items() if row.number}
 
@@ -72,24 +72,24 @@ class ClassList:
 
 
 @functools.lru_cache(maxsize=256)
-def content_of(path: str, data: bytes) -> tuple[spreadsheet.Table, list[Person]]:
+def parse_cached(path: str, data: bytes) -> tuple[spreadsheet.Table, list[Person]]:
     """Parses a roster. The result is cached, since one command replays a term's rosters
     several times."""
     table = spreadsheet.table_in(path, data, people.KNOWN)
-    refuse_other_tables(path, table)
+    refuse_decision_file(path, table)
     return table, people.people_of(table)
 
 
-def parse(place: str, entry: Listed, data: bytes) -> ClassList:
-    table, students = content_of(entry.path, data)
+def parse(directory: str, event: RosterReceived, data: bytes) -> RosterFile:
+    table, students = parse_cached(event.path, data)
     remarks = [table.remark] if table.remark else []
-    return ClassList(place, entry, data, table, students, remarks=remarks)
+    return RosterFile(directory, event, data, table, students, remarks=remarks)
 
 
-def refuse_other_tables(path: str, table: spreadsheet.Table) -> None:
+def refuse_decision_file(path: str, table: spreadsheet.Table) -> None:
     """Raises Fatal if the table is one of the instructor's decision files."""
     titles = ",".join(sorted(filter(None, table.titles)))
-    for name, fixed_titles in NOT_LISTS.items():
+    for name, fixed_titles in DECISION_FILES.items():
         if os.path.basename(path) == name or titles == fixed_titles:
             raise Fatal(
                 f"--roster {path} is not a roster: {name} is "
@@ -138,45 +138,49 @@ def may_be_same(person: Person, other: Person) -> bool:
     return all(person.ids[kind] & other.ids[kind] for kind in kinds)
 
 
-class Register:
+class PersonRegistry:
     """Records everyone in a term, or in a grading directory outside a term. Also
     records strangers, who are authors that no roster lists.
 
     opening: the people who were known before the journal began.
     """
 
-    def __init__(self, opening: Fields) -> None:
+    def __init__(self, legacy_registry: JsonObject) -> None:
         self.people: dict[str, Person] = {}  # by uid
-        self.index = Index([])
-        self.strangers = Index([])
+        self.index = PeopleIndex([])
+        self.strangers = PeopleIndex([])
         # Uids, by a row's signature and by "#" with a participant number.
-        self.known: dict[str, str] = dict(opening.get("rows", {}))
-        self.enrolled = set(opening.get("enrolled", ()))  # before the journal began
+        self._uid_by_signature: dict[str, str] = dict(legacy_registry.get("rows", {}))
+        self.legacy_uids = set(
+            legacy_registry.get("enrolled", ())
+        )  # before the journal began
         self.count = 0  # of people and strangers
         self._merged_into: dict[str, str] = {}  # for one person with two uids
-        for uid, fields in opening.get("people", {}).items():
+        for uid, fields in legacy_registry.get("people", {}).items():
             keys, names = set(fields["keys"]), set(fields["names"])
             person = self._add(
                 uid, Person(0, fields["name"], fields["id"], keys, names)
             )
             person.ids = {kind: set(ids) for kind, ids in fields["ids"].items()}
             if person.is_anonymous:
-                self.known[f"#{person.id}"] = uid
+                self._uid_by_signature[f"#{person.id}"] = uid
 
-    def uid_now(self, uid: str) -> str:
+    def current_uid(self, uid: str) -> str:
         """Returns the uid that a person has today, after any merges."""
         while uid in self._merged_into:
             uid = self._merged_into[uid]
         return uid
 
-    def renamed(self, by_uid: dict[str, T]) -> dict[str, T]:
+    def with_current_uids(self, by_uid: dict[str, T]) -> dict[str, T]:
         """Returns a copy of the dictionary, with each uid replaced by uid_now()."""
-        return {self.uid_now(uid): value for uid, value in by_uid.items()}
+        return {self.current_uid(uid): value for uid, value in by_uid.items()}
 
     def with_number(self, number: str) -> Person | None:
         """Returns the person with this participant number, which is unique on a whole
         Moodle site."""
-        return self.people.get(self.uid_now(self.known.get(f"#{number}", "")))
+        return self.people.get(
+            self.current_uid(self._uid_by_signature.get(f"#{number}", ""))
+        )
 
     def _add(self, uid: str, row: Person) -> Person:
         self.count += 1
@@ -189,37 +193,37 @@ class Register:
 
     # --- class lists ---
 
-    def merge(self, listed: ClassList) -> None:
+    def add_roster(self, roster: RosterFile) -> None:
         """Matches each row to a person, or adds a person for it."""
-        rows = listed.students
+        rows = roster.students
         if not rows:
-            raise Fatal(f"{listed.path} lists no students")
+            raise Fatal(f"{roster.path} lists no students")
         matched = self._match(rows)
         for row in rows:
             if row.row not in matched and not row.keys and len(self._by_name(row)) > 1:
-                listed.remarks.append(
-                    f"{listed.path}: {row.name} counts as a new student, since "
+                roster.remarks.append(
+                    f"{roster.path}: {row.name} counts as a new student, since "
                     "earlier rosters have several students of that name: add ids"
                 )
         people_and_rows = [
             (self._absorb_row(row, matched.get(row.row)), row) for row in rows
         ]
-        listed.rows = {person.uid: row for person, row in people_and_rows}
+        roster.rows = {person.uid: row for person, row in people_and_rows}
         for person, row in people_and_rows:
             if row.row not in matched:
-                person.since = listed.entry.time
-        self._match_numbers(listed)
+                person.since = roster.event.time
+        self._match_numbers(roster)
 
-    def _match_numbers(self, listed: ClassList) -> None:
+    def _match_numbers(self, roster: RosterFile) -> None:
         """Merges each student with an earlier person who had the same participant
         number, but was anonymous or had another name or address."""
-        for uid, number in listed.numbers.items():
+        for uid, number in roster.participant_numbers.items():
             person, other = self.people[uid], self.with_number(number)
-            self.known[f"#{number}"] = uid
-            if other and other.uid not in listed.rows and may_be_same(person, other):
-                self.unite(person, other)
+            self._uid_by_signature[f"#{number}"] = uid
+            if other and other.uid not in roster.rows and may_be_same(person, other):
+                self.merge_people(person, other)
 
-    def unite(self, person: Person, other: Person) -> None:
+    def merge_people(self, person: Person, other: Person) -> None:
         """Merges two records of one person. The older record with a name keeps its
         uid."""
         kept, removed = sorted(
@@ -250,20 +254,20 @@ class Register:
         return matched
 
     def _by_signature(self, row: Person) -> list[Person]:
-        uid = self.known.get(signature(row))
+        uid = self._uid_by_signature.get(signature(row))
         if row.is_anonymous:
-            uid = self.known.get(f"#{row.number}", uid)
-        return [self.people[self.uid_now(uid)]] if uid else []
+            uid = self._uid_by_signature.get(f"#{row.number}", uid)
+        return [self.people[self.current_uid(uid)]] if uid else []
 
     def _by_key_and_name(self, row: Person) -> list[Person]:
         return [person for person in self._by_key(row) if person.names & row.names]
 
     def _by_key(self, row: Person) -> list[Person]:
-        similar = self.index.having(row.keys)
+        similar = self.index.with_any_word(row.keys)
         return [person for person in similar if person.keys & row.keys]
 
     def _by_name(self, row: Person) -> list[Person]:
-        similar = self.index.having(row.names)
+        similar = self.index.with_any_word(row.names)
         return [person for person in similar if person.names & row.names]
 
     def _by_name_alone(self, row: Person, shares_ids: bool) -> list[Person]:
@@ -285,16 +289,16 @@ class Register:
         key = signature(row)
         if person is None:
             person = self._add(self._new_uid(row), row)
-        elif key not in self.known:
+        elif key not in self._uid_by_signature:
             person.keys |= row.keys
             person.names |= row.names
-            if (row.names or not person.names) and LOST not in row.name:
+            if (row.names or not person.names) and LOST_LETTER not in row.name:
                 person.name = row.name
             self.index.add(person)
-        elif row.names and LOST in person.name:
+        elif row.names and LOST_LETTER in person.name:
             person.name = row.name
         add_ids(person, row)
-        self.known[key] = person.uid
+        self._uid_by_signature[key] = person.uid
         return person
 
     def _new_uid(self, row: Person) -> str:
@@ -305,7 +309,7 @@ class Register:
 
     # --- strangers ---
 
-    def stranger(
+    def find_or_add_stranger(
         self, name: str, keys: list[str], submission: str, present: Container[str]
     ) -> Person:
         """Returns the author of a submission that matches no roster, and creates that

@@ -5,12 +5,14 @@ from dataclasses import field
 from typing import Any
 
 from grading.gradebook.records.field_types import check_fields
-from grading.gradebook.settings.late_rules import Rules
+from grading.gradebook.settings.late_rules import LateRules
 from grading.results.results import Result
 
-Fields = dict[str, Any]
-ROSTER = "roster.csv"  # a copy of the last roster; once edited, it counts as a new one
-COPIED = "copied"  # the Listed.command of a roster that was found as DIR/roster.csv
+JsonObject = dict[str, Any]
+ROSTER_COPY = (
+    "roster.csv"  # a copy of the last roster; once edited, it counts as a new one
+)
+FROM_COPY = "copied"  # the Listed.command of a roster that was found as DIR/roster.csv
 # The fields of an attempt's identity that every release has stored.
 ALWAYS_STORED = {"name", "student", "people", "path", "late", "history"}
 
@@ -20,7 +22,7 @@ def checksum(data: bytes) -> str:
 
 
 @dataclasses.dataclass
-class Entry:
+class Event:
     """An event in a grading directory. Each subclass is one kind of event."""
 
     # Unix time. It orders the entries of all journals in a term, so it never decreases.
@@ -32,23 +34,23 @@ class Entry:
 
 
 @dataclasses.dataclass
-class Opened(Entry):
+class LegacyState(Event):
     """The state of a directory from version 7.0 or earlier, when its journal began."""
 
-    register: Fields = field(default_factory=dict)  # of a class_list.Register
+    register: JsonObject = field(default_factory=dict)  # of a class_list.Register
     teams: dict[str, str] | None = None  # by uid
     are_terms_teams: bool | None = None  # None: unknown
     teams_checksum: str = ""  # of the last roster
     numbers: dict[str, str] = field(default_factory=dict)  # Moodle's, by uid
     owners: dict[str, str] = field(default_factory=dict)  # uids, by label
-    uploads: Fields = field(default_factory=dict)  # of an uploads.Uploads
+    uploads: JsonObject = field(default_factory=dict)  # of an uploads.Uploads
     roster: str = ""  # the checksum of the last roster whose times are in `uploads`
     downloads: list[int] = field(default_factory=list)  # the old downloads' numbers
     has_undated_lines: bool = False  # the decisions' facts were not recorded
 
 
 @dataclasses.dataclass
-class Received(Entry):
+class DownloadReceived(Event):
     """A download was received. It is identified by its attempts, since file names are
     reused."""
 
@@ -59,7 +61,7 @@ class Received(Entry):
     paths: list[str] = field(default_factory=list)
     # The next three fields are by the attempt's label. This one has the attempts to
     # grade, each with the fields in attempts.IDENTITY.
-    attempts: dict[str, Fields] = field(default_factory=dict)
+    attempts: dict[str, JsonObject] = field(default_factory=dict)
     saved: dict[str, float] = field(default_factory=dict)  # the archive's time
     file_dates: dict[str, str] = field(default_factory=dict)  # in Moodle's zip
 
@@ -72,7 +74,7 @@ class Received(Entry):
 
 
 @dataclasses.dataclass
-class Listed(Entry):
+class RosterReceived(Event):
     """A roster was given. It is kept as DIR/rosters/CHECKSUM.csv."""
 
     checksum: str
@@ -82,17 +84,17 @@ class Listed(Entry):
     download: int = 0  # the number of the download that it came with
     ends_teams: bool = False  # the roster settles the doubt about the term's teams
     # The late rules at that time, as late_rules.Rules.stored() has them.
-    rules: Fields | None = None
+    rules: JsonObject | None = None
 
     def check(self) -> None:
         super().check()
         rules = dict(self.rules or {})
-        check_fields({"time": rules.pop("due", None) or 0}, Entry)  # a Unix time
-        check_fields(rules, Rules)
+        check_fields({"time": rules.pop("due", None) or 0}, Event)  # a Unix time
+        check_fields(rules, LateRules)
 
 
 @dataclasses.dataclass
-class Graded(Entry):
+class AttemptsGraded(Event):
     """These attempts were graded. If a result is deleted later, its attempt does not
     count as waiting again."""
 
@@ -100,24 +102,24 @@ class Graded(Entry):
 
 
 @dataclasses.dataclass
-class Shown(Entry):
+class GradesShown(Event):
     """Grades were shown to the instructor. The fields hold the changes to
     line_memory.Memory; a value of None removes its key."""
 
-    lines: dict[str, Fields | None]
-    people: dict[str, Fields | None]
+    lines: dict[str, JsonObject | None]
+    people: dict[str, JsonObject | None]
 
 
 @dataclasses.dataclass
-class Confirmed(Entry):
+class DoubtsConfirmed(Event):
     """The instructor has run `grade confirm`."""
 
-    lines: dict[str, Fields | None]  # by decision: the facts that it is valid for
+    lines: dict[str, JsonObject | None]  # by decision: the facts that it is valid for
     dismissed: list[str]  # the ids of evidence
 
 
 @dataclasses.dataclass
-class Returned(Entry):
+class ReportsExported(Event):
     """Reports were exported for an LMS."""
 
     system: str
@@ -128,11 +130,21 @@ class Returned(Entry):
 
 
 @dataclasses.dataclass
-class Withdrawn(Entry):
+class DownloadWithdrawn(Event):
     """The instructor has run `grade withdraw`."""
 
     download: int
 
 
-# The entry classes, by the "kind" that is stored in each line.
-KINDS = {kind.__name__.lower(): kind for kind in Entry.__subclasses__()}
+# Maps the "kind" that each line of a journal has to its class.
+CLASS_BY_KIND: dict[str, type[Event]] = {
+    "opened": LegacyState,
+    "received": DownloadReceived,
+    "listed": RosterReceived,
+    "graded": AttemptsGraded,
+    "shown": GradesShown,
+    "confirmed": DoubtsConfirmed,
+    "returned": ReportsExported,
+    "withdrawn": DownloadWithdrawn,
+}
+KIND_BY_CLASS = {event_class: kind for kind, event_class in CLASS_BY_KIND.items()}

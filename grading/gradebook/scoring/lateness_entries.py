@@ -7,14 +7,14 @@ does not inherit the line.
 import collections
 
 from grading.gradebook.scoring import rules
-from grading.gradebook.scoring.grades import Attempt, Deadline, Decision
+from grading.gradebook.scoring.grades import Attempt, DeadlineInputs, Decision
 
 
-class LatenessLines:
+class LatenessEntries:
     """Matches the `days` and `uploaded` lines of late.csv with attempts. Creating it
     gives each attempt the time in its `uploaded` line."""
 
-    def __init__(self, deadline: Deadline) -> None:
+    def __init__(self, deadline: DeadlineInputs) -> None:
         self.deadline = deadline
         self.by_label = {attempt.label: attempt for attempt in deadline.attempts}
         self.attempts_of: dict[str, list[Attempt]] = collections.defaultdict(list)
@@ -22,26 +22,30 @@ class LatenessLines:
             for uid in attempt.members:
                 self.attempts_of[uid].append(attempt)
 
-        lines = [line for line in deadline.decisions.all if line.dates_an_attempt]
+        decisions = [
+            decision for decision in deadline.decisions.all if decision.sets_lateness
+        ]
         # Set the times twice: the lines that already have an attempt decide which
         # attempt is the last one, and the new lines are then bound to it.
-        self._set_times(lines)
-        for line in lines:
-            if not line.dated:
-                self._bind_to_last_attempt(line)
-        self._set_times(lines)
-        self._lines: dict[str, list[Decision]] = collections.defaultdict(list)
-        for line in lines:
-            for label in line.dated:
-                self._lines[label].append(line)
+        self._set_times(decisions)
+        for decision in decisions:
+            if not decision.attempt_labels:
+                self._bind_to_last_attempt(decision)
+        self._set_times(decisions)
+        self._decisions_by_label: dict[str, list[Decision]] = collections.defaultdict(
+            list
+        )
+        for decision in decisions:
+            for label in decision.attempt_labels:
+                self._decisions_by_label[label].append(decision)
 
-    def _set_times(self, lines: list[Decision]) -> None:
+    def _set_times(self, decisions: list[Decision]) -> None:
         """Gives each attempt the time in the `uploaded` line that is about it."""
-        for line in lines:
-            labels = line.dated if line.kind == "uploaded" else ()
+        for decision in decisions:
+            labels = decision.attempt_labels if decision.kind == "uploaded" else ()
             for label in self.by_label.keys() & labels:
                 attempt = self.by_label[label]
-                attempt.set_time(line.value, self.deadline.rules.zone)
+                attempt.set_time(decision.value, self.deadline.rules.zone)
                 attempt.by_hand = False  # it inherits no other attempt's time
                 attempt.is_draft |= self._has_time_of_a_draft(attempt)
 
@@ -51,37 +55,44 @@ class LatenessLines:
         others = self.attempts_of[attempt.members[0]]
         return any(other.is_draft and other.time == attempt.time for other in others)
 
-    def _bind_to_last_attempt(self, line: Decision) -> None:
+    def _bind_to_last_attempt(self, decision: Decision) -> None:
         """Binds a line that names no attempt to the student's last one."""
-        assert line.people is not None
-        attempts = rules.in_order(self.attempts_of[line.people[0]])
+        assert decision.uids is not None
+        attempts = rules.in_order(self.attempts_of[decision.uids[0]])
         if not attempts:
             return
-        line.dated = (self.last(attempts).label,)
-        if line.basis and line.basis.dated not in ((), line.dated):
+        decision.attempt_labels = (self.default_attempt(attempts).label,)
+        if decision.basis and decision.basis.dated not in ((), decision.attempt_labels):
             # An upload arrived since the last report; the line may mean either one.
-            line.basis = line.basis._replace(is_unclear=True)
+            decision.basis = decision.basis._replace(is_unclear=True)
 
-    def picked(self, attempts: list[Attempt]) -> Decision | None:
+    def find_pick(self, attempts: list[Attempt]) -> Decision | None:
         """Returns the last `attempt` line that picks one of these attempts, or None."""
         labels = {attempt.label for attempt in attempts}
         people = {uid for attempt in attempts for uid in attempt.members}
-        lines = self.deadline.decisions.about(people, "attempt")
-        return next((line for line in reversed(lines) if line.value in labels), None)
+        decisions = self.deadline.decisions.about(people, "attempt")
+        return next(
+            (decision for decision in reversed(decisions) if decision.value in labels),
+            None,
+        )
 
-    def last(self, attempts: list[Attempt]) -> Attempt:
+    def default_attempt(self, attempts: list[Attempt]) -> Attempt:
         """Returns the attempt that a new line is about: the one that the instructor
         picked, or else the last upload. The attempts must be sorted oldest first."""
-        pick = self.picked(attempts)
+        pick = self.find_pick(attempts)
         return self.by_label[pick.value] if pick else rules.last_upload(attempts)
 
-    def line_for(self, attempt: Attempt) -> Decision | None:
+    def decision_for(self, attempt: Attempt) -> Decision | None:
         """Returns the line that decides the attempt's lateness, or None. The last line
         about an uploader wins, or else the last line about a teammate."""
         if attempt.is_empty:  # its label changes with the team and the class list
-            lines = self.deadline.decisions.about(attempt.members, "days", "uploaded")
+            decisions = self.deadline.decisions.about(
+                attempt.members, "days", "uploaded"
+            )
         else:
-            lines = self._lines.get(attempt.label, [])
-            owners_lines = [line for line in lines if line.is_about(attempt.owners)]
-            lines = owners_lines if owners_lines else lines
-        return lines[-1] if lines else None
+            decisions = self._decisions_by_label.get(attempt.label, [])
+            owners_lines = [
+                decision for decision in decisions if decision.is_about(attempt.owners)
+            ]
+            decisions = owners_lines if owners_lines else decisions
+        return decisions[-1] if decisions else None

@@ -21,7 +21,7 @@ from pathlib import Path
 
 from grading.formats import datetimes, spreadsheet
 from grading.gradebook.settings import term_settings
-from grading.gradebook.settings.late_rules import SETTINGS, Rules, Setting
+from grading.gradebook.settings.late_rules import SETTINGS, AllowedValues, LateRules
 from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
@@ -31,10 +31,10 @@ STUDENT_RULES = ("due", "uploaded", "days", "attempt")
 ENCODING_BY_BOM = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 
 
-class Line(typing.NamedTuple):
+class LateEntry(typing.NamedTuple):
     """An entry of late.csv about one student or team."""
 
-    where: str  # "DIR/late.csv:2"
+    location: str  # "DIR/late.csv:2"
     student: str
     rule: str  # one of STUDENT_RULES
     value: object  # a time, a number of days, or the name of an attempt
@@ -42,15 +42,15 @@ class Line(typing.NamedTuple):
 
 def read(
     path: str, deadline: term_settings.Deadline | None = None
-) -> tuple[Rules, list[Line]]:
+) -> tuple[LateRules, list[LateEntry]]:
     """Returns the class-wide rules, and the per-student lines."""
-    file = LateFile(path, deadline)
+    file = LateFileParser(path, deadline)
     if os.path.exists(path):
         file.read()
-    return file.rules, file.lines
+    return file.rules, file.entries
 
 
-def prefill(path: str, labels: list[str]) -> None:
+def add_blank_times(path: str, labels: list[str]) -> None:
     """Appends an `uploaded` line without a value for each label that has no `uploaded`
     line yet. Keeps the file's columns, delimiter and encoding."""
     if not labels:
@@ -79,23 +79,23 @@ def prefill(path: str, labels: list[str]) -> None:
         write_whole(path, data + text.encode(encoding))
 
 
-class LateFile:
+class LateFileParser:
     """Parses one late.csv into class-wide `rules` and per-student `lines`."""
 
     def __init__(self, path: str, deadline: term_settings.Deadline | None) -> None:
         self.path = path
         self.deadline = deadline
-        self.rules = Rules()
-        self.lines: list[Line] = []
-        self.set_at: dict[str, str] = {}  # where each class-wide rule was set
+        self.rules = LateRules()
+        self.entries: list[LateEntry] = []
+        self.rule_locations: dict[str, str] = {}  # where each class-wide rule was set
         # Whether 10/12/2026 means December 10; None if the file does not show it.
         self.day_first: bool | None = None
         if deadline:
-            self.rules = dataclasses.replace(deadline.term.late, due=deadline.due)
+            self.rules = dataclasses.replace(deadline.term.late_rules, due=deadline.due)
             keys = {rule: f"late.{rule}" for rule in SETTINGS}
             keys |= {"due": f"{deadline.key}.due", "zone": "zone"}
             for rule, key in keys.items():
-                self.set_at[rule] = f"{key} in {deadline.term.path}"
+                self.rule_locations[rule] = f"{key} in {deadline.term.path}"
 
     def read(self) -> None:
         """Parses the file. Raises Fatal for an invalid entry, or a missing due date."""
@@ -106,14 +106,14 @@ class LateFile:
         rows.sort(key=lambda row: bool(row.cells["student"]))
         rows.sort(key=lambda row: row.cells["rule"].casefold() != "zone")
         for line_number, cells in rows:
-            where = f"{self.path}:{line_number}"
+            location = f"{self.path}:{line_number}"
             rule = "_".join(cells["rule"].lower().split())
-            check_rule(where, rule, cells)
+            check_rule(location, rule, cells)
             if rule == "uploaded" and not cells["value"]:
                 continue
-            value = self.parse_value(where, rule, cells)
+            value = self.parse_value(location, rule, cells)
             if cells["student"]:
-                self.lines.append(Line(where, cells["student"], rule, value))
+                self.entries.append(LateEntry(location, cells["student"], rule, value))
             else:
                 self.set_class_rule(line_number, rule, value, cells)
         if self.rules.due is None and self.needs_due_date():
@@ -121,43 +121,47 @@ class LateFile:
 
     def needs_due_date(self) -> bool:
         """Whether the file has a rule or line that makes sense only with a due date."""
-        defaults = Rules(attempt=self.rules.attempt)  # `attempt` needs no due date
+        defaults = LateRules(attempt=self.rules.attempt)  # `attempt` needs no due date
         if self.rules != defaults:
             return True
-        return any(line.rule in ("due", "days") for line in self.lines)
+        return any(entry.rule in ("due", "days") for entry in self.entries)
 
     def set_class_rule(
         self, line_number: int, rule: str, value: object, cells: dict[str, str]
     ) -> None:
         """Sets a class-wide rule. Raises Fatal if course.toml or another line gives the
         rule a different value."""
-        if rule in self.set_at and value != getattr(self.rules, rule):
+        if rule in self.rule_locations and value != getattr(self.rules, rule):
             message = (
                 f'{self.path}:{line_number}: {cells["rule"]} "{cells["value"]}" '
-                f"contradicts {self.set_at[rule]}: remove one of them"
+                f"contradicts {self.rule_locations[rule]}: remove one of them"
             )
             if rule == "due" and not self.deadline:
                 message += "; for parts with their own dates, see --parts"
             raise Fatal(message)
         setattr(self.rules, rule, value)
-        self.set_at.setdefault(rule, f"line {line_number}")
+        self.rule_locations.setdefault(rule, f"line {line_number}")
 
-    def parse_value(self, where: str, rule: str, cells: dict[str, str]) -> object:
+    def parse_value(self, location: str, rule: str, cells: dict[str, str]) -> object:
         """Parses an entry's value, according to its rule."""
         text = " ".join(cells["value"].split())  # a pasted date may have odd spaces
         if rule == "due":
-            return self.parse_due_date(where, datetimes.with_year(text, self.rules.due))
+            return self.parse_due_date(
+                location, datetimes.with_year(text, self.rules.due)
+            )
         if rule == "uploaded":
             return self.parse_upload_time(
-                where, datetimes.with_year(text, self.rules.due)
+                location, datetimes.with_year(text, self.rules.due)
             )
         if rule == "zone":
-            return parse_zone(where, text)
+            return parse_zone(location, text)
         if rule == "attempt" and cells["student"]:
             return text
-        return parse_setting(where, cells["rule"], text, SETTINGS.get(rule, Setting()))
+        return parse_setting(
+            location, cells["rule"], text, SETTINGS.get(rule, AllowedValues())
+        )
 
-    def parse_upload_time(self, where: str, text: str) -> datetime.datetime:
+    def parse_upload_time(self, location: str, text: str) -> datetime.datetime:
         """Parses an upload time, which needs both a date and a time of day."""
         zone = self.rules.zone
         time = datetimes.moment(text, zone, self.day_first)
@@ -167,7 +171,7 @@ class LateFile:
             return time
         example = "" if is_bare_date else self.both_readings(text)
         raise Fatal(
-            f'{where}: uploaded "{text}": write the date and time of the upload as '
+            f'{location}: uploaded "{text}": write the date and time of the upload as '
             + (example or "2026-10-14 09:05")
         )
 
@@ -182,16 +186,16 @@ class LateFile:
         ]
         return " or ".join(f"{time:%Y-%m-%d %H:%M}" for time in times if time)
 
-    def parse_due_date(self, where: str, text: str) -> datetime.datetime:
+    def parse_due_date(self, location: str, text: str) -> datetime.datetime:
         """Parses a due date. Without a time of day, it means 23:59."""
         due = datetimes.due_date(text, self.rules.zone, self.day_first)
         if due is not None and 1970 < due.year < 3000:
             return due
         example = self.both_readings(text) or "2026-10-12 23:59"
-        raise Fatal(f'{where}: due "{text}": write it as {example}')
+        raise Fatal(f'{location}: due "{text}": write it as {example}')
 
 
-def check_rule(where: str, rule: str, cells: dict[str, str]) -> None:
+def check_rule(location: str, rule: str, cells: dict[str, str]) -> None:
     """Raises Fatal unless the rule is one of STUDENT_RULES in an entry with a student,
     or one of CLASS_RULES in an entry without."""
     scope, known = "class-wide", list(CLASS_RULES)
@@ -200,33 +204,37 @@ def check_rule(where: str, rule: str, cells: dict[str, str]) -> None:
     if rule not in known:
         expected = ", ".join(known).replace("_", " ")
         raise Fatal(
-            f'{where}: unknown {scope} rule "{cells["rule"]}"; expected {expected}'
+            f'{location}: unknown {scope} rule "{cells["rule"]}"; expected {expected}'
         )
 
 
-def parse_zone(where: str, text: str) -> datetime.tzinfo:
+def parse_zone(location: str, text: str) -> datetime.tzinfo:
     try:
         return datetimes.zone_of(text)
     except Fatal as error:
-        raise Fatal(f"{where}: {error}") from None
+        raise Fatal(f"{location}: {error}") from None
 
 
-def parse_setting(where: str, rule: str, text: str, setting: Setting) -> object:
+def parse_setting(
+    location: str, rule: str, text: str, setting: AllowedValues
+) -> object:
     """Parses a number or word that must be within the setting's range."""
     if text.casefold() in setting.words:
         return text.casefold()
     if setting.words:
-        raise Fatal(f'{where}: {rule} "{text}": {" or ".join(setting.words)} is needed')
+        raise Fatal(
+            f'{location}: {rule} "{text}": {" or ".join(setting.words)} is needed'
+        )
     try:
         value = float(text.replace(",", ".").rstrip("% "))
     except ValueError:
         value = -1  # fails the range check below
-    is_in_range = 0 <= value <= setting.most
-    if is_in_range and not setting.whole:
+    is_in_range = 0 <= value <= setting.maximum
+    if is_in_range and not setting.is_integer:
         return value
     if is_in_range and value.is_integer():
         return int(value)
-    kind = "whole number" if setting.whole else "number"
+    kind = "whole number" if setting.is_integer else "number"
     raise Fatal(
-        f'{where}: {rule} "{text}": a {kind} from 0 to {setting.most} is needed'
+        f'{location}: {rule} "{text}": a {kind} from 0 to {setting.maximum} is needed'
     )

@@ -15,81 +15,105 @@ from grading.formats.columns import Word
 from grading.formats.people import Person
 from grading.gradebook.ledger import teams
 from grading.gradebook.lists import team_names
-from grading.gradebook.lists.class_list import ClassList, Register
-from grading.gradebook.records.entries import Opened, Received
+from grading.gradebook.lists.roster_file import PersonRegistry, RosterFile
+from grading.gradebook.records.events import DownloadReceived, LegacyState
 from grading.results.results import Result, Seen
 
 PRECISION_S = 120  # how far a worksheet's time and a zip's may differ
 ZONES_S = 26 * 3600  # the most that two time zones differ by
+# Maps the keys of LegacyState.uploads to the fields of UploadTimes, where they differ.
+LEGACY_NAMES = {
+    "stamps": "by_label",
+    "downloaded": "first_saved",
+    "described": "last_matched",
+    "times": "roster_times",
+    "drafts": "draft_times",
+    "submitted": "submitted_times",
+    "on_time": "timely_moments",
+    "extension": "current_extension",
+    "extensions": "all_extensions",
+    "received": "last_download",
+}
 
 
-class Stamp(typing.NamedTuple):
+class UploadTime(typing.NamedTuple):
     """One upload's time and lateness, as a roster shows them."""
 
-    time: str = ""  # as the list writes it
+    text: str = ""  # as the list writes it
     is_late: bool = False
     received: float = 0  # when the grader read the download that the list describes
 
 
 @dataclasses.dataclass
-class Uploads:
+class UploadTimes:
     """The upload times and extensions that downloads and rosters have shown so far."""
 
     # By a result's label: each upload that had its files.
-    stamps: dict[str, list[Stamp]] = dataclasses.field(default_factory=dict)
+    by_label: dict[str, list[UploadTime]] = dataclasses.field(default_factory=dict)
     # By label: when the first archive that had the result was saved.
-    downloaded: dict[str, float] = dataclasses.field(default_factory=dict)
+    first_saved: dict[str, float] = dataclasses.field(default_factory=dict)
     # By label: the result's seen.last when a list last described it.
-    described: dict[str, float] = dataclasses.field(default_factory=dict)
+    last_matched: dict[str, float] = dataclasses.field(default_factory=dict)
     # By uid: all upload times that lists have shown.
-    times: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    roster_times: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # By uid: those of them that were shown for a draft, and for submitted work.
-    drafts: dict[str, list[str]] = dataclasses.field(default_factory=dict)
-    submitted: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    draft_times: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    submitted_times: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # By label: the date of the result's files in its last download.
     not_before: dict[str, float] = dataclasses.field(default_factory=dict)
     # By uid: times that Gradescope's scores have shown to be within the deadline.
-    on_time: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    timely_moments: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # By uid: the extension in the last list, and all that lists have shown.
-    extension: dict[str, str] = dataclasses.field(default_factory=dict)
-    extensions: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    current_extension: dict[str, str] = dataclasses.field(default_factory=dict)
+    all_extensions: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # By uid: when the last download before the student's last row was read.
-    received: dict[str, float] = dataclasses.field(default_factory=dict)
+    last_download: dict[str, float] = dataclasses.field(default_factory=dict)
 
     def forget(self, times: set[str]) -> None:
         """Removes these times from `times` and `stamps`. It is used for wrong times in
         the state that a journal began with."""
-        for listed in self.times.values():
-            listed[:] = [text for text in listed if text not in times]
-        for label, stamps in list(self.stamps.items()):
-            stamps[:] = [stamp for stamp in stamps if stamp.time not in times]
-            if not stamps:
-                del self.stamps[label]
+        for texts in self.roster_times.values():
+            texts[:] = [text for text in texts if text not in times]
+        for label, uploads in list(self.by_label.items()):
+            uploads[:] = [upload for upload in uploads if upload.text not in times]
+            if not uploads:
+                del self.by_label[label]
 
     def first_download(self, result: Result) -> float:
         """Returns a time by which the result's files had been uploaded."""
-        return self.downloaded.get(result.label, result.seen.first)
+        return self.first_saved.get(result.label, result.seen.first)
 
     def came_again(self, result: Result) -> bool:
         """Whether a download has had the result since a list last described it."""
-        if result.uploaded or result.label not in self.stamps:
+        if result.uploaded or result.label not in self.by_label:
             return False
-        return result.seen.last > self.described.get(result.label, 0)
+        return result.seen.last > self.last_matched.get(result.label, 0)
 
 
-def at_opening(opening: Opened, register: Register, withdrawn: set[str]) -> Uploads:
+def from_legacy_state(
+    legacy_state: LegacyState, registry: PersonRegistry, withdrawn: set[str]
+) -> UploadTimes:
     """Returns what was known before the journal began, without the withdrawn attempts'
     times."""
-    fields = copy.deepcopy(opening.uploads)
-    uploads = Uploads(**{name: register.renamed(fields[name]) for name in fields})
-    for stamps in uploads.stamps.values():
-        stamps[:] = [Stamp(*stamp) for stamp in stamps]
+    fields = copy.deepcopy(legacy_state.uploads)
+    upload_times = UploadTimes(
+        **{
+            LEGACY_NAMES.get(name, name): registry.with_current_uids(fields[name])
+            for name in fields
+        }
+    )
+    for uploads in upload_times.by_label.values():
+        uploads[:] = [UploadTime(*upload) for upload in uploads]
     withdrawn_times: set[str] = set()
     for label in withdrawn:
-        withdrawn_times.update(stamp.time for stamp in uploads.stamps.pop(label, ()))
-    in_use = {stamp.time for stamps in uploads.stamps.values() for stamp in stamps}
-    uploads.forget(withdrawn_times - in_use)
-    return uploads
+        withdrawn_times.update(
+            upload.text for upload in upload_times.by_label.pop(label, ())
+        )
+    in_use = {
+        upload.text for uploads in upload_times.by_label.values() for upload in uploads
+    }
+    upload_times.forget(withdrawn_times - in_use)
+    return upload_times
 
 
 def zone_difference(differences: list[float]) -> float:
@@ -108,7 +132,7 @@ def zone_difference(differences: list[float]) -> float:
 # --- giving a list's times to results ----------------------------------------
 
 
-class Clock:
+class TimeParser:
     """Reads the times that lists and downloads have written."""
 
     def __init__(self, zone: datetime.tzinfo | None, texts: set[str]) -> None:
@@ -117,16 +141,16 @@ class Clock:
         self.now = 0.0  # when the list that is being applied was given
         self._moments: dict[str, datetime.datetime | None] = {"": None}
 
-    def moment(self, text: str) -> datetime.datetime | None:
+    def parse(self, text: str) -> datetime.datetime | None:
         if text not in self._moments:
             self._moments[text] = datetimes.moment(text, self.zone, self.day_first)
         return self._moments[text]
 
-    def are_same(self, text: str, other: str) -> bool:
+    def is_same_minute(self, text: str, other: str) -> bool:
         """Whether two texts give the same minute. Rosters may leave out the seconds."""
         if text == other:
             return True
-        first, second = self.moment(text), self.moment(other)
+        first, second = self.parse(text), self.parse(other)
         if first is None or second is None:
             return False
         return first.timestamp() // 60 == second.timestamp() // 60
@@ -134,29 +158,31 @@ class Clock:
     def is_after(self, text: str, seconds: float | None) -> bool:
         """Whether the text gives a time after the Unix time `seconds`. A time in the
         future shows a wrong clock, and does not count as after."""
-        moment = self.moment(text)
+        moment = self.parse(text)
         if moment is None or not seconds:
             return False
         return seconds < moment.timestamp() <= self.now
 
 
-class Stamper:
+class UploadMatcher:
     """Gives the rosters' upload times to results. Pass it a deadline's downloads with
     receive() and its rosters with apply(), in the order of their arrival."""
 
-    def __init__(self, uploads: Uploads, clock: Clock) -> None:
-        self.uploads = uploads
-        self.clock = clock
+    def __init__(self, upload_times: UploadTimes, parser: TimeParser) -> None:
+        self.times = upload_times
+        self.parser = parser
         self.results: dict[str, Result] = {}  # by label, as they were seen so far
         self.group_of: dict[str, str] = {}  # by label
         self.all_members: dict[str, set[str]] = collections.defaultdict(set)  # by group
         self.by_owner: dict[str, list[Result]] = collections.defaultdict(list)
         self.by_group: dict[str, list[Result]] = collections.defaultdict(list)
-        self.last = Received("", [], 0)  # the download that was passed in last
-        self.newest = 0.0  # when the newest download was read
+        self.last_download = DownloadReceived(
+            "", [], 0
+        )  # the download that was passed in last
+        self.newest_read_time = 0.0  # when the newest download was read
 
-    def receive(
-        self, download: Received, result: Result, owners: list[str], group: str
+    def add_download(
+        self, download: DownloadReceived, result: Result, owners: list[str], group: str
     ) -> None:
         """Notes that a download has this result. group: the key of the team whose name
         the upload has, if any."""
@@ -171,100 +197,104 @@ class Stamper:
                 self.by_owner[uid].append(tracked)
         tracked = self.results[label]
         tracked.seen = Seen(tracked.seen.first, max(tracked.seen.last, download.seen))
-        self.last, self.newest = download, max(self.newest, download.seen)
+        self.last_download, self.newest_read_time = download, max(
+            self.newest_read_time, download.seen
+        )
         if label in download.saved:
-            self.uploads.downloaded.setdefault(label, download.saved[label])
+            self.times.first_saved.setdefault(label, download.saved[label])
 
-    def apply(self, listed: ClassList, extensions: dict[str, str]) -> None:
+    def add_roster(self, roster: RosterFile, extensions: dict[str, str]) -> None:
         """Takes each row's upload time and extension from a roster."""
-        self.clock.now = listed.entry.time
+        self.parser.now = roster.event.time
         came_with = set()
-        if listed.entry.download and listed.entry.time == self.last.time:
-            came_with = set(self.last.labels)
-            self._note_file_dates(listed)
-        for uid in listed.rows:
-            self._apply_row(listed, uid, came_with)
-            self.uploads.received[uid] = self.newest
-            if listed.is_worksheet:
-                self.uploads.extension[uid] = extensions.get(uid, "")
-                add_once(self.uploads.extensions, uid, extensions.get(uid, ""))
-        if listed.is_worksheet:
-            self._note_for_former_members(listed)
+        if roster.event.download and roster.event.time == self.last_download.time:
+            came_with = set(self.last_download.labels)
+            self._note_file_dates(roster)
+        for uid in roster.rows:
+            self._apply_row(roster, uid, came_with)
+            self.times.last_download[uid] = self.newest_read_time
+            if roster.is_worksheet:
+                self.times.current_extension[uid] = extensions.get(uid, "")
+                add_once(self.times.all_extensions, uid, extensions.get(uid, ""))
+        if roster.is_worksheet:
+            self._note_for_former_members(roster)
 
-    def _apply_row(self, listed: ClassList, uid: str, came_with: set[str]) -> None:
+    def _apply_row(self, roster: RosterFile, uid: str, came_with: set[str]) -> None:
         """Gives a row's time to the student's newest result, if the time can be that
         result's.
 
         came_with: the labels in the download that came with the roster.
         """
-        row, results = listed.rows[uid], self._results_of(listed, uid)
+        row, results = roster.rows[uid], self._results_of(roster, uid)
         newest = most_recent(results)
         if newest and newest.label in came_with:
             self._stamp_download(row, newest, results)
         else:
             self._stamp_later(row, results)
-        self._note_row(listed, row, uid, results)
+        self._note_row(roster, row, uid, results)
 
-    def _note_for_former_members(self, listed: ClassList) -> None:
+    def _note_for_former_members(self, roster: RosterFile) -> None:
         """Notes a group's upload time for its former members too, since the upload may
         be their work."""
-        groups = teams.members_by_team(teams.team_names_in(listed))
+        groups = teams.members_by_team(teams.team_names_in(roster))
         for group, members in groups.items():
-            row = listed.rows[min(members)]
+            row = roster.rows[min(members)]
             for uid in self.all_members[group] - members:
-                self._note_row(listed, row, uid, self.by_group[group])
+                self._note_row(roster, row, uid, self.by_group[group])
             self.all_members[group] |= members
 
-    def _results_of(self, listed: ClassList, uid: str) -> list[Result]:
+    def _results_of(self, roster: RosterFile, uid: str) -> list[Result]:
         """Returns the results that a row may describe. A worksheet's row describes the
         work of the student's present group."""
-        if not listed.is_worksheet or not listed.has_teams:
+        if not roster.is_worksheet or not roster.has_teams:
             return self.by_owner[uid]
         individual = [
             result for result in self.by_owner[uid] if not self.group_of[result.label]
         ]
-        group = team_names.key_of(listed.rows[uid].team)
+        group = team_names.key_of(roster.rows[uid].team)
         return individual + self.by_group[group] if group else individual
 
     def _note_row(
-        self, listed: ClassList, row: Person, uid: str, results: list[Result]
+        self, roster: RosterFile, row: Person, uid: str, results: list[Result]
     ) -> None:
         """Records a row's time and status, as evidence that such an upload exists."""
-        uploads = self.uploads
+        upload_times = self.times
         own_ids = set(map(id, self.by_owner[uid]))
         of_others = [result for result in results if id(result) not in own_ids]
         if not self._result_with_time(row, of_others):
-            add_once(uploads.times, uid, row.time)
-        add_once(uploads.on_time, uid, self._last_timely_moment(listed, row))
+            add_once(upload_times.roster_times, uid, row.time)
+        add_once(
+            upload_times.timely_moments, uid, self._last_timely_moment(roster, row)
+        )
         if row.status.state is Word.DRAFT:
-            add_once(uploads.drafts, uid, row.time)
+            add_once(upload_times.draft_times, uid, row.time)
         elif row.status.state is Word.SUBMITTED:
-            add_once(uploads.submitted, uid, row.time)
+            add_once(upload_times.submitted_times, uid, row.time)
 
-    def _note_file_dates(self, listed: ClassList) -> None:
+    def _note_file_dates(self, roster: RosterFile) -> None:
         """Records the earliest possible upload times, from the file dates in Moodle's
         zip."""
         dates = {
             label: datetime.datetime.fromisoformat(text)
-            .replace(tzinfo=self.clock.zone)
+            .replace(tzinfo=self.parser.zone)
             .timestamp()
-            for label, text in self.last.file_dates.items()
+            for label, text in self.last_download.file_dates.items()
         }
         differences = {
             result.label: dates[result.label] - time.timestamp()
-            for uid, row in listed.rows.items()
-            for result in self._results_of(listed, uid)
-            if result.label in dates and (time := self.clock.moment(row.time))
+            for uid, row in roster.rows.items()
+            for result in self._results_of(roster, uid)
+            if result.label in dates and (time := self.parser.parse(row.time))
         }
         ahead = zone_difference(list(differences.values())) + PRECISION_S
-        self.uploads.not_before |= {label: dates[label] - ahead for label in dates}
+        self.times.not_before |= {label: dates[label] - ahead for label in dates}
 
-    def _last_timely_moment(self, listed: ClassList, row: Person) -> str:
+    def _last_timely_moment(self, roster: RosterFile, row: Person) -> str:
         """Returns the due date that Gradescope applied to a late upload, or the time of
         a timely one: the upload's time minus its lateness. Returns "" if that is
         unknown."""
-        uploaded = self.clock.moment(row.time)
-        if listed.is_worksheet or row.status.late_s is None or uploaded is None:
+        uploaded = self.parser.parse(row.time)
+        if roster.is_worksheet or row.status.late_s is None or uploaded is None:
             return ""
         late_by = datetime.timedelta(seconds=row.status.late_s.start)
         return f"{uploaded - late_by:%Y-%m-%d %H:%M:%S %z}"
@@ -272,9 +302,9 @@ class Stamper:
     def _result_with_time(self, row: Person, results: list[Result]) -> Result | None:
         """Returns the result that already has the row's time."""
         for result in results if row.time else ():
-            stamps = self.uploads.stamps.get(result.label, ())
-            times = [result.uploaded, *(stamp.time for stamp in stamps)]
-            if any(self.clock.are_same(row.time, text) for text in times):
+            uploads = self.times.by_label.get(result.label, ())
+            times = [result.uploaded, *(upload.text for upload in uploads)]
+            if any(self.parser.is_same_minute(row.time, text) for text in times):
                 return result
         return None
 
@@ -290,7 +320,9 @@ class Stamper:
             self._add_stamp(result, row)
         elif holder or result.uploaded:
             return  # the list is older than the download, or newer
-        elif not self.clock.is_after(row.time, self.last.saved.get(result.label)):
+        elif not self.parser.is_after(
+            row.time, self.last_download.saved.get(result.label)
+        ):
             self._add_stamp(result, row)
 
     def _stamp_later(self, row: Person, results: list[Result]) -> None:
@@ -299,31 +331,31 @@ class Stamper:
         result = most_recent(results)
         if result is None or result.uploaded or self._result_with_time(row, results):
             return
-        if any(stamp.time for stamp in self.uploads.stamps.get(result.label, ())):
+        if any(upload.text for upload in self.times.by_label.get(result.label, ())):
             return
-        if not self.clock.is_after(row.time, self.uploads.first_download(result)):
+        if not self.parser.is_after(row.time, self.times.first_download(result)):
             self._add_stamp(result, row)
 
     def _add_stamp(self, result: Result, row: Person) -> None:
         """Records the row's time as an upload of this result, unless the result's files
         are newer than that time."""
-        stamps = self.uploads.stamps.get(result.label, [])
-        times = [stamp.time for stamp in stamps if stamp.time]
+        uploads = self.times.by_label.get(result.label, [])
+        times = [upload.text for upload in uploads if upload.text]
         if not row.time and (times or not row.status.is_late):
             return
-        time = self.clock.moment(row.time)
-        if time and time.timestamp() < self.uploads.not_before.get(result.label, 0):
+        time = self.parser.parse(row.time)
+        if time and time.timestamp() < self.times.not_before.get(result.label, 0):
             return  # the list is older than the files
         if not times:
             # If a download had the files before this upload, they came twice.
-            came_twice = self.clock.is_after(
-                row.time, self.uploads.first_download(result)
+            came_twice = self.parser.is_after(
+                row.time, self.times.first_download(result)
             )
-            stamps = [Stamp()] if came_twice else []
-        if not any(self.clock.are_same(row.time, text) for text in times):
-            stamp = Stamp(row.time, row.status.is_late, result.seen.last)
-            self.uploads.stamps[result.label] = [*stamps, stamp]
-        self.uploads.described[result.label] = result.seen.last
+            uploads = [UploadTime()] if came_twice else []
+        if not any(self.parser.is_same_minute(row.time, text) for text in times):
+            upload = UploadTime(row.time, row.status.is_late, result.seen.last)
+            self.times.by_label[result.label] = [*uploads, upload]
+        self.times.last_matched[result.label] = result.seen.last
 
 
 def most_recent(results: list[Result]) -> Result | None:
@@ -335,7 +367,7 @@ def most_recent(results: list[Result]) -> Result | None:
     return max(downloaded or results, key=lambda result: result.seen.last)
 
 
-def add_once(lists: dict[str, list[str]], uid: str, text: str) -> None:
+def add_once(texts_by_uid: dict[str, list[str]], uid: str, text: str) -> None:
     """Appends a text to a student's list, unless it is empty or already there."""
-    if text and text not in lists.setdefault(uid, []):
-        lists[uid].append(text)
+    if text and text not in texts_by_uid.setdefault(uid, []):
+        texts_by_uid[uid].append(text)

@@ -1,0 +1,255 @@
+"""Finds the facts that each line of the instructor's files was written for: its basis.
+
+These files have no dates. So a line is taken to be about the facts that the grader
+had last shown when the line first appeared. The journal remembers those facts,
+and scoring/outdated.py compares them with today's.
+
+A line stays the same if it moves, or if its reason, the spelling of its student
+or the format of its value changes. A line with another value is a new decision.
+"""
+import collections
+import dataclasses
+import json
+import re
+import typing
+from pathlib import Path
+
+from grading.gradebook.records.events import (
+    DoubtsConfirmed,
+    Event,
+    GradesShown,
+    JsonObject,
+)
+from grading.gradebook.records.field_types import check_fields
+from grading.gradebook.records.journal import Journal
+from grading.gradebook.scoring.grades import Attempt, Decision, Facts
+from grading.gradebook.scoring.old_form_doubts import bonus_id
+from grading.gradebook.scoring.overrides import normalize
+
+SEPARATOR = "\t"  # between the content, student and number in a line's key
+BONUS = re.compile(r"(?:^|, )\+([\d.]*[1-9][\d.]*)(?=,|$)")  # in "one 6, +2, -50%"
+
+
+@dataclasses.dataclass
+class DecisionHistory:
+    """The facts that the journal has recorded about lines and shown grades."""
+
+    bases: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by key
+    shown_facts: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by person
+    # Evidence that `grade confirm` has declared void, by its id.
+    dismissed_evidence: set[str] = dataclasses.field(default_factory=set)
+    lacks_bases: bool = False  # the lines are older than the journal
+
+    @property
+    def bonuses(self) -> set[str]:
+        """The old-form bonuses that were last shown: see scoring/old_rows.py."""
+        return {mark for facts in self.shown_facts.values() for mark in facts.bonuses}
+
+
+def replay(journal: Journal) -> DecisionHistory:
+    """Returns the memory that the journal's entries add up to."""
+    history = DecisionHistory(lacks_bases=journal.legacy_state.has_undated_lines)
+    bases: dict[str, JsonObject | None] = {}
+    shown: dict[str, JsonObject | None] = {}
+    for event in journal.events:
+        check_facts(journal, event)
+        if isinstance(event, GradesShown):
+            bases |= event.lines
+            shown |= event.people
+            history.lacks_bases = False
+        elif isinstance(event, DoubtsConfirmed):
+            bases |= event.lines
+            history.dismissed_evidence.update(event.dismissed)
+    history.bases = {key: facts_from_json(row) for key, row in bases.items() if row}
+    history.shown_facts = {
+        person: facts_from_json(row) for person, row in shown.items() if row
+    }
+    return history
+
+
+def check_facts(journal: Journal, event: Event) -> None:
+    """Raises Fatal if an entry has malformed facts."""
+    rows = (
+        list(event.lines.values())
+        if isinstance(event, (GradesShown, DoubtsConfirmed))
+        else []
+    )
+    if isinstance(event, GradesShown):
+        rows += event.people.values()
+    try:
+        for row in filter(None, rows):
+            check_fields(row, Facts)
+    except (KeyError, TypeError):
+        raise journal.damage_error(event) from None
+
+
+def facts_from_json(row: dict[str, typing.Any]) -> Facts:
+    """Converts stored JSON to Facts."""
+    facts = Facts(**row)
+    return facts._replace(
+        attempts=tuple(facts.attempts),
+        marked_late=tuple(facts.marked_late),
+        dated=tuple(facts.dated),
+        bonuses=tuple(facts.bonuses),
+        people=tuple(facts.people),
+    )
+
+
+def add_facts_of_version_8(history: DecisionHistory, directory: str) -> None:
+    """Adds the test points and bonuses that versions up to 8.0 recorded only in
+    DIR/shown.json, as text."""
+    if any(facts.test_points for facts in history.shown_facts.values()):
+        return
+    try:
+        grades = json.loads(Path(directory, "shown.json").read_bytes())["grades"]
+        texts = {person: dict(grades[person]["facts"]) for person in grades}
+    except (FileNotFoundError, ValueError, KeyError, TypeError):
+        return  # reports/changes.py explains a damaged file
+    for person in history.shown_facts.keys() & texts.keys():
+        amounts = BONUS.findall(texts[person].get("overrides", ""))
+        history.shown_facts[person] = history.shown_facts[person]._replace(
+            test_points=texts[person].get("tests", ""),
+            bonuses=tuple(bonus_id(person, amount) for amount in amounts),
+        )
+    for key, basis in history.bases.items():
+        shown = history.shown_facts.get(basis.people[0]) if basis.people else None
+        if shown and shown.files == basis.files:
+            history.bases[key] = basis._replace(test_points=shown.test_points)
+
+
+def changed_facts(
+    old: dict[str, Facts], new: dict[str, Facts]
+) -> dict[str, JsonObject | None]:
+    """Returns the facts that differ, by key, for a journal entry. None removes a
+    key."""
+    return {
+        key: new[key]._asdict() if key in new else None
+        for key in old | new
+        if old.get(key) != new.get(key)
+    }
+
+
+def record(journal: Journal, history: DecisionHistory) -> None:
+    """Adds a journal entry with the differences between `memory` and the journal, if
+    there are any."""
+    old = replay(journal)
+    event = GradesShown(
+        changed_facts(old.bases, history.bases),
+        changed_facts(old.shown_facts, history.shown_facts),
+    )
+    if event.lines or event.people:
+        journal.add(event)
+
+
+class BasisFinder:
+    """Finds the facts that each line was written for. Call add() for each line, and
+    then recall().
+
+    local: the name under which the memory knows each stranger, by uid.
+    """
+
+    def __init__(self, history: DecisionHistory, journal_names: dict[str, str]) -> None:
+        self.history = history
+        self.journal_names = journal_names
+        self.occurrences: collections.Counter[str] = collections.Counter()
+        # The lines that depend on an attempt, each with the attempt that it names.
+        self.named_attempts: dict[Decision, Attempt | None] = {}
+
+    def add(
+        self,
+        decision: Decision,
+        student: str,
+        value: str,
+        named_attempt: Attempt | None,
+    ) -> None:
+        """Gives a line the key that identifies it from one command to the next.
+
+        named: the attempt whose label is in the line's student cell, if any.
+        """
+        key = SEPARATOR.join(
+            [normalize(f"{decision.kind} {value}"), normalize(student)]
+        )
+        self.occurrences[key] += 1
+        decision.key = f"{key}{SEPARATOR}{self.occurrences[key]}"
+        decision.names_an_attempt = named_attempt is not None
+        if decision.depends_on_attempt:
+            self.named_attempts[decision] = named_attempt
+
+    def assign_bases(self) -> None:
+        """Gives each line its basis, after all have been added."""
+        keys = {decision.key for decision in self.named_attempts}
+        vanished = {
+            key: facts for key, facts in self.history.bases.items() if key not in keys
+        }
+        for decision, named_attempt in self.named_attempts.items():
+            decision.basis = self.history.bases.get(decision.key)
+            if decision.basis is None and named_attempt is None:
+                decision.basis = self._basis_before_edit(decision, vanished)
+            if decision.basis:
+                decision.attempt_labels = decision.basis.dated
+            else:
+                decision.basis = self._basis_of_new_entry(
+                    decision, named_attempt, vanished
+                )
+            if named_attempt and decision.sets_lateness:
+                decision.attempt_labels = (named_attempt.label,)
+
+    def journal_names_of(self, decision: Decision) -> tuple[str, ...]:
+        """Returns the line's people, by the names under which the memory knows them."""
+        return tuple(self.journal_names.get(uid, uid) for uid in decision.uids or ())
+
+    def _is_about(self, decision: Decision, facts: Facts) -> bool:
+        return not set(facts.people).isdisjoint(self.journal_names_of(decision))
+
+    def _basis_before_edit(
+        self, decision: Decision, vanished: dict[str, Facts]
+    ) -> Facts | None:
+        """Returns the line's earlier basis, if only the spelling of its student has
+        changed. Removes that basis from `vanished`, which has the lines that are no
+        longer in the files."""
+        content, _, _ = decision.key.partition(SEPARATOR)
+        for key, facts in vanished.items():
+            if key.startswith(content + SEPARATOR) and self._is_about(decision, facts):
+                return vanished.pop(key)
+        return None
+
+    def _basis_of_new_entry(
+        self,
+        decision: Decision,
+        named_attempt: Attempt | None,
+        vanished: dict[str, Facts],
+    ) -> Facts | None:
+        """Returns a new line's basis, which is the facts that were last shown. None
+        stands for today's facts."""
+        if not self.history.shown_facts:
+            return None
+        shown = self.history.shown_facts.get(
+            self.journal_names_of(decision)[0], Facts()
+        )
+        if decision.kind == "attempt" and decision.value not in shown.attempts:
+            return None
+        if named_attempt:
+            attempts = (*shown.attempts, named_attempt.label)
+            test_points = (
+                shown.test_points if named_attempt.files_hash == shown.files else ""
+            )
+            return shown._replace(
+                attempts=attempts,
+                files=named_attempt.files_hash,
+                test_points=test_points,
+            )
+        if decision.sets_lateness and self._replaces_older_time(
+            decision, shown, vanished
+        ):
+            return shown._replace(is_unclear=True)
+        return shown
+
+    def _replaces_older_time(
+        self, decision: Decision, shown: Facts, vanished: dict[str, Facts]
+    ) -> bool:
+        """Whether a new line may replace a vanished line about an older attempt. It is
+        then unclear whether the new line means that attempt or the last one."""
+        return any(
+            self._is_about(decision, facts) and facts.dated not in ((), shown.dated)
+            for facts in vanished.values()
+        )
