@@ -10,6 +10,15 @@
 #ifndef LAB3_KVD_H
 #define LAB3_KVD_H
 
+// STAFF BEGIN guided
+#include "common/kv/machine.h"
+#include "common/runtime/mutex.h"
+
+// These check that the caller holds the lock.
+#define kv_apply(...) MUTEX_NEEDED(kv_apply, __VA_ARGS__)
+#define kv_run(...) MUTEX_NEEDED(kv_run, __VA_ARGS__)
+
+// STAFF END
 struct engine_spec;
 struct kvd;
 struct node;

@@ -23,5 +23,11 @@ int masterd_start(struct node *n, const struct engine_spec *spec, size_t shards,
 void masterd_stop(struct masterd *m);
 
 #include "common/compat/masterd.h" // IWYU pragma: export
+#include "common/runtime/mutex.h"
+#include "lab4-shardkv/gids.h"
+
+// These check that the caller holds the lock.
+#define gids_apply(...) MUTEX_NEEDED(gids_apply, __VA_ARGS__)
+#define master_config(...) MUTEX_NEEDED(master_config, __VA_ARGS__)
 
 #endif

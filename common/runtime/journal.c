@@ -6,7 +6,9 @@
 #include "common/runtime/journal.h"
 
 #include <assert.h>
+#include <stdatomic.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +17,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/journal_private.h"
 #include "common/runtime/log.h"
+#include "common/runtime/postmortem.h"
 #include "common/runtime/process.h"
 #include "common/runtime/self.h"
 
@@ -33,7 +36,23 @@ struct journal {
     struct buf added;       // records not yet written to the file
     size_t last;   // offset in `added` of the last record, if `has_last`
     bool has_last; // the caller may still be filling it: no checksum yet
+    atomic_bool is_flushing;
 };
+
+// A flush waits for the disk, so that is when a forgotten lock lets a second
+// thread in. MUTEX_NEEDED would also refuse a journal with a thread of its own.
+static void check_alone(const struct journal *j, const char *function)
+{
+    if (!atomic_load(&j->is_flushing))
+        return;
+    dprintf(2,
+            "mutex missing: %s is called while another thread is in "
+            "journal_flush (a data race)\n",
+            function);
+    postmortem_detail(
+        xasprintf("%s was called during another thread's flush", function));
+    abort();
+}
 
 uint64_t journal_size(const struct journal *j)
 {
@@ -73,6 +92,7 @@ static void write_added(struct journal *j)
 unsigned char *journal_add(struct journal *j, size_t size)
 {
     assert(size <= JOURNAL_RECORD_MAX);
+    check_alone(j, __func__);
     finish_last(j);
     if (j->restarts && j->added.size >= CHUNK)
         write_added(j);
@@ -106,6 +126,8 @@ static int end_restart(struct journal *j)
 
 int journal_flush(struct journal *j)
 {
+    check_alone(j, __func__);
+    atomic_store(&j->is_flushing, true);
     self_crash_point(CRASH_BEFORE_PUT, j->name);
     bool appends = !j->restarts && j->added.size > 0;
     write_added(j);
@@ -121,6 +143,7 @@ int journal_flush(struct journal *j)
         write_seal(j);
     if (j->err == ERR_OK)
         self_crash_point(CRASH_AFTER_PUT, j->name);
+    atomic_store(&j->is_flushing, false);
     return j->err;
 }
 
@@ -147,6 +170,7 @@ static void begin_file(struct journal *j)
 
 void journal_restart(struct journal *j)
 {
+    check_alone(j, __func__);
     create_draft(j);
     begin_file(j);
 }

@@ -24,9 +24,10 @@
 // records of its last restart or opening.
 //
 // A journal is a file in the directory of disk.h, and shares its namespace. Not
-// thread-safe. There are crash points before and after each flush
-// (CRASH_..._PUT), halfway through its write (CRASH_OUTFILE_APPEND), and
-// between the write and the sync (CRASH_BEFORE_COMMIT).
+// thread-safe: a change during another thread's flush aborts. There are crash
+// points before and after each flush (CRASH_..._PUT), halfway through its write
+// (CRASH_OUTFILE_APPEND), and between the write and the sync
+// (CRASH_BEFORE_COMMIT).
 #ifndef COMMON_RUNTIME_JOURNAL_H
 #define COMMON_RUNTIME_JOURNAL_H
 

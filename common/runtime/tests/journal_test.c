@@ -14,6 +14,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/journal.h"
 #include "common/runtime/tests/child.h"
+#include "common/runtime/thread.h"
 #include "grading/harness/check/unit.h"
 
 enum {
@@ -464,6 +465,42 @@ START_TEST(a_failed_sync_fails_the_flush)
 }
 END_TEST
 
+static void add_second(void *arg)
+{
+    (void)arg;
+    add("two");
+}
+
+static void let_a_thread_in(void *arg, enum crash_kind kind, const char *name)
+{
+    (void)arg;
+    (void)name;
+    struct thread *other;
+    if (kind == CRASH_BEFORE_COMMIT &&
+        thread_start("other", add_second, NULL, &other) == ERR_OK)
+        thread_join(other);
+}
+
+static void share_without_a_lock(const void *arg)
+{
+    (void)arg;
+    if (disk_open(in_folder("disk"), &disk) != ERR_OK ||
+        journal_open(disk, "log", note_text, NULL, &journal) != ERR_OK)
+        _exit(1);
+    self_get()->on_crash_point = let_a_thread_in;
+    add("one");
+    journal_flush(journal);
+}
+
+START_TEST(a_change_during_a_flush_aborts)
+{
+    struct child_end end = child_run(share_without_a_lock, NULL);
+    ck_assert(WIFSIGNALED(end.status));
+    ck_assert_msg(strstr(end.text, "mutex missing: journal_add") != NULL, "%s",
+                  end.text);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -494,6 +531,8 @@ int main(int argc, char **argv)
          the_reader_may_refuse_a_record, 0},
         {"runtime", "a full disk keeps what was flushed",
          a_full_disk_keeps_what_was_flushed, 0},
+        {"runtime", "a change during another thread's flush aborts",
+         a_change_during_a_flush_aborts, 0},
     };
     return unit_main(argc, argv, "journal", tests,
                      sizeof tests / sizeof tests[0]);
