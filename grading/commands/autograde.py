@@ -121,7 +121,7 @@ def grade(
         )
     submission.notes.append(NOT_FINAL)
     result = recording.of_graded(submission.lab, graded)
-    return gradescope.document(result, points.score(result))
+    return gradescope.results_json(result, points.score(result))
 
 
 def take(base: str) -> Submission:

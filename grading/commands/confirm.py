@@ -72,4 +72,6 @@ def describe_confirmation(book: Book, grade: Grade, doubt: Doubt) -> list[str]:
         reason, _, _ = doubt.text.partition(": ")
         return [f'confirmed for {name}: ignoring the doubt "{reason}"']
     lines = [line for line in grade.decisions if line.key in doubt.new_bases]
-    return [f"confirmed for {name}: {derivation.decision(line)}" for line in lines]
+    return [
+        f"confirmed for {name}: {derivation.describe_decision(line)}" for line in lines
+    ]

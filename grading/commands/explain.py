@@ -5,7 +5,7 @@ from grading.gradebook.ledger import decision_reader
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
-from grading.gradebook.reports import changes, derivation
+from grading.gradebook.reports import changes, derivation, shown_grades
 from grading.grader import results_v1
 from grading.support import terminal
 from grading.support.errors import Fatal
@@ -16,11 +16,11 @@ def print_grade(book: Book, uid: str) -> None:
     grade = book.grades.get(uid)
     if grade is None:
         return
-    current = changes.shown(book, grade)
-    last_reported = changes.last_shown(book).grades
+    current = shown_grades.format_grade(book, grade)
+    last_reported = shown_grades.last_shown(book).grades
     previous = last_reported.get(book.people.journal_names.get(uid, uid), current)
-    lines = [derivation.decision(decision) for decision in grade.decisions]
-    lines += derivation.lines(book, grade, [grade])
+    lines = [derivation.describe_decision(decision) for decision in grade.decisions]
+    lines += derivation.explain_grade(book, grade, [grade])
     if grade.score:
         lines += [f"not exported: {doubt.text}" for doubt in grade.doubts]
     if change := changes.change_of_points(previous, current):

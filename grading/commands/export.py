@@ -7,49 +7,41 @@ import typing
 
 from grading.commands import next_step, remedies, report
 from grading.commands.similarity import similar
-from grading.gradebook.exports import feedback
-from grading.gradebook.exports.course_systems import TOTAL, fill
-from grading.gradebook.exports.github import annotations, github, summary
-from grading.gradebook.exports.grade_column import is_ungraded_attempt, sheet_for
-from grading.gradebook.exports.gradescope import gradescope
-from grading.gradebook.exports.import_formats import SYSTEMS
-from grading.gradebook.exports.junit import junit
+from grading.gradebook.exports import feedback, report_paths, report_zip
+from grading.gradebook.exports.github import export_github
+from grading.gradebook.exports.grade_column import (
+    find_grade_column,
+    is_ungraded_attempt,
+)
+from grading.gradebook.exports.gradescope import export_gradescope
+from grading.gradebook.exports.import_formats import IMPORT_FORMATS
+from grading.gradebook.exports.junit import export_junit
+from grading.gradebook.exports.lms_import import TERM_TOTAL, write_import_file
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.records import grading_dir
-from grading.gradebook.reports import changes, class_remarks, doubts
+from grading.gradebook.reports import changes, class_remarks, doubts, shown_grades
 from grading.grader.intake.lab_releases import Lab
 from grading.support.errors import Fatal
 
-__all__ = [
-    "KINDS",
-    "annotations",
-    "export",
-    "github",
-    "gradescope",
-    "junit",
-    "similar",
-    "summary",
-]
-
-LMS_FORMATS = dict.fromkeys([*SYSTEMS, *feedback.SYSTEMS])
+LMS_FORMATS = dict.fromkeys([*IMPORT_FORMATS, *report_paths.REPORT_SYSTEMS])
 
 
 def export_to_lms(system: str, out: str, book: Book, column: str = "") -> list[str]:
     """Writes the points and reports that an LMS imports."""
     paths = []
-    if system in SYSTEMS:
-        paths += fill(system, out, book, column)
-    if system in feedback.SYSTEMS:
-        paths += feedback.reports(system, out, book)
+    if system in IMPORT_FORMATS:
+        paths += write_import_file(system, out, book, column)
+    if system in report_paths.REPORT_SYSTEMS:
+        paths += report_zip.write_report_zip(system, out, book)
     return paths
 
 
 KINDS: dict[str, typing.Callable[..., list[str]]] = {
     **{name: functools.partial(export_to_lms, name) for name in LMS_FORMATS},
-    "gradescope": gradescope,
-    "junit": junit,
-    "github": github,
+    "gradescope": export_gradescope,
+    "junit": export_junit,
+    "github": export_github,
     "similar": similar,
 }
 
@@ -58,16 +50,16 @@ def check(book: Book, kind: str, column: str = "") -> None:
     """Raises Fatal if the export cannot be written."""
     if kind not in KINDS:
         raise Fatal(f"export {kind}: unknown format; choose from {', '.join(KINDS)}")
-    if column and kind not in SYSTEMS:
-        raise Fatal(f"--column applies only to {', '.join(SYSTEMS)}")
-    if not book.require_valid().scored and book.lab != TOTAL:
+    if column and kind not in IMPORT_FORMATS:
+        raise Fatal(f"--column applies only to {', '.join(IMPORT_FORMATS)}")
+    if not book.require_valid().scored and book.lab != TERM_TOTAL:
         raise Fatal(
             f"lab {book.lab} was not graded into {book.directory}: no student's work "
             "has results there; grade it, or resume an interrupted grading"
         )
-    if kind in SYSTEMS:
+    if kind in IMPORT_FORMATS:
         # This raises Fatal if the roster or its column cannot be used.
-        sheet_for(SYSTEMS[kind], book, column)
+        find_grade_column(IMPORT_FORMATS[kind], book, column)
 
 
 def print_paths(paths: list[str]) -> None:
@@ -87,7 +79,7 @@ def without_upload_time(book: Book) -> list[str]:
         result.shown
         for result, score in book.scored
         if book.counted_attempt(result).days_late is None
-        and not doubts.of_submission(book, result, score)
+        and not doubts.why_not_final(book, result, score)
     ]
 
 
@@ -95,7 +87,7 @@ def withheld_lines(book: Book) -> list[str]:
     """Returns a line for each submission whose grade is withheld."""
     lines = []
     for result, score in book.scored:
-        doubt = doubts.of_submission(book, result, score)
+        doubt = doubts.why_not_final(book, result, score)
         if doubt:
             lines.append(f"{result.shown} has no final points: {doubt}")
     return lines
@@ -110,12 +102,12 @@ def remarks(book: Book, kind: str) -> list[str]:
             uid for uid, cell in book.lms_conflicts.items() if is_ungraded_attempt(cell)
         ]
         facts = class_remarks.facts_about_students(book, with_attempt)
-        lines += changes.not_yet_printed(book.directory, "students", facts)
+        lines += shown_grades.take_new_facts(book.directory, "students", facts)
         lines += class_remarks.roster_warnings(book)
-    if kind not in SYSTEMS:  # course_systems.py lists these students itself
+    if kind not in IMPORT_FORMATS:  # lms_import.py lists these students itself
         lines += withheld_lines(book)
-    return lines + class_remarks.listing(
-        ("no upload time, exported as on time", without_upload_time(book))
+    return lines + class_remarks.name_list(
+        "no upload time, exported as on time", without_upload_time(book)
     )
 
 
@@ -140,7 +132,7 @@ def print_outcome(book: Book, kind: str, column: str, paths: list[str]) -> None:
     """Prints the exported files, the remarks on the class, and the remedies."""
     print_paths(paths)
     for line in remarks(book, kind):
-        feedback.say(line)
+        feedback.print_remark(line)
     remedies.show(book, kind, column)
 
 
@@ -163,5 +155,5 @@ def export(
         book = ledger.book(out, lab)
         check(book, kind, column)
         paths = write(report.publish(ledger, book, reveal), kind, column, given)
-        changes.of_deadline(book, kind)
+        changes.announce_deadline(book, kind)
     return next_step.Export(book, paths)

@@ -15,8 +15,8 @@ from typing import NamedTuple
 from grading.commands.usage import COMMAND
 from grading.formats import spreadsheet
 from grading.gradebook.exports import feedback
-from grading.gradebook.exports.grade_column import parse_number, sheet_for
-from grading.gradebook.exports.import_formats import SYSTEMS
+from grading.gradebook.exports.grade_column import find_grade_column, parse_number
+from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.ledger import disputes, late_file, old_overrides, point_files
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists.roster_file import WHO_FILE
@@ -229,9 +229,9 @@ def confirm_remedies(book: Book) -> Iterator[Remedy]:
 
 def lms_maximum(book: Book, kind: str, column: str) -> float | None:
     """Returns the maximum of the lab's column in the LMS, or None if it is unknown."""
-    if kind not in SYSTEMS:
+    if kind not in IMPORT_FORMATS:
         return None
-    sheet = sheet_for(SYSTEMS[kind], book, column)
+    sheet = find_grade_column(IMPORT_FORMATS[kind], book, column)
     return next(filter(None, map(sheet.maximum, sheet.rows)), None)
 
 
@@ -244,7 +244,9 @@ def show_confirmable_doubts(book: Book) -> None:
             name = book.people.display_name(grade.person)
             names_by_doubt.setdefault(doubt.text, []).append(name)
     for text, names in names_by_doubt.items():
-        feedback.say(f"lab {book.name}: in doubt ({text}): {terminal.listing(names)}")
+        feedback.print_remark(
+            f"lab {book.name}: in doubt ({text}): {terminal.listing(names)}"
+        )
 
 
 def show(book: Book, kind: str, column: str) -> None:

@@ -3,7 +3,7 @@
     DIR/students/labN/NAME.json  an attempt and its results: results.py
         pages/NAME.html          for the student: student_page.py
         index.html               for the instructor: class_page.py
-        gradebook.csv            for spreadsheets, course systems: gradebook.py
+        gradebook.csv            for spreadsheets: gradebook_csv.py
         results.json             all of it, for programs
 
 All but the first are generated from the first and from the instructor's files
@@ -27,9 +27,9 @@ from grading.gradebook.records import attempts, grading_dir
 from grading.commands import regrade
 from grading.results import results
 from grading.gradebook.reports import (
-    changes, class_page as index, class_remarks, gradebook,
-    student_page as pages)
-from grading.gradebook.exports.import_formats import SYSTEMS
+    changes, class_page as index, class_remarks, gradebook_csv, shown_grades,
+    student_page as pages, terminal_table)
+from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.ledger import point_files
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
@@ -69,13 +69,13 @@ def show(whole: Book, graded: typing.Iterable[judge.Graded] | None = None) \
     uids = {uid for uid, grade in whole.grades.items()
             if any(rated.attempt.label in labels for rated in grade.attempts)}
     if len(names) > 1:
-        uids &= changes.changed_uids(whole)
+        uids &= shown_grades.changed_uids(whole)
     show_students(whole, uids)
 
 
 def show_changed(whole: Book) -> None:
     """Prints only the grades that differ from those last shown."""
-    show_students(whole, changes.changed_uids(whole))
+    show_students(whole, shown_grades.changed_uids(whole))
 
 
 def show_students(whole: Book, uids: set[str]) -> None:
@@ -85,14 +85,15 @@ def show_students(whole: Book, uids: set[str]) -> None:
             if any(grade.person.uid in uids
                    for grade in whole.grades_by_submission[result.name])]
     remarks = [
-        *changes.not_yet_printed(whole.directory, "grading",
-                                 class_remarks.facts_about_grading(whole)),
-        *changes.not_yet_printed(whole.directory, "students",
-                                 class_remarks.facts_about_students(whole)),
+        *shown_grades.take_new_facts(whole.directory, "grading",
+                                     class_remarks.facts_about_grading(whole)),
+        *shown_grades.take_new_facts(whole.directory, "students",
+                                     class_remarks.facts_about_students(whole)),
         *class_remarks.warnings(whole)]
     if rows or remarks:
-        print(gradebook.table(rows, remarks))
-    changes.of_deadline(whole, unnamed=SYSTEMS)  # next_step.py asks for these
+        print(terminal_table.format_table(rows, remarks))
+    # next_step.py asks for these formats.
+    changes.announce_deadline(whole, unmentioned=IMPORT_FORMATS)
 
 
 def people(out: str, lab: Lab, submissions: typing.Iterable[Submission],
@@ -109,10 +110,11 @@ def people(out: str, lab: Lab, submissions: typing.Iterable[Submission],
         mine, result = found[attempt.label][0], attempt.result
         mine.date, mine.uploaded = result.date, result.uploaded
     return "\n".join([
-        *map(clean, ledger.describe_enrollment_changes()), *gradebook.said(whole),
-        *gradebook.listing(("handed in late", [
+        *map(clean, ledger.describe_enrollment_changes()),
+        *class_remarks.all_remarks(whole),
+        *class_remarks.name_list("handed in late", [
             f"{r.shown} ({one.lateness_text})" for r, _ in whole.scored
-            if (one := whole.counted_attempt(r)).days_late and one.attempt.label in found]))
+            if (one := whole.counted_attempt(r)).days_late and one.attempt.label in found])
     ]), whole.errors
 
 
@@ -166,7 +168,7 @@ def publish(ledger: Ledger, whole: Book, reveal: str | None = None) -> Book:
     """Writes all reports. If a line of the instructor's is wrong, it raises
     Bad and writes nothing. The caller holds grading_dir.writing()."""
     out = whole.require_valid().directory
-    changes.save(out, changes.last_shown(whole))
+    shown_grades.save(out, shown_grades.last_shown(whole))
     keep(ledger, whole)
     grading_dir.save_options(out, reveal=reveal)
     whole.reveal = reveal or whole.reveal
@@ -174,8 +176,8 @@ def publish(ledger: Ledger, whole: Book, reveal: str | None = None) -> Book:
         write_changed(f"{out}/pages/{result.name}.html",
                       pages.of_class(whole, result, score))
     remove_others(f"{out}/pages", {r.name for r, _ in whole.scored})
-    write_changed(f"{out}/index.html", index.index(whole))
-    write_changed(f"{out}/gradebook.csv", gradebook.gradebook(whole))
+    write_changed(f"{out}/index.html", index.render_class_page(whole))
+    write_changed(f"{out}/gradebook.csv", gradebook_csv.render_gradebook(whole))
     write_whole(f"{out}/results.json", for_programs(whole))
     return whole
 

@@ -12,7 +12,7 @@ import os
 
 from grading.formats import submission_names
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.reports import gradebook
+from grading.gradebook.reports import table_columns
 from grading.grader.intake import intake
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging.trees import place_for_trees
@@ -59,7 +59,7 @@ def similar(out: str, book: Book, given: Lab | None = None) -> list[str]:
     writer = csv.writer(table, lineterminator="\n")
     writer.writerow(["filename", "full_name", "created_at", "label", "ignored"])
     base: dict[str, bytes] = {}
-    for result in gradebook.submissions(book.scored):
+    for result in table_columns.distinct_submissions(book.scored):
         if not result.taken:
             continue
         lab = given or lab_of(result, releases)

@@ -16,7 +16,7 @@ from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.records.attempts import ReceivedAttempts
 from grading.gradebook.records.events import DownloadReceived, RosterReceived
 from grading.gradebook.records.journal import Journal
-from grading.gradebook.reports import changes
+from grading.gradebook.reports import changes, shown_grades
 from grading.gradebook.settings import term_settings
 from grading.results import results
 from grading.support import terminal
@@ -130,11 +130,11 @@ def remove_reports(book: Book) -> None:
     if results.summary(out).get("lab", lab) == lab:
         cause = {"open": "the only download was withdrawn"}
         no_grades = {
-            uid: changes.Shown(shown.name, changes.NONE, facts=cause)
-            for uid, shown in changes.load(out).grades.items()
+            uid: shown_grades.ShownGrade(shown.name, shown_grades.NO_GRADE, facts=cause)
+            for uid, shown in shown_grades.load(out).grades.items()
         }
         changes.announce(out, no_grades, f"lab {book.name}: " if book.deadline else "")
-        changes.save(out, dataclasses.replace(changes.load(out), grades={}))
+        shown_grades.save(out, dataclasses.replace(shown_grades.load(out), grades={}))
         report.remove_others(f"{out}/pages", set())
         for name in REPORTS:
             with contextlib.suppress(FileNotFoundError):

@@ -212,7 +212,7 @@ def remarks_on(book: Book, all_sheets: list[Sheet]) -> list[str]:
 def index(title: str, all_sheets: list[Sheet], remarks: list[str]) -> bytes:
     """Renders index.html, which lists each student's sheet."""
     body = [
-        markup.header(["Oral check"], title),
+        markup.page_header(["Oral check"], title),
         '<p>To print: <a href="students.html">all students\' copies</a>, and '
         '<a href="staff.html">all copies with the answers</a>.</p>',
         *(f"<p>{markup.escaped(remark)}</p>" for remark in remarks),
@@ -223,7 +223,7 @@ def index(title: str, all_sheets: list[Sheet], remarks: list[str]) -> bytes:
         link = f"{quote(sheet.file, errors='surrogateescape')}.html"
         bugs = ", ".join(item.asked.question.id for item in sheet.items)
         body.append(
-            f"<tr><td>{markup.name(sheet.student)}</td><td>{sheet.stamp}</td>"
+            f"<tr><td>{markup.escaped_name(sheet.student)}</td><td>{sheet.stamp}</td>"
             f"<td>{bugs}</td><td>{sheet.count(State.WRITTEN)} of {len(sheet.items)}"
             f'</td><td><a href="students/{link}">questions</a>, '
             f'<a href="staff/{link}">answers</a></td></tr>'

@@ -58,13 +58,13 @@ def prose(text: str) -> str:
 
 
 def document(title: str, body: list[str]) -> bytes:
-    return markup.page(f"{title} ({leaks.SHEET_MARK})", body, STYLE)
+    return markup.render_page(f"{title} ({leaks.SHEET_MARK})", body, STYLE)
 
 
 def heading(sheet: Sheet, copy: str) -> str:
     team = f"team: {sheet.team}" if sheet.team else ""
     stamp = f"Sheet {sheet.stamp}, {copy} ({leaks.SHEET_MARK})"
-    return markup.header([sheet.title], sheet.student, [stamp, team])
+    return markup.page_header([sheet.title], sheet.student, [stamp, team])
 
 
 # --- The student's copy ------------------------------------------------------
@@ -225,9 +225,8 @@ def sum_instructions(sheet: Sheet, column: Column | None) -> str:
     if column and column.most != sheet.most:
         text += f" Times {column.most:g}/{sheet.most}: {box} of {column.most:g}."
     where = f", column <code>{escaped(column.name)}</code>" if column else ""
-    text += (
-        f" Enter it in manual.csv: row <code>{markup.name(sheet.row)}</code>{where}."
-    )
+    row = markup.escaped_name(sheet.row)
+    text += f" Enter it in manual.csv: row <code>{row}</code>{where}."
     if sheet.team:
         text += " Each teammate needs a row: a member without one gets these points."
     return text + "</p>"

@@ -14,7 +14,7 @@ from grading.commands.term.editions import Edition
 from grading.gradebook.ledger import term_ledger
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.records import attempts, journal
-from grading.gradebook.reports import changes
+from grading.gradebook.reports import shown_grades
 from grading.gradebook.scoring import grades, overrides
 from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
@@ -183,7 +183,7 @@ def copy_for_dry_run(out: str) -> str:
         "machine",
         "options",
         *journal.INPUT_FILES,
-        changes.FILE,
+        shown_grades.FILE,
     )
     present = [name for name in needed if os.path.exists(f"{out}/{name}")]
     workbench.copy(out, copy, present)

@@ -15,14 +15,15 @@ from grading.commands import (
 )
 from grading.commands.term import correction, editions, weights
 from grading.commands.usage import COMMAND
-from grading.gradebook.exports import course_systems, feedback
-from grading.gradebook.exports.table import Table
+from grading.gradebook.exports import feedback, lms_import, report_paths, term_reports
+from grading.gradebook.exports.import_formats import IMPORT_FORMATS
+from grading.gradebook.exports.term_table import TermTable
 from grading.gradebook.ledger import decision_reader, point_files
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.lists.roster_file import RosterFile
 from grading.gradebook.records import attempts, grading_dir
-from grading.gradebook.reports import changes, gradebook
+from grading.gradebook.reports import changes, gradebook_csv, shown_grades
 from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.support import terminal
 from grading.support.errors import Fatal
@@ -46,17 +47,17 @@ def check_corrected(deadline: Deadline) -> None:
         )
 
 
-def table_of(term: Term, ledger: Ledger) -> Table:
+def table_of(term: Term, ledger: Ledger) -> TermTable:
     """Returns the table of all students' points in the term's graded deadlines."""
     books = {book.name: book for book in ledger.graded_books(term.deadlines)}
-    return Table(term, ledger, books, weights.of_term(term))
+    return TermTable(term, ledger, books, weights.of_term(term))
 
 
 def refresh_deadline(ledger: Ledger, deadline: Deadline) -> None:
     """Rewrites the reports if a grade differs from the one last shown."""
     book = ledger.book(deadline.directory, deadline.lab_number).require_valid()
-    if changes.of_book(book) != changes.load(deadline.directory).grades:
-        changes.of_deadline(report.publish(ledger, book))
+    if shown_grades.format_grades(book) != shown_grades.load(deadline.directory).grades:
+        changes.announce_deadline(report.publish(ledger, book))
 
 
 def refresh(
@@ -75,9 +76,9 @@ def refresh(
                 failed[str(error)] = deadline.name
         for message, name in failed.items():
             terminal.say(f"lab {name}: its grades were not checked: {message}")
-        has_table = (term.directory / changes.FILE).exists()
+        has_table = (term.directory / shown_grades.FILE).exists()
         if has_table and not failed:
-            table_of(term, ledger).publish()
+            term_reports.publish(table_of(term, ledger))
 
 
 def create_manual_csv(deadline: Deadline) -> None:
@@ -87,15 +88,24 @@ def create_manual_csv(deadline: Deadline) -> None:
     if not deadline.manual_maximums or os.path.exists(path) or not graded([deadline]):
         return
     book = Ledger(deadline.directory).book(deadline.directory, deadline.lab_number)
-    rows = [["student", *map(gradebook.cell, deadline.manual_maximums), "comment"]]
+    rows = [
+        [
+            "student",
+            *map(gradebook_csv.escape_cell, deadline.manual_maximums),
+            "comment",
+        ]
+    ]
     blanks = ["" for _item in deadline.manual_maximums]
     for result, _score in book.scored:
         names = [
             book.name_for(member.person)
             for member in book.grades_by_submission[result.name]
         ]
-        rows += [[gradebook.cell(name), *blanks, ""] for name in dict.fromkeys(names)]
-    write_whole(path, gradebook.as_csv(rows))
+        rows += [
+            [gradebook_csv.escape_cell(name), *blanks, ""]
+            for name in dict.fromkeys(names)
+        ]
+    write_whole(path, gradebook_csv.encode_csv(rows))
     print(
         f"enter the points for {clean(', '.join(deadline.manual_maximums))} in "
         f"{path}, then run: {COMMAND} report {deadline.name}"
@@ -195,7 +205,7 @@ def explain_all(term: Term, student: str) -> int:
     return 0
 
 
-def validated_table(term: Term, roster: str | None) -> Table:
+def validated_table(term: Term, roster: str | None) -> TermTable:
     """Validates all deadlines and returns the term's table, without writing anything.
     `roster` is the value of --roster."""
     for deadline in graded(term.deadlines):
@@ -215,7 +225,7 @@ def has_other_teams(new_list: RosterFile, book: Book) -> bool:
     )
 
 
-def publish(term_table: Table) -> None:
+def publish(term_table: TermTable) -> None:
     """Stores a new roster, and writes the reports of all deadlines."""
     new_list = term_table.ledger.new_roster
     report.keep(term_table.ledger, *term_table.books.values())
@@ -234,20 +244,22 @@ def table(term: Term, args: Namespace) -> int:
     with grading_dir.lock_for_writing(str(term.directory)):
         term_table = validated_table(term, args.roster)
         publish(term_table)
-    print(term_table.text())
+    print(term_reports.terminal_text(term_table))
     terminal.say(weights.warning(term))
     for book in term_table.books.values():
-        changes.of_deadline(book)
-    term_table.publish()
+        changes.announce_deadline(book)
+    term_reports.publish(term_table)
     print(f"\n{term.directory}/index.html\n{term.directory}/term.csv")
     next_step.after_table(term.deadlines, term_table.books)
     return 0
 
 
-def why_no_total(term_table: Table, system: str, roster: str | None) -> str:
+def why_no_total(term_table: TermTable, system: str, roster: str | None) -> str:
     """Returns why the term's total cannot be exported, or "" if it can."""
-    if term_table.open or not term_table.books:
-        ungraded = "".join(f"; lab {name} is not" for name in term_table.open)
+    if term_table.ungraded_deadlines or not term_table.books:
+        ungraded = "".join(
+            f"; lab {name} is not" for name in term_table.ungraded_deadlines
+        )
         return f"the total is exported when all deadlines are graded{ungraded}"
     if system == "moodle" and not roster:
         return "to export the total, pass its Moodle worksheet with --roster"
@@ -281,43 +293,45 @@ def export_deadline(book: Book, system: str) -> next_step.Export:
     grades, and no file is written. And since groups may have changed after any
     worksheet was saved, the reports of groups are never written.
     """
-    has_worksheet = course_systems.SYSTEMS[system].is_worksheet
+    has_worksheet = IMPORT_FORMATS[system].is_worksheet
     if (
         has_worksheet
-        and course_systems.prepare(system, book.directory, book).is_roster_old
+        and lms_import.build_import_file(system, book.directory, book).is_roster_old
     ):
         remedies.show_confirmable_doubts(book)
         remedies.show(book, system, "")
-        changes.of_deadline(book)
+        changes.announce_deadline(book)
         return next_step.Export(book, [])
-    if has_worksheet and feedback.is_moodle_group_work(book):
-        paths = course_systems.fill(system, book.directory, book)
+    if has_worksheet and report_paths.is_moodle_group_work(book):
+        paths = lms_import.write_import_file(system, book.directory, book)
         command = next_step.export_command(book.name, system)
-        feedback.say(f"the groups' reports need a fresh worksheet: {command}")
+        feedback.print_remark(f"the groups' reports need a fresh worksheet: {command}")
         export.print_outcome(book, system, "", paths)
-        changes.of_deadline(book, os.path.basename(paths[0]))
+        changes.announce_deadline(book, os.path.basename(paths[0]))
         return next_step.Export(book, paths)
     paths = export.write(book, system)
-    changes.of_deadline(book, system)
+    changes.announce_deadline(book, system)
     return next_step.Export(book, paths)
 
 
-def export_total(term_table: Table, system: str, column: str) -> next_step.Export:
+def export_total(term_table: TermTable, system: str, column: str) -> next_step.Export:
     """Writes the LMS's import file for the term's total, and prints its path."""
-    totals = term_table.totals()
-    paths = course_systems.fill(system, str(term_table.term.directory), totals, column)
+    totals = term_table.as_book()
+    paths = lms_import.write_import_file(
+        system, str(term_table.term.directory), totals, column
+    )
     print(*paths)
-    terminal.say(*term_table.sources(), weights.warning(term_table.term))
-    term_table.publish(system)
+    terminal.say(
+        *term_reports.source_lines(term_table), weights.warning(term_table.term)
+    )
+    term_reports.publish(term_table, system)
     return next_step.Export(totals, paths)
 
 
 def export_all(term: Term, args: Namespace, system: str) -> int:
     """Exports each graded deadline, and the total once all are graded."""
-    if system not in course_systems.SYSTEMS:
-        raise Fatal(
-            f"term export {system}: choose from " + ", ".join(course_systems.SYSTEMS)
-        )
+    if system not in IMPORT_FORMATS:
+        raise Fatal(f"term export {system}: choose from " + ", ".join(IMPORT_FORMATS))
     with grading_dir.lock_for_writing(str(term.directory)):
         term_table = validated_table(term, args.roster)
         refuse_worksheet_of_a_lab(term_table.ledger)
@@ -325,12 +339,12 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
             export.check(book, system)
         obstacle = why_no_total(term_table, system, args.roster)
         if not obstacle:
-            export.check(term_table.totals(), system, args.column)
+            export.check(term_table.as_book(), system, args.column)
         publish(term_table)
         exports = [export_deadline(book, system) for book in term_table.books.values()]
         if obstacle:
             print(obstacle)
-            term_table.publish()
+            term_reports.publish(term_table)
         else:
             exports.append(export_total(term_table, system, args.column))
     next_step.after_export(system, str(term.directory), exports)

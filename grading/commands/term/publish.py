@@ -15,7 +15,7 @@ from typing import NamedTuple
 from grading.commands.term import editions, own_page, scheme, weights
 from grading.commands.term.editions import Edition
 from grading.formats import datetimes
-from grading.gradebook.exports.github import escape_cell
+from grading.gradebook.exports.github import escape_markdown
 from grading.gradebook.scoring.points import format_number as rounded
 from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.support import disk_space, record, shares, suites, workbench
@@ -62,7 +62,7 @@ def table_of_deadlines(term: Term, edition: Edition) -> list[str]:
             f"lab {deadline.name}",
             ", ".join(parts_of(deadline, edition)),
             datetimes.said(deadline.due),
-            escape_cell(worth(deadline, edition)),
+            escape_markdown(worth(deadline, edition)),
             rounded(weights.of_deadline(deadline, edition)),
         ]
         for deadline in term.deadlines_of(term.labs[edition.name])
@@ -84,7 +84,7 @@ def announcement(term: Term, edition: Edition) -> str:
         )
     return "\n".join(
         [
-            f"Course: {escape_cell(term.name)}",
+            f"Course: {escape_markdown(term.name)}",
             "",
             *table_of_deadlines(term, edition),
             "",
@@ -101,7 +101,7 @@ def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
     rows = [
         {
             **test,
-            "name": escape_cell(test["name"]),
+            "name": escape_markdown(test["name"]),
             "points": edition.points[test["title"]],
             "wrong_answer_cap": edition.wrong_answer_cap,
         }

@@ -104,7 +104,7 @@ def test_a_link_is_not_replaced_by_the_site(term):
 
 
 def test_a_backslash_in_a_name_escapes_nothing():
-    text = github.escape_cell(r"R\&D")
+    text = github.escape_markdown(r"R\&D")
     assert "\\" not in text and html.unescape(text) == r"R\&D"
 
 

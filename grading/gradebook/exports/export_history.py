@@ -1,5 +1,8 @@
 """Decides whether a grade in the roster came from an export or was typed by hand.
 
+The instructor downloads the roster, with its grades, from the course system (LMS).
+`grade export` then writes an import file with new points, for the instructor to upload.
+
 An export may overwrite its own earlier points, but never a grade that a person typed
 into the LMS. The grader cannot see whether a file was imported. So it records the
 values of each import file in DIR/export/SYSTEM.json, and compares them with each new
@@ -20,7 +23,7 @@ For example, the first file gives Ann 30 points, the second gives her 36, and th
 shows 30. If Bob's cell has his new points from the second file, that file was imported,
 so a person has typed Ann's 30 back in (H3a).
 
-The cells that this module gets are already interpreted: course_systems.ImportFile has
+The cells that this module gets are already interpreted: roster_cells.py has
 replaced a rounded value, for example, with the exported value that it stands for.
 
 If an export uses the same download as the last export, the origins stay as they are.
@@ -35,17 +38,17 @@ import typing
 from pathlib import Path
 
 from grading.formats import spreadsheet
-from grading.gradebook.exports.grade_column import CANVAS_ID, normalized
+from grading.gradebook.exports.grade_column import CANVAS_ID, normalize_cell
 from grading.gradebook.lists.roster_file import RosterFile
 from grading.gradebook.records import earlier
 from grading.gradebook.records.earlier import UNKNOWN
 from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
-FORMAT = 2
-ZERO = normalized("0")
+JSON_FORMAT = 2
+ZERO = normalize_cell("0")
 
-Cells = dict[str, str]  # normalized values, by the student's key in the roster
+Cells = dict[str, str]  # normalized values, by the student's id in the LMS
 
 
 class Origin(str, enum.Enum):
@@ -54,15 +57,14 @@ class Origin(str, enum.Enum):
     EMPTY = "empty"
     EXPORTED = "exported"
     BY_HAND = "by hand"
-    UNDECIDED = "undecided"
+    UNDECIDED = "undecided"  # either exported or typed; it is not overwritten
 
 
 @dataclasses.dataclass
 class ColumnHistory:
     """What was exported to one column of the roster, and what its downloads showed.
 
-    A student is identified by the key in the roster. The fields are stored as JSON
-    under these names.
+    The fields are stored as JSON under these names, so they cannot be renamed.
     """
 
     # The values in each import file, oldest file first, except those forgotten by H4.
@@ -83,20 +85,20 @@ class ColumnHistory:
     # The students who got points in any file, even points that H4 has forgotten.
     with_points: list[str] = dataclasses.field(default_factory=list)
 
-    def origin(self, student: str) -> Origin:
+    def origin(self, student_id: str) -> Origin:
         """Returns the origin of a student's cell; BY_HAND for an unknown student."""
-        return self.origins.get(student, Origin.BY_HAND)
+        return self.origins.get(student_id, Origin.BY_HAND)
 
-    def last_exported(self, student: str) -> str:
+    def last_exported(self, student_id: str) -> str:
         """Returns the student's value in the last file that has one, or ""."""
         for file in reversed(self.files):
-            if file.get(student, UNKNOWN) != UNKNOWN:
-                return file[student]
+            if file.get(student_id, UNKNOWN) != UNKNOWN:
+                return file[student_id]
         return ""
 
-    def has_no_other_value(self, student: str, value: str) -> bool:
+    def has_no_other_value(self, student_id: str, value: str) -> bool:
         """Returns whether every recorded file that lists the student has this value."""
-        return all(file.get(student, value) == value for file in self.files)
+        return all(file.get(student_id, value) == value for file in self.files)
 
     def read_download(self, cells: Cells, fingerprint: str) -> bool:
         """Finds the origins of a roster's cells, and returns whether the download is
@@ -110,34 +112,36 @@ class ColumnHistory:
         imported = self._imported_files(cells)
         not_imported = self._files_not_imported(cells)
         self.origins = {
-            student: self._origin(student, cell, imported, not_imported)
-            for student, cell in cells.items()
+            student_id: self._origin(student_id, cell, imported, not_imported)
+            for student_id, cell in cells.items()
         }
-        for student, cell in cells.items():
-            self._record_values_not_shown(student, cell)
+        for student_id, cell in cells.items():
+            self._record_values_not_shown(student_id, cell)
             if cell:
-                self._forget_replaced(student, cell)
-                self.last_listed[student] = cell
+                self._forget_replaced(student_id, cell)
+                self.last_listed[student_id] = cell
         return True
 
-    def _record_values_not_shown(self, student: str, cell: str) -> None:
+    def _record_values_not_shown(self, student_id: str, cell: str) -> None:
         """Adds to `missed` the student's exported values that differ from the cell.
 
         The cell's own value is removed from `missed` if it counts as exported.
         """
-        exported = {file[student] for file in self.files if student in file}
-        missed_before = set(self.missed.pop(student, ()))
+        exported = {file[student_id] for file in self.files if student_id in file}
+        missed_before = set(self.missed.pop(student_id, ()))
         # A value that H4 has forgotten since the last download is dropped here too.
         missed = (missed_before & exported) | (exported - {cell})
-        if self.origins[student] is Origin.EXPORTED:
+        if self.origins[student_id] is Origin.EXPORTED:
             missed.discard(cell)
         if missed:
-            self.missed[student] = sorted(missed)
+            self.missed[student_id] = sorted(missed)
 
-    def _files_with(self, student: str, value: str) -> list[int]:
+    def _files_with(self, student_id: str, value: str) -> list[int]:
         """Returns the indexes of the files that give the student this value."""
         return [
-            index for index, file in enumerate(self.files) if file.get(student) == value
+            index
+            for index, file in enumerate(self.files)
+            if file.get(student_id) == value
         ]
 
     def _imported_files(self, cells: Cells) -> set[int]:
@@ -147,9 +151,9 @@ class ColumnHistory:
         that value, the oldest one counts.
         """
         imported = set()
-        for student, cell in cells.items():
-            sources = self._files_with(student, cell)
-            if sources and cell != self.last_listed.get(student):
+        for student_id, cell in cells.items():
+            sources = self._files_with(student_id, cell)
+            if sources and cell != self.last_listed.get(student_id):
                 imported.add(sources[0])
         return imported
 
@@ -162,58 +166,58 @@ class ColumnHistory:
         hand.
         """
         always_empty = [
-            student
-            for student, cell in cells.items()
-            if not cell and student not in self.last_listed
+            student_id
+            for student_id, cell in cells.items()
+            if not cell and student_id not in self.last_listed
         ]
         return {
             index
             for index, file in enumerate(self.files)
-            if any(file.get(student, ZERO) != ZERO for student in always_empty)
+            if any(file.get(student_id, ZERO) != ZERO for student_id in always_empty)
         }
 
     def _origin(
-        self, student: str, cell: str, imported: set[int], not_imported: set[int]
+        self, student_id: str, cell: str, imported: set[int], not_imported: set[int]
     ) -> Origin:
         """Returns where a student's cell came from, by the rules H1 to H3."""
         if not cell:
             return Origin.EMPTY
-        sources = self._files_with(student, cell)
+        sources = self._files_with(student_id, cell)
         if not sources:
             return Origin.BY_HAND  # H1
         later_files = {
             index
             for index in range(sources[-1] + 1, len(self.files))
-            if student in self.files[index]
+            if student_id in self.files[index]
         }
         if not later_files:
             return Origin.EXPORTED  # H2
         if later_files & imported:
             return Origin.BY_HAND  # H3a
-        appeared_late = cell in self.missed.get(student, ())
+        appeared_late = cell in self.missed.get(student_id, ())
         if appeared_late or not_imported.issuperset(sources):
             return Origin.UNDECIDED  # the exceptions of H3b
         if not_imported.issuperset(later_files):
             return Origin.EXPORTED  # H3b
         return Origin.UNDECIDED  # H3c
 
-    def _forget_replaced(self, student: str, cell: str) -> None:
+    def _forget_replaced(self, student_id: str, cell: str) -> None:
         """Forgets the exported values that a student's cell has replaced (H4). Later
         files stay, since they may still be imported."""
         replaced = self.files
-        if self.origins[student] is not Origin.BY_HAND:
-            oldest_source = self._files_with(student, cell)[0]
+        if self.origins[student_id] is not Origin.BY_HAND:
+            oldest_source = self._files_with(student_id, cell)[0]
             replaced = self.files[:oldest_source]
         for file in replaced:
-            file.pop(student, None)
+            file.pop(student_id, None)
 
     def add_file(self, file: Cells) -> None:
         """Records the values of an import file that is about to be written."""
-        for student, value in file.items():
-            if self.origin(student) is not Origin.EMPTY:
-                if value == self.last_listed.get(student):
-                    # The file repeats the cell, so later exports may overwrite it.
-                    self.origins[student] = Origin.EXPORTED
+        for student_id, value in file.items():
+            has_grade = self.origin(student_id) is not Origin.EMPTY
+            if has_grade and value == self.last_listed.get(student_id):
+                # The file repeats the cell, so later exports may overwrite it.
+                self.origins[student_id] = Origin.EXPORTED
         self.with_points = sorted({*self.with_points, *file})
         # H4 may have emptied some files.
         self.files = [old_file for old_file in self.files if old_file]
@@ -222,23 +226,25 @@ class ColumnHistory:
             self.files.append(file)
 
 
-def fingerprint(class_list: RosterFile) -> str:
+def fingerprint_of(roster: RosterFile) -> str:
     """Returns a text that identifies a download by its content and its file's time."""
-    content = hashlib.sha256(class_list.data).hexdigest()
-    return f"{content} {class_list.event.saved_ns}"
+    content = hashlib.sha256(roster.data).hexdigest()
+    return f"{content} {roster.event.saved_ns}"
 
 
-class History:
+class ExportHistory:
     """The record in DIR/export/SYSTEM.json of all exports to one LMS."""
 
-    def __init__(self, out: str, system: str, keys: tuple[str, ...]) -> None:
+    def __init__(
+        self, directory: str, system: str, id_columns: tuple[str, ...]
+    ) -> None:
         """Loads the record, if there is one.
 
-        keys: the titles of the columns that may identify a student.
+        id_columns: the titles of the columns that may identify a student.
         """
-        self.path = f"{out}/export/{system}.json"
-        self.last_file_path = f"{out}/export/{system}.csv"
-        self.keys = keys
+        self.path = f"{directory}/export/{system}.json"
+        self.last_file_path = f"{directory}/export/{system}.csv"
+        self.id_columns = id_columns
         self.columns: dict[str, ColumnHistory] = {}  # by title
         # By student: every comment that was exported, normalized.
         self.comments: dict[str, list[str]] = {}
@@ -259,7 +265,8 @@ class History:
         for title, fields in stored["columns"].items():
             column = ColumnHistory(**fields)
             column.origins = {
-                student: Origin(origin) for student, origin in column.origins.items()
+                student_id: Origin(origin)
+                for student_id, origin in column.origins.items()
             }
             self.columns[title] = column
 
@@ -267,11 +274,11 @@ class History:
         """Returns a column of the last import file; {} if there is no such column."""
         if not os.path.exists(self.last_file_path):
             return {}
-        table = spreadsheet.read_table(self.last_file_path, set(self.keys))
+        table = spreadsheet.read_table(self.last_file_path, set(self.id_columns))
         if title not in table.header:
             return {}
-        key, column = table.column(*self.keys), table.header.index(title)
-        return {row[key]: normalized(row[column]) for _, row in table.rows}
+        id_column, column = table.column(*self.id_columns), table.header.index(title)
+        return {row[id_column]: normalize_cell(row[column]) for _, row in table.rows}
 
     def column(self, title: str) -> ColumnHistory:
         """Returns a column's history, starting one if necessary."""
@@ -283,14 +290,14 @@ class History:
             self.columns[title] = self.columns.pop(created_as, ColumnHistory())
         return self.columns[title]
 
-    def accept_comment(self, student: str, cell: str, comment: str) -> bool:
+    def accept_comment(self, student_id: str, cell: str, comment: str) -> bool:
         """Returns whether a comment may replace the cell, and records it if so.
 
         It may if the cell is empty, or has this comment or one that was exported
         earlier. Any other text was written by a person.
         """
-        in_roster, proposed = normalized(cell), normalized(comment)
-        exported = self.comments.setdefault(student, [])
+        in_roster, proposed = normalize_cell(cell), normalize_cell(comment)
+        exported = self.comments.setdefault(student_id, [])
         if in_roster not in ("", proposed, *exported):
             return False
         if proposed not in exported:
@@ -298,8 +305,9 @@ class History:
         return True
 
     def save(self) -> None:
+        """Writes the record to its JSON file."""
         stored = {
-            "format": FORMAT,
+            "format": JSON_FORMAT,
             "columns": {
                 title: dataclasses.asdict(column)
                 for title, column in self.columns.items()

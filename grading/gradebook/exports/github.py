@@ -1,10 +1,11 @@
-"""Writes results for a GitHub workflow.
+"""Writes test results for a GitHub Actions workflow: `grade export LAB github`.
 
-Annotations go to standard output, and a summary to the file that GITHUB_STEP_SUMMARY
-names.
+GitHub shows two kinds of output. An annotation is a line on standard output, such as
+"::error title=TEST::MESSAGE". The summary is Markdown, appended to the file that
+GITHUB_STEP_SUMMARY names.
 
-GitHub shows ten errors per step. A line of a submission's output could be a
-workflow command, so all such text is escaped and never starts a line.
+GitHub shows ten errors per step. A line of a submission's output could be a workflow
+command, so all such text is escaped and never starts a line.
 """
 import os
 import re
@@ -33,12 +34,13 @@ def escape_property(text: str) -> str:
     return escape_message(text).replace(":", "%3A").replace(",", "%2C")
 
 
-def escape_cell(text: str) -> str:
+def escape_markdown(text: str) -> str:
     """Escapes text for a cell of a Markdown table."""
     return " ".join(clean(text).split()).translate(MARKDOWN_ESCAPES)
 
 
 def failure_message(result: Result, test: Test) -> str:
+    """Returns the text that explains why a test did not pass."""
     outcome, run = result.outcomes[test.title], result.run_of(test)
     if outcome.why:
         return outcome.why
@@ -76,15 +78,14 @@ def annotations(scored: ScoredResult) -> list[str]:
         + escape_message(message[:TEXT_MAX] or name)
         for name, message in failed[:ERRORS_MAX]
     ]
-    more = len(failed) - ERRORS_MAX
-    if more > 0:
-        lines.append(
-            f"::error title={more} more tests failed::see the summary of this step"
-        )
+    omitted_count = len(failed) - ERRORS_MAX
+    if omitted_count > 0:
+        title = f"{omitted_count} more tests failed"
+        lines.append(f"::error title={title}::see the summary of this step")
     return lines
 
 
-def summary(scored: ScoredResult) -> str:
+def markdown_summary(scored: ScoredResult) -> str:
     """Returns a submission's points as a Markdown table."""
     result, score = scored
     total = (
@@ -93,30 +94,34 @@ def summary(scored: ScoredResult) -> str:
     if score.doubt:
         total += " (not final yet)"
     rows = [
-        f"### {escape_cell(result.title)}: {total}",
+        f"### {escape_markdown(result.title)}: {total}",
         "",
         "| part | test | points |",
         "|---|---|--:|",
     ]
     messages = dict(failures(result))
     for test in result.tests:
-        why = f"<br>{escape_cell(messages[test.name])}" if test.name in messages else ""
+        reason = (
+            f"<br>{escape_markdown(messages[test.name])}"
+            if test.name in messages
+            else ""
+        )
         rows.append(
-            f"| {escape_cell(test.part)} | {escape_cell(test.name)}{why} | "
+            f"| {escape_markdown(test.part)} | {escape_markdown(test.name)}{reason} | "
             f"{format_number(score.tests[test.title], '?')} of "
             f"{format_number(test.points)} |"
         )
     if result.version:
-        rows += ["", f"Tests of {escape_cell(result.release_name)}."]
+        rows += ["", f"Tests of {escape_markdown(result.release_name)}."]
     return "\n".join(rows) + "\n\n"
 
 
-def github(out: str, book: Book) -> list[str]:
+def export_github(directory: str, book: Book) -> list[str]:
     """Prints the annotations, and appends the summary to GitHub's file. Returns a list
     with that file's path, or [] if GITHUB_STEP_SUMMARY is not set."""
-    del out  # every export takes it, but this one writes nothing there
+    del directory  # every export takes it, but this one writes nothing there
     submissions = [
-        (book.masked_result(result), doubts.for_student(book, result, score))
+        (book.masked_result(result), doubts.score_for_student(book, result, score))
         for result, score in book.scored
     ]
     for scored in submissions:
@@ -125,7 +130,7 @@ def github(out: str, book: Book) -> list[str]:
     path = os.environ.get("GITHUB_STEP_SUMMARY", "")
     if not path:
         return []
-    text = "".join(map(summary, submissions)).encode()[:SUMMARY_MAX]
+    text = "".join(map(markdown_summary, submissions)).encode()[:SUMMARY_MAX]
     with disk_space.writing(path), open(path, "ab") as file:
         file.write(text)
     return [path]

@@ -1,19 +1,31 @@
-"""Finds the roster's column for a lab, and reads and formats its cells."""
+"""Finds the roster's column for a lab's points, and reads and formats its cells.
+
+The roster is the table of the class that the instructor downloads from the course
+system (LMS). Moodle calls it a worksheet, and has one for each assignment, with a
+column "Grade". Other systems have one table with a column for each assignment, such as
+Canvas's "Lab 2 (4711)". There, the column is found by the lab's name, or by the title
+that the instructor gives with --column.
+"""
 import html
 import re
 
 from grading.formats import people
 from grading.formats.columns import Use, titles
 from grading.formats.spreadsheet import Table
-from grading.gradebook.exports.import_formats import POSSIBLE, UNGRADED, System
+from grading.gradebook.exports.import_formats import (
+    MAXIMUM_ROW_LABEL,
+    UNGRADED_STATUS,
+    ImportFormat,
+)
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.scoring.points import Score, format_number
 from grading.gradebook.settings import term_settings
 from grading.support.errors import Fatal
 
+# Brightspace and Blackboard write an assignment's maximum into its column's title.
 MAXIMUM_IN_TITLE = re.compile(r"(?:MaxPoints:|Total Pts: )([\d.,]+)")
 CANVAS_ID = re.compile(r" ?\(\d+\)$")  # ends the title of an assignment
-DECIMAL_COMMA = re.compile(r"\d,\d\d?$")
+DECIMAL_COMMA = re.compile(r"\d,\d\d?$")  # as in 37,50
 
 
 # --- cells -------------------------------------------------------------------
@@ -30,7 +42,7 @@ def parse_number(cell: str) -> float | None:
     return float(f"{''.join(groups)}.{last_group}")
 
 
-def normalized(cell: str) -> str:
+def normalize_cell(cell: str) -> str:
     """Returns a form of a cell that survives an import and a download: a number with
     two decimals, or a text's letters and digits. Canvas adds digits to numbers, and
     Moodle changes the whitespace in comments."""
@@ -42,38 +54,42 @@ def normalized(cell: str) -> str:
 
 def is_ungraded_attempt(cell: str) -> bool:
     """Returns whether a cell has a status such as Blackboard's "Needs Grading"."""
-    return UNGRADED.fullmatch(cell) is not None
+    return UNGRADED_STATUS.fullmatch(cell) is not None
 
 
-def grade_in(cell: str) -> str:
+def without_status(cell: str) -> str:
     """Returns a cell without the status of an ungraded attempt."""
-    status = UNGRADED.fullmatch(cell)
+    status = UNGRADED_STATUS.fullmatch(cell)
     if status is None:
         return cell
     return status[1] or ""
 
 
-class Sheet:
-    """A roster, and the column in it that the points go to."""
+class GradeColumn:
+    """The column that gets a lab's points, with the roster's table around it."""
 
-    def __init__(self, table: Table, column: int, remark: str = "") -> None:
+    def __init__(self, table: Table, index: int, creation_notice: str = "") -> None:
         self.table = table
-        self.column = column
-        self.remark = remark  # for the instructor, if the column is new
-        self.title = table.header[column]
+        self.index = index  # of the column in the table
+        # If the roster lacked the column: the message that tells the instructor so.
+        self.creation_notice = creation_notice
+        self.title = table.header[index]
         self.rows = [row for _, row in table.rows]
         self.maximum_row = self._find_maximum_row()  # Canvas has one
-        self.maximum_column = table.column(*titles(Use.MAXIMUM))  # Moodle has one
+        # The index of Moodle's column "Maximum grade"; negative if there is none.
+        self.maximum_column = table.column(*titles(Use.MAXIMUM))
         self.has_decimal_comma = self._has_decimal_comma()
 
     def _find_maximum_row(self) -> list[str] | None:
+        """Returns Canvas's row "Points Possible", or None."""
         for row in self.rows:
-            if row[0].casefold() == POSSIBLE.strip().casefold():
+            if row[0].casefold() == MAXIMUM_ROW_LABEL.strip().casefold():
                 return row
         return None
 
     def _has_decimal_comma(self) -> bool:
-        cells = [row[self.column] for row in self.rows]
+        """Returns whether the roster writes numbers as 37,50 rather than 37.50."""
+        cells = [row[self.index] for row in self.rows]
         if self.maximum_column >= 0:
             cells += [row[self.maximum_column] for row in self.rows]
         return any(DECIMAL_COMMA.search(cell) for cell in cells)
@@ -86,7 +102,7 @@ class Sheet:
         if self.maximum_column >= 0:
             return parse_number(row[self.maximum_column])
         if self.maximum_row:
-            return parse_number(self.maximum_row[self.column])
+            return parse_number(self.maximum_row[self.index])
         return None
 
     def shows_rounded(self, row: list[str], points: str, cell: str) -> bool:
@@ -98,9 +114,10 @@ class Sheet:
         decimals = re.search(r"[.,](\d+)$|$", row[self.maximum_column])
         assert decimals is not None
         last_digit = 10 ** -len(decimals[1] or "")  # 0.01 for a maximum of 40.00
+        # Rounding changes half a digit; the rest allows for floating-point error.
         return bool(abs(exact - rounded) < 0.5001 * last_digit)
 
-    def points(self, row: list[str], score: Score) -> str:
+    def format_score(self, row: list[str], score: Score) -> str:
         """Returns the cell for a score: its total, scaled to the roster's maximum, or
         "" if the total is unknown. The cell has no thousands separators, which Canvas
         would read as decimal points."""
@@ -115,20 +132,20 @@ class Sheet:
 # --- finding the column ------------------------------------------------------
 
 
-def roster_table(book: Book, system: System) -> Table:
+def roster_table(book: Book, lms: ImportFormat) -> Table:
     """Returns the roster's table. Raises Fatal if there is no roster, or if it does not
     come from this LMS."""
-    remedy = f"{system.source}, and pass it with --roster"
+    remedy = f"{lms.how_to_download}, and pass it with --roster"
     class_list = book.people.current_roster
     if class_list is None:
         raise Fatal(f"there is no roster: {remedy}")
     table = class_list.table
-    if table.column(*system.keys) < 0:
-        raise Fatal(f'{class_list.path} has no column "{system.keys[0]}": {remedy}')
-    for title in system.needed:
+    if table.column(*lms.id_columns) < 0:
+        raise Fatal(f'{class_list.path} has no column "{lms.id_columns[0]}": {remedy}')
+    for title in lms.required_columns:
         if table.column(title) < 0:
             raise Fatal(f'{class_list.path} has no column "{title}": {remedy}')
-    if system.is_worksheet and not book.people.own_roster:
+    if lms.is_worksheet and not book.people.own_roster:
         raise Fatal(
             f"lab {book.name} needs its own roster: {remedy} "
             f"to grading/grade report {book.name}"
@@ -136,40 +153,42 @@ def roster_table(book: Book, system: System) -> Table:
     return table
 
 
-def title_pattern(lab: str, wanted: str) -> str:
+def title_pattern(lab: str, requested_title: str) -> str:
     """Returns the pattern of the titles that may be the lab's column."""
-    if not wanted:
+    if not requested_title:
         name = lab.replace("-", r"[ _,:-]*(part )?")  # "Lab 1, part A" for 1-a
         return rf".*\blab(oratory)?[ _-]*0*{name}\b.*"
-    literal = re.escape(wanted)
+    literal = re.escape(requested_title)
     brightspace_title = rf"{literal} Points Grade( <.*>)?"
     title_with_any_id = rf"{literal}(( \[.*\])? ?[(|]\d+\)?)?"
     any_title_with_id = rf".*[(|]{literal}\)?"
     return f"{brightspace_title}|{title_with_any_id}|{any_title_with_id}"
 
 
-def assignment_titles(table: Table, system: System) -> list[str]:
+def assignment_titles(table: Table, lms: ImportFormat) -> list[str]:
     """Returns the titles of the columns that could take points."""
-    about_people = {*people.KNOWN, *people.FIRST, "section", "notes"}
+    student_columns = {*people.KNOWN, *people.FIRST, "section", "notes"}
     return [
         title
-        for title, english in zip(table.header, table.titles)
-        if english not in about_people and not system.ignores(title)
+        for title, english_title in zip(table.header, table.titles)
+        if english_title not in student_columns and not lms.ignores(title)
     ]
 
 
-def find_column(
-    table: Table, system: System, lab: str, wanted: str, option: str
+def find_column_index(
+    table: Table, lms: ImportFormat, lab: str, requested_title: str, option: str
 ) -> int | None:
     """Returns the index of the lab's column, or None if the roster has none.
 
-    wanted: the column's title, or the id in that title; "" to search for the lab's
-    name. Raises Fatal if a wanted column is missing, or if several columns match.
-    option: the setting to name in error messages.
+    requested_title: the column's title, or the id in that title; "" to search for the
+    lab's name.
+    option: the option or setting to name in error messages.
+
+    Raises Fatal if the requested column is missing, or if several columns match.
     """
-    pattern = re.compile(title_pattern(lab, wanted), re.IGNORECASE)
+    pattern = re.compile(title_pattern(lab, requested_title), re.IGNORECASE)
     matching = [title for title in table.header if pattern.fullmatch(title)]
-    usable = [title for title in matching if not system.ignores(title)]
+    usable = [title for title in matching if not lms.ignores(title)]
     if len(usable) > 1:
         choices = '" or "'.join(usable)
         raise Fatal(
@@ -184,60 +203,68 @@ def find_column(
                 f'Canvas ignores "{title}" because it looks like a '
                 "total: rename the assignment, and export again"
             )
-    if wanted:
-        choices = '", "'.join(assignment_titles(table, system))
+    if requested_title:
+        choices = '", "'.join(assignment_titles(table, lms))
         raise Fatal(
-            f"{option} {wanted}: the roster has no such column; "
+            f"{option} {requested_title}: the roster has no such column; "
             f'its columns are "{choices}"'
         )
     return None
 
 
-def with_new_column(table: Table, book: Book, option: str) -> Sheet:
-    """Returns the roster with a new column for the lab, from which the importer creates
-    an assignment."""
+def add_grade_column(table: Table, book: Book, option: str) -> GradeColumn:
+    """Returns a new column for the lab, in a copy of the roster. The importer creates
+    an assignment from such a column."""
     title = next((result.title for result, _ in book.scored), f"Lab {book.lab}")
-    wider = table._replace(
+    wider_table = table._replace(
         header=[*table.header, title],
         titles=[*table.titles, title.lower()],
         rows=[(line, [*row, ""]) for line, row in table.rows],
     )
-    remark = (
+    notice = (
         f"the roster has no column for lab {book.name}: importing the file "
         f'creates the assignment "{title}"; {option} names an existing one'
     )
-    return Sheet(wider, len(table.header), remark)
+    return GradeColumn(wider_table, len(table.header), notice)
 
 
-def checked_worksheet(book: Book, sheet: Sheet) -> Sheet:
-    """Returns the sheet, or raises Fatal if its assignment is not graded in points.
-    Moodle would read points as the name of a step on a scale."""
-    if all(sheet.maximum(row) is None for row in sheet.rows):
+def check_graded_in_points(book: Book, column: GradeColumn) -> None:
+    """Raises Fatal unless a Moodle assignment is graded in points. Otherwise, Moodle
+    would read the points as the name of a step on a scale."""
+    if all(column.maximum(row) is None for row in column.rows):
         raise Fatal(
             f"lab {book.name}: the worksheet has no maximum grade, so Moodle expects a "
             'scale or no grade: set the assignment\'s grade type to "Point", and '
             "download the worksheet again"
         )
-    return sheet
 
 
-def sheet_for(system: System, book: Book, wanted: str) -> Sheet:
-    """Returns the roster with the lab's column. `wanted` is the value of --column."""
-    table = roster_table(book, system)
-    if system.is_worksheet:
-        column = None
-        if wanted:
-            column = find_column(table, system, book.name, wanted, "--column")
-        return checked_worksheet(book, Sheet(table, column or table.column("grade")))
+def find_grade_column(
+    lms: ImportFormat, book: Book, requested_title: str
+) -> GradeColumn:
+    """Returns the roster's column for the lab's points, or raises Fatal.
+
+    requested_title: the value of --column, or "".
+    """
+    table = roster_table(book, lms)
+    if lms.is_worksheet:
+        index = None
+        if requested_title:
+            index = find_column_index(
+                table, lms, book.name, requested_title, "--column"
+            )
+        column = GradeColumn(table, index or table.column("grade"))
+        check_graded_in_points(book, column)
+        return column
     option = "--column"
-    if book.deadline and not wanted:
+    if book.deadline and not requested_title:
         option = f"{term_settings.FILE}'s {book.deadline.key}.column"
-        wanted = book.deadline.column
-    column = find_column(table, system, book.name, wanted, option)
-    if column is not None:
-        return Sheet(table, column)
-    if system.creates_assignments:
-        return with_new_column(table, book, option)
+        requested_title = book.deadline.column
+    index = find_column_index(table, lms, book.name, requested_title, option)
+    if index is not None:
+        return GradeColumn(table, index)
+    if lms.creates_assignments:
+        return add_grade_column(table, book, option)
     raise Fatal(
         f'roster.csv: no column title contains "lab {book.name}": '
         f"name the column with {option}"

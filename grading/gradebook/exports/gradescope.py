@@ -1,10 +1,11 @@
-"""Writes Gradescope's results.json for each student.
+"""Writes a submission's points in the format of Gradescope's results.json.
 
-The course's own Gradescope autograder uses this module too.
+`grade export LAB gradescope` writes one such file for each submission. The course's own
+Gradescope autograder (commands/autograde.py) uses this module too.
 
-Gradescope adds up the tests' scores; `score` replaces that sum after an
-override or a late penalty. If the grade is in doubt, the file has no scores,
-and Gradescope shows the submission to the instructor as a failed run.
+Gradescope adds up the tests' scores; the field `score` replaces that sum after an
+override or a late penalty. If the grade is in doubt, the file has no scores, and
+Gradescope shows the submission to the instructor as a failed run.
 """
 import json
 import typing
@@ -30,7 +31,7 @@ def failure_text(result: Result, test: Test) -> str:
     return run["block"].strip("\n") or run["message"]
 
 
-def test_row(result: Result, score: Score, test: Test) -> dict[str, typing.Any]:
+def entry_of_test(result: Result, score: Score, test: Test) -> dict[str, typing.Any]:
     """Returns a test's entry in the file's list of tests."""
     tests_of_part = [other for other in result.tests if other.part == test.part]
     order = tests_of_part.index(test) + 1
@@ -51,7 +52,7 @@ def test_row(result: Result, score: Score, test: Test) -> dict[str, typing.Any]:
     }
 
 
-def manual_row(score: Score, item: str) -> dict[str, typing.Any]:
+def entry_of_manual_item(score: Score, item: str) -> dict[str, typing.Any]:
     """Returns the entry for an item that is graded by hand, which is listed as a
     test."""
     return {
@@ -71,11 +72,14 @@ def overview(result: Result, score: Score) -> str:
     if result.ignored:
         lines.append(f"not used: {first(result.ignored, LISTED_MAX)}")
     if result.taken and not result.built:
-        lines += ["", compiler_errors.summary(result.build_log)[:OUTPUT_MAX]]
+        lines += [
+            "",
+            compiler_errors.summarize_build_log(result.build_log)[:OUTPUT_MAX],
+        ]
     return clean("\n".join(lines))
 
 
-def document(result: Result, score: Score) -> bytes:
+def results_json(result: Result, score: Score) -> bytes:
     """Returns one submission's results.json."""
     fields: dict[str, typing.Any] = {
         "output": overview(result, score),
@@ -89,17 +93,19 @@ def document(result: Result, score: Score) -> bytes:
     if score.total is None or score.doubt:
         fields["output"] += "\nThis submission has no final points yet"
     else:
-        fields["tests"] = [test_row(result, score, test) for test in result.tests]
-        fields["tests"] += [manual_row(score, item) for item in score.manual_items]
+        fields["tests"] = [entry_of_test(result, score, test) for test in result.tests]
+        fields["tests"] += [
+            entry_of_manual_item(score, item) for item in score.manual_items
+        ]
         if score.changes or score.remarks:
             fields["score"] = float(format_number(score.total))
     return json.dumps(fields, indent=1).encode()
 
 
-def gradescope(out: str, book: Book) -> list[str]:
+def export_gradescope(directory: str, book: Book) -> list[str]:
     """Writes a file for each submission, and returns the paths."""
 
-    def with_doubt(result: Result, score: Score) -> bytes:
-        return document(result, doubts.for_student(book, result, score))
+    def render(result: Result, score: Score) -> bytes:
+        return results_json(result, doubts.score_for_student(book, result, score))
 
-    return book.write_documents(f"{out}/export/gradescope", ".json", with_doubt)
+    return book.write_documents(f"{directory}/export/gradescope", ".json", render)

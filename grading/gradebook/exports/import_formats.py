@@ -1,26 +1,33 @@
-"""Describes the file that each LMS imports points from."""
+"""Describes the CSV file from which each course system (LMS) imports points.
+
+The instructor downloads a table of the class from the LMS, the roster. An import file
+is a copy of that table with the points filled in. Each LMS has its own rules for the
+columns that the copy must have, and IMPORT_FORMATS lists these rules.
+"""
 import re
 import typing
 
 from grading.formats import columns
 from grading.formats.spreadsheet import Table
 
-POSSIBLE = "    Points Possible"  # begins Canvas's row of maximum points
+MAXIMUM_ROW_LABEL = "    Points Possible"  # begins Canvas's row of maximum points
 # A status such as "Needs Grading(30)"; the group is the grade, if there is one.
-UNGRADED = re.compile(rf"(?i)(?:{'|'.join(columns.BLACKBOARD.words)}) *(?:\((.*)\))?")
+UNGRADED_STATUS = re.compile(
+    rf"(?i)(?:{'|'.join(columns.BLACKBOARD.words)}) *(?:\((.*)\))?"
+)
 
 
-class System(typing.NamedTuple):
-    """An LMS's import format. Titles are English and lower case."""
+class ImportFormat(typing.NamedTuple):
+    """One LMS's import format. Columns are named by lower-case English titles."""
 
-    source: str  # how to get the roster
-    keys: tuple[str, ...]  # students are found by one of these columns
-    needed: tuple[str, ...] = ()  # other columns that the importer requires
-    kept: tuple[str, ...] | None = ()  # further columns to keep; None: all
+    how_to_download: str  # tells the instructor how to get the roster
+    id_columns: tuple[str, ...]  # the importer identifies students by one of these
+    required_columns: tuple[str, ...] = ()  # other columns that the importer requires
+    extra_columns: tuple[str, ...] | None = ()  # further columns to keep; None: all
     delimiters: str = ","  # those that the importer accepts
     has_maximum_row: bool = False  # the file needs a row "Points Possible"
-    creates_assignments: bool = False  # for columns that it does not know
-    is_worksheet: bool = False  # a roster is for one assignment, in column "grade"
+    creates_assignments: bool = False  # an unknown column becomes a new assignment
+    is_worksheet: bool = False  # each assignment has its own roster, as in Moodle
     ignored_titles: str = ""  # a pattern for titles that the importer ignores
     has_late_policy: bool = False  # the LMS may deduct from imported points
     team_warning: str = ""  # about teammates with different points
@@ -33,24 +40,25 @@ class System(typing.NamedTuple):
             return False
         return re.search(self.ignored_titles, title) is not None
 
-    def can_fill(self, roster: Table) -> bool:
+    def accepts_roster(self, roster: Table) -> bool:
         """Returns whether a roster has the columns that the importer requires."""
-        has_key = roster.column(*self.keys) >= 0
-        return has_key and all(roster.column(title) >= 0 for title in self.needed)
+        if roster.column(*self.id_columns) < 0:
+            return False
+        return all(roster.column(title) >= 0 for title in self.required_columns)
 
     def keeps(self, title: str) -> bool:
         """Returns whether a column of the roster belongs in the import file."""
-        if self.kept is None:
+        if self.extra_columns is None:
             return True
-        return title in self.keys + self.needed + self.kept
+        return title in self.id_columns + self.required_columns + self.extra_columns
 
 
-SYSTEMS = {
-    "canvas": System(
-        source="export the gradebook from Canvas (Grades, Export)",
-        keys=("id",),
-        needed=("section",),
-        kept=(
+IMPORT_FORMATS = {
+    "canvas": ImportFormat(
+        how_to_download="export the gradebook from Canvas (Grades, Export)",
+        id_columns=("id",),
+        required_columns=("section",),
+        extra_columns=(
             "student",
             "lastname",
             "firstname",
@@ -68,25 +76,25 @@ SYSTEMS = {
         'their teammates, who have other points or none, unless you tick "Assign '
         'Grades to Each Student Individually"',
     ),
-    "moodle": System(
-        source="download the grading worksheet from Moodle",
-        keys=("identifier",),
-        needed=("grade", "last modified (grade)"),
-        kept=None,
+    "moodle": ImportFormat(
+        how_to_download="download the grading worksheet from Moodle",
+        id_columns=("identifier",),
+        required_columns=("grade", "last modified (grade)"),
+        extra_columns=None,
         is_worksheet=True,
         zero_warning="the newest versions of Moodle do not import 0 points: enter "
         "them by hand if they are missing there",
         advice='tick "Allow updating records"',
     ),
-    "brightspace": System(
-        source="export the grades from Brightspace",
-        keys=("username", "orgdefinedid"),
-        needed=("end-of-line indicator",),
+    "brightspace": ImportFormat(
+        how_to_download="export the grades from Brightspace",
+        id_columns=("username", "orgdefinedid"),
+        required_columns=("end-of-line indicator",),
     ),
-    "blackboard": System(
-        source="download the full grade center from Blackboard",
-        keys=("username",),
-        kept=("last name", "first name"),
+    "blackboard": ImportFormat(
+        how_to_download="download the full grade center from Blackboard",
+        id_columns=("username",),
+        extra_columns=("last name", "first name"),
         delimiters=",\t",
     ),
 }

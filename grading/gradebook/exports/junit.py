@@ -12,7 +12,7 @@ from grading.gradebook.scoring.points import Score
 from grading.results.results import Result, Test
 from grading.support.text import clean
 
-TEXT_MAX = 4000
+TEXT_MAX = 4000  # characters of a name or message
 # The XML element for each outcome of a test other than a pass.
 ELEMENTS = {"fail": "failure", "infrastructure": "error", "not run": "skipped"}
 
@@ -41,17 +41,17 @@ def add_outcome(case: ET.Element, result: Result, test: Test) -> None:
     if not kind:
         return
     outcome, run = result.outcomes[test.title], result.run_of(test)
-    why = outcome.why
-    if run and not why:
-        why = run["message"]
-    element = ET.SubElement(case, kind, message=xml_text(why))
+    message = outcome.why
+    if run and not message:
+        message = run["message"]
+    element = ET.SubElement(case, kind, message=xml_text(message))
     if kind == "skipped":
         return
     element.set("type", run["verdict"] if run else outcome.word)
     element.text = xml_text(run["block"]) if run else ""
 
 
-def document(result: Result, score: Score) -> bytes:
+def junit_xml(result: Result, score: Score) -> bytes:
     """Returns one submission's XML file."""
     cases = []
     for test in result.tests:
@@ -88,10 +88,10 @@ def document(result: Result, score: Score) -> bytes:
     return ET.tostring(root, encoding="utf-8", xml_declaration=True)
 
 
-def junit(out: str, book: Book) -> list[str]:
+def export_junit(directory: str, book: Book) -> list[str]:
     """Writes a file for each submission, and returns the paths."""
 
-    def with_doubt(result: Result, score: Score) -> bytes:
-        return document(result, doubts.for_student(book, result, score))
+    def render(result: Result, score: Score) -> bytes:
+        return junit_xml(result, doubts.score_for_student(book, result, score))
 
-    return book.write_documents(f"{out}/export/junit", ".xml", with_doubt)
+    return book.write_documents(f"{directory}/export/junit", ".xml", render)

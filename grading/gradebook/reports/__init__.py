@@ -1,1 +1,9 @@
-"""Writes the pages for students and instructors. Start with commands/report.py."""
+"""Shows one deadline's grades to students and instructors. commands/report.py calls it.
+
+    student_page.py    a student's report, with student_summary.py and outcomes.py
+    class_page.py      the instructor's overview, with needs_attention.py and
+                       class_failures.py
+    gradebook_csv.py   the grades for a spreadsheet
+    terminal_table.py  the grades for the terminal, with class_remarks.py
+    changes.py         what has changed since the last report (shown_grades.py)
+"""

@@ -1,7 +1,10 @@
-"""Lists what the instructor should know about a class, for the terminal.
+"""Collects the remarks on a class that the terminal shows below the table of grades.
 
-A *warning* needs action, and every command prints it. A *standing fact* is printed
-only once; after that, it is shown in index.html.
+There are two kinds. A *warning* needs action, such as "not on the roster: Bob", and
+every command prints it. A *standing fact*, such as "excused: Ann", is printed only
+once; after that, it is shown in index.html.
+
+A doubt is a reason why a grade is withheld; scoring/doubts.py has their texts.
 """
 import os
 import re
@@ -24,8 +27,8 @@ REPLACED = "not counted, since another attempt of the student counts"
 DROPPED = "no longer on the roster"
 
 
-class Remark(typing.NamedTuple):
-    """A standing fact."""
+class StandingFact(typing.NamedTuple):
+    """A remark that is printed only once for each student whom it names."""
 
     text: str
     names: Sequence[str] | None = None  # whom it is about; None: the whole class
@@ -37,60 +40,68 @@ class Remark(typing.NamedTuple):
             return [self.text]
         return [f"{self.text}: {name}" for name in self.names]
 
-    def lines(self, printed: Container[str] = ()) -> list[str]:
-        """Formats the remark, without the names whose keys() were printed."""
+    def lines(self, printed_keys: Container[str] = ()) -> list[str]:
+        """Returns the remark's line, without the names that were printed before.
+        Returns [] if nothing is new."""
         if self.names is None:
-            return [] if self.text in printed else [clean(self.text)]
-        pairs = zip(self.names, self.keys())
-        return listing((self.text, [name for name, key in pairs if key not in printed]))
+            return [] if self.text in printed_keys else [clean(self.text)]
+        new_names = [
+            name
+            for name, key in zip(self.names, self.keys())
+            if key not in printed_keys
+        ]
+        return name_list(self.text, new_names)
 
 
-def listing(*rows: tuple[str, list[str]]) -> list[str]:
-    """Formats each (remark, names) as a line, unless it has no names."""
-    return [
-        clean(f"{text}: {terminal.listing(names)}") for text, names in rows if names
-    ]
+def name_list(text: str, names: list[str]) -> list[str]:
+    """Returns a line such as "excused: Ann; Bob", or no line if there are no names."""
+    if not names:
+        return []
+    return [clean(f"{text}: {terminal.listing(names)}")]
 
 
-def first_names(results: list[Result]) -> str:
+def first_few_names(results: list[Result]) -> str:
     """Returns the names of the first few submissions, as one phrase."""
     return clean(first([result.shown for result in results]))
 
 
-def misnamed_files(out: str) -> list[str]:
+def misnamed_file_warnings(directory: str) -> list[str]:
     """Returns a warning for each file like late.csv.txt (Windows hides the suffix) or
     late.xlsx, unless late.csv itself exists."""
-    if not os.path.isdir(out):
+    if not os.path.isdir(directory):
         return []
-    names = sorted(os.listdir(out))
+    names = sorted(os.listdir(directory))
     absent = [expected for expected in INSTRUCTOR_FILES if expected not in names]
     lines = []
     for name in names:
         for expected in absent:
             pattern = expected.removesuffix(".csv") + r"(\.csv)?\.(csv|txt|xlsx?|ods)"
             if re.fullmatch(pattern, name, re.IGNORECASE):
-                path = os.path.join(out, name)
+                path = os.path.join(directory, name)
                 lines.append(f"{path} is not read: save it as {expected}")
     return lines
 
 
 def replaced_attempts(book: Book) -> list[str]:
-    """Returns the labels of the attempts that do not count. An attempt that is newer
-    than the one that counts also gets the reason why it is barred."""
-    why_barred = {}
+    """Returns the labels of the attempts that do not count, such as ann@3fa2c1. An
+    attempt that is newer than the one that counts also gets the reason why it can earn
+    no points."""
+    reason_by_label = {}
     for grade in book.grades.values():
         if grade.counted:
             position = grade.attempts.index(grade.counted)
             for newer in grade.attempts[position + 1 :]:
-                why_barred[newer.attempt.label] = newer.why_barred
-    names = []
+                reason_by_label[newer.attempt.label] = newer.why_barred
+    labels = []
     for attempt in book.replaced_attempts:
-        why = why_barred.get(attempt.label)
-        names.append(f"{attempt.label} (newer, but {why})" if why else attempt.label)
-    return names
+        reason = reason_by_label.get(attempt.label)
+        labels.append(
+            f"{attempt.label} (newer, but {reason})" if reason else attempt.label
+        )
+    return labels
 
 
-def unknown_lateness(book: Book) -> list[str]:
+def lateness_warnings(book: Book) -> list[str]:
     """Returns the warnings about submissions whose lateness is unknown."""
     lines = []
     for remark in book.unknown_lateness:
@@ -98,7 +109,7 @@ def unknown_lateness(book: Book) -> list[str]:
             names = [f"{result.shown} ({result.uploaded})" for result in remark.results]
         else:
             names = [result.shown for result in remark.results]
-        lines += listing((remark.text, names))
+        lines += name_list(remark.text, names)
     return lines
 
 
@@ -113,6 +124,8 @@ def dropped_students(book: Book) -> list[str]:
 
 
 def students_with_doubt(book: Book, doubt: str) -> list[str]:
+    """Returns the names of the students whose grade is withheld, first of all, for this
+    reason."""
     return [
         book.people.display_name(grade.person)
         for grade in book.grades.values()
@@ -123,49 +136,53 @@ def students_with_doubt(book: Book, doubt: str) -> list[str]:
 # --- standing facts ----------------------------------------------------------
 
 
-def facts_about_test_runs(book: Book) -> list[Remark]:
+def facts_about_test_runs(book: Book) -> list[StandingFact]:
     """Returns remarks on the checks that were left out, and on the sandbox used."""
     remarks = [
-        Remark(f"{sentence}: {first_names(results)}")
+        StandingFact(f"{sentence}: {first_few_names(results)}")
         for sentence, results in book.omitted_checks.items()
     ]
     isolation = book.sandbox_levels
     for level, results in isolation.items():
         if len(isolation) > 1:
-            remarks.append(Remark(f"tests ran {level}: {first_names(results)}"))
+            remarks.append(
+                StandingFact(f"tests ran {level}: {first_few_names(results)}")
+            )
         else:
-            remarks.append(Remark(f"tests ran {level}"))
+            remarks.append(StandingFact(f"tests ran {level}"))
     return remarks
 
 
-def facts_about_grading(book: Book) -> list[Remark]:
+def facts_about_grading(book: Book) -> list[StandingFact]:
     """Returns remarks on the deadline, the replaced attempts and the test runs."""
-    due = [Remark(book.due_text)] if book.due_text else []
-    replaced = Remark(REPLACED, replaced_attempts(book))
+    due = [StandingFact(book.due_text)] if book.due_text else []
+    replaced = StandingFact(REPLACED, replaced_attempts(book))
     return [*due, replaced, *facts_about_test_runs(book)]
 
 
-def facts_about_students(book: Book, with_attempt: Container[str] = ()) -> list[Remark]:
+def facts_about_students(
+    book: Book, awaiting_grading: Container[str] = ()
+) -> list[StandingFact]:
     """Returns remarks on the students who have an extension that has not ended, are
     excused, have no work, or have dropped.
 
-    with_attempt: the uids for which the roster's grade column shows an ungraded
+    awaiting_grading: the uids for which the roster's grade column shows an ungraded
     attempt. These students are not listed as having no work.
     """
     people = book.people
     missing = [
         person
         for person in book.students_without_work
-        if person.uid not in with_attempt
+        if person.uid not in awaiting_grading
     ]
     excused = [grade.person for grade in book.grades.values() if grade.excused]
     return [
-        Remark(EXTENSION_RUNNING, students_with_doubt(book, EXTENSION_RUNNING)),
-        Remark("excused", [people.display_name(person) for person in excused]),
-        Remark(
+        StandingFact(EXTENSION_RUNNING, students_with_doubt(book, EXTENSION_RUNNING)),
+        StandingFact("excused", [people.display_name(person) for person in excused]),
+        StandingFact(
             "handed in nothing", [people.display_name(person) for person in missing]
         ),
-        Remark(DROPPED, dropped_students(book)),
+        StandingFact(DROPPED, dropped_students(book)),
     ]
 
 
@@ -192,27 +209,26 @@ def roster_warnings(book: Book) -> list[str]:
                 "members in who.csv"
             )
         )
-    return lines + listing(
-        ("may be in a group", students_with_doubt(book, POSSIBLE_GROUP)),
-        ("not on the roster", [result.shown for result in book.unmatched]),
-    )
+    lines += name_list("may be in a group", students_with_doubt(book, POSSIBLE_GROUP))
+    lines += name_list("not on the roster", [result.shown for result in book.unmatched])
+    return lines
 
 
 def warnings(book: Book) -> list[str]:
     """Returns all warnings about the class, as lines for the terminal."""
-    lines = misnamed_files(book.directory)
-    lines += listing((NOT_GRADED_YET, [result.student for result in book.waiting]))
-    lines += unknown_lateness(book)
+    lines = misnamed_file_warnings(book.directory)
+    lines += name_list(NOT_GRADED_YET, [result.student for result in book.waiting])
+    lines += lateness_warnings(book)
     lines += [
-        f"{why}\n  grade again where `grading/grade doctor {book.name}` "
-        f"finds no problem: {first_names(results)}"
-        for why, results in book.skipped_checks.items()
+        f"{reason}\n  grade again where `grading/grade doctor {book.name}` "
+        f"finds no problem: {first_few_names(results)}"
+        for reason, results in book.skipped_checks.items()
     ]
     lines += [clean(remark) for remark in book.remarks]
     return lines + roster_warnings(book)
 
 
-def about_class(book: Book) -> list[str]:
+def all_remarks(book: Book) -> list[str]:
     """Returns all standing facts and warnings, even those that were printed before."""
     facts = facts_about_grading(book) + facts_about_students(book)
     return [line for remark in facts for line in remark.lines()] + warnings(book)

@@ -1,6 +1,12 @@
-"""Finds the errors in the output of make and the compiler."""
+"""Extracts the errors from the log of a failed build, for a student's report.
+
+The log has the output of make, the compiler and the linker. The student should see each
+error once, with its notes and quoted code, but without warnings, progress lines, or the
+grading machine's paths.
+"""
 import re
 
+# A directory at the top of the course's tree, such as "common/" or "lab3-paxos/".
 TOP_DIRECTORY = r"(?:common|grading|handout|build|lab\d[\w-]*)/"
 PATH_CHAR = r"[^\n:'\"`]"
 # Matches an absolute path up to one of the course's top directories. That includes the
@@ -14,6 +20,7 @@ HOST_PATH = re.compile(
 TIME_LIMITS_NOTE = re.compile(r"(?m)^time limits are .* times the usual.*\n?")
 # The start of a compiler's message, such as "x.c:3:1: error: "; the group is its kind.
 DIAGNOSTIC = re.compile(r"\S.*?:\d+(?::\d+)?: (fatal error|error|warning|note): ")
+# The line that gcc prints above an error, such as "x.c: In function 'main':".
 IN_FUNCTION = re.compile(r"(?=.*:$)\S.*?: [Ii]n function .+")
 LINKER_ERROR = re.compile(
     r".*(undefined reference to|multiple definition of) |"
@@ -23,7 +30,7 @@ PROGRESS_LINE = re.compile(r"(?m)^  [A-Z]{2,} .*\n?")  # "  CC    build/debug/x.
 ERRORS_MAX = 20
 
 
-def without_host(text: str) -> str:
+def without_host_details(text: str) -> str:
     """Removes the grading machine's paths and its note on time limits."""
     return TIME_LIMITS_NOTE.sub("", HOST_PATH.sub(r"\g<kept>", text))
 
@@ -45,36 +52,36 @@ def continues_error(line: str) -> bool:
     return diagnostic is not None or line.startswith(" ")
 
 
-def errors(log: str) -> list[str]:
+def extract_errors(log: str) -> list[str]:
     """Returns each distinct error with its context lines, in order."""
     blocks: dict[str, list[str]] = {}  # by the error's own line
     function_line = ""  # "In function ...", which belongs to the next error
-    current: list[str] | None = None
-    for line in without_host(log).splitlines():
+    current_block: list[str] | None = None
+    for line in without_host_details(log).splitlines():
         if IN_FUNCTION.fullmatch(line):
-            function_line, current = line, None
+            function_line, current_block = line, None
         elif line.endswith(": At top level:"):
-            function_line, current = "", None
+            function_line, current_block = "", None
         elif starts_error(line):
-            current = [function_line, line] if function_line else [line]
-            blocks.setdefault(line, current)  # ignores a repeated error
+            current_block = [function_line, line] if function_line else [line]
+            blocks.setdefault(line, current_block)  # ignores a repeated error
             function_line = ""
-        elif current is not None and continues_error(line):
-            current.append(line)
+        elif current_block is not None and continues_error(line):
+            current_block.append(line)
         else:
-            current = None
+            current_block = None
     return ["\n".join(lines) for lines in blocks.values()]
 
 
-def summary(log: str) -> str:
+def summarize_build_log(log: str) -> str:
     """Returns the first ERRORS_MAX errors. If there are none, returns the log without
     make's progress lines."""
-    messages = errors(log)
-    more = len(messages) - ERRORS_MAX
-    if more > 0:
-        messages = messages[:ERRORS_MAX] + [f"and {more} more errors"]
+    messages = extract_errors(log)
+    omitted_count = len(messages) - ERRORS_MAX
+    if omitted_count > 0:
+        messages = messages[:ERRORS_MAX] + [f"and {omitted_count} more errors"]
     return (
         "\n\n".join(messages)
-        or PROGRESS_LINE.sub("", without_host(log)).strip()
+        or PROGRESS_LINE.sub("", without_host_details(log)).strip()
         or "make and the compiler printed no error"
     )

@@ -1,4 +1,12 @@
-"""Says how a grade came about, for `grade explain` and the student's page."""
+"""Explains how a grade came about, for `grade explain` and the student's report.
+
+An attempt is one upload of a student. The explanation gives the due date, lists the
+attempts and says which one counts, and then shows the arithmetic:
+
+    attempt ann@3fa2c1: on time, tests 36 of 40
+    20 (part I) + 16 (part II) = 36
+    grade: 36 of 40
+"""
 import datetime
 
 from grading.formats import datetimes
@@ -8,7 +16,7 @@ from grading.gradebook.scoring.grades import Decision, Grade, RatedAttempt
 from grading.gradebook.scoring.points import format_number
 
 
-def attempt_facts(book: Book, rated: RatedAttempt) -> list[str]:
+def attempt_phrases(book: Book, rated: RatedAttempt) -> list[str]:
     """Returns phrases about an attempt's time, lateness and test points."""
     phrases = []
     if rated.time_source:
@@ -29,7 +37,7 @@ def attempt_facts(book: Book, rated: RatedAttempt) -> list[str]:
 
 def why_it_counts(grade: Grade, rated: RatedAttempt) -> str:
     """Returns a phrase that says whether an attempt counts, and why. For a student's
-    only attempt, it is just the reason why the attempt is barred, or ""."""
+    only attempt, returns just the reason why it can earn no points, or ""."""
     if len(grade.attempts) == 1:
         return rated.why_barred
     if rated is grade.counted:
@@ -41,25 +49,28 @@ def why_it_counts(grade: Grade, rated: RatedAttempt) -> str:
 
 def describe_attempt(book: Book, grade: Grade, rated: RatedAttempt) -> str:
     """Returns one line about an attempt."""
-    parts = ", ".join(attempt_facts(book, rated)), why_it_counts(grade, rated)
-    return f"attempt {rated.attempt.label}: " + "; ".join(filter(None, parts))
+    facts = ", ".join(attempt_phrases(book, rated))
+    verdict = why_it_counts(grade, rated)
+    return f"attempt {rated.attempt.label}: " + "; ".join(
+        filter(None, [facts, verdict])
+    )
 
 
-def arithmetic(book: Book, grade: Grade) -> list[str]:
+def arithmetic_steps(book: Book, grade: Grade) -> list[str]:
     """Returns the steps from the parts' points to the grade."""
     score = grade.score
     if score is None:
         return [grade.doubt or "handed in nothing"]
-    terms = [
+    summands = [
         f"{format_number(earned, '?')} ({score.label(part)})"
         for part, earned in score.parts.items()
     ]
     subtotal = points.total_of(list(score.parts.values()))
-    steps = [f"{' + '.join(terms)} = {format_number(subtotal, '?')}", *score.remarks]
-    for line, total in score.changes:
-        is_comment = bool(line.sign) and not line.amount  # such as +0
+    steps = [f"{' + '.join(summands)} = {format_number(subtotal, '?')}", *score.remarks]
+    for override, total in score.changes:
+        is_comment = bool(override.sign) and not override.amount  # such as +0
         if not is_comment:
-            steps.append(points.describe_override(line, total))
+            steps.append(points.describe_override(override, total))
     if not book.rules.penalizes_lateness and grade.counted and grade.counted.is_late:
         steps.append("any penalty for late work is left to the LMS")
     if book.rules.free_days and grade.counted:
@@ -74,41 +85,41 @@ def arithmetic(book: Book, grade: Grade) -> list[str]:
     return steps
 
 
-def lines(book: Book, grade: Grade, team: list[Grade]) -> list[str]:
+def explain_grade(book: Book, grade: Grade, readers: list[Grade]) -> list[str]:
     """Returns the whole explanation of a grade, line by line.
 
-    team: the grades of the students who will read it. An attempt is shown only if all
-    of them are its members.
+    readers: the grades of the students who will read it. An attempt is shown only if
+    all of them are its members.
     """
-    text = []
+    lines = []
     if grade.due:
         extended = " (extended)" if grade.due != book.rules.due else ""
-        text.append(f"due {datetimes.said(grade.due)}{extended}")
+        lines.append(f"due {datetimes.said(grade.due)}{extended}")
     for rated in grade.attempts:
-        if all(reader.person.uid in rated.attempt.members for reader in team):
-            text.append(describe_attempt(book, grade, rated))
-    text += arithmetic(book, grade)
-    if grade.excused and len(team) == 1:
+        if all(reader.person.uid in rated.attempt.members for reader in readers):
+            lines.append(describe_attempt(book, grade, rated))
+    lines += arithmetic_steps(book, grade)
+    if grade.excused and len(readers) == 1:
         reason = grade.excused.reason
-        text.append(f"excused, so this deadline is not in the total: {reason}")
-    return text
+        lines.append(f"excused, so this deadline is not in the total: {reason}")
+    return lines
 
 
-def decision(line: Decision) -> str:
-    """Formats a line of an instructor's file, with its place. The text is not for
-    students, since it may name a hidden test."""
-    value = line.value
-    if line.kind == "manual":
+def describe_decision(decision: Decision) -> str:
+    """Formats an entry of one of the instructor's CSV files, with its file and line.
+    The text is not for students, since it may name a hidden test."""
+    value = decision.value
+    if decision.kind == "manual":
         items = [
             f"{item} {format_number(earned)}" for item, earned in value.points.items()
         ]
         content = ", ".join([*items, value.comment])
-    elif line.kind in ("override", "excuse"):
+    elif decision.kind in ("override", "excuse"):
         content = f"{value.test} {value.points_text}: {value.reason}"
     elif isinstance(value, datetime.datetime):
-        content = f"{line.kind} {datetimes.said(value)}"
+        content = f"{decision.kind} {datetimes.said(value)}"
     else:
-        content = f"{line.kind} {value}"
-    if line.attempt_labels:
-        content += f", for {' and '.join(line.attempt_labels)}"
-    return f"{line.location}: {content.strip(', ')}"
+        content = f"{decision.kind} {value}"
+    if decision.attempt_labels:
+        content += f", for {' and '.join(decision.attempt_labels)}"
+    return f"{decision.location}: {content.strip(', ')}"

@@ -1,8 +1,12 @@
-"""Carries the doubts about people's grades over to their submission's score.
+"""Marks a submission's score as not final if the grade of one of its authors is in
+doubt.
 
-A Score belongs to a submission, and a Grade to a person. Some doubts are only
-in the Grade, such as a newer upload that is not graded yet. Whatever shows a
-submission's points takes its Score from here.
+A doubt is a reason to withhold a grade until the instructor acts, such as a newer
+upload that is not graded yet. A Score belongs to a submission, but most doubts belong
+to a person's Grade. For example, Ann and Bob hand in together, and only Bob's grade is
+in doubt: their common report must still say that its points are not final.
+
+All code that shows a submission's points therefore takes the Score from this module.
 """
 import dataclasses
 
@@ -17,29 +21,29 @@ NOT_FINAL = "these points are not final yet"  # all that a student is told
 def all_doubts(book: Book, result: Result, score: Score) -> list[str]:
     """Returns the distinct doubts about a submission's score and its authors'
     grades."""
-    of_authors = [
+    author_doubts = [
         doubt.text
         for grade in book.grades_by_submission[result.name]
         for doubt in grade.doubts
     ]
-    return list(dict.fromkeys(filter(None, [*of_authors, score.doubt])))
+    return list(dict.fromkeys(filter(None, [*author_doubts, score.doubt])))
 
 
-def of_submission(book: Book, result: Result, score: Score) -> str:
+def why_not_final(book: Book, result: Result, score: Score) -> str:
     """Returns the reasons why a submission's points are not final, or "" if they
     are."""
     return "; ".join(all_doubts(book, result, score))
 
 
-def for_student(book: Book, result: Result, score: Score) -> Score:
+def score_for_student(book: Book, result: Result, score: Score) -> Score:
     """Returns the score with NOT_FINAL in place of any doubt. A doubt's own text is for
     the instructor, since it names files and remedies."""
-    if of_submission(book, result, score):
+    if why_not_final(book, result, score):
         return dataclasses.replace(score, doubt=NOT_FINAL)
     return score
 
 
-def for_instructor(book: Book, result: Result, score: Score) -> Score:
+def score_for_instructor(book: Book, result: Result, score: Score) -> Score:
     """Returns the score with the texts of all its doubts. An author's doubt is omitted
     if the submission's notes already give it as the reason for having no total."""
     already_noted = points.why_withheld(result, score)

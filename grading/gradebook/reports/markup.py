@@ -1,7 +1,8 @@
-"""Provides the style, frame and HTML escaping that all pages share.
+"""Provides the HTML helpers that all reports share: escaping, the page's frame, and
+small elements.
 
-All text from a submission goes through escaped(). Pages load no resources, and
-run only scripts whose hashes they list.
+All text from a submission goes through escaped(). A page loads no resources, and runs
+only the scripts whose hashes it lists, so a submission cannot inject code.
 
 Jinja2 templates of these pages are no shorter, and would be a dependency.
 """
@@ -14,9 +15,9 @@ from pathlib import Path
 from grading import support
 from grading.support.text import clean, digest
 
-LOOK = Path(support.__file__).with_name("look.css").read_text("utf-8")
-STYLE = LOOK + Path(__file__).with_suffix(".css").read_text("utf-8")
-PAGE = """<!doctype html>
+COURSE_STYLE = Path(support.__file__).with_name("look.css").read_text("utf-8")
+STYLE = COURSE_STYLE + Path(__file__).with_suffix(".css").read_text("utf-8")
+PAGE_TEMPLATE = """<!doctype html>
 <html lang="en"><head><meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; \
 style-src 'unsafe-inline'{scripts}">
@@ -31,46 +32,49 @@ def escaped(text: object) -> str:
     return html.escape(clean(text))
 
 
-def name(text: object) -> str:
-    """Marks up a name, which may be written from right to left."""
+def escaped_name(text: object) -> str:
+    """Escapes a name, and isolates it from the text around it, since it may be written
+    from right to left."""
     return f"<bdi>{escaped(text)}</bdi>"
 
 
-def capital(sentence: str) -> str:
+def capitalize(text: str) -> str:
     """Capitalizes a sentence, unless it begins with a file name."""
-    if re.match(r"[a-z]+[ ,:]", sentence):
-        return sentence[:1].upper() + sentence[1:]
-    return sentence
+    if re.match(r"[a-z]+[ ,:]", text):
+        return text[:1].upper() + text[1:]
+    return text
 
 
-def tag(text: str, tone: str = "") -> str:
+def badge(text: str, tone: str = "") -> str:
     """Renders a small label. `tone` is "bad", "warn", or "" for good and neutral
     news."""
     return f'<span class="tag {tone}">{escaped(text)}</span>'
 
 
-def header(above: Sequence[str], title: str, below: Sequence[str] = ()) -> str:
+def page_header(above: Sequence[str], title: str, below: Sequence[str] = ()) -> str:
     """Renders the band at the top of a page: the title, with a line of phrases above it
     and one below it. Empty phrases are left out."""
 
-    def line(phrases: Sequence[str]) -> str:
-        return " · ".join(name(phrase) for phrase in phrases if phrase)
+    def join(phrases: Sequence[str]) -> str:
+        return " · ".join(escaped_name(phrase) for phrase in phrases if phrase)
 
     return (
-        f'<header><p class="course">{line(above)}</p><h1>{name(title)}</h1>'
-        f"<p>{line(below)}</p></header>"
+        f'<header><p class="course">{join(above)}</p><h1>{escaped_name(title)}</h1>'
+        f"<p>{join(below)}</p></header>"
     )
 
 
-def page(
+def render_page(
     title: str,
     body: list[str],
     style: str = "",
     script: str = "",
     others: Sequence[str] = (),
 ) -> bytes:
-    """Renders a whole page.
+    """Renders a whole page from the pieces of its body.
 
+    style: CSS to add to the common style.
+    script: JavaScript that runs at the end of the page.
     others: the hashes of further scripts, which may run in the page's frames.
     """
     scripts = ""
@@ -79,18 +83,18 @@ def page(
         allowed = " ".join(f"'{script_hash}'" for script_hash in hashes)
         scripts = f"; script-src {allowed}"
         body = body + [f"<script>{script}</script>"]
-    return PAGE.format(
+    return PAGE_TEMPLATE.format(
         title=escaped(title), scripts=scripts, style=STYLE + style, body="\n".join(body)
     ).encode()
 
 
-def bar(part: float | None, whole: float) -> str:
+def progress_bar(part: float | None, whole: float) -> str:
     """Renders a bar that is filled to part / whole."""
     share = 100 * part / whole if part and whole else 0
     return f'<span class="bar"><span style="width:{share:.0f}%"></span></span>'
 
 
-def moment(text: str) -> str:
+def format_time(text: str) -> str:
     """Formats an ISO time in this machine's time zone. A plain date, or text that is
     not a time, is returned unchanged."""
     try:
@@ -102,8 +106,8 @@ def moment(text: str) -> str:
     return when.astimezone().strftime("%Y-%m-%d %H:%M %Z")
 
 
-def span(seconds: float) -> str:
-    """Formats a duration."""
+def format_duration(seconds: float) -> str:
+    """Formats a duration, such as "45 s", "12 min" or "1.7 h"."""
     if seconds < 100:
         return f"{seconds:.0f} s"
     if seconds < 6000:

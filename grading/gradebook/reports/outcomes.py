@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterator
 
 from grading.gradebook.reports import compiler_errors
-from grading.gradebook.reports.markup import capital, escaped, tag
+from grading.gradebook.reports.markup import badge, capitalize, escaped
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.overrides import AppliedOverrides, Override
 from grading.gradebook.scoring.points import Score, format_number
@@ -141,8 +141,8 @@ def verdict(result: Result, test: Test) -> str:
     """Renders the tag that says how a test ended."""
     state, run = state_of(result, test), result.run_of(test)
     if state is State.FAILED and run is not None and run["verdict"] == "timeout":
-        return tag("timed out", state.tone)
-    return tag(state.value, state.tone)
+        return badge("timed out", state.tone)
+    return badge(state.value, state.tone)
 
 
 def details(result: Result, test: Test, applied: AppliedOverrides) -> str:
@@ -150,7 +150,7 @@ def details(result: Result, test: Test, applied: AppliedOverrides) -> str:
     lines = [escaped(test.claim)]
     run = result.run_of(test)
     if result.built and run is None:
-        lines.append(escaped(capital(result.outcomes[test.title].why)))
+        lines.append(escaped(capitalize(result.outcomes[test.title].why)))
     if run and state_of(result, test) is State.UNWRITTEN:
         lines.append(escaped(run["message"]))
     verdicts = [
@@ -162,7 +162,7 @@ def details(result: Result, test: Test, applied: AppliedOverrides) -> str:
     if len(verdicts) > 1 and passed < len(verdicts):
         lines.append(f"{passed} of {len(verdicts)} runs passed.")
     if test.title in applied.tests:
-        lines.append(capital(override_of(applied.tests[test.title])))
+        lines.append(capitalize(override_of(applied.tests[test.title])))
     return "<br>".join(filter(None, lines))
 
 
@@ -180,7 +180,7 @@ def card(name: str, summary: str, body: str, is_open: bool) -> str:
 
 def cap_card(position: int, answer: WrongAnswer) -> str:
     """Renders the card for a wrong answer that caps a part's points."""
-    body = f"<pre>{escaped(compiler_errors.without_host(answer.message))}</pre>"
+    body = f"<pre>{escaped(compiler_errors.without_host_details(answer.message))}</pre>"
     if answer.again:
         body += "<p>This command repeats the run, and explains it:</p>"
         body += f"<pre>{escaped(answer.again)}</pre>"
@@ -205,11 +205,11 @@ def failure_card(
             "until it is graded again.</p>"
         )
     output = run["block"].strip("\n") or run["message"]
-    output = compiler_errors.without_host(OVERLOADED.sub("", output))
+    output = compiler_errors.without_host_details(OVERLOADED.sub("", output))
     body += f"<pre>{escaped(textwrap.dedent(output))}</pre>{failure_pages.show(run)}"
     summary = f'<span class="n">{verdict(result, test)}</span>'
     summary += f"<strong>{escaped(test.name)}</strong>"
-    gist = compiler_errors.without_host(run["message"].partition("\n")[0])
+    gist = compiler_errors.without_host_details(run["message"].partition("\n")[0])
     gist = textwrap.shorten(gist, GIST_MAX, placeholder=" …")
     summary += f'<span class="gist">{escaped(gist)}</span>'
     return card(anchor(result, test), summary, body, is_open)
@@ -248,7 +248,7 @@ def section(
         title = f"{name} {result.sections[name]}"
     counts = collections.Counter(state_of(result, test) for test in tests)
     tags = [
-        tag(f"{counts[state]} {state.value}", state.tone)
+        badge(f"{counts[state]} {state.value}", state.tone)
         for state in State
         if counts[state]
     ]

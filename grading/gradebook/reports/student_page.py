@@ -19,7 +19,13 @@ from grading.gradebook.reports import (
     outcomes,
     student_summary,
 )
-from grading.gradebook.reports.markup import capital, escaped, header, moment, page
+from grading.gradebook.reports.markup import (
+    capitalize,
+    escaped,
+    format_time,
+    page_header,
+    render_page,
+)
 from grading.gradebook.scoring.points import Score
 from grading.results import failure_pages
 from grading.results.results import Result
@@ -41,7 +47,7 @@ def handed_in(book: Book, result: Result) -> str:
     if time := book.counted_attempt(result).upload.time:
         return f"handed in {datetimes.said(time.astimezone(book.rules.zone))}{late}"
     event = "handed in" if result.uploaded else "files of"
-    return f"{event} {moment(result.date)}{late}"
+    return f"{event} {format_time(result.date)}{late}"
 
 
 def authors(book: Book, result: Result) -> str:
@@ -66,7 +72,7 @@ def heading(book: Book, result: Result) -> str:
     facts.append(handed_in(book, result))
     if book.rules.free_days:
         facts.append(f"late days left: {rated.free_days_left - rated.free_days_used}")
-    return header([book.term_name, result.title], authors(book, result), facts)
+    return page_header([book.term_name, result.title], authors(book, result), facts)
 
 
 def not_checked(result: Result) -> list[str]:
@@ -95,9 +101,9 @@ def why_not_run(result: Result) -> list[str]:
         return []
     why = next(iter(result.outcomes.values())).why or "it was not run"
     return [
-        f"<h2>{escaped(capital(why))}</h2>",
+        f"<h2>{escaped(capitalize(why))}</h2>",
         '<pre class="source">'
-        f"{escaped(compiler_errors.summary(result.build_log))}</pre>",
+        f"{escaped(compiler_errors.summarize_build_log(result.build_log))}</pre>",
     ]
 
 
@@ -152,7 +158,7 @@ def listings(result: Result) -> typing.Iterator[str]:
 
 def footer(result: Result) -> str:
     """Renders when and how the submission was graded."""
-    graded = f"graded {moment(result.graded)}"
+    graded = f"graded {format_time(result.graded)}"
     if result.release:
         graded += f", with the tests of {result.release_name}"
     sentences = [graded, *not_checked(result)]
@@ -161,7 +167,7 @@ def footer(result: Result) -> str:
             f"all time limits were {result.machine:.2g} times as long as usual, "
             "since the grading machine runs many tests at the same time"
         )
-    text = "".join(f"<p>{escaped(capital(sentence))}.</p>" for sentence in sentences)
+    text = "".join(f"<p>{escaped(capitalize(sentence))}.</p>" for sentence in sentences)
     return f"<footer>{text}</footer>"
 
 
@@ -171,7 +177,7 @@ def notes_section(result: Result) -> list[str]:
         return []
     return [
         "<h2>Notes</h2>",
-        *(f"<p>{escaped(capital(note))}</p>" for note in public_notes),
+        *(f"<p>{escaped(capitalize(note))}</p>" for note in public_notes),
     ]
 
 
@@ -179,8 +185,8 @@ def of_class(book: Book, result: Result, score: Score) -> bytes:
     """Renders a submission's whole page, with the class's deadline and `reveal`
     setting."""
     team, rated = book.grades_by_submission[result.name], book.counted_attempt(result)
-    applied, derived = team[0].applied, derivation.lines(book, team[0], team)
-    score = doubts.for_student(book, result, score)
+    applied, derived = team[0].applied, derivation.explain_grade(book, team[0], team)
+    score = doubts.score_for_student(book, result, score)
     result = dataclasses.replace(book.masked_result(result), late=rated.is_late)
     body = [
         heading(book, result),
@@ -194,7 +200,7 @@ def of_class(book: Book, result: Result, score: Score) -> bytes:
         footer(result),
     ]
     scripts = {run["page_script"] for run in result.runs if run.get("page")}
-    return page(
+    return render_page(
         f"{authors(book, result)}: {result.title}",
         body,
         STYLE + failure_pages.STYLE,

@@ -3,7 +3,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from grading.gradebook.reports import doubts, outcomes
-from grading.gradebook.reports.markup import bar, capital, escaped, tag
+from grading.gradebook.reports.markup import badge, capitalize, escaped, progress_bar
 from grading.gradebook.reports.outcomes import State, points_of_maximum, signature_of
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.overrides import AppliedOverrides
@@ -48,7 +48,7 @@ def lost_by(tests: list[Test], score: Score) -> float | None:
 def label(score: Score, part: str) -> str:
     """Returns a part's title, capitalized, as HTML."""
     # The blank makes capital() take a single word for a sentence.
-    return escaped(capital(score.label(part) + " ").strip())
+    return escaped(capitalize(score.label(part) + " ").strip())
 
 
 # --- why not more ------------------------------------------------------------
@@ -90,7 +90,7 @@ def test_reasons(
 def part_reasons(result: Result, score: Score) -> Iterator[Reason]:
     """Yields the points that caps, checks and manual items have cost."""
     for part, earned in score.parts.items():
-        remark = escaped(capital(score.part_remarks.get(part, "")))
+        remark = escaped(capitalize(score.part_remarks.get(part, "")))
         maximum = score.part_maximums[part]
         test_points = earned_by(
             [test for test in result.tests if test.part == part], score
@@ -108,7 +108,7 @@ def total_reasons(score: Score) -> Iterator[Reason]:
     """Yields the late penalty and the overrides of the total."""
     before = points.total_of(list(score.parts.values()))
     for line, total in score.changes:
-        text = escaped(capital(points.describe_override(line, total)))
+        text = escaped(capitalize(points.describe_override(line, total)))
         text += f' <span class="dim">({signature_of(line)})</span>'
         is_comment = bool(line.sign) and not line.amount
         yield Reason(text, 0 if is_comment else difference(total, before))
@@ -213,7 +213,7 @@ def points_card(score: Score) -> str:
         f'<p class="total">{points_of_maximum(score.total, score.maximum)} points</p>'
     )
     if score.doubt:
-        text += tag(capital(doubts.NOT_FINAL), "warn")
+        text += badge(capitalize(doubts.NOT_FINAL), "warn")
     graded_parts = [part for part, earned in score.parts.items() if earned is not None]
     if score.total is None and graded_parts:
         earned = points.total_of([score.parts[part] for part in graded_parts])
@@ -227,11 +227,12 @@ def points_card(score: Score) -> str:
 def parts_card(score: Score, derived: Sequence[str]) -> str:
     """Renders the card with each part's points, and the folded steps in `derived`."""
     rows = "".join(
-        f"<tr><td>{label(score, part)}</td><td>{bar(score.parts[part], maximum)}</td>"
+        f"<tr><td>{label(score, part)}</td>"
+        f"<td>{progress_bar(score.parts[part], maximum)}</td>"
         f'<td class="n">{points_of_maximum(score.parts[part], maximum)}</td></tr>'
         for part, maximum in score.part_maximums.items()
     )
-    steps = "".join(f"<li>{escaped(capital(line))}</li>" for line in derived)
+    steps = "".join(f"<li>{escaped(capitalize(line))}</li>" for line in derived)
     return (
         f"<table>{rows}</table><details><summary>How the grade was computed</summary>"
         f"<ul>{steps}</ul></details>"

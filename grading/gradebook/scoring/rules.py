@@ -1,7 +1,7 @@
 """Chooses the attempt that counts, and computes the penalty for late work.
 
 Each function cites its rule's number in docs/reference/grading-rules.md. Rule 4 is in
-settings/late_rules.py, rule 7 in points.py, and rule 8 in exports/table.py.
+settings/late_rules.py, rule 7 in points.py, and rule 8 in exports/term_table.py.
 """
 import datetime
 import typing

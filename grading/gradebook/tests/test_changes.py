@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from grading.gradebook.reports import changes
+from grading.gradebook.reports import changes, shown_grades
 from grading.grader.tests.builders import read, write
 
 DOUBT = "late.csv:3 may be outdated"
@@ -20,7 +20,7 @@ def announce(place, capsys):
         if exporting:
             write(f"{place}/export", f"{exporting}.csv", "")
         grades = {
-            name: changes.Shown(name, "20", "20", {"open": doubt})
+            name: shown_grades.ShownGrade(name, "20", "20", {"open": doubt})
             for name, doubt in doubts.items()
         }
         changes.announce(place, grades, "", exporting)
@@ -69,7 +69,7 @@ def test_manual_points_that_are_not_entered_yet_are_not_announced(announce):
 @pytest.mark.parametrize("facts", [{}, {"open": ""}])
 def test_an_earlier_releases_grades_list_their_new_doubts(announce, place, facts):
     grade = {"name": "ann", "points": "20", "most": "20", "facts": facts}
-    write(place, changes.FILE, json.dumps({"grades": {"ann": grade}, "stale": []}))
+    write(place, shown_grades.FILE, json.dumps({"grades": {"ann": grade}, "stale": []}))
     os.makedirs(f"{place}/export/junit")
     assert announce(ann=DOUBT) == (
         f"now in doubt ({DOUBT}): ann\n{EXPORT_AGAIN}junit\n"

@@ -210,7 +210,7 @@ def test_moodle(place):
 def test_comment(place):
     override(place, 'eva,"no, 100% : lost",80,it leaks', "eva,,+5,well said")
     whole = a_book(place, CLASS[1:2])
-    said = feedback.sentences(whole, *whole.scored[0])
+    said = feedback.feedback_lines(whole, *whole.scored[0])
     assert said[-2:] == [
         "no, 100% : lost: set to 80 points: it leaks",
         "total changed by +5, to 85: well said",

@@ -5,7 +5,7 @@ import shlex
 
 import pytest
 
-from grading.gradebook.reports import changes
+from grading.gradebook.reports import shown_grades
 from grading.gradebook.tests.stored_term import CANVAS, StoredTerm, edition
 
 OUT = "grades/lab1-a"
@@ -49,7 +49,7 @@ class Course:
     def points(self):
         """Returns each student's points, in the roster's order; "?" if in doubt."""
         self.run("report", "1-a")
-        grades = changes.load(f"{self.term.top}/{OUT}").grades.values()
+        grades = shown_grades.load(f"{self.term.top}/{OUT}").grades.values()
         return ["?" if grade.doubt else grade.points for grade in grades]
 
     def paste(self, **values):

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.gradebook.reports import changes
+from grading.gradebook.reports import shown_grades
 from grading.gradebook.tests.stored_term import CANVAS, StoredTerm, edition
 
 DATA = Path(__file__).parent / "data"
@@ -20,7 +20,7 @@ def term(scratch):
 
 def shown(term, deadline):
     """Returns the last points shown, by name; "?" for a grade in doubt."""
-    grades = changes.load(f"{term.top}/grades/lab1-{deadline}").grades.values()
+    grades = shown_grades.load(f"{term.top}/grades/lab1-{deadline}").grades.values()
     return {grade.name: "?" if grade.doubt else grade.points for grade in grades}
 
 

@@ -10,6 +10,7 @@ import pytest
 
 from grading.commands import export
 from grading.gradebook.exports.export_history import ColumnHistory, Origin
+from grading.gradebook.ledger.term_ledger import CommandInputs
 from grading.grader.tests.builders import a_result, error_of, override, read, write
 from grading.results import results
 
@@ -46,9 +47,9 @@ class Course:
 
     def export(self, with_roster: bool = True) -> dict[str, str]:
         """Exports with the last download, and returns the file's points."""
-        given = export.Given()
+        given = CommandInputs()
         if with_roster:
-            given = export.Given(self.download, self.place, "export")
+            given = CommandInputs(self.download, self.place, "export")
         with contextlib.redirect_stderr(io.StringIO()) as output:
             export.export(self.place, "2", "canvas", listed=given)
         self.output = output.getvalue()

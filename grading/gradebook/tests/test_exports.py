@@ -7,9 +7,12 @@ import re
 
 import pytest
 
-from grading.commands import export, merge
+from grading.commands import merge, similarity
+from grading.gradebook.exports import github
+from grading.gradebook.exports.gradescope import export_gradescope
+from grading.gradebook.exports.junit import export_junit
 from grading.gradebook.ledger.term_ledger import Ledger
-from grading.gradebook.reports import gradebook
+from grading.gradebook.reports import gradebook_csv
 from grading.gradebook.scoring import points
 from grading.gradebook.tests import export_validators as readers
 from grading.grader import recording
@@ -110,7 +113,11 @@ def test_teams(place):
         "name,id,team\nJane Doe,101,A\nMax Roe,Mx7,A\nEva Müller,,\n",
     )
     whole = a_book(place)
-    rows = list(csv.reader(io.StringIO(gradebook.gradebook(whole).decode("utf-8-sig"))))
+    rows = list(
+        csv.reader(
+            io.StringIO(gradebook_csv.render_gradebook(whole).decode("utf-8-sig"))
+        )
+    )
     assert [(row[3], *row[6:8], row[-1]) for row in rows[1:3]] == [
         ("90", "Jane Doe", "101", "counts for Max Roe as well"),
         ("90", "Max Roe", "Mx7", "handed in by Jane Doe"),
@@ -204,7 +211,7 @@ def test_junit(place):
         )
     ]
     endings = {}
-    for path in export.junit(place, a_book(place, found)):
+    for path in export_junit(place, a_book(place, found)):
         with open(path, encoding="utf-8") as file:
             endings[path[-5]] = next(iter(readers.junit(file.read()).values()))
     assert endings == {
@@ -217,7 +224,7 @@ def test_junit(place):
 
 def test_gradescope(place):
     found = [a_result("a", "a"), a_result("b", "b", word="infrastructure")]
-    paths = export.gradescope(place, a_book(place, found))
+    paths = export_gradescope(place, a_book(place, found))
     mine, blank = (json.load(open(path, encoding="utf-8")) for path in paths)
     taken = [readers.gradescope(open(path, encoding="utf-8").read()) for path in paths]
     assert taken == [90, None], "export: Gradescope understands it"
@@ -234,7 +241,7 @@ def test_gradescope(place):
 
 def test_github(place):
     one = a_book(place).scored[0]
-    lines = export.annotations(one)
+    lines = github.annotations(one)
     assert lines == [
         "::error title=a <Put> | is\\x1b kept::x: 3 of 7, 50%25%0Alost"
     ], "export: an annotation is one line, and escaped"
@@ -249,11 +256,11 @@ def test_github(place):
         build_log="make: x\nlab2/x.c:7:3: error: expected ';', got 1:2\n",
     )
     broken.outcomes = {t: Outcome("not run") for t in broken.outcomes}
-    lines = export.annotations(a_book(place, [broken]).scored[0])
+    lines = github.annotations(a_book(place, [broken]).scored[0])
     assert [readers.annotation(line) for line in lines] == [
         ({"file": "lab2/x.c", "line": "7"}, "expected ';', got 1:2")
     ], "export: GitHub shows a compiler's error at its line"
-    text = export.summary(one)
+    text = github.markdown_summary(one)
     assert (
         "### Lab 2: the store: 90 of 100 points" in text
         and "a &#60;Put&#62; &#124; is" in text
@@ -267,7 +274,7 @@ def test_similar(place):
     handed_in = intake.Submission("ann", f"{place}/ann", lab)
     result = recording.of_graded(lab, judge.Graded(handed_in, []))
     whole = Ledger(place).compute_book(place, "1", [result])
-    top = export.similar(place, whole)[0]
+    top = similarity.similar(place, whole)[0]
     rows = rows_of(f"{top}/info.csv")
     with open(f"{top}/students/ann/{path}", encoding="utf-8") as file:
         assert (

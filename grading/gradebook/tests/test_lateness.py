@@ -9,7 +9,7 @@ from grading.commands import report
 from grading.formats import datetimes
 from grading.formats.people import Person, spellings
 from grading.gradebook.ledger import free_days, late_file
-from grading.gradebook.reports import class_page, gradebook
+from grading.gradebook.reports import class_page, class_remarks
 from grading.grader.tests.builders import (
     LAB,
     a_book,
@@ -110,14 +110,14 @@ def test_unknown(place):
         a_result("d", "Dan", late=True),
     ]
     whole = a_book(place, found)
-    text = "\n".join(gradebook.said(whole))
+    text = "\n".join(class_remarks.all_remarks(whole))
     for line in (
         "not understood: enter it in late.csv: Ann (4/3/2027 <18:00>)",
         "09:05,NAME: Bea\n",
         "of days: enter the times in late.csv: Dan\n",
     ):
         assert line in f"{text}\n", f"late: the remarks contain {line}"
-    page = class_page.index(whole).decode()
+    page = class_page.render_class_page(whole).decode()
     assert (
         "Ann</bdi></a> (4/3/2027 &lt;18:00&gt;)" in page
         and "1 submission" not in page

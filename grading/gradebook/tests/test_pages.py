@@ -143,7 +143,7 @@ def test_drawn(out):
 
 def test_compiler():
     note = "a.c:2:1: note: declared here\n    2 | int a;\n"
-    found = compiler_errors.errors(
+    found = compiler_errors.extract_errors(
         "a.c: In function 'f':\na.c:1:1: warning: unused\n    1 | x\n"
         f"a.c:3:1: error: too few\n    3 | f()\n{note}b.c:1: error: other\n"
     )
@@ -152,23 +152,23 @@ def test_compiler():
         f"    3 | f()\n{note.rstrip()}",
         "b.c:1: error: other",
     ], "errors keep their notes, and warnings are left out"
-    assert compiler_errors.errors(
+    assert compiler_errors.extract_errors(
         "/t/build/course/half.a_1/base/lab1/c.c:9: undefined reference to `f'\n"
     ) == [
         "lab1/c.c:9: undefined reference to `f'"
     ], "files of the course have the names that students know"
     assert (
-        compiler_errors.without_host("1 / 2: /my home/common/a.c /t/lab1/b.c")
+        compiler_errors.without_host_details("1 / 2: /my home/common/a.c /t/lab1/b.c")
         == "1 / 2: common/a.c lab1/b.c"
     ), "only paths lose their prefix"
     for piece in (" /", " /build/", ": In function ", ":1", " ld."):
         begun = time.process_time()
-        compiler_errors.summary("#error" + piece * (300_000 // len(piece)))
+        compiler_errors.summarize_build_log("#error" + piece * (300_000 // len(piece)))
         assert (
             time.process_time() - begun < 2
         ), f"a log made up of '{piece}' is searched quickly"
     assert (
-        compiler_errors.summary("  CC    a.o\nkilled\n") == "killed"
+        compiler_errors.summarize_build_log("  CC    a.o\nkilled\n") == "killed"
     ), "without an error, the rest of the log is shown"
 
 
@@ -260,10 +260,10 @@ def test_times():
         when = datetime.datetime(2026, 1, 9, 17, 40, tzinfo=zone)
         text = when.isoformat().replace("+00:00", "Z")
         assert (
-            markup.moment(text) == f"{when.astimezone():%Y-%m-%d %H:%M %Z}"
+            markup.format_time(text) == f"{when.astimezone():%Y-%m-%d %H:%M %Z}"
         ), f"{text} is shown in local time"
     for text in ("last week", "2026-01-09", ""):
-        assert markup.moment(text) == text, f"{text!r} is shown as it is"
+        assert markup.format_time(text) == text, f"{text!r} is shown as it is"
 
 
 def test_reports_name_the_versions_of_the_tests_and_of_the_grader(out):
@@ -280,8 +280,8 @@ def test_reports_name_the_versions_of_the_tests_and_of_the_grader(out):
     for text in (
         read(out, "index.html"),
         read(out, "pages/ann.html"),
-        junit.document(results.complete(result), score).decode(),
-        github.summary((result, score)).replace("\\", ""),
+        junit.junit_xml(results.complete(result), score).decode(),
+        github.markdown_summary((result, score)).replace("\\", ""),
     ):
         assert lab.course_version in text
 

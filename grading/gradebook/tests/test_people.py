@@ -16,7 +16,7 @@ import pytest
 from grading.formats import people, submission_names
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
-from grading.gradebook.reports import class_page, gradebook
+from grading.gradebook.reports import class_page, class_remarks
 from grading.grader import recording
 from grading.grader.intake import intake
 from grading.grader.intake.lab_releases import Lab
@@ -297,13 +297,13 @@ def test_doubts(place, lab):
     case = ("", "", {"Kim Lee": ONE, "Zo\xeb O'Dea": ONE}, CANVAS, {})
     _, whole = read(place, lab, case)
     line = f"{place}/who.csv names its author: Kim_Lee,"
-    said = next((s for s in gradebook.said(whole) if line in s), "")
+    said = next((s for s in class_remarks.all_remarks(whole) if line in s), "")
     assert "Lee, Kim (71) or Lee, Kim (72)" in said, "people: both namesakes are listed"
     assert "Kim_Lee,71 or Kim_Lee,72" in said, "people: each gets a line for who.csv"
     assert (
-        "handed in nothing: Roe, Max" in gradebook.said(whole)
-        and "not on the roster" not in str(gradebook.said(whole))
-        and "Ambiguous author" in class_page.index(whole).decode()
+        "handed in nothing: Roe, Max" in class_remarks.all_remarks(whole)
+        and "not on the roster" not in str(class_remarks.all_remarks(whole))
+        and "Ambiguous author" in class_page.render_class_page(whole).decode()
     ), "people: neither namesake counts as missing"
     found = [r for r, _ in whole.scored]
     alike = [results.Result(n, "Kim Lee", id_) for n, id_ in (("a", "71"), ("b", ""))]
@@ -312,7 +312,7 @@ def test_doubts(place, lab):
         text == "['Kim Lee (71)', 'Kim Lee (b)']"
     ), "people: two of one name are told apart in lists"
     Path(f"{place}/who.csv").write_text("Kim Lee,72\n")
-    said = str(gradebook.said(a_book(place, found)))
+    said = str(class_remarks.all_remarks(a_book(place, found)))
     assert (
         'who.csv:1: there is no submission "Kim Lee"; did you mean '
         '"Kim_Lee"?' in said
@@ -344,12 +344,12 @@ def test_strangers(place, lab):
         not whole.students_without_work
     ), "people: without names, it is not said that anyone has handed in nothing"
     assert "no submission matches the roster" in str(
-        gradebook.said(whole)
+        class_remarks.all_remarks(whole)
     ), "people: a list that fits no submission is named"
     group: Tree = {"owls_73_5_a.zip": ONE}
     _, whole = read(place, lab, ("", "", group, CANVAS, {}))
     assert (
-        "owls may be a group" in str(gradebook.said(whole))
+        "owls may be a group" in str(class_remarks.all_remarks(whole))
         and not whole.students_without_work
     ), "people: the members of Canvas's groups are unknown"
     _, whole = read(
@@ -375,7 +375,7 @@ def test_strangers(place, lab):
 
 def test_one_of_two_namesakes_in_a_group(place, lab):
     _, whole = read(place, lab, ("", "", SAKAI, CANVAS, {}))
-    assert "Kim Lee may be" in str(gradebook.said(whole))
+    assert "Kim Lee may be" in str(class_remarks.all_remarks(whole))
     Path(f"{place}/who.csv").write_text("6f1c2d3e-aa_Owls,72\n")
     found = [
         recording.of_graded(lab, judge.Graded(each, []))

@@ -12,7 +12,7 @@ import pytest
 from grading.commands import grade_class, receipt, regrade, report
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.records import attempts
-from grading.gradebook.reports import gradebook
+from grading.gradebook.reports import class_remarks, gradebook_csv
 from grading.gradebook.tests import stored_term
 from grading.grader.tests.builders import (
     ABOUT,
@@ -120,8 +120,8 @@ def test_waiting(out):
         file.write("name,team\nann,\nbob,A\ncy,A\ndan,\n")
     receive(out, handed("ann", "ann"), handed("bob", "b"))
     whole = Ledger(out).book(out, "1")
-    said = "\n".join(gradebook.said(whole))
-    notes = gradebook.gradebook(whole).decode()
+    said = "\n".join(class_remarks.all_remarks(whole))
+    notes = gradebook_csv.render_gradebook(whole).decode()
     assert (
         "not graded yet: bob" in said
         and "in nothing: dan" in said

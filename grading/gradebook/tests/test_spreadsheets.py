@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.gradebook.reports import changes
+from grading.gradebook.reports import shown_grades
 from grading.gradebook.tests.stored_term import StoredTerm
 
 DATA = Path(__file__).parent / "data/libreoffice"
@@ -47,7 +47,7 @@ def put(term, source, file="overrides.csv"):
 def report(term):
     """Returns the points by name; for a withheld grade, its doubt."""
     term.run("report", "1-a")
-    grades = changes.load(f"{term.top}/{OUT}").grades.values()
+    grades = shown_grades.load(f"{term.top}/{OUT}").grades.values()
     return {grade.name: grade.doubt or grade.points for grade in grades}
 
 

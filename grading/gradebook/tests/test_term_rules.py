@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 from grading.commands import export, report
 from grading.commands.term import actions, editions, grades, scheme
 from grading.formats import people, submission_names
+from grading.gradebook.exports import term_reports
 from grading.gradebook.ledger import point_files
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.scoring import overrides, points
@@ -287,7 +288,7 @@ def test_unread_work_is_not_zero(scratch):
     ledger = Ledger(scratch)
     table = grades.table_of(term, ledger)
     assert [row.total for row in table.rows.values()] == [90, None, 0]
-    table.publish()
+    term_reports.publish(table)
     assert "\"'=<b>" in read(scratch, "term.csv")
     assert "<b>" not in read(scratch, "index.html")
     for kind in "canvas", "gradescope":

@@ -11,10 +11,13 @@ import pytest
 
 from grading.commands import export
 from grading.commands.term import grades
-from grading.gradebook.exports import feedback
+from grading.gradebook.exports import feedback, report_zip, term_reports
+from grading.gradebook.exports.github import export_github
+from grading.gradebook.exports.gradescope import export_gradescope
+from grading.gradebook.exports.junit import export_junit
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import Ledger
-from grading.gradebook.reports import class_page, gradebook, student_page
+from grading.gradebook.reports import class_page, gradebook_csv, student_page
 from grading.gradebook.scoring import evaluation, points
 from grading.gradebook.scoring.grades import Doubt
 from grading.gradebook.tests import export_validators as readers
@@ -47,21 +50,21 @@ def assert_marked_for_a_student(text: str) -> None:
 
 def test_gradescope_gets_no_score(book):
     ann, bob = (
-        Path(path).read_text() for path in export.gradescope(book.directory, book)
+        Path(path).read_text() for path in export_gradescope(book.directory, book)
     )
     assert (readers.gradescope(ann), readers.gradescope(bob)) == (None, 90)
     assert_marked_for_a_student(json.loads(ann)["output"])
 
 
 def test_junit_is_marked(book):
-    ann, bob = (Path(path).read_text() for path in export.junit(book.directory, book))
+    ann, bob = (Path(path).read_text() for path in export_junit(book.directory, book))
     assert readers.junit(ann) == readers.junit(bob) and "final" not in bob
     assert_marked_for_a_student(ann)
 
 
 def test_githubs_summary_is_marked(book, monkeypatch):
     monkeypatch.setenv("GITHUB_STEP_SUMMARY", f"{book.directory}/summary")
-    export.github(book.directory, book)
+    export_github(book.directory, book)
     _, ann, bob = read(book.directory, "summary").split("###")
     assert_marked_for_a_student(ann)
     assert "final" not in bob
@@ -69,26 +72,29 @@ def test_githubs_summary_is_marked(book, monkeypatch):
 
 def test_a_page_and_a_comment_are_marked(book):
     assert_marked_for_a_student(student_page.of_class(book, *book.scored[0]).decode())
-    assert_marked_for_a_student(feedback.comment(book, *book.scored[0]))
+    assert_marked_for_a_student(feedback.worksheet_comment(book, *book.scored[0]))
 
 
 def test_the_zip_lacks_the_report(book):
-    (path,) = feedback.reports("canvas", book.directory, book)
+    (path,) = report_zip.write_report_zip("canvas", book.directory, book)
     assert zipfile.ZipFile(path).namelist() == ["bob_2_901_a.zip"]
 
 
 def test_an_old_zip_is_removed_if_all_reports_are_withheld(book):
-    (path,) = feedback.reports("canvas", book.directory, book)
+    (path,) = report_zip.write_report_zip("canvas", book.directory, book)
     book.grades_by_submission["bob"][0].doubts = [Doubt(DOUBT)]
-    assert feedback.reports("canvas", book.directory, book) == []
+    assert report_zip.write_report_zip("canvas", book.directory, book) == []
     assert not Path(path).exists()
 
 
 def test_the_instructor_is_told_the_doubt(book, capsys):
     export.write(book, "junit")
     assert f"Ann has no final points: {DOUBT}" in capsys.readouterr().err
-    assert DOUBT in gradebook.gradebook(book).decode()
-    assert "without the 1 that has no grade yet" in class_page.index(book).decode()
+    assert DOUBT in gradebook_csv.render_gradebook(book).decode()
+    assert (
+        "without the 1 that has no grade yet"
+        in class_page.render_class_page(book).decode()
+    )
 
 
 def test_the_total_is_marked_and_withheld(scratch):
@@ -100,9 +106,9 @@ def test_the_total_is_marked_and_withheld(scratch):
         ((uid, grade),) = books["1-a"].grades.items()
         grade.doubts = [Doubt(DOUBT)]
         table = grades.table_of(ledger.term, ledger)
-        table.publish()
+        term_reports.publish(table)
         assert DOUBT in term.rows("term.csv")[0]["note"]
-        assert DOUBT in table.totals().grades[uid].doubt
+        assert DOUBT in table.as_book().grades[uid].doubt
         assert table.arithmetic(table.rows[uid]).endswith("= ? %")
         assert term.rows("term.csv")[0]["lab 1-a (40)"] == ""
 
@@ -132,13 +138,13 @@ def team(place):
 
 
 def test_a_member_does_not_get_the_report_of_teammates_with_other_points(team, capsys):
-    assert feedback.reports("canvas", team.directory, team) == []
+    assert report_zip.write_report_zip("canvas", team.directory, team) == []
     assert "pages/: ann.html; ann-bob.html" in capsys.readouterr().err
 
 
 def test_a_members_report_does_not_replace_a_withheld_one(team):
     team.grades_by_submission["ann"][0].doubts = [Doubt(DOUBT)]
-    assert feedback.reports("canvas", team.directory, team) == []
+    assert report_zip.write_report_zip("canvas", team.directory, team) == []
 
 
 def test_moodles_individual_assignment_gives_each_member_their_own_report(place):
@@ -146,15 +152,17 @@ def test_moodles_individual_assignment_gives_each_member_their_own_report(place)
     ledger = Ledger(place)
     ledger.save(ledger.compute_book(place, "2", [a_result("ann", "Ann", "1")]))
     worksheet = "Identifier,Full name\nParticipant 1,Ann\nParticipant 2,Bob\n"
-    (path,) = feedback.reports("moodle", place, with_personal_score(place, worksheet))
+    (path,) = report_zip.write_report_zip(
+        "moodle", place, with_personal_score(place, worksheet)
+    )
     with zipfile.ZipFile(path) as archive:
         ann, bob = map(archive.read, sorted(archive.namelist()))
     assert b"90 of 100 points" in ann and b"45 of 100 points" in bob
 
 
 def test_a_members_score_is_not_a_second_submission(team):
-    assert ">1 submission<" in class_page.index(team).decode()
-    rows = csv.DictReader(io.StringIO(gradebook.gradebook(team).decode()))
+    assert ">1 submission<" in class_page.render_class_page(team).decode()
+    rows = csv.DictReader(io.StringIO(gradebook_csv.render_gradebook(team).decode()))
     points = [(row["student"], row["all (100)"]) for row in rows]
     assert points == [("Ann", "90"), ("Bob", "45")]
 

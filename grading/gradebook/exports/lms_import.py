@@ -1,13 +1,18 @@
-"""Writes the file from which a course system (LMS) imports points.
+"""Writes the CSV file from which a course system (LMS) imports points.
 
-The file consists of rows of the roster, with the points filled in.
+The instructor downloads the roster from the LMS: a table with a row for each student,
+and a column for the lab's grade. The import file consists of rows of that table, with
+the points filled in. Start reading at write_import_file().
 
-Grades entered by hand are never lost. An importer may treat an empty cell as
-"delete", and any other cell overwrites the stored grade. So the file has rows
-only for students whose points change. If the roster has a different grade, that
-grade is kept, unless export_history.py is sure that an earlier export wrote it.
+Grades entered by hand are never lost. An importer may treat an empty cell as "delete",
+and any other cell overwrites the stored grade. So the file has rows only for students
+whose points change. If the roster has a different grade, that grade is kept, unless
+export_history.py is sure that an earlier export wrote it. A student whose grade is in
+doubt gets no row either, and is named in a remark.
 
-Read next: import_formats.py, grade_column.py, export_history.py.
+A `uid` identifies a student within the gradebook, and a `student_id` within the LMS.
+
+Read next: import_formats.py, grade_column.py, roster_cells.py.
 """
 import collections
 import csv
@@ -15,29 +20,38 @@ import html
 import io
 import os
 
-from grading.formats import people, submission_names
 from grading.formats.columns import Use, titles
-from grading.gradebook.exports.export_history import ZERO, History, Origin, fingerprint
-from grading.gradebook.exports.feedback import comment, say
-from grading.gradebook.exports.grade_column import (
-    Sheet,
-    grade_in,
-    is_ungraded_attempt,
-    normalized,
-    parse_number,
-    sheet_for,
+from grading.gradebook.exports.export_history import (
+    ZERO,
+    ExportHistory,
+    Origin,
+    fingerprint_of,
 )
-from grading.gradebook.exports.import_formats import POSSIBLE, SYSTEMS, System
+from grading.gradebook.exports.feedback import print_remark, worksheet_comment
+from grading.gradebook.exports.grade_column import (
+    GradeColumn,
+    find_grade_column,
+    is_ungraded_attempt,
+    normalize_cell,
+    parse_number,
+    without_status,
+)
+from grading.gradebook.exports.import_formats import (
+    IMPORT_FORMATS,
+    MAXIMUM_ROW_LABEL,
+    ImportFormat,
+)
+from grading.gradebook.exports.roster_cells import RosterCells
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.reports import changes
-from grading.gradebook.reports.class_remarks import Remark
+from grading.gradebook.reports import shown_grades
+from grading.gradebook.reports.class_remarks import StandingFact
 from grading.gradebook.scoring.grades import Grade
 from grading.gradebook.scoring.points import Score, format_number
 from grading.support import terminal
 from grading.support.storage import write_whole
 from grading.support.text import plural
 
-TOTAL = "total"  # a pseudo-lab for the term's total percentages
+TERM_TOTAL = "total"  # a pseudo-lab for the term's total percentages
 HIDDEN_CELL, EXCUSED_CELL = "N/A", "EX"  # in Canvas's gradebook
 
 # Messages that precede a list of students.
@@ -88,23 +102,21 @@ class ImportFile:
     remarks for the instructor about the other students."""
 
     def __init__(
-        self, system: System, sheet: Sheet, book: Book, history: History
+        self, lms: ImportFormat, column: GradeColumn, book: Book, history: ExportHistory
     ) -> None:
         assert book.people.current_roster is not None
-        self.system = system
-        self.sheet = sheet
+        self.lms = lms
+        self.column = column
         self.book = book
         self.history = history
-        self.exports = history.column(sheet.title)
-        self.is_new_download = True
+        self.column_history = history.column(column.title)
+        self.cells = RosterCells(lms, column, book, self.column_history)
         self.is_roster_old = False  # too old to show the last export's points
-        self.listed = book.people.current_roster.rows  # by uid
-        self.key_column = sheet.table.column(*system.keys)
+        self.roster_rows = book.people.current_roster.rows  # by uid
+        # The uids of the students who have handed in nothing.
         self.without_work = {person.uid for person in book.students_without_work}
-        # By the student's key in the roster: the value that the cell stands for.
-        self.values: dict[str, str] = {}
-        self.rows: list[list[str]] = []
-        self.unchanged = 0  # the number of students who need no row
+        self.rows: list[list[str]] = []  # of the import file
+        self.unchanged_count = 0  # the number of students who need no row
         # By uid: the points that the LMS has after the import.
         self.points_after_import: dict[str, str] = {}
         # By message: the names of the students whom it is about.
@@ -112,95 +124,25 @@ class ImportFile:
         # Pairs of the lab's maximum and the column's.
         self.scales: set[tuple[float, float]] = set()
 
-    def _key_of(self, row: list[str]) -> str:
-        """Returns the key by which the LMS identifies a row's student."""
-        return people.whole_number(row[self.key_column])
-
-    def _copy_of_row(self, uid: str) -> list[str]:
-        """Returns a copy of a student's row in the roster, with the key normalized."""
-        row = list(self.sheet.rows[self.listed[uid].row])
-        row[self.key_column] = self._key_of(row)
-        return row
-
-    def _cell(self, row: list[str]) -> str:
-        """Returns the grade in a row, normalized for comparison."""
-        return normalized(grade_in(row[self.sheet.column]))
-
-    def _may_be_charged(self, grade: Grade | None) -> bool:
-        """Returns whether the LMS may deduct from the student's points."""
-        if not self.system.has_late_policy or self.book.rules.penalizes_lateness:
-            return False
-        if grade is None or not grade.attempts:
-            return False
-        last = grade.attempts[-1].upload.result
-        return bool(last.late) and submission_names.system_of(last.path) == "Canvas"
-
-    def _was_missing(self, grade: Grade | None, student: str) -> bool:
-        """Returns whether a 0 in the student's cell may have been given for missing
-        work. Canvas can enter such a 0 by itself."""
-        if student in self.exports.with_points:
-            return False
-        if student in self.exports.without_work:
-            return True
-        return bool(grade and grade.attempts and grade.attempts[0].is_late)
-
-    def _meaning_of_cell(self, grade: Grade | None, row: list[str]) -> str:
-        """Returns the exported value that a student's cell stands for. An LMS may round
-        exported points or deduct from them, and a 0 for missing work is like an empty
-        cell."""
-        student, cell = self._key_of(row), self._cell(row)
-        last = self.exports.last_exported(student)
-        if self.sheet.shows_rounded(row, last, cell):
-            return last
-        if cell == ZERO and not last and self._was_missing(grade, student):
-            return ""
-        previous_cell, previous_value = self.exports.shown.get(student, (None, ""))
-        if cell == previous_cell:
-            return previous_value
-        points = parse_number(cell)
-        is_lower = bool(last) and points is not None and points < float(last)
-        was_empty = self.exports.origin(student) is Origin.EMPTY
-        is_new = was_empty or cell != self.exports.last_listed.get(student)
-        if is_lower and is_new and self._may_be_charged(grade):
-            return last
-        return cell
-
-    def read_download(self, download: str) -> None:
-        """Interprets the roster's cells, and lets the history find their origins.
-
-        download: the roster's fingerprint.
-        """
-        reinterpreted = {}
-        for uid in self.listed:
-            row = self._copy_of_row(uid)
-            student = self._key_of(row)
-            value = self._meaning_of_cell(self.book.grades.get(uid), row)
-            self.values[student] = value
-            if value != self._cell(row):
-                reinterpreted[student] = [self._cell(row), value]
-        self.exports.shown = reinterpreted
-        self.is_new_download = self.exports.read_download(self.values, download)
-
     def add_class(self) -> None:
         """Adds a row or remarks for each student, in the order of the roster, and
         records the result in the history."""
         for uid in sorted(self.book.grades, key=self._position):
             self._add_student(self.book.grades[uid])
         self._warn_of_teams()
-        key_by_uid = {uid: self._key_of(self._copy_of_row(uid)) for uid in self.listed}
-        self.exports.add_file(
-            {
-                key_by_uid[uid]: points
-                for uid, points in self.points_after_import.items()
-            }
+        id_by_uid = self.cells.student_ids()
+        self.column_history.add_file(
+            {id_by_uid[uid]: points for uid, points in self.points_after_import.items()}
         )
-        missing = {key_by_uid[uid] for uid in self.without_work & key_by_uid.keys()}
-        self.exports.without_work = sorted({*self.exports.without_work, *missing})
+        missing = {id_by_uid[uid] for uid in self.without_work & id_by_uid.keys()}
+        self.column_history.without_work = sorted(
+            {*self.column_history.without_work, *missing}
+        )
 
     def _warn_of_teams(self) -> None:
         """Warns if the LMS would copy a student's points to a teammate who has
         different points, or none."""
-        if not self.system.team_warning:
+        if not self.lms.team_warning:
             return
         for uid, points in self.points_after_import.items():
             grade = self.book.grades[uid]
@@ -211,12 +153,15 @@ class ImportFile:
                 for member in team
                 if member and not member.excused
             ]
-            is_sent = points != self.values[self._key_of(self._copy_of_row(uid))]
-            if is_sent and any(other != points for other in team_points):
-                self._remark(self.system.team_warning, grade)
+            has_new_points = points != self.cells.meaning_of(
+                self.cells.copy_of_row(uid)
+            )
+            if has_new_points and any(other != points for other in team_points):
+                self._remark(self.lms.team_warning, grade)
 
     def _position(self, uid: str) -> int:
-        return self.listed[uid].row if uid in self.listed else 0
+        """Returns the index of a student's row in the roster; 0 if there is no row."""
+        return self.roster_rows[uid].row if uid in self.roster_rows else 0
 
     def _remark(self, message: str, grade: Grade, detail: str = "") -> None:
         """Adds the student to the list of names that follows a message."""
@@ -224,19 +169,21 @@ class ImportFile:
         self.remarks[message].append(f"{name} ({detail})" if detail else name)
 
     def _add_student(self, grade: Grade) -> None:
+        """Adds a student's row, or the remark that says why there is none."""
         uid = grade.person.uid
-        if uid not in self.listed:
+        if uid not in self.roster_rows:
             self._remark_missing_row(grade)
             return
-        row = self._copy_of_row(uid)
+        row = self.cells.copy_of_row(uid)
         if not grade.score or grade.doubt or grade.excused:
             self._leave_out(grade, row)
-        elif self.listed[uid].status.is_locked:
+        elif self.roster_rows[uid].status.is_locked:
             self._remark(LOCKED, grade)
         else:
             self._add_points(grade, grade.score, row)
 
     def _remark_doubts(self, grade: Grade) -> None:
+        """Adds a remark for each doubt that withholds a student's grade."""
         for doubt in grade.doubts:
             self._remark(f"left out ({doubt.text})", grade)
 
@@ -253,7 +200,7 @@ class ImportFile:
     def _leave_out(self, grade: Grade, row: list[str]) -> None:
         """Adds the remarks on a student who gets no points, and so no row."""
         if grade.person.uid in self.without_work:
-            self._check_cell_without_work(grade, row[self.sheet.column])
+            self._check_cell_without_work(grade, row[self.column.index])
         elif not grade.excused:
             self._remark_doubts(grade)
         exported = self._points_left_in_lms(row)
@@ -273,38 +220,40 @@ class ImportFile:
         If the download is not new, it cannot show the last export, which was probably
         imported. That export's points are returned then.
         """
-        student = self._key_of(row)
-        if self.exports.origin(student) is Origin.BY_HAND:
+        student_id = self.cells.student_id(row)
+        if self.column_history.origin(student_id) is Origin.BY_HAND:
             return ""
-        points = self.values[student]
-        if not self.is_new_download:
-            points = self.exports.last_exported(student)
+        points = self.cells.meaning_of(row)
+        if not self.cells.is_new_download:
+            points = self.column_history.last_exported(student_id)
         return format_number(parse_number(points))
 
     def _record_late_deduction(
         self, grade: Grade, score: Score, row: list[str], is_in_lms: bool
     ) -> None:
-        """Records in book.charged the share of the maximum that remains after the LMS's
-        late policy, or None if the points have not reached the LMS yet."""
-        is_lower = is_in_lms and self._cell(row) != self.values[self._key_of(row)]
-        if self._may_be_charged(grade) or (is_lower and self.system.has_late_policy):
-            points_in_cell = parse_number(self._cell(row)) or 0
-            share = points_in_cell / (self.sheet.maximum(row) or score.maximum)
+        """Records in the book what share of the maximum is left after the LMS has
+        deducted for late work. Records None if the points have not reached the LMS
+        yet."""
+        is_lower = is_in_lms and self.cells.value_in(row) != self.cells.meaning_of(row)
+        shows_deduction = is_lower and self.lms.has_late_policy
+        if shows_deduction or self.cells.may_have_deduction(grade):
+            points_in_cell = parse_number(self.cells.value_in(row)) or 0
+            share = points_in_cell / (self.column.maximum(row) or score.maximum)
             self.book.lms_late_shares[grade.person.uid] = share if is_in_lms else None
 
     def _add_points(self, grade: Grade, score: Score, row: list[str]) -> None:
         """Adds a student's row, unless it would overwrite a grade that was typed in."""
-        student, uid = self._key_of(row), grade.person.uid
-        cell, points = grade_in(row[self.sheet.column]), self.sheet.points(row, score)
-        origin = self.exports.origin(student)
-        cell_equals_points = self._cell(row) == normalized(points)
-        is_zero = (
-            cell_equals_points and normalized(points) == ZERO
-        )  # nothing to deduct from
-        is_in_lms = is_zero or self.values[student] == normalized(points)
+        student_id, uid = self.cells.student_id(row), grade.person.uid
+        cell = without_status(row[self.column.index])
+        points = self.column.format_score(row, score)
+        origin = self.column_history.origin(student_id)
+        cell_equals_points = self.cells.value_in(row) == normalize_cell(points)
+        # The LMS cannot have deducted anything from 0 points.
+        is_zero = cell_equals_points and normalize_cell(points) == ZERO
+        is_in_lms = is_zero or self.cells.meaning_of(row) == normalize_cell(points)
         self._record_late_deduction(grade, score, row, is_in_lms)
-        self.scales.add((score.maximum, self.sheet.maximum(row) or score.maximum))
-        if cell_equals_points and self.values[student] and not is_in_lms:
+        self.scales.add((score.maximum, self.column.maximum(row) or score.maximum))
+        if cell_equals_points and self.cells.meaning_of(row) and not is_in_lms:
             self._remark(IMPORT_IGNORED, grade, points)
         elif is_in_lms or origin in (Origin.EMPTY, Origin.EXPORTED):
             self._add_row(grade, score, row, is_in_lms)
@@ -312,7 +261,7 @@ class ImportFile:
             self._remark_kept(grade, cell, points, origin)
             self.book.lms_conflicts[uid] = cell
             return
-        self.points_after_import[uid] = normalized(points)
+        self.points_after_import[uid] = normalize_cell(points)
 
     def _remark_kept(
         self, grade: Grade, cell: str, points: str, origin: Origin
@@ -333,31 +282,34 @@ class ImportFile:
         is_in_lms: the roster has these points. An old roster is not proof, since other
         points may have been imported after its download.
         """
-        student, points = self._key_of(row), self.sheet.points(row, score)
-        is_current = self.is_new_download or self.exports.has_no_other_value(
-            student, normalized(points)
+        student_id = self.cells.student_id(row)
+        points = self.column.format_score(row, score)
+        always_had_these_points = self.column_history.has_no_other_value(
+            student_id, normalize_cell(points)
         )
-        is_graded = not is_ungraded_attempt(row[self.sheet.column])
+        is_current = self.cells.is_new_download or always_had_these_points
+        is_graded = not is_ungraded_attempt(row[self.column.index])
         is_unchanged = is_in_lms and is_current and is_graded
         has_new_comment = self._set_comment(grade, score, row, is_unchanged)
         if is_unchanged and not has_new_comment:
-            self.unchanged += 1
+            self.unchanged_count += 1
             return
         self._warn_of_change(grade, row, points)
-        row[self.sheet.column] = points
+        row[self.column.index] = points
         self.rows.append(row)
         self.book.exported_uids.add(grade.person.uid)
 
     def _warn_of_change(self, grade: Grade, row: list[str], points: str) -> None:
         """Warns if the points replace a 0 for missing work or a deduction, or if they
         are a 0 that the LMS may skip."""
-        cell, value = self._cell(row), self.values[self._key_of(row)]
-        if cell != value and not value:
+        cell = self.cells.value_in(row)
+        meaning = self.cells.meaning_of(row)
+        if cell != meaning and not meaning:
             self._remark(ZERO_REPLACED, grade)
-        elif cell != value and self._may_be_charged(grade):
+        elif cell != meaning and self.cells.may_have_deduction(grade):
             self._remark(TAKEN_FOR_DEDUCTION, grade, format_number(parse_number(cell)))
-        if self.system.zero_warning and not parse_number(points):
-            self._remark(self.system.zero_warning, grade)
+        if self.lms.zero_warning and not parse_number(points):
+            self._remark(self.lms.zero_warning, grade)
 
     def _set_comment(
         self, grade: Grade, score: Score, row: list[str], is_unchanged: bool
@@ -368,14 +320,16 @@ class ImportFile:
         A comment that a person has typed stays. Importing the row removes its
         formatting, though, since the roster has only its plain text.
         """
-        column = self.sheet.table.column(*titles(Use.COMMENT))
-        if column < 0 or grade.result is None:
+        comment_index = self.column.table.column(*titles(Use.COMMENT))
+        if comment_index < 0 or grade.result is None:
             return False
-        old, new = row[column], comment(self.book, grade.result, score)
-        if self.history.accept_comment(self._key_of(row), old, new):
-            row[column] = new
-            return normalized(old) != normalized(new)
-        row[column] = html.escape(old, quote=False)
+        student_id = self.cells.student_id(row)
+        old_comment = row[comment_index]
+        new_comment = worksheet_comment(self.book, grade.result, score)
+        if self.history.accept_comment(student_id, old_comment, new_comment):
+            row[comment_index] = new_comment
+            return normalize_cell(old_comment) != normalize_cell(new_comment)
+        row[comment_index] = html.escape(old_comment, quote=False)
         if not is_unchanged:
             self._remark(FORMATTING_LOST, grade)
         return False
@@ -383,19 +337,19 @@ class ImportFile:
     def headline(self) -> str:
         """Returns the line that says how many rows the file has, and for which
         column."""
-        lab, column = f"lab {self.book.name}", f'the column "{self.sheet.title}"'
+        lab, column = f"lab {self.book.name}", f'the column "{self.column.title}"'
         if self.rows:
             return f"{lab}: {plural(len(self.rows), 'row')} for {column}"
-        if self.unchanged:
+        if self.unchanged_count:
             return f"{lab}: no points change in {column}"
         return f"{lab}: the file gives no student any points"
 
-    def standing_facts(self) -> list[Remark]:
+    def standing_facts(self) -> list[StandingFact]:
         """Returns the remarks that are printed only once: scaled points, and students
         to excuse in the LMS."""
-        title = self.sheet.title
+        title = self.column.title
         facts = [
-            Remark(
+            StandingFact(
                 f"points out of {format_number(lab_maximum)} are scaled to "
                 f'{format_number(column_maximum)}, the maximum of "{title}"'
             )
@@ -405,9 +359,9 @@ class ImportFile:
         excused = [
             self.book.people.display_name(grade.person)
             for uid, grade in self.book.grades.items()
-            if grade.excused and self._cell_of_uid(uid) not in (None, EXCUSED_CELL)
+            if grade.excused and self.cells.value_of(uid) not in (None, EXCUSED_CELL)
         ]
-        return [*facts, Remark(EXCUSED, excused)]
+        return [*facts, StandingFact(EXCUSED, excused)]
 
     def warnings(self) -> list[str]:
         """Returns what the instructor must know before importing the file."""
@@ -415,21 +369,16 @@ class ImportFile:
         if self.book.exported_uids & self.book.lms_late_shares.keys():
             messages.append(
                 f"late students ({len(self.book.lms_late_shares)}) get their full "
-                "points: "
-                "Canvas deducts if its late policy is on"
+                "points: Canvas deducts if its late policy is on"
             )
         for message, names in self.remarks.items():
             messages.append(f"{message}: {terminal.listing(names)}")
-        if any(self.sheet.maximum(row) == 0 for row in self.rows):
+        if any(self.column.maximum(row) == 0 for row in self.rows):
             messages.append(
-                f'"{self.sheet.title}" has a maximum of 0 points in the roster, '
+                f'"{self.column.title}" has a maximum of 0 points in the roster, '
                 "so points are not scaled"
             )
         return messages
-
-    def _cell_of_uid(self, uid: str) -> str | None:
-        """Returns a student's normalized cell, or None if the roster has no row."""
-        return self._cell(self._copy_of_row(uid)) if uid in self.listed else None
 
     def _missing_zero_warnings(self) -> list[str]:
         """Returns the messages that name the students without work whose 0 is in doubt,
@@ -437,47 +386,48 @@ class ImportFile:
         by_doubt = collections.defaultdict(list)
         for uid in sorted(self.without_work - self.book.lms_conflicts.keys()):
             grade = self.book.grades[uid]
-            if grade.doubt or self._cell_of_uid(uid) not in (None, ZERO):
+            if grade.doubt or self.cells.value_of(uid) not in (None, ZERO):
                 by_doubt[grade.doubt].append(
                     self.book.people.display_name(grade.person)
                 )
         messages = []
         for doubt, names in by_doubt.items():
-            when = f" once this is settled ({doubt})" if doubt else ""
-            messages.append(f"{NO_WORK}{when}: {terminal.listing(names)}")
+            condition = f" once this is settled ({doubt})" if doubt else ""
+            messages.append(f"{NO_WORK}{condition}: {terminal.listing(names)}")
         return messages
 
     def _maximum_row(self) -> list[str]:
         """Returns Canvas's Points Possible row, defaulting to the lab's points."""
-        sheet = self.sheet
-        row = [""] * len(sheet.table.header)
-        if sheet.maximum_row:
-            row = list(sheet.maximum_row)
-        row[0] = POSSIBLE
-        if not row[sheet.column]:
+        column = self.column
+        row = [""] * len(column.table.header)
+        if column.maximum_row:
+            row = list(column.maximum_row)
+        row[0] = MAXIMUM_ROW_LABEL
+        if not row[column.index]:
             maximum = max((score.maximum for _, score in self.book.scored), default=100)
-            row[sheet.column] = format_number(maximum)
+            row[column.index] = format_number(maximum)
         return row
 
     def contents(self) -> bytes:
         """Returns the file's bytes, with the columns that this LMS's format keeps."""
-        table = self.sheet.table
-        columns = [
-            column
-            for column, title in enumerate(table.titles)
-            if column == self.sheet.column or self.system.keeps(title)
+        table = self.column.table
+        kept_indexes = [
+            index
+            for index, title in enumerate(table.titles)
+            if index == self.column.index or self.lms.keeps(title)
         ]
         rows = [table.header]
-        if self.system.has_maximum_row:
+        if self.lms.has_maximum_row:
             rows.append(self._maximum_row())
         rows += self.rows
         delimiter = table.delimiter
-        if delimiter not in self.system.delimiters:
+        if delimiter not in self.lms.delimiters:
             delimiter = ","
-        return as_csv([[row[column] for column in columns] for row in rows], delimiter)
+        kept_cells = [[row[index] for index in kept_indexes] for row in rows]
+        return encode_csv(kept_cells, delimiter)
 
 
-def as_csv(rows: list[list[str]], delimiter: str) -> bytes:
+def encode_csv(rows: list[list[str]], delimiter: str) -> bytes:
     """Encodes rows as CSV. Every cell is quoted, since importers guess the delimiter. A
     tab-separated file is in UTF-16, as Blackboard expects."""
     text = io.StringIO()
@@ -487,46 +437,54 @@ def as_csv(rows: list[list[str]], delimiter: str) -> bytes:
     return text.getvalue().encode("utf-16" if delimiter == "\t" else "utf-8")
 
 
-def path_of(system_name: str, out: str) -> str:
-    return f"{out}/export/{system_name}.csv"
+def import_file_path(lms_name: str, directory: str) -> str:
+    """Returns the path of a grading directory's import file for an LMS."""
+    return f"{directory}/export/{lms_name}.csv"
 
 
-def prepare(system_name: str, out: str, book: Book, wanted: str = "") -> ImportFile:
+def build_import_file(
+    lms_name: str, directory: str, book: Book, requested_title: str = ""
+) -> ImportFile:
     """Returns the import file for an LMS, without writing anything.
 
-    It also records in the book which grades differ in the roster. `wanted` is the value
-    of --column.
+    It also records in the book which grades differ in the roster. `requested_title` is
+    the value of --column.
     """
-    system, roster = SYSTEMS[system_name], book.people.current_roster
-    sheet = sheet_for(system, book, wanted)
-    assert roster is not None  # sheet_for() has checked it
-    import_file = ImportFile(
-        system, sheet, book, History(out, system_name, system.keys)
-    )
-    import_file.read_download(fingerprint(roster))
+    lms = IMPORT_FORMATS[lms_name]
+    roster = book.people.current_roster
+    column = find_grade_column(lms, book, requested_title)
+    assert roster is not None  # find_grade_column() has checked it
+    history = ExportHistory(directory, lms_name, lms.id_columns)
+    import_file = ImportFile(lms, column, book, history)
+    import_file.cells.read_download(fingerprint_of(roster))
     import_file.add_class()
-    path = path_of(system_name, out)
+    path = import_file_path(lms_name, directory)
     is_older = os.path.exists(path) and roster.event.time < os.path.getmtime(path)
-    import_file.is_roster_old = is_older or not import_file.is_new_download
+    import_file.is_roster_old = is_older or not import_file.cells.is_new_download
     return import_file
 
 
-def fill(system_name: str, out: str, book: Book, wanted: str = "") -> list[str]:
+def write_import_file(
+    lms_name: str, directory: str, book: Book, requested_title: str = ""
+) -> list[str]:
     """Writes the import file, prints the remarks on it, and returns a list with its
     path."""
-    import_file = prepare(system_name, out, book, wanted)
-    say(import_file.sheet.remark or import_file.headline())
+    import_file = build_import_file(lms_name, directory, book, requested_title)
+    print_remark(import_file.column.creation_notice or import_file.headline())
     if import_file.is_roster_old:
-        command = "term export" if book.lab == TOTAL else f"export {book.name}"
-        say(
+        command = "term export" if book.lab == TERM_TOTAL else f"export {book.name}"
+        print_remark(
             "the roster is older than the last export: pass a newer one to "
-            f"`{command} {system_name}`, or points entered by hand since then will be "
+            f"`{command} {lms_name}`, or points entered by hand since then will be "
             "overwritten"
         )
-    new_facts = changes.not_yet_printed(out, system_name, import_file.standing_facts())
+    new_facts = shown_grades.take_new_facts(
+        directory, lms_name, import_file.standing_facts()
+    )
     for message in new_facts + import_file.warnings():
-        say(message)
+        print_remark(message)
+    path = import_file_path(lms_name, directory)
     # The history comes first, so that it knows every file that can be imported.
     import_file.history.save()
-    write_whole(path_of(system_name, out), import_file.contents())
-    return [path_of(system_name, out)]
+    write_whole(path, import_file.contents())
+    return [path]

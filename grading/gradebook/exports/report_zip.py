@@ -1,0 +1,222 @@
+"""Writes the zip from which the course system (LMS) hands out the students' reports.
+
+    DIR/export/SYSTEM-reports.zip       the reports that students do not have yet
+               SYSTEM-all-reports.zip   all reports, if some were delivered before
+
+The grader cannot see whether a zip was uploaded. So the instructor deletes the zip
+after uploading it, and its reports then count as delivered. A delivered report is
+exported again only if it changes. The journal, the grading directory's log of events,
+records what each zip contained.
+
+A report is left out if its grade is in doubt, or if it could reach anyone but its
+authors (report_paths.py).
+"""
+import collections
+import io
+import os
+import zipfile
+from pathlib import Path
+
+from grading.gradebook.exports.feedback import feedback_lines, print_remark
+from grading.gradebook.exports.report_paths import (
+    is_moodle_group_work,
+    may_be_misread,
+    report_files,
+    shared_uploads,
+    would_reach_teammates,
+)
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.records import events
+from grading.gradebook.records.events import ReportsExported
+from grading.gradebook.records.journal import Journal
+from grading.gradebook.reports import doubts
+from grading.gradebook.scoring.points import Score
+from grading.results.results import Result
+from grading.support import terminal
+from grading.support.storage import write_whole
+from grading.support.text import plural
+
+# Why a report has no path in the zip, for the systems with a reason of their own.
+WHY_NO_PATH = {"moodle": "Moodle has no name that reaches only their authors"}
+
+
+def is_withheld(book: Book, result: Result, score: Score) -> bool:
+    """Returns whether a report is held back because of a doubt.
+
+    A report is held back if its total is in doubt, or if there is evidence of other
+    work or other authors. Otherwise, a report without a total, such as one that lacks
+    manual points, is handed out and says that it is not final.
+    """
+    for grade in book.grades_by_submission[result.name]:
+        if any(doubt.evidence for doubt in grade.doubts):
+            return True
+    return score.total is not None and bool(doubts.why_not_final(book, result, score))
+
+
+def is_in_another_section(book: Book, result: Result) -> bool:
+    """Returns whether all authors are on some roster, but none is on the roster that
+    this export uses."""
+    roster = book.people.current_roster
+    uids = {grade.person.uid for grade in book.grades_by_submission[result.name]}
+    if not roster:
+        return False
+    are_enrolled = uids <= book.people.rows.keys()
+    return are_enrolled and roster.rows.keys().isdisjoint(uids)
+
+
+class DeliveryState:
+    """The reports that students already have, according to the journal.
+
+    Each dictionary maps the name of a report's page to the report's checksum.
+    """
+
+    def __init__(self, lms_name: str, journal: Journal, is_zip_deleted: bool) -> None:
+        self.delivered: dict[str, str] = {}
+        self.in_zip: dict[str, str] = {}  # in the zip that the journal has got to
+        for entry in journal.all_events(ReportsExported):
+            if entry.system == lms_name:
+                self._replace_zip(entry.reports, entry.follows_upload)
+        # The last zip had reports and was deleted, so it counts as uploaded.
+        self.follows_upload = is_zip_deleted and bool(self.in_zip)
+        # The reports that still wait in the last zip.
+        self.undelivered = {} if is_zip_deleted else self.in_zip
+        self._replace_zip({}, is_zip_deleted)
+
+    def _replace_zip(self, reports: dict[str, str], was_uploaded: bool) -> None:
+        """Records that a zip of `reports` replaces the previous zip.
+
+        was_uploaded: the previous zip was uploaded to the LMS.
+        """
+        if was_uploaded:
+            self.delivered |= self.in_zip
+        else:  # the student may have this version of the report, or an earlier one
+            for name in self.in_zip:
+                self.delivered.pop(name, None)
+        self.in_zip = reports
+
+
+class ReportZip:
+    """The reports for an LMS to hand out, and the names of those that are left out."""
+
+    def __init__(self, lms_name: str, book: Book, delivery: DeliveryState) -> None:
+        self.lms_name = lms_name
+        self.book = book
+        self.delivery = delivery
+        self.files: dict[str, bytes] = {}  # by their paths in the zip
+        self.left_out: dict[str, list[str]] = collections.defaultdict(list)  # by reason
+        self.new_files: dict[str, bytes] = {}  # those that were not delivered yet
+        self.new_checksums: dict[str, str] = {}  # by the names of their pages
+        self.shared_uploads = shared_uploads(lms_name, book)
+        for result, score in book.scored:
+            # The export lists the withheld students with their doubts.
+            if not is_withheld(book, result, score) and self._belongs_in_zip(result):
+                self._add(result, score)
+
+    def _belongs_in_zip(self, result: Result) -> bool:
+        """Returns whether a report is for this roster's section. Another section's
+        report belongs too if it still waits in the zip, its student is still enrolled,
+        and the roster has no groups."""
+        book = self.book
+        if not is_in_another_section(book, result):
+            return True
+        is_listed = (
+            book.grades_by_submission[result.name][0].person.uid
+            in book.people.enrolled_uids
+        )
+        is_waiting = result.name in self.delivery.undelivered
+        return is_waiting and is_listed and not is_moodle_group_work(book)
+
+    def _add(self, result: Result, score: Score) -> None:
+        """Adds a report's files, or records why the report is left out."""
+        lms_name, book, page = self.lms_name, self.book, f"{result.name}.html"
+        is_shared = result.upload in self.shared_uploads
+        if is_shared or would_reach_teammates(lms_name, book, result):
+            self.left_out["teammates would see them"].append(page)
+        elif lms_name != "moodle" and result.label in book.people.regrouped:
+            self.left_out["their teams have changed"].append(page)
+        elif files := report_files(lms_name, book, result, score):
+            self.files |= files
+            self._add_if_new(result, score, files)
+        else:
+            reason = WHY_NO_PATH.get(
+                lms_name, "their uploads' names or formats do not fit"
+            )
+            self.left_out[reason].append(page)
+
+    def _add_if_new(
+        self, result: Result, score: Score, files: dict[str, bytes]
+    ) -> None:
+        """Adds a report to new_files if it differs from the delivered one, or if its
+        points have not reached the LMS."""
+        book = self.book
+        uids = sorted(
+            grade.person.uid for grade in book.grades_by_submission[result.name]
+        )
+        content = [result.label, uids, book.reveal, feedback_lines(book, result, score)]
+        checksum = events.checksum(ascii(content).encode())
+        is_delivered = self.delivery.delivered.get(result.name) == checksum
+        if not is_delivered or book.exported_uids.intersection(uids):
+            self.new_files |= files
+            self.new_checksums[result.name] = checksum
+
+
+def write_zip(path: str, files: dict[str, bytes]) -> None:
+    """Writes a zip of these files, or removes the zip if there are none."""
+    if not files:
+        Path(path).unlink(missing_ok=True)  # it has old points
+        return
+    packed = io.BytesIO()
+    with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
+        for name, data in files.items():
+            archive.writestr(name, data)
+    write_whole(path, packed.getvalue())
+
+
+def print_zip_warnings(reports: ReportZip, all_reports_path: str) -> None:
+    """Prints which reports are left out, and why.
+
+    all_reports_path: the path of the zip that also has the delivered reports.
+    """
+    book = reports.book
+    for reason, pages in reports.left_out.items():
+        print_remark(
+            f"reports are left out, since {reason}; send them yourself from "
+            f"{book.directory}/pages/: {terminal.listing(pages)}"
+        )
+    if reports.lms_name == "moodle" and may_be_misread(book, reports.new_files):
+        print_remark(
+            "upload the reports only to Moodle 4.4 or later: an earlier one may take "
+            "these groups' numbers for those of other students"
+        )
+    delivered_count = len(reports.files) - len(reports.new_files)
+    if delivered_count and reports.delivery.follows_upload:
+        print_remark(
+            f"not exported again, since you deleted the last zip: "
+            f"{plural(delivered_count, 'report')}; {all_reports_path} has all"
+        )
+    elif not reports.files:
+        print_remark("no reports were written")
+
+
+def write_report_zip(lms_name: str, directory: str, book: Book) -> list[str]:
+    """Writes the zip of the reports that students do not have yet. Returns a list with
+    its path, or [] if there are no such reports."""
+    path = f"{directory}/export/{lms_name}-reports.zip"
+    all_reports_path = f"{directory}/export/{lms_name}-all-reports.zip"
+    journal, is_zip_deleted = book.received_attempts.journal, not os.path.exists(path)
+    delivery = DeliveryState(lms_name, journal, is_zip_deleted)
+    reports = ReportZip(lms_name, book, delivery)
+    print_zip_warnings(reports, all_reports_path)
+    has_delivered = len(reports.new_files) < len(reports.files)
+    write_zip(all_reports_path, reports.files if has_delivered else {})
+    # A missing zip counts as delivered. So that a crash cannot fake a delivery, the zip
+    # is written before its entry in the journal, and removed after that entry.
+    if reports.new_files:
+        write_zip(path, reports.new_files)
+    if reports.new_checksums != delivery.undelivered or delivery.follows_upload:
+        journal.add(ReportsExported(lms_name, reports.new_checksums, is_zip_deleted))
+        journal.save()
+    if reports.new_files:
+        return [path]
+    write_zip(path, {})  # removes the zip
+    return []

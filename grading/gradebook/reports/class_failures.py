@@ -1,0 +1,132 @@
+"""Renders the sections of the instructor's index.html that show where a class failed.
+
+"Tests that most of the class failed" points at a hard topic, or at a faulty test.
+"Similar failures" groups the submissions that fail a test with the same message.
+
+`results` always has the test results of each submission that counts.
+"""
+import collections
+import re
+import typing
+
+from grading.gradebook.reports import outcomes
+from grading.gradebook.reports.markup import escaped, progress_bar
+from grading.gradebook.reports.report_links import report_links
+from grading.results.results import Result, Test
+
+HARD_TESTS_MAX = 8  # tests that most submissions failed
+SIMILAR_FAILURES_MAX = 20  # groups of failures
+
+
+class PassRate(typing.NamedTuple):
+    """How many submissions passed a test."""
+
+    test: Test
+    passed: int
+    judged: int  # the submissions that either passed or failed it
+
+    @property
+    def share(self) -> float:
+        """The fraction of the judged submissions that passed; 1 if none was judged."""
+        return self.passed / self.judged if self.judged else 1
+
+
+def pass_rates(results: list[Result]) -> list[PassRate]:
+    """Returns the pass rate of each test, in the order of the assignment."""
+    tests = {
+        test.title: test for result in results for test in outcomes.in_order(result)
+    }
+    counts = collections.Counter(
+        (title, outcome.word)
+        for result in results
+        for title, outcome in result.outcomes.items()
+    )
+    rates = []
+    for title, test in tests.items():
+        passed, failed = counts[title, "pass"], counts[title, "fail"]
+        rates.append(PassRate(test, passed, judged=passed + failed))
+    return rates
+
+
+def pass_rate_row(rate: PassRate) -> str:
+    """Renders a test's row. In a sortable table, a cell is sorted by its data-key."""
+    test, passed, judged = rate
+    place, test_name = f"part {escaped(test.part)}", escaped(test.name)
+    if test.section:
+        place += f", section {escaped(test.section)}"
+    sort_key = f'data-key="{rate.share:.3f}"'
+    return (
+        f'<tr><td data-key="{test_name}">{test_name}</td>'
+        f'<td class="wide dim" data-key="{place}">{place}</td>'
+        f'<td class="wide" {sort_key}>{progress_bar(passed, judged)}</td>'
+        f'<td class="n" {sort_key}>{passed} of {judged}</td></tr>'
+    )
+
+
+def pass_rate_table(rates: list[PassRate]) -> str:
+    """Renders a sortable table of tests and their pass rates."""
+    return (
+        '<table class="sortable"><thead><tr><th>test</th><th class="wide">where</th>'
+        '<th class="wide"></th><th class="n">passed</th></tr></thead>'
+        f'<tbody>{"".join(map(pass_rate_row, rates))}</tbody></table>'
+    )
+
+
+def render_hard_tests(results: list[Result]) -> list[str]:
+    """Renders the tests that most submissions failed, and a folded table of all
+    tests."""
+    all_rates = pass_rates(results)
+    hard = sorted(
+        (rate for rate in all_rates if rate.share < 0.5),
+        key=lambda rate: rate.share,
+    )
+    text = "<p>No test failed in more than half of the submissions that ran it.</p>"
+    if hard:
+        text = pass_rate_table(hard[:HARD_TESTS_MAX])
+    if len(hard) > HARD_TESTS_MAX:
+        text += f"<p>These are the hardest of {len(hard)} such tests.</p>"
+    return [
+        f'<section id="hard"><h2>Tests that most of the class failed</h2>{text}',
+        '</section><details class="all-tests"><summary>All tests</summary>'
+        f"{pass_rate_table(all_rates)}</details>",
+    ]
+
+
+def without_numbers(text: str) -> str:
+    """Masks the numbers in a failure message, which vary between runs."""
+    return re.sub(r"0x[0-9a-f]+|\d+", "#", text.split("\n")[0])[:200]
+
+
+def failure_message(result: Result, test: Test) -> str:
+    """Returns the message of a failed test; "" if its code is not written yet."""
+    run = result.run_of(test)
+    if run is None or run["verdict"] == "unsolved":
+        return ""
+    if result.outcomes[test.title].word != "fail":
+        return ""
+    return run["message"]
+
+
+def render_similar_failures(results: list[Result]) -> list[str]:
+    """Renders the groups of submissions that fail a test with the same message, largest
+    first. Such a group suggests a common mistake or a common source."""
+    groups = collections.defaultdict(list)  # by a test's name and its message
+    for result in results:
+        for test in result.tests:
+            message = failure_message(result, test)
+            if message:
+                groups[test.name, without_numbers(message)].append(result)
+    shared = [failure for failure, group in groups.items() if len(group) > 1]
+    if not shared:
+        return []
+    shared.sort(key=lambda failure: -len(groups[failure]))
+    rows = [
+        f'<tr><td>{escaped(test_name)}<br><span class="dim">{escaped(message)}'
+        f"</span></td><td>{report_links(groups[test_name, message])}</td></tr>"
+        for test_name, message in shared[:SIMILAR_FAILURES_MAX]
+    ]
+    return [
+        "<h2>Similar failures</h2>",
+        "<table><thead><tr><th>test</th><th>students</th></tr></thead>"
+        f"<tbody>{''.join(rows)}</tbody></table>",
+    ]

@@ -1,0 +1,226 @@
+"""Remembers the grades and remarks that the instructor has last seen, in shown.json.
+
+The grading directory's shown.json has each grade as text, with the inputs that it was
+computed from. changes.py compares these with today's, to say what has changed and why.
+An entry looks like this:
+
+    {"name": "Ann Ames", "points": "36", "most": "40",
+     "facts": {"attempt": "ann@3fa2c1", "tests": "36", "lateness": "on time", ...}}
+
+The fields of both classes below are stored under their names, so they cannot be
+renamed. Grades are keyed by uid, which identifies a student throughout the term.
+"""
+import dataclasses
+import json
+import os
+from pathlib import Path
+
+from grading.formats import datetimes
+from grading.gradebook.ledger.book import Book
+from grading.gradebook.records import earlier, grading_dir
+from grading.gradebook.reports.class_remarks import StandingFact
+from grading.gradebook.scoring.grades import Grade, RatedAttempt
+from grading.gradebook.scoring.points import Score, format_number, total_of
+from grading.support.errors import Fatal
+from grading.support.storage import write_changed
+
+FILE = "shown.json"
+NO_GRADE = "no grade"  # the points of a student who no longer has a grade
+DOUBT_KEY = "open"  # the key in ShownGrade.facts for why the grade is withheld
+
+
+@dataclasses.dataclass
+class ShownGrade:
+    """A grade as last shown."""
+
+    name: str  # the student's
+    points: str  # a number, or words such as "excused"
+    most: str = ""  # the maximum points
+    # The grade's inputs, as text; empty for grades from earlier releases.
+    facts: dict[str, str] = dataclasses.field(default_factory=dict)
+
+    @property
+    def doubt(self) -> str:
+        return self.facts.get(DOUBT_KEY, "")
+
+    def __str__(self) -> str:
+        if self.most and self.points[-1].isdigit():
+            return f"{self.points} of {self.most}"
+        return self.points
+
+
+@dataclasses.dataclass
+class ShownState:
+    """The content of shown.json."""
+
+    grades: dict[str, ShownGrade] = dataclasses.field(default_factory=dict)  # by uid
+    # The names in DIR/export/ that were written before a grade changed.
+    stale: list[str] = dataclasses.field(default_factory=list)
+    # For each name in DIR/export/, the uids whose grades were in doubt when it
+    # was written. Earlier releases did not store them.
+    withheld: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # By topic: the remarks that were printed and still hold; see take_new_facts().
+    remarks: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+
+
+def load(directory: str) -> ShownState:
+    """Reads shown.json; returns an empty state if the file does not exist."""
+    path = Path(directory, FILE)
+    try:
+        stored = json.loads(path.read_bytes())
+        return ShownState(
+            {uid: ShownGrade(**fields) for uid, fields in stored["grades"].items()},
+            stored["stale"],
+            stored.get("withheld", {}),
+            dict(stored.get("remarks", {})),
+        )
+    except FileNotFoundError:
+        return ShownState()
+    except (ValueError, KeyError, TypeError, AttributeError):
+        raise Fatal(
+            f"{path} is damaged: delete it; grades will then be "
+            "compared with the last reports"
+        ) from None
+
+
+def save(directory: str, state: ShownState) -> None:
+    """Writes shown.json, if its content has changed."""
+    text = json.dumps(state, indent=1, default=vars)
+    write_changed(f"{directory}/{FILE}", text.encode())
+
+
+def take_new_facts(directory: str, topic: str, facts: list[StandingFact]) -> list[str]:
+    """Returns the lines for the facts on a topic that were not printed before, and
+    records all of them as printed.
+
+    A fact that was printed keeps only its new names. One that ceases to hold is
+    forgotten, so it is printed again if it returns.
+    """
+    with grading_dir.lock_for_writing(directory):
+        state = load(directory)
+        printed = set(state.remarks.get(topic, ()))
+        state.remarks[topic] = [key for fact in facts for key in fact.keys()]
+        save(directory, state)
+    return [line for fact in facts for line in fact.lines(printed)]
+
+
+def sum_test_points(parts: dict[str, float | None], manual: list[str]) -> float | None:
+    """Returns the sum of the parts that are not graded by hand; None if unknown."""
+    return total_of([points for part, points in parts.items() if part not in manual])
+
+
+def format_points(
+    parts: dict[str, float | None], manual: list[str], total: float | None
+) -> str:
+    """Formats the total, or the test points if manual points are missing."""
+    tests = sum_test_points(parts, manual)
+    if total is None and tests is not None and None in parts.values():
+        return f"{format_number(tests)} without manual points"
+    return format_number(total, "unknown")
+
+
+def format_teammates(book: Book, grade: Grade, rated: RatedAttempt) -> str:
+    """Returns the names of an attempt's other members, joined with "and"."""
+    names = [
+        book.grades[uid].person.name
+        for uid in rated.attempt.members
+        if uid != grade.person.uid and uid in book.grades
+    ]
+    return " and ".join(sorted(names))
+
+
+def format_lateness(rated: RatedAttempt) -> str:
+    """Formats how late an attempt is, with its penalty if it has one."""
+    if rated.penalty_percent:
+        return f"{rated.lateness_text} (-{rated.penalty_percent:g}%)"
+    return rated.lateness_text
+
+
+def format_test_points(score: Score) -> str:
+    """Formats the points that the tests give, without manual points."""
+    return format_number(sum_test_points(score.parts, score.manual_items), "unknown")
+
+
+def inputs_of(book: Book, grade: Grade) -> dict[str, str]:
+    """Returns the inputs of a grade, in the order in which causes are named."""
+    rated = grade.counted
+    manual = [
+        f"{item} {format_number(points)}"
+        for item, points in grade.applied.manual.items()
+    ]
+    overrides = [
+        f"{decision.value.test} {decision.value.points_text}".strip()
+        for decision in grade.decisions
+        if decision.kind in ("override", "excuse")
+    ]
+    return {
+        "attempt": rated.attempt.label if rated else "",
+        "team": format_teammates(book, grade, rated) if rated else "",
+        "tests": format_test_points(grade.score) if grade.score else "",
+        "due": datetimes.said(grade.due) if grade.due else "",
+        "lateness": format_lateness(rated) if rated else "",
+        "free days before": str(rated.free_days_left)
+        if rated and book.rules.free_days
+        else "",
+        "manual points": ", ".join(manual),
+        "overrides": ", ".join(overrides),
+        DOUBT_KEY: grade.doubt,
+    }
+
+
+def format_grade(book: Book, grade: Grade) -> ShownGrade:
+    """Returns a grade as text, with its inputs."""
+    name, facts = book.people.display_name(grade.person), inputs_of(book, grade)
+    score = grade.score
+    if grade.excused:
+        return ShownGrade(name, "excused", "", facts)
+    if score is None:
+        return ShownGrade(name, format_number(grade.points, "unknown"), "", facts)
+    points = format_points(score.parts, score.manual_items, grade.points)
+    return ShownGrade(name, points, format_number(score.maximum), facts)
+
+
+def format_grades(book: Book) -> dict[str, ShownGrade]:
+    """Returns all grades as text, by uid."""
+    return {
+        book.people.journal_names.get(uid, uid): format_grade(book, grade)
+        for uid, grade in book.grades.items()
+    }
+
+
+def grades_in_results_json(book: Book) -> dict[str, ShownGrade]:
+    """Returns the grades in results.json, for a directory without shown.json."""
+    summaries = earlier.Summaries(book.directory)
+    grades = {}
+    for uid, grade in book.grades.items():
+        names = [rated.attempt.result.name for rated in grade.attempts]
+        summary = summaries.latest(names, grade.person.keys)
+        if summary is None:
+            continue
+        parts = {
+            name: part["points"] for name, part in summary.get("parts", {}).items()
+        }
+        grades[book.people.journal_names.get(uid, uid)] = ShownGrade(
+            book.people.display_name(grade.person),
+            format_points(parts, list(book.manual_maximums), summary["points"]),
+            format_number(summary.get("of")),
+        )
+    return grades
+
+
+def last_shown(book: Book) -> ShownState:
+    """Returns the content of shown.json, or else the grades of the last reports."""
+    if os.path.exists(f"{book.directory}/{FILE}"):
+        return load(book.directory)
+    return ShownState(grades_in_results_json(book))
+
+
+def changed_uids(book: Book) -> set[str]:
+    """Returns the students whose grade or its inputs differ from those last shown."""
+    last_grades = load(book.directory).grades
+    return {
+        uid
+        for uid, grade in book.grades.items()
+        if format_grade(book, grade)
+        != last_grades.get(book.people.journal_names.get(uid, uid))
+    }
