@@ -64,7 +64,8 @@ def test_a_changed_exercise_is_noticed(page: str, said: str | None) -> None:
 
 
 def test_the_index_lists_all_answers() -> None:
-    assert {path.stem for path in ANSWERS.iterdir()} == {*PAGES, "README", "design"}
+    others = {"README", "design", "discussions"}
+    assert {path.stem for path in ANSWERS.iterdir()} == {*PAGES, *others}
     index = (ANSWERS / "README.md").read_text("utf-8")
     assert dict(re.findall(r"\(([\w-]+)\.md\) \| (\d+) \|", index)) == {
         page: str(len(exercises.exercises(page))) for page in PAGES
