@@ -5,6 +5,8 @@
     pages       `make pages-check`
     reference   updates the generated tables
     headers     turns a C header into a page
+    figures     puts a figure's content into words
+    lectures    declares the plan of lectures, and collects their pages
     home        writes the site's front page
     content     collects a term's pages, in the release that it handed out
     website     `make site`, with mkdocs.yml, hooks.py and theme/

@@ -13,6 +13,7 @@ from handout.manual.markdown import Files
 
 SETUP = "docs/learn/setup.md"
 DOWNLOADS = "handouts/"
+OWN_FILES = "public/"  # the instructor's; the same path in a term and on its site
 
 
 class Topic(NamedTuple):

@@ -1,4 +1,5 @@
 """Makes MkDocs render pages as GitHub does, and search without a server."""
+import html
 import json
 import re
 from pathlib import Path
@@ -8,7 +9,9 @@ import markdown_it
 import pygments.formatters
 import pygments.lexers
 
-from handout.manual import markdown
+from handout.manual import figures, home, markdown
+
+IMAGE = r'<img src="([^":]*\.svg)"[^>]*>'
 
 
 def highlighted(code: str, language: str, _attributes: str) -> str:
@@ -22,6 +25,28 @@ def highlighted(code: str, language: str, _attributes: str) -> str:
 
 def on_config(config: Any) -> None:
     config["mdx_configs"]["toc"]["slugify"] = markdown.slug
+
+
+def figure_in_words(svg: Path) -> str:
+    """Returns a folded list with a figure's description, or "" if it has none."""
+    items = figures.description_in(svg.read_text("utf-8"))
+    if not items:
+        return ""
+    rows = "".join(f"<li>{html.escape(item)}</li>" for item in items)
+    summary = "<summary>The figure in words</summary>"
+    return f'<details class="in-words">{summary}<ul>{rows}</ul></details>'
+
+
+def with_figures(text: str, directory: Path) -> str:
+    """Links each image to its file, and describes it below its paragraph."""
+
+    def described(paragraph: re.Match[str]) -> str:
+        sources = re.findall(IMAGE, paragraph[0])
+        words = [figure_in_words(directory / source) for source in sources]
+        return paragraph[0] + "".join(words)
+
+    text = re.sub(r"(?s)<p>.*?</p>", described, text)
+    return re.sub(IMAGE, r'<a href="\1">\g<0></a>', text)
 
 
 def on_page_content(_html: str, page: Any, **_: Any) -> str:
@@ -38,12 +63,11 @@ def on_page_content(_html: str, page: Any, **_: Any) -> str:
             count = seen.count(name)
             opening.attrSet("id", f"{name}_{count}" if count else name)
             seen.append(name)
-    html = parser.renderer.render(tokens, parser.options, {})
-    html = re.sub(r'<img src="([^"]*)"[^>]*>', r'<a href="\1">\g<0></a>', html)
+    text = parser.renderer.render(tokens, parser.options, {})
     return re.sub(
-        r'(href="[^":#]*)\.md',
+        rf'(href="(?!{home.OWN_FILES})[^":#]*)\.md',
         lambda link: re.sub("README$", "index", link[1]) + ".html",
-        html,
+        with_figures(text, Path(page.file.abs_src_path).parent),
     )
 
 

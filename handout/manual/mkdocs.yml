@@ -17,6 +17,7 @@ theme:
       toggle: {icon: material/weather-sunny, name: Light}
 extra: {generator: false}
 extra_css: [look.css, course.css, home.css]
+extra_javascript: [keyboard.js]
 plugins:
   - search: {separator: '[\s\-,:;()*/]+'}  # rpc_gather is one word
 markdown_extensions:

@@ -1,7 +1,7 @@
 """Builds the course's web site: `make site`.
 
-build/site/students is made of the handouts that LAB lists (default: all but
-the open forms), and is written only if it contains no solution.
+build/site/students has all lectures, and the handouts that LAB lists (default:
+all but the open forms). It is written only if it contains no solution.
 build/site/staff has all pages and headers of this tree, solutions included.
 
 Exit status: 0; 1, a leak or a dead link; 2, an invalid LAB, or MkDocs failed.
@@ -14,12 +14,13 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import urllib.parse
 from collections.abc import Iterator
 from pathlib import Path
 
 from grading.support import suites, workbench
 from handout import assignments, labs, leaks, owned, tree
-from handout.manual import gallery, headers, home, markdown, pages
+from handout.manual import gallery, headers, home, lectures, markdown, pages
 from handout.manual.markdown import Files
 
 PLACE = Path("build/site")
@@ -31,9 +32,9 @@ HEADER = re.compile(
 # A page is in the first tab whose pattern it matches.
 TABS = {
     "Course": r"README\.md",
+    "Lectures": tree.BACKGROUND + ".*",
     "Assignments": r"lab\d.*/(?!README)[^/]*\.md",
     "Learn": "docs/learn/.*",
-    "Background": tree.BACKGROUND + ".*",
     "Gallery": gallery.PLACE + ".*",
     "Teach": "docs/teach/.*",
     "Reference": "docs/reference/.*",
@@ -113,7 +114,9 @@ def navigation(shown: dict[str, str]) -> list[dict[str, object]]:
     """Tabs, with their pages in the order in which a reader meets them."""
     tabs: dict[str, list[object]] = {name: [] for name in TABS}
     directories: dict[str, list[object]] = {}
-    for path in dict.fromkeys([*pages.reachable(shown), *sorted(shown)]):
+    index = markdown.links(lectures.INDEX, shown.get(lectures.INDEX, ""))
+    taught = [lectures.INDEX, *(path for path, _ in index)] if index else []
+    for path in dict.fromkeys([*taught, *pages.reachable(shown), *sorted(shown)]):
         if path.endswith(".md"):
             tabs[
                 next(
@@ -203,10 +206,12 @@ def secrets_of(whole: tree.Reference) -> leaks.Secrets:
 
 
 def faults(site: Path, secrets: leaks.Secrets) -> Iterator[str]:
-    """Describes the leaks, dead links and network requests of a built site."""
+    """Describes the leaks, dead links and network requests of a built site. The
+    instructor's own files are searched only for sheets of the oral check."""
     texts = {
         str(path.relative_to(site)): path.read_text("utf-8")
         for path in (*site.rglob("*.html"), *site.rglob("*.svg"))
+        if not path.is_relative_to(site / home.OWN_FILES)
     }
     if secrets.answers:  # the staff's site has no secrets
         for path in filter(Path.is_file, sorted(site.rglob("*"))):
@@ -222,8 +227,9 @@ def faults(site: Path, secrets: leaks.Secrets) -> Iterator[str]:
             page, html.unescape(re.sub(r"<[^>]+>", "", body)), secrets
         )
         for link, anchor in re.findall(r'(?:href|src)="([^"#:]*)#?([^":]*)"', body):
-            target = markdown.target(page, link)
-            has_anchor = not anchor or f'id="{anchor}"' in texts.get(target, "")
+            target = markdown.target(page, urllib.parse.unquote(link))
+            needs_anchor = anchor and not target.startswith(home.OWN_FILES)
+            has_anchor = not needs_anchor or f'id="{anchor}"' in texts.get(target, "")
             if not (has_anchor and (site / target).is_file()):
                 yield f"{page}: dead link to {link}#{anchor}"
 
@@ -245,10 +251,18 @@ def replace(out: Path, site: Path) -> None:
         workbench.remove(str(drafts))
 
 
-def publish(files: Files, title: str, secrets: leaks.Secrets, out: Path) -> bool:
-    """Replaces `out` with the site for these files, unless it has a fault."""
+def publish(
+    files: Files,
+    title: str,
+    secrets: leaks.Secrets,
+    out: Path,
+    attachments: Files | None = None,
+) -> bool:
+    """Replaces `out` with the site for these files, unless it has a fault. The
+    `attachments` are published as they are."""
     with tempfile.TemporaryDirectory(prefix="site-") as work:
         site = render(files, title, Path(work))
+        workbench.lay(attachments or {}, str(site))
         if found := list(faults(site, secrets)):
             print(*found, f"{out} was not written", sep="\n", file=sys.stderr)
             return False
@@ -263,8 +277,9 @@ def main() -> int:
     names = names or [n for n in assignments.NAMES if n not in assignments.OPEN]
     for name, why in assignments.given_away(names).items():
         raise tree.Unusable(f"LAB includes {name}, but {why}")
-    students = home.with_page(home.Course(title), students_files(whole, names))
-    staff = {path: tree.page_or_file(path) for path in whole.files}
+    notes = lectures.files()
+    students = home.with_page(home.Course(title), students_files(whole, names) | notes)
+    staff = {path: tree.page_or_file(path) for path in whole.files} | notes
     scenes = gallery.files(names)
     for directory, files, name, secrets in (
         ("students", students, title, secrets_of(whole)),

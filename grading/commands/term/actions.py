@@ -11,6 +11,7 @@ from grading.commands.term import (
     correction,
     editions,
     grades,
+    own_files,
     own_page,
     publish,
     scheme,
@@ -112,7 +113,7 @@ def locked(term: Term, name: str) -> Iterator[None]:
 
 
 def copy_settings(old: str, top: Path) -> None:
-    """Copies an earlier term's settings, home page and tests, but no grades."""
+    """Copies an earlier term's settings, home page, public files and tests."""
     source = Path(old).resolve()
     if not (source / FILE).is_file():
         raise Fatal(f"--from {old}: there is no {FILE} in it")
@@ -123,7 +124,8 @@ def copy_settings(old: str, top: Path) -> None:
     files = {path.relative_to(source): path.read_bytes() for path in paths}
     old_page = source / own_page.FILE
     page = old_page.read_bytes() if old_page.exists() else own_page.template()
-    create(top, {Path(own_page.FILE): page, **files})
+    attachments = {Path(path): data for path, data in own_files.read(source).items()}
+    create(top, {Path(own_page.FILE): page, **attachments, **files})
     print(
         f"change the name and the dates in {top / FILE}, update {own_page.FILE}, "
         f"then run in that directory: {COMMAND} term check"

@@ -5,14 +5,14 @@ A link to a page or handout that students will get later becomes plain text.
 import collections
 import os
 import re
+import urllib.parse
 from pathlib import Path
 
 from grading.commands.term.own_page import CODE, Line, Page
 from handout import assignments, labs, tree
-from handout.manual import home, markdown
+from handout.manual import home, lectures, markdown
 from handout.manual.markdown import Files
 
-READINGS = tree.BACKGROUND + "readings.md"
 FOR_STUDENTS = re.compile(rf"(lab\d[^/]*/|docs/learn/|{tree.BACKGROUND}).*\.md")
 HANDOUTS = [f"{home.DOWNLOADS}lab{name}.tar.gz" for name in assignments.NAMES]
 LOCAL = r"""(?![\s<"']*\w+:)"""  # the address that follows has no scheme
@@ -28,6 +28,12 @@ def has_heading(page: bytes, anchor: str) -> bool:
     """Returns whether the page has a heading with this anchor, or the anchor is
     empty."""
     return not anchor or anchor in markdown.anchors(page.decode())
+
+
+def lecture_in(text: str) -> str:
+    """Returns the path of the first lecture that a text links to, or ""."""
+    paths = [path for path, _anchor in markdown.links("", text)]
+    return next((path for path in paths if path.startswith(tree.BACKGROUND)), "")
 
 
 class Resolver:
@@ -50,9 +56,25 @@ class Resolver:
             versions.append(Path(labs.TOP, path).read_bytes())
         return versions
 
+    def own_file_at(self, address: str, line: Line) -> str | None:
+        """Returns the URL of the instructor's file that a link names, or None if the
+        link leads outside of their directory. Raises Fatal if the file is missing."""
+        url, mark, anchor = address.strip("<>").partition("#")
+        path = os.path.normpath(urllib.parse.unquote(url))
+        if not path.startswith(home.OWN_FILES):
+            return None
+        if path not in self.files:
+            line.refuse(
+                f'"{address}": {home.OWN_FILES} has no such file; hidden files and '
+                "symbolic links are not published"
+            )
+        return urllib.parse.quote(path) + mark + urllib.parse.quote(anchor, "=&%")
+
     def target_of(self, address: str, line: Line) -> str | None:
         """Returns a link's target on the site, or None if that is not published yet.
         Raises Fatal for an invalid address."""
+        if own_file := self.own_file_at(address, line):
+            return own_file
         path, _, anchor = os.path.normpath(address).partition("#")
         if path in HANDOUTS:
             return path if path in self.files else None
@@ -60,7 +82,8 @@ class Resolver:
         if not versions:
             line.refuse(
                 f'"{address}" is not a page for students: write a path such as '
-                f"{home.SETUP}, or a full address with https://"
+                f"{home.SETUP} or {home.OWN_FILES}slides.pdf, or a full address "
+                "with https://"
             )
         if not any(has_heading(version, anchor) for version in versions):
             line.refuse(f'"{address}": the page has no such heading')
@@ -90,13 +113,14 @@ class Resolver:
         return LINK.sub(link, text)
 
     def text(self, lines: list[Line]) -> str:
+        """Returns the lines as one text, with their links rewritten."""
         return "\n".join(self.resolved(line.text, line) for line in lines)
 
     def cited(self, name: str) -> str:
         """Links a name such as "Lamport 1978" to the list of readings."""
         anchor = markdown.slug(name)
-        if anchor and has_heading(self.files.get(READINGS, b""), anchor):
-            return f'<a href="{READINGS}#{anchor}">{name}</a>'
+        if anchor and has_heading(self.files[lectures.READINGS], anchor):
+            return f'<a href="{lectures.READINGS}#{anchor}">{name}</a>'
         return name
 
     def topics_by_week(self) -> dict[int, list[home.Topic]]:
@@ -106,5 +130,6 @@ class Resolver:
             title = self.resolved(row.topic, row.line)
             names = self.resolved(row.reading, row.line).split("; ")
             reading = "; ".join(map(self.cited, names))
-            by_week[row.week].append(home.Topic(title, reading, is_markdown=True))
+            topic = home.Topic(title, reading, lecture_in(row.topic), is_markdown=True)
+            by_week[row.week].append(topic)
         return by_week

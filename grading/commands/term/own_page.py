@@ -11,12 +11,14 @@ from grading.gradebook.settings.term_settings import WEEKS_MAX, Term
 from grading.support import terminal
 from grading.support.errors import Fatal
 from grading.support.text import clean
+from handout.manual import lectures
 
 FILE = "home.md"
 HEADER = "| week | topic | reading |"
 TEMPLATE = """\
 <!-- Your part of the site's home page; the manual's page is teach/term.md.
-Comments like this one, and headings with nothing below them, are not published. -->
+Comments like this one, and headings with nothing below them, are not published.
+Put slides and other files into public/, and link them as [slides](public/1.pdf). -->
 
 ## Staff
 
@@ -77,7 +79,7 @@ class Page(NamedTuple):
 def template() -> bytes:
     rows = [
         f"| {week} | [{topic.title}]({topic.page}) | {topic.reading} |"
-        for week, _, topic in schedule.PLAN
+        for week, _, topic in lectures.PLAN
     ]
     return TEMPLATE.format(header=HEADER, rows="\n".join(rows)).encode()
 

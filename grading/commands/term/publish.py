@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from grading.commands.term import editions, own_page, scheme, weights
+from grading.commands.term import editions, own_files, own_page, scheme, weights
 from grading.commands.term.editions import Edition
 from grading.formats import datetimes
 from grading.gradebook.exports.github import escape_markdown
@@ -302,6 +302,8 @@ def home_page_inputs(term: Term) -> list[object]:
     ]
     if (term.directory / own_page.FILE).is_file():
         inputs.append(record.checksum([own_page.FILE], str(term.directory)))
+    if attachments := own_files.paths(term.directory):
+        inputs.append(record.checksum(attachments, str(term.directory)))
     return inputs
 
 

@@ -1,99 +1,18 @@
-"""Declares the course's plan, and puts topics and deadlines into a term's weeks.
+"""Puts topics and deadlines into a term's weeks.
 
 The instructor's page says which week has which topics. In a term without that page,
-the plan's topics are spread over the weeks before the first deadline that needs them.
+the topics of the course's plan are spread over the weeks before the first deadline
+that needs them.
 """
 import collections
 import datetime
-from typing import NamedTuple
 
 from grading.gradebook.settings.term_settings import WEEKS_MAX, Deadline, Term
-from handout import assignments, labs, tree
+from handout import assignments, labs
 from handout.manual.home import Due, Topic, Week
+from handout.manual.lectures import PLAN
 
 WEEK = datetime.timedelta(weeks=1)
-
-
-class Lecture(NamedTuple):
-    """A topic in the course's plan."""
-
-    week: int  # in a term of 14 weeks
-    parts: set[str]  # the labs' parts that need the topic; empty: all parts
-    topic: Topic
-
-
-def lecture(week: int, parts: str, title: str, reading: str, page: str) -> Lecture:
-    topic = Topic(title, reading, tree.BACKGROUND + page)
-    return Lecture(week, set(parts.split()), topic)
-
-
-# docs/teach/course.md shows this plan. Each topic of the syllabus belongs to a part
-# of labs 1 to 4, so a term without electives has it.
-PLAN = [
-    lecture(1, "", "Sockets and RPC", "Birrell and Nelson 1984", "processes.md"),
-    lecture(
-        1,
-        "I II III",
-        "MapReduce and GFS",
-        "Dean and Ghemawat 2004; Ghemawat et al. 2003",
-        "mapreduce.md",
-    ),
-    lecture(2, "2a 5a", "Clocks", "Lamport 1978", "clocks.md"),
-    lecture(2, "2a 3b R4 5a", "Snapshots", "Chandy and Lamport 1985", "snapshots.md"),
-    lecture(3, "2a 3a R1", "Failure detectors", "Burrows 2006", "failure.md"),
-    lecture(3, "2a 2b", "Primary/backup", "Scales et al. 2010", "primary-backup.md"),
-    lecture(
-        4, "2b 3b R2", "Linearizability", "Herlihy and Wing 1990", "consistency.md"
-    ),
-    lecture(5, "3a R1", "Paxos", "Lamport 2001", "consensus.md"),
-    lecture(6, "3a R1", "Raft", "Ongaro and Ousterhout 2014", "raft.md"),
-    lecture(
-        7, "3b R3", "Replicated state machines", "Schneider 1990", "replication.md"
-    ),
-    lecture(8, "4a", "Sharding", "Chang et al. 2006", "partitioning.md"),
-    lecture(
-        9,
-        "4b 5b",
-        "Eventual and causal consistency",
-        "DeCandia et al. 2007",
-        "eventual.md",
-    ),
-    lecture(
-        9,
-        "4b 5b",
-        "Memcache at Facebook",
-        "Nishtala et al. 2013",
-        "eventual.md#case-study-memcache-at-facebook",
-    ),
-    lecture(
-        10,
-        "4b T1",
-        "Transactions and locking",
-        "Gray and Lamport 2006",
-        "transactions.md",
-    ),
-    lecture(
-        11,
-        "T2",
-        "Spanner at Google",
-        "Corbett et al. 2012",
-        "transactions.md#case-study-spanner-at-google",
-    ),
-    lecture(
-        12,
-        "T2",
-        "Other commit protocols",
-        "Peng and Dabek 2010",
-        "transactions.md#other-commit-protocols",
-    ),
-    lecture(
-        13,
-        "T3 5c",
-        "The FLP impossibility result",
-        "Fischer et al. 1985",
-        "consensus.md#the-flp-impossibility-result",
-    ),
-]
 
 
 def monday_of(date: datetime.date) -> datetime.date:

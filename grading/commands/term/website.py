@@ -1,10 +1,12 @@
-"""Builds a term's site, TERM/site/: the home page, and the published labs.
+"""Builds a term's site, TERM/site/: the home page, the lectures, the published labs,
+and the instructor's own files.
 
-The labs' pages come from the release that was handed out last. The home page and the
-theme come from the installed release, so that a term that began with an earlier
-release also gets the current home page and theme.
+The labs' pages come from the release that was handed out last. The home page, the
+lectures and the theme come from the installed release, so that a term that began with
+an earlier release also gets their current versions.
 """
 import contextlib
+import importlib.util
 import pickle
 import re
 import shutil
@@ -13,7 +15,14 @@ import tempfile
 import zlib
 from pathlib import Path
 
-from grading.commands.term import editions, own_links, own_page, publish, schedule
+from grading.commands.term import (
+    editions,
+    own_files,
+    own_links,
+    own_page,
+    publish,
+    schedule,
+)
 from grading.commands.term.editions import Edition
 from grading.commands.usage import COMMAND
 from grading.gradebook.settings.term_settings import Term
@@ -22,8 +31,10 @@ from grading.support import disk_space, suites, terminal
 from grading.support.errors import Fatal
 from grading.support.text import clean
 from handout import leaks, tree
-from handout.manual import content, home, markdown, website
+from handout.manual import content, home, lectures, markdown, website
 from handout.manual.markdown import Files
+
+HOOK_MODULES = ("markdown_it", "pygments")  # imported by handout/manual/hooks.py
 
 
 def content_of(
@@ -52,8 +63,8 @@ def content_of(
 
 
 def without_lost_anchors(page: str, files: Files) -> bytes:
-    """Returns the page with the #anchor removed from each link to a missing heading. An
-    assignment may link to a heading that a later release has renamed."""
+    """Returns the page with the #anchor removed from each link to a missing heading. A
+    lab's page may link to a heading that a later release has renamed."""
 
     def checked_link(link: re.Match[str]) -> str:
         image_mark, text, path, anchor = link.groups()
@@ -101,13 +112,19 @@ def download_of(term: Term, edition: Edition) -> Path | None:
     return archive
 
 
-def build(term: Term, published: list[Edition]) -> Path:
-    """Replaces the whole site, and returns the path of its front page."""
-    if not shutil.which("mkdocs", path=suites.environment()["PATH"]):
+def require_mkdocs() -> None:
+    """Raises Fatal if a package that renders the site is missing."""
+    has_mkdocs = shutil.which("mkdocs", path=suites.environment()["PATH"])
+    if not has_mkdocs or not all(map(importlib.util.find_spec, HOOK_MODULES)):
         raise Fatal(
             "the site needs the packages mkdocs, mkdocs-material, "
             "python3-markdown-it and python3-pygments"
         )
+
+
+def build(term: Term, published: list[Edition]) -> Path:
+    """Replaces the whole site, and returns the path of its front page."""
+    require_mkdocs()
     home_page = own_page.read(term)
     course = home.Course(clean(term.name), rules=term.late_rules.describe())
     texts: Files = {}
@@ -125,20 +142,25 @@ def build(term: Term, published: list[Edition]) -> Path:
             course.downloads[page] = home.DOWNLOADS + archive.name
             archives[course.downloads[page]] = archive.read_bytes()
     files, secrets = content_of(term, published, texts)
-    for page in assignment_pages.values():
+    lab_pages = markdown.pages_of(files)
+    files |= lectures.files()
+    for page in lab_pages:
         files[page] = without_lost_anchors(page, files)
     files |= archives
+    attachments = own_files.read(term.directory)
     topics = None
     if home_page:
-        resolver = own_links.Resolver(home_page, files)
+        resolver = own_links.Resolver(home_page, files | attachments)
         course.above = resolver.text(home_page.above)
         topics = resolver.topics_by_week()
         course.below = resolver.text(home_page.below)
     course.weeks = schedule.weeks(term, assignment_pages, topics)
+    taught = [topic for week in course.weeks for topic in week.topics]
+    files[lectures.INDEX] = lectures.index_page(taught)
     files = home.with_page(course, files)
     try:
         is_written = website.publish(
-            files, course.name, secrets, term.directory / "site"
+            files, course.name, secrets, term.directory / "site", attachments
         )
     except tree.Unusable as error:
         disk_space.expect(tempfile.gettempdir())  # a full disk may be the cause

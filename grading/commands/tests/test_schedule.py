@@ -8,6 +8,7 @@ from grading.commands.term import publish, schedule
 from grading.gradebook.settings import term_settings
 from grading.grader.tests.builders import error_of, every_lab, write
 from handout import labs, tree
+from handout.manual.lectures import PLAN
 
 START = 'start = "2026-09-09"\n'
 LAB = '[lab.1]\ndue = "2026-09-27"\n'  # a Sunday, and Monday in UTC
@@ -87,10 +88,9 @@ def test_the_plan_is_the_manuals():
     manual = Path("docs/teach/course.md").read_text("utf-8")
     row = r"(?m)^\| (\d+) \|[ \d]*\| \[(.*?)\]\(\.\./\.\./(handout/.*?)\) \| (.*?) \|"
     assert re.findall(row, manual) == [
-        (str(week), topic.title, topic.page, topic.reading)
-        for week, _, topic in schedule.PLAN
+        (str(week), topic.title, topic.page, topic.reading) for week, _, topic in PLAN
     ]
-    named = {part for lecture in schedule.PLAN for part in lecture.parts}
+    named = {part for lecture in PLAN for part in lecture.parts}
     assert named <= {part for lab in every_lab() for part in lab.parts}
 
 
@@ -112,7 +112,7 @@ def test_a_plan_teaches_the_syllabus_before_it_is_due(week_column, due_column):
             taught |= dict.fromkeys(re.findall(r"handout/[^)]*", row), int(week))
             due |= dict.fromkeys(re.findall(r"\w+", cells[due_column]), int(week))
     assert SYLLABUS <= taught.keys()
-    assert taught[schedule.PLAN[0].topic.page] < min(due.values())
-    for _, parts, topic in schedule.PLAN:
+    assert taught[PLAN[0].topic.page] < min(due.values())
+    for _, parts, topic in PLAN:
         for part in due.keys() & parts:
             assert taught[topic.page] < due[part], f"{topic.title}, for part {part}"

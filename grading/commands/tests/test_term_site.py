@@ -1,6 +1,7 @@
 """Tests what `term site` publishes and says, with a stand-in for MkDocs."""
 import errno
 import html
+import os
 import re
 import shutil
 from unittest import mock
@@ -15,6 +16,7 @@ from grading.grader.tests.builders import a_handout, write
 from grading.support import disk_space, workbench
 from grading.support.storage import write_whole
 from handout import leaks, tree
+from handout.manual import lectures
 
 ARCHIVE, PAGE = "handouts/lab1.tar.gz", "lab1-mapreduce/assignment.md"
 
@@ -131,7 +133,7 @@ def test_a_new_page_publishes_the_plan_and_no_placeholder(term):
     hand_out(term)
     shown = front_page(term)
     assert "Primary/backup" in shown and "Lab 1-a due" in shown and ARCHIVE in shown
-    for private in "Staff", "Office hours", "Language models", "<!--", RAFT:
+    for private in "Staff", "Office hours", "Language models", "<!--", "public/":
         assert private in text and private not in shown
     assert (term.top / "home.md").read_text("utf-8") == text
 
@@ -182,7 +184,8 @@ def test_a_page_from_windows_is_read(term, encoding):
         (f"[a]({PAGE})", f'<a href="{PAGE}">a</a>'),
         (f"[a]({PAGE}#hints)", f'<a href="{PAGE}">a</a>'),  # a newer heading
         (f'[a](./{ARCHIVE} "title")', f'<a href="{ARCHIVE}">a</a>'),
-        (f"See [a]({RAFT}), [b](handouts/lab2.tar.gz).", "See a, b."),
+        (f"[a]({RAFT})", f'<a href="{RAFT}">a</a>'),
+        ("[a](lab3-paxos/assignment.md), [b](handouts/lab2.tar.gz).", "a, b."),
         ("[a](https://example.org/a.md)", "[a](https://example.org/a.md)"),
         ("## Staff\n### Ann\n[a](#staff)", '## Staff\n### Ann\n<a href="#staff">'),
         ("`<!--` and `a[1](b)`", "`<!--` and `a[1](b)`"),
@@ -205,6 +208,9 @@ def test_the_page_is_published_with_the_due_dates(term, text, shown):
     "text, why",
     [
         ("[a](slides 1.pdf)", "not a page for students"),
+        ("[a](public/1.pdf)", "has no such file"),
+        ("[a](public/../course.toml)", "not a page for students"),
+        ("[a](public/%2e%2e/course.toml)", "not a page for students"),
         ("[a](hidden/1/a_test.c)", "not a page for students"),
         ("[a](grading/staff/answers/README.md)", "not a page for students"),
         ("[a](handout/background/rafd.md)", "not a page for students"),
@@ -249,9 +255,78 @@ def test_the_settings_add_dates_and_weeks(term, settings, shown):
     assert f"2 {shown}" in " ".join(re.sub("<.*?>", " ", front_page(term)).split())
 
 
-def test_a_reading_links_to_its_citation(term, monkeypatch):
-    files = {PAGE: b"# Lab 1", "handout/background/readings.md": b"### Ann 2001"}
-    monkeypatch.setattr(publish, "assignment", lambda *_: files)
-    hand_out(term)
-    term.write("home.md", TABLE + "| 1 | a | Ann 2001; Bob 2002 |")
-    assert 'readings.md#ann-2001">Ann 2001</a>; Bob 2002<' in front_page(term)
+def test_a_reading_links_to_its_citation(term):
+    term.write("home.md", TABLE + "| 1 | a | Lamport 2001; Bob 2002 |")
+    assert 'readings.md#lamport-2001">Lamport 2001</a>; Bob 2002<' in front_page(term)
+
+
+def test_a_missing_python_module_is_named(term, monkeypatch):
+    monkeypatch.setattr(website, "HOOK_MODULES", ["not_installed"])
+    assert "python3-markdown-it" in term.run("term", "site", refused=True)
+
+
+# --- lectures ----------------------------------------------------------------
+
+
+def test_all_lectures_come_before_any_lab_in_the_instructors_order(term):
+    workbench.remove(f"{term.top}/record")
+    clocks = "handout/background/clocks.md#exercises"
+    term.write("home.md", f"{TABLE}| 3 | [b]({clocks}) |\n| 2 | [a]({RAFT}) |")
+    term.run("term", "site")
+    index = (term.top / "site" / lectures.INDEX).read_text("utf-8")
+    pages = re.findall(r"(?m)^\d+\. .*\((.*)\)", index)
+    assert pages[:4] == ["raft.md", "clocks.md", "processes.md", "mapreduce.md"]
+    assert len(pages) == 13
+    assert all((term.top / "site" / tree.BACKGROUND / page).exists() for page in pages)
+    assert (term.top / "site/docs/figures/raft.svg").exists()
+
+
+# --- the instructor's files --------------------------------------------------
+
+
+def published_files(term):
+    top = term.top / "site/public"
+    return {str(path.relative_to(top)) for path in top.rglob("*") if path.is_file()}
+
+
+@pytest.mark.parametrize(
+    "name, address, url",
+    [
+        ("1.pdf", "./public/1.pdf#page=3", "public/1.pdf#page=3"),
+        ("a/week 1.pdf", "<public/a/week 1.pdf>", "public/a/week%201.pdf"),
+        ("é#.html", "public/é%23.html", "public/%C3%A9%23.html"),
+        ("notes.md", "public/notes.md", "public/notes.md"),
+    ],
+)
+def test_an_own_file_is_published_as_it_is(term, name, address, url):
+    content = b'\xff <script src="https://example.org/a.js"> <a href="gone">'
+    workbench.lay({name: content}, f"{term.top}/public")
+    term.write("home.md", f"[a]({address})")
+    assert f'<a href="{url}">a</a>' in front_page(term)
+    assert (term.top / "site/public" / name).read_bytes() == content
+
+
+def test_links_and_hidden_files_are_not_published(term):
+    public = term.top / "public"
+    names = "a.pdf", ".draft.pdf", ".git/config", "b/.exam"
+    workbench.lay(dict.fromkeys(names, b""), str(public))
+    (public / "settings").symlink_to("../course.toml")
+    (public / "b/term").symlink_to(term.top)
+    os.mkfifo(public / "pipe")
+    said = " ".join(term.run("term", "site").split())
+    assert published_files(term) == {"a.pdf"}
+    assert said.count("it is a symbolic link") == 2 and "not a regular file" in said
+
+
+def test_a_linked_directory_is_not_published(term):
+    (term.top / "public").symlink_to(".")
+    assert "it is a symbolic link" in " ".join(term.run("term", "site").split())
+    assert not (term.top / "site/public").exists()
+
+
+def test_an_own_file_outdates_the_site_and_reaches_the_next_term(term):
+    term.run("term", "site")
+    write(term.top / "public", "1.pdf", "slides")
+    assert "site is out of date" in " ".join(term.run("term", "check").split())
+    new_page(term, "--from", str(term.top))
+    assert (term.place / "next/public/1.pdf").read_text() == "slides"

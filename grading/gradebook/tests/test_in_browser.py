@@ -212,6 +212,26 @@ def test_search_results_keep_text_as_text(browser, visit):
     assert not texts(browser, "u")
 
 
+def test_a_lecture_is_readable_without_colors_or_pictures(browser, visit):
+    visit("site/handout/background/clocks.html")
+    link = browser.find_element("css selector", "article p a[href^=readings]")
+    assert link.value_of_css_property("text-decoration-line") == "underline"
+    assert "receives at t3" not in texts(browser, "article")[0]
+    browser.find_elements("css selector", ".in-words summary")[1].send_keys("\n")
+    assert "at client: receives at t3 = 122" in texts(browser, "article")[0]
+
+
+@pytest.mark.parametrize("visit", ["narrow"], indirect=True)
+def test_a_narrow_site_works_with_a_keyboard(browser, visit):
+    visit("site/handout/background/processes.html")
+    browser.find_element("tag name", "body").send_keys("n")  # Material: next page
+    assert browser.current_url.endswith("processes.html")
+    assert browser.find_elements("css selector", "pre[tabindex='0']")
+    menu = browser.find_element("css selector", "[role=button][aria-label=Menu]")
+    menu.send_keys("\n")
+    assert browser.find_element("id", "__drawer").is_selected()
+
+
 def text_in(path):
     """Compressed bytes and embedded pictures spell short words by chance."""
     data = path.read_bytes()
@@ -236,7 +256,7 @@ def test_the_site_has_only_what_is_published(top, tmp_path):
     (tmp_path / "handouts/lab1.tar.gz").unlink()
     grade(tmp_path, "term", "site")
     left = everything_in(tmp_path / "site")
-    assert "Schedule" in left and not re.findall("lab1|Lab 1: ", left)
+    assert "Schedule" in left and not re.findall("site/lab1|lab1.tar|Lab 1: ", left)
 
 
 def test_a_solution_on_the_home_page_stops_the_site(tmp_path, capfd):

@@ -1,12 +1,13 @@
 """Tests that the page and site checks find real faults, and only those."""
+import re
 import subprocess
 from pathlib import Path
 
 import pytest
 from hypothesis import given, strategies
 
-from handout import leaks, tree
-from handout.manual import commands, headers, pages, website
+from handout import labs, leaks, tree
+from handout.manual import commands, figures, headers, lectures, pages, website
 
 RULES = """// a.h - *not* <markup>
 //
@@ -150,6 +151,59 @@ def test_a_faulty_site_is_not_published(scratch, monkeypatch, capsys, body, said
     assert not website.publish(body, "", secrets, out)
     assert said in capsys.readouterr().err
     assert "the old site" in (out / "index.html").read_text()
+
+
+def test_the_menu_has_the_lectures_in_the_order_of_the_plan():
+    shown = {path: text.decode() for path, text in lectures.files().items()}
+    shown["README.md"] = f"[a]({tree.GLOSSARY})"
+    _, tab = website.navigation(shown)
+    names = [Path(path).stem for path in tab["Lectures"]]
+    assert names[:4] == ["README", "processes", "mapreduce", "clocks"]
+    assert names[-3:] == ["transactions", "glossary", "readings"]
+
+
+@pytest.mark.slow
+def test_no_lecture_names_a_guided_design():
+    whole = tree.Reference()
+    for _, handout in pages.handouts(whole, ["2-open", "3-open", "4-open"]):
+        absent = {
+            path: tree.text_of(path)
+            for path in whole.pieces
+            if tree.matches(path, labs.LABS[handout.number].absent)
+            and "/tests/" not in path
+        }
+        words = leaks.design_of(absent, [*handout.files, *handout.withheld])
+        assert words
+        for path, content in lectures.files().items():
+            assert not leaks.design_in(path, content.decode(), words)
+
+
+def test_a_sequence_diagram_is_put_into_words():
+    source = """a [label="s1, primary"], b [label="s2"], c [label="Ann"];
+        c => a [label="Put"], a -x b [label="x < 1"];
+        --- [label="later"];
+        c << a [label="OK"];
+        a box b [label="differ", textbgcolor="#ffe0b2"];"""
+    svg = figures.with_description(
+        "<svg\n a=1></svg>", figures.steps_of_diagram(source)
+    )
+    assert figures.description_in(svg) == [
+        "participants: s1, primary; s2; Ann",
+        "Ann to s1: Put",
+        "s1 to s2, not delivered: x < 1",
+        "later",
+        "s1 replies to Ann: OK",
+        "at s1 and s2: differ",
+    ]
+
+
+def test_each_figure_has_its_content_in_words():
+    for svg in Path(tree.FIGURES).glob("*.svg"):
+        items = figures.description_in(svg.read_text("utf-8"))
+        assert items, f"{svg} has no description: see handout/manual/figures.py"
+        if (diagram := svg.with_suffix(".msc")).exists():
+            for label in re.findall(r'label="(.*?)"', diagram.read_text("utf-8")):
+                assert any(label.replace("\\n", " ") in item for item in items), svg
 
 
 @pytest.mark.slow
