@@ -1,7 +1,12 @@
-"""Generates a handout's page of the headers that its assignment needs."""
+"""Generates a handout's api.md: the declarations that each step needs.
+
+A step of an assignment names functions, types, constants and messages in
+backquotes. The page shows each of them with its comment, copied from its header,
+under the first step that names it. So students need not read whole headers.
+"""
 import os
 import re
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 INCLUDED = re.compile(r'(?m)^\s*(?:#\s*include|import)\s+"([^"]+)"')
@@ -10,23 +15,20 @@ FUNCTION = re.compile(  # a declaration or a definition, or a macro
     r"(?m)^(?!typedef|_Static)(?:#define |\w[^;{}()#=]*?)\b(\w+)"
     r"\((?:[^()]|\([^()]*\))*\)"
 )
-STEPS = re.compile(r"(?ms)^## Steps$.*?(?=^## |\Z)")
-NAMED = re.compile(r"`([\w./-]+\.(?:h|proto))`")
-# A header's guard and its includes.
-BOILERPLATE = re.compile(r"(?m)^#ifndef (\w+_H)\n#define \1$|^#include .*|^#endif\s*\Z")
-WORD = re.compile(r"\w+")
+STEP = re.compile(r"(?ms)^### (Step \d+[^\n]*)(.*?)(?=^#{1,3} |\Z)")
+NAMED_FILE = re.compile(r"`([\w./-]+\.(?:h|proto))`")
+NAMED_DECLARATION = re.compile(r"`((?:struct |enum )?\w+)`")
+TYPE = re.compile(r"(?m)^((?:struct|enum) \w+) \{")
+PROTO_TYPE = re.compile(r"(?m)^(?:message|enum|service) (\w+) \{")
+CONSTANT = re.compile(r"(?m)^    ([A-Z][A-Z0-9_]+)\b")
 LIBRARIES = ("common/kv/", "common/clerks/", "common/rpc/")  # the highest layer first
 
 
-class Headers(NamedTuple):
-    """The headers and .proto files of a page, in its order."""
+class Declaration(NamedTuple):
+    """A comment in a header, and the code below it."""
 
-    of_steps: list[str]  # as the assignment's steps name them
-    of_labs: list[str]
-    of_libraries: list[str]
-
-    def paths(self) -> list[str]:
-        return [*self.of_steps, *self.of_labs, *self.of_libraries]
+    header: str
+    text: str
 
 
 def included(source: str) -> list[str]:
@@ -42,16 +44,13 @@ def functions(source: bytes) -> dict[str, str]:
     }
 
 
-def named_in_steps(path: str, files: Mapping[str, bytes]) -> list[str]:
-    """The headers and .proto files that the steps of the assignment at `path`
-    name. A name is relative to the assignment, to its lab or to the root; or
-    else it is the end of exactly one path."""
-    steps = STEPS.search(files.get(path, b"").decode())
-    if steps is None:
-        return []
+def named_headers(path: str, files: Mapping[str, bytes]) -> list[str]:
+    """The headers and .proto files that the assignment at `path` names. A name is
+    relative to the assignment, to its lab or to the root; or else it is the end
+    of exactly one path."""
     places = [os.path.dirname(path), path.partition("/")[0], ""]
     paths = []
-    for name in NAMED.findall(steps[0]):
+    for name in NAMED_FILE.findall(files.get(path, b"").decode()):
         nearby = [os.path.normpath(os.path.join(place, name)) for place in places]
         nearby = [candidate for candidate in nearby if candidate in files]
         elsewhere = [candidate for candidate in files if candidate.endswith(f"/{name}")]
@@ -83,45 +82,24 @@ def choose(
     listed: Iterable[str],
     files: Mapping[str, bytes],
     solution: Mapping[str, bytes],
-) -> Headers:
-    """What the steps name, what lab.json has `listed`, what the solution's files
-    include, and what the .proto files among all these import."""
-    of_steps = list(dict.fromkeys(named_in_steps(assignment, files)))
-    paths = [*of_steps, *listed]
+) -> list[str]:
+    """Returns the headers and .proto files of the page, the nearest first: those
+    that the assignment names, that lab.json has `listed`, that the solution's files
+    include, and that any of these .proto files import."""
+    paths = [*named_headers(assignment, files), *listed]
     for path, source in solution.items():
         paths += included_files(path, source, files)
     for path in paths:  # the list grows during the loop
         if path.endswith(".proto"):
             imported = included_files(path, files[path], files)
             paths += [each for each in imported if each not in paths]
-    others = [path for path in dict.fromkeys(paths) if path not in of_steps]
-    others.sort(key=lambda path: distance(path, assignment))
-    return Headers(
-        of_steps,
-        [path for path in others if path.startswith("lab")],
-        [path for path in others if not path.startswith("lab")],
-    )
+    return sorted(dict.fromkeys(paths), key=lambda path: distance(path, assignment))
 
 
-def anchor(path: str) -> str:
-    """That of a file's heading, on GitHub and on the site."""
-    return re.sub(r"[./]", "", path.lower())
-
-
-def contents(headers: Headers) -> str:
-    titles = "Named in the steps, in their order", "From the labs", "From the libraries"
-    lines = []
-    for title, paths in zip(titles, headers):
-        links = [f"[{path}](#{anchor(path)})" for path in paths]
-        if links:
-            lines.append(f"- **{title}:** {', '.join(links)}")
-    return "\n".join(lines)
-
-
-def about_imports(headers: Headers, written: Collection[str]) -> list[str]:
+def about_imports(headers: list[str], written: Collection[str]) -> list[str]:
     """A paragraph for students who write a .proto file, and have one to import."""
     theirs = [path for path in written if path.endswith(".proto")]
-    given = [p for p in headers.paths() if p.endswith(".proto") and p not in theirs]
+    given = [p for p in headers if p.endswith(".proto") and p not in theirs]
     if not theirs or not given:
         return []
     return [
@@ -131,65 +109,79 @@ def about_imports(headers: Headers, written: Collection[str]) -> list[str]:
     ]
 
 
-def abridged(text: str, used: Collection[str]) -> tuple[str, list[str]]:
-    """A header without the paragraphs that only declare functions that are not
-    `used`, and the names of those functions."""
-    kept, omitted = [], []
-    for paragraph in text.split("\n\n"):
-        names = list(functions(paragraph.encode()))
-        has_definitions = re.search(r"[{}#]", NOT_CODE.sub("", paragraph))
-        if has_definitions or not names or any(name in used for name in names):
-            kept.append(paragraph)
-        else:
-            omitted.extend(names)
-    return "\n\n".join(kept), omitted
+def split_header(header: str, text: str) -> Iterator[Declaration]:
+    """Splits a header at each empty line and each comment that stands outside of
+    all braces. Leaves out the preprocessor's lines."""
+    lines: list[str] = []
+    depth = 0
+    for line in [*re.sub(r"(?m)^#(?:.*\\\n)*.*", "", text).splitlines(), ""]:
+        follows_code = bool(lines) and not lines[-1].startswith("//")
+        if depth == 0 and (not line or (line.startswith("//") and follows_code)):
+            yield Declaration(header, "\n".join(lines))
+            lines = []
+        if line or depth > 0:
+            lines.append(line)
+        code = NOT_CODE.sub("", line)
+        depth += code.count("{") - code.count("}")
 
 
-def is_shown_whole(header: str, lab: str, assignment: str) -> bool:
-    """Students read their lab's headers and those that the assignment names, and
-    a design of their own may need any of the runtime."""
-    if header.startswith((f"{lab}/", "common/runtime/")) or header.endswith(".proto"):
-        return True
-    return any(f"/{header}".endswith(f"/{name}") for name in NAMED.findall(assignment))
+def declared_names(declaration: Declaration) -> list[str]:
+    """The names by which a step can ask for a declaration."""
+    code = NOT_CODE.sub("", declaration.text)
+    if declaration.header.endswith(".proto"):
+        return PROTO_TYPE.findall(code)
+    return [*functions(code.encode()), *TYPE.findall(code), *CONSTANT.findall(code)]
 
 
-def section(
-    path: str, header: str, source: bytes, assignment: str, used: Collection[str]
-) -> list[str]:
-    link = os.path.relpath(header, os.path.dirname(path))
-    language = "c" if header.endswith(".h") else "proto"
-    text = BOILERPLATE.sub("", source.decode())
-    text = re.sub(r"\n{3,}", "\n\n", text).strip()
-    opening = f"[Open the file]({link})."
-    if not is_shown_whole(header, path.partition("/")[0], assignment):
-        text, omitted = abridged(text, used)
-        if omitted:
-            opening += f" It also declares `{'`, `'.join(omitted)}`."
-    return [f"## {header}", opening, f"```{language}\n{text}\n```"]
+def index(headers: list[str], files: Mapping[str, bytes]) -> dict[str, Declaration]:
+    """Maps each name to its declaration in the first header that has one."""
+    by_name: dict[str, Declaration] = {}
+    for header in headers:
+        for declaration in split_header(header, files[header].decode()):
+            for name in declared_names(declaration):
+                by_name.setdefault(name, declaration)
+    return by_name
+
+
+def link(page_path: str, header: str) -> str:
+    return f"[{header}]({os.path.relpath(header, os.path.dirname(page_path))})"
+
+
+def excerpts(page_path: str, declarations: list[Declaration]) -> Iterator[str]:
+    """Yields a link and a block of code for each header of these declarations."""
+    for header in dict.fromkeys(each.header for each in declarations):
+        language = "c" if header.endswith(".h") else "proto"
+        code = "\n\n".join(each.text for each in declarations if each.header == header)
+        yield f"{link(page_path, header)}:"
+        yield f"```{language}\n{code}\n```"
 
 
 def page(
     path: str,
     name: str,
-    headers: Headers,
+    headers: list[str],
     files: Mapping[str, bytes],
-    solution: Mapping[str, bytes],
+    written: Collection[str],
 ) -> bytes:
-    """solution: the files that students write, solved."""
-    assignment = files.get(f"{os.path.dirname(path)}/assignment.md", b"")
-    used = set(WORD.findall(b" ".join([assignment, *solution.values()]).decode()))
-    lines = [
-        f"# Lab {name}: the headers that you need",
-        "These are the headers and messages that the assignment's steps name, and "
-        "those that our solution includes or calls; yours may need fewer. Look each "
-        "up when you need it. Some library functions that you can do without are "
-        "only named. This page is a copy: edit the files themselves.",
-        contents(headers),
-        *about_imports(headers, solution),
+    """Returns the page at `path`. Students write the files `written`, so the page
+    does not repeat them."""
+    assignment = files.get(f"{os.path.dirname(path)}/assignment.md", b"").decode()
+    known = index([header for header in headers if header not in written], files)
+    paragraphs = [f"# Lab {name}: declarations"]
+    shown: set[Declaration] = set()
+    for title, text in STEP.findall(assignment):
+        named = [known[n] for n in NAMED_DECLARATION.findall(text) if n in known]
+        new = [each for each in dict.fromkeys(named) if each not in shown]
+        shown.update(new)
+        if new:
+            paragraphs += [f"## {title}", *excerpts(path, new)]
+    paragraphs += [
+        "## Whole headers",
+        "For look-up, if your design needs more than the steps name.",
+        "\n".join(f"- {link(path, header)}" for header in headers),
+        *about_imports(headers, written),
     ]
-    for header in headers.paths():
-        lines += section(path, header, files[header], assignment.decode(), used)
-    return "\n\n".join(lines).encode() + b"\n"
+    return "\n\n".join(paragraphs).encode() + b"\n"
 
 
 def unlisted(

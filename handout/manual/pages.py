@@ -94,7 +94,7 @@ def unlisted(handout: tree.Handout) -> Iterator[str]:
         if piece.part in parts
         for line in piece.lines
     )
-    known = [*handout.headers.paths(), *(p for p in handout.owned if p.endswith(".c"))]
+    known = [*handout.headers, *(p for p in handout.owned if p.endswith(".c"))]
     for path, names in api.unlisted(solution, handout.files, known).items():
         if lab.headers:
             yield (
@@ -114,7 +114,7 @@ def not_on_page(handout: tree.Handout) -> Iterator[str]:
         if set(parts).isdisjoint(handout.owned[path]):
             continue  # an earlier lab's
         for header in api.included_files(path, source, handout.files):
-            if f"\n## {header}\n" not in page:
+            if f"\n- [{header}](" not in page:
                 yield f"{handout.api}: lacks {header}, which {path} includes"
 
 

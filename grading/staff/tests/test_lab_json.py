@@ -59,9 +59,9 @@ def test_a_handout_lists_the_headers_that_its_solution_needs(monkeypatch):
     whole, lab = tree.Reference(), labs.LABS[1]
     handout = tree.Handout(whole, 1, compiled=False)
     assert b"(lab1-mapreduce/api.md)" in handout.files["README.md"]
-    assert b"void mutex_lock(" in handout.files[handout.api]
+    assert b"\n- [common/runtime/mutex.h](" in handout.files[handout.api]
     assert not list(pages.unlisted(handout))
-    handout.headers.of_steps.remove(lab.headers[0])
+    handout.headers.remove(lab.headers[0])
     [said] = pages.unlisted(handout)
     assert f"add {lab.headers[0]} to headers" in said
     monkeypatch.setitem(labs.LABS, 1, lab._replace(headers=("gone.h",)))
@@ -75,7 +75,7 @@ def test_the_page_of_headers_has_comments_and_what_the_steps_name():
         for _, handout in pages.handouts(tree.Reference(), ["4-transactions"])
     ]
     for name in "transactions/over.h", "transactions/log.proto", "config.h":
-        assert f"\n## lab4-shardkv/{name}\n" in page
+        assert f"\n- [lab4-shardkv/{name}](" in page
     assert "// Records that attempt `count`" in page
     assert "#include" not in page and "SOLUTION" not in page
     assert "may import" not in page, "its .proto files are given"
@@ -85,7 +85,7 @@ def test_the_page_of_an_open_form_has_what_its_reference_includes():
     for _, handout in pages.handouts(tree.Reference(), ["4-open"]):
         page = handout.files[handout.api].decode()
         wanted = [
-            "lab4-shardkv/balance.h",  # step 1
+            "lab4-shardkv/balance.h",
             "lab4-shardkv/open/peer.proto",
             "lab4-shardkv/api.proto",
             "lab4-shardkv/shardkvd.h",
@@ -95,12 +95,13 @@ def test_the_page_of_an_open_form_has_what_its_reference_includes():
             "common/runtime/mutex.h",
             "common/runtime/thread.h",
         ]
-        shown = re.findall("(?m)^## (.*)", page)
-        assert [path for path in shown if path in wanted] == wanted
+        shown = re.findall(r"(?m)^- \[(.*)\]", page)
+        assert set(wanted) <= set(shown)
+        assert shown[0].startswith("lab4-shardkv/open/"), "the nearest comes first"
         assert "`lab4-shardkv/open/peer.proto` may import" in page
         assert "Parcel" not in page, "the reference's own message"
         assert pages.handout_faults(handout) == []
-        handout.files[handout.api] = page.replace("## lab3-paxos/e", "## e").encode()
+        handout.files[handout.api] = page.replace("- [lab3-paxos/e", "- [e").encode()
         assert (
             f"{handout.api}: lacks lab3-paxos/engine.h, which "
             "lab4-shardkv/open/server.c includes"
@@ -117,19 +118,49 @@ def test_functions_are_told_from_other_declarations():
     ) == ["d", "f"]
 
 
-def test_the_page_only_names_unused_library_functions():
-    header = (
-        b"// Calls b_idle().\n\nint b_called(void);\nint b_beside(void);\n\n"
-        b"// Why.\nint b_idle(void);\n\nint b_hinted(void);\n\n"
-        b"enum { B_MAX };\nint b_limited(void);\n"
-    )
-    files = {"common/b.h": header, "lab1-a/a.h": b"int a_idle(void);\n"}
-    headers = api.Headers([], ["lab1-a/a.h"], ["common/b.h"])
-    files["lab1-a/assignment.md"] = b"Try `b_hinted`."
-    page = api.page("lab1-a/api.md", "1", headers, files, {"a.c": b"b_called();"})
-    assert b"It also declares `b_idle`." in page
-    assert header.replace(b"// Why.\nint b_idle(void);\n\n", b"") in page
-    assert files["lab1-a/a.h"] in page
+HEADER = b"""// b.h - calls b_idle().
+#define b_check(...) \\
+    MUTEX_NEEDED(b_check, __VA_ARGS__)
 
-    files["lab1-a/assignment.md"] = b"Read `b.h`."
-    assert header in api.page("lab1-a/api.md", "1", headers, files, {})
+// Returns a count.
+int b_count(void);
+// Is not needed.
+int b_idle(void);
+
+struct b {
+    int first;
+
+    // Guarded by the lock.
+    int second;
+};
+
+enum {
+    B_MAX = 3, // at most
+};
+
+int b_check(void);
+"""
+
+
+def test_the_page_shows_each_declaration_at_the_first_step_that_names_it():
+    files = {
+        "common/b.h": HEADER,
+        "lab1-a/api.proto": b"// Asks.\nmessage Ask {\n}\n\nmessage Other {\n}\n",
+        "lab1-a/peer.proto": b"message Yours {\n}\n",
+        "lab1-a/assignment.md": b"Ignore `b_idle`.\n"
+        b"### Step 1: one\n#### 1.1 Rule\n`b_count`, `B_MAX`, `Yours`, `unknown`\n"
+        b"### Step 2: two\n`b_count`\n"
+        b"### Step 3: three\n`struct b`, `Ask`, `b_check`\n"
+        b"## Going further\n`b_idle`\n",
+    }
+    headers = [path for path in files if not path.endswith(".md")]
+    page = api.page("lab1-a/api.md", "1", headers, files, ["lab1-a/peer.proto"])
+    assert page.decode().split("\n## ")[1:-1] == [
+        "Step 1: one\n\n[common/b.h](../common/b.h):\n\n```c\n"
+        "// Returns a count.\nint b_count(void);\n\n"
+        "enum {\n    B_MAX = 3, // at most\n};\n```\n",
+        "Step 3: three\n\n[common/b.h](../common/b.h):\n\n```c\n"
+        "struct b {\n    int first;\n\n    // Guarded by the lock.\n"
+        "    int second;\n};\n\nint b_check(void);\n```\n\n"
+        "[lab1-a/api.proto](api.proto):\n\n```proto\n// Asks.\nmessage Ask {\n}\n```\n",
+    ]
