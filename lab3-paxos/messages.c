@@ -116,6 +116,36 @@ const Px__Vote *message_read_vote(struct paxos *p,
     return vote_is_valid(vote) ? vote : NULL;
 }
 
+struct decide {
+    struct paxos *paxos;
+    bool is_large;     // the value
+    unsigned answered; // by so many other peers
+};
+
+// Waits for all peers, because their replies carry their Done vectors. But hung
+// peers must not tie up all worker threads, so a quorum is enough when these
+// are scarce. A large value is the exception: a peer that is not waited for
+// would receive only a part of it.
+static bool on_decide_answer(void *decide, size_t i, struct rpc_answer *answer)
+{
+    struct decide *d = decide;
+    if (message_read_vote(d->paxos, answer) != NULL)
+        d->answered++;
+    return d->is_large || d->answered < d->paxos->count / 2 ||
+           !workers_are_scarce(d->paxos);
+}
+
+void message_send_decide(struct paxos *p, const struct message *m)
+{
+    unlocked_check("message_send_decide", NULL, __builtin_return_address(0));
+    size_t bytes = m->request.value.len;
+    struct decide d = {.paxos = p, .is_large = bytes > RPC_TICK_BYTES};
+    int64_t timeout_ms = backoff_timeout_ms(0, bytes, p->tick_ms);
+    const struct rpc_method rpc = {&px__paxos__descriptor, "Decide"};
+    rpc_gather(p->node, p->others, p->count - 1, &rpc, &m->request.base,
+               clock_now_ms() + timeout_ms, on_decide_answer, &d);
+}
+
 // --- What this peer answers ------------------------------------------------
 
 // Could a peer have sent this request? If not, there is no answer.

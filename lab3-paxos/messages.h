@@ -24,16 +24,23 @@ struct message {
 void message_init_locked(struct message *m, struct paxos *p, int64_t instance,
                          uint64_t ballot, struct slice value);
 
-// For a Prepare or an Accept, these two stand for backoff_timeout_ms, and for
-// rpc_gather to p->others. They also measure round trips, and extend the
-// timeout on a slow network. `bytes` is as in backoff.h.
+// Returns how long to wait for votes after `failures` failed rounds, if the
+// request and its votes carry values of `bytes` bytes.
 int64_t message_timeout_ms(const struct paxos *p, unsigned failures,
                            size_t bytes);
+
+// Sends a "Prepare" or an "Accept" to all other peers at once. Calls `each` in
+// this thread when p->others[i] replies or times out, until `each` returns
+// false. `bytes` is as above. Do not hold the lock.
 void message_gather(struct paxos *p, const char *method,
                     const struct message *m, size_t bytes, int64_t deadline_ms,
                     bool (*each)(void *arg, size_t i,
                                  struct rpc_answer *answer),
                     void *arg);
+
+// Sends a Decide to all other peers, and waits only as long as is useful. Do
+// not hold the lock.
+void message_send_decide(struct paxos *p, const struct message *m);
 
 // Returns the vote in another peer's answer (borrowed), or NULL if it is
 // missing or invalid. First takes the lock and merges that peer's Done vector

@@ -222,27 +222,6 @@ void proposer_round_locked(struct paxos *p, struct instance *in,
 
 // --- The shell: Decide -----------------------------------------------------
 
-// SOLUTION BEGIN 3a
-struct decide {
-    struct paxos *paxos;
-    bool is_large;     // the value
-    unsigned answered; // by so many other peers
-};
-
-// A peer has learned the value, or has not answered in time. We wait for all,
-// to hear how far each is (1.10); but hung peers must not tie up all workers:
-// when these become scarce a quorum is enough (1.8). Not for a large value: a
-// peer that we do not wait for has received only a part of it.
-static bool on_decide_answer(void *decide, size_t i, struct rpc_answer *answer)
-{
-    struct decide *d = decide;
-    if (message_read_vote(d->paxos, answer) != NULL)
-        d->answered++;
-    return d->is_large || d->answered < d->paxos->count / 2 ||
-           !workers_are_scarce(d->paxos);
-}
-// SOLUTION END
-
 // Returns when all others have answered, or after the backoff_timeout_ms of a
 // first attempt (0 failures); earlier if the workers are scarce (1.8).
 void proposer_decide_locked(struct paxos *p, struct instance *in)
@@ -253,12 +232,8 @@ void proposer_decide_locked(struct paxos *p, struct instance *in)
     struct slice value = buf_slice(&in->acceptor.value); // it stays (A4)
     struct message m;
     message_init_locked(&m, p, in->number, BALLOT_NONE, value);
-    struct decide d = {.paxos = p, .is_large = value.size > RPC_TICK_BYTES};
-    int64_t timeout_ms = backoff_timeout_ms(0, value.size, p->tick_ms);
-    struct rpc_method rpc = {&px__paxos__descriptor, "Decide"};
     mutex_unlock(&p->lock);
-    rpc_gather(p->node, p->others, p->count - 1, &rpc, &m.request.base,
-               clock_now_ms() + timeout_ms, on_decide_answer, &d);
+    message_send_decide(p, &m);
     mutex_lock(&p->lock);
     // SOLUTION END
     paxos_finish_locked(p, in);
