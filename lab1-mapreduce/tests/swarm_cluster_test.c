@@ -11,7 +11,7 @@
 #include "lab1-mapreduce/tests/files.h"
 #include "lab1-mapreduce/tests/lab1.h"
 
-// "Faults that last" in the assignment. Its times do not grow with the tick,
+// "Lasting faults" in the assignment. Its times do not grow with the tick,
 // and a worker gives up on a master that is silent for 5 s.
 static struct swarm_promise promise(void)
 {

@@ -3,7 +3,7 @@
 
 #include "lab3-paxos/tests/raft_servers.h"
 
-// "Faults that last" in the assignment.
+// "Lasting faults" in the assignment.
 static const struct swarm_promise promise = {
     .groups = {{SWARM_SERVERS, SWARM_MAJORITY}},
     .answer_ticks = KV_SOON,

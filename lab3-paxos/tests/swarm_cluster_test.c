@@ -2,7 +2,7 @@
 #include "grading/workload.h"
 #include "lab3-paxos/tests/kvs.h"
 
-// "Faults that last" in the assignment. The open form does not count messages.
+// "Lasting faults" in the assignment. The open form does not count messages.
 static struct swarm_promise promise(const char *clients)
 {
     return (struct swarm_promise){

@@ -14,7 +14,7 @@
 
 enum {
     PROMISED_TICKS =
-        4 * SOON, // for an answer: "Faults that last" in the assignments
+        4 * SOON, // for an answer: "Lasting faults" in the assignments
     ALL_SHARDS = (1 << SHARDS) - 1,
     CALLS_MAX = 8, // see struct swarm_bounds
 };
@@ -37,7 +37,7 @@ struct shard_clients {
 struct load;
 struct shard_clients store_clients(struct load *l);
 
-// "Faults that last" in the assignments.
+// "Lasting faults" in the assignments.
 struct swarm_promise groups_promise(const char *clients,
                                     struct swarm_bounds bounds);
 const char *servers_of(char group); // "a1 a2 a3"

@@ -7,7 +7,7 @@
 #include "grading/swarm.h"
 #include "lab4-shardkv/tests/admins.h"
 
-// "Faults that last" in the assignment.
+// "Lasting faults" in the assignment.
 static const struct swarm_promise promise = {
     .groups = {{"m1 m2 m3 m4 m5", SWARM_MAJORITY}},
     .clients = "n1 n2 n3 n4 n5 n6",

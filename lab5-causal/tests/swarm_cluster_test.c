@@ -10,7 +10,7 @@ enum {
     SPREAD_KEY = 9,         // clients use lower ones
 };
 
-// "Faults that last" in the assignment.
+// "Lasting faults" in the assignment.
 static const struct swarm_promise promise = {
     .groups = {{"s1 s2 s3 s4 s5", SWARM_ONE}},
     .clients = "c1 c2 c3 c4 c5 c6",
