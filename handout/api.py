@@ -85,14 +85,14 @@ def choose(
 ) -> list[str]:
     """Returns the headers and .proto files of the page, the nearest first: those
     that the assignment names, that lab.json has `listed`, that the solution's files
-    include, and that any of these .proto files import."""
+    include, and the .proto files that any of these include."""
     paths = [*named_headers(assignment, files), *listed]
     for path, source in solution.items():
         paths += included_files(path, source, files)
     for path in paths:  # the list grows during the loop
-        if path.endswith(".proto"):
-            imported = included_files(path, files[path], files)
-            paths += [each for each in imported if each not in paths]
+        for each in included_files(path, files[path], files):
+            if each.endswith(".proto") and each not in paths:
+                paths.append(each)
     return sorted(dict.fromkeys(paths), key=lambda path: distance(path, assignment))
 
 
