@@ -249,8 +249,10 @@ void cluster_watch(struct cluster *c);
 void cluster_expect_solved(struct cluster *c);
 // The test fails: tells the runner what is not implemented at any node.
 void cluster_note_unsolved(struct cluster *c);
-// One look later: a millisecond, and cluster_watch.
+// One look later: a nap of some milliseconds, and cluster_watch.
 void cluster_step(struct cluster *c);
+// The same, but with processes the nap ends at `until_ms` (cluster_clock_ms).
+void cluster_step_toward(struct cluster *c, int64_t until_ms);
 // Something has happened that is waited for: the next look comes at once.
 void cluster_notice(struct cluster *c);
 // clock_now_ms, but for the time in which the machine stood still: what is

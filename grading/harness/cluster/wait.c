@@ -130,6 +130,6 @@ bool cluster_wait_not(struct cluster_wait *w, bool is_true)
     if (cluster_clock_ms(w->cluster) >= w->until_ms)
         return false;
     atomic_fetch_add(&w->cluster->progress, 1); // time is meant to pass
-    cluster_step(w->cluster);
+    cluster_step_toward(w->cluster, w->until_ms);
     return true;
 }

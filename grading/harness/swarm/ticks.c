@@ -27,7 +27,7 @@ static void sleep_ms(struct swarm *s, int64_t ms)
     }
     int64_t until_ms = cluster_clock_ms(s->c) + ms;
     while (cluster_clock_ms(s->c) < until_ms)
-        cluster_step(s->c);
+        cluster_step_toward(s->c, until_ms);
 }
 
 // Faults often come soon after the clients' step, while operations are running.

@@ -392,6 +392,14 @@ static void wait_starved(struct cluster *c, int ticks, int late_ticks)
         thread_join(others[i]);
 }
 
+static void idle_wait_looks_rarely(struct cluster *c)
+{
+    int looks = 0;
+    int64_t begun_ms = clock_now_ms();
+    never(c, ++looks == 0, 20);
+    ck_assert_int_le(looks, (clock_now_ms() - begun_ms) / 2 + 4);
+}
+
 static void long_wait_is_starved(struct cluster *c)
 {
     wait_starved(c, 400, 0);
@@ -764,6 +772,7 @@ static const struct a_case cases[] = {
     {"a failed check is not a wait", never_happens, "\"waited\": false"},
     {"a wait in words times out", wait_in_words,
      "\"not within 4 ticks: s1 has ended"},
+    {"an idle wait looks rarely", idle_wait_looks_rarely, NULL},
     {"starved: a long wait lasts longer", long_wait_is_starved, NULL},
     {"starved: a long wait ends", long_wait_is_starved_and_times_out,
      "the machine is overloaded"},
