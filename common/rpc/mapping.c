@@ -58,9 +58,13 @@ static int map(int fd, size_t size, bool writable, void **out)
     void *mapping = mmap(NULL, size, access, MAP_SHARED, fd, 0);
     int err = mapping == MAP_FAILED ? err_from_errno(errno) : ERR_OK;
     close(fd);
-    if (err == ERR_OK)
-        *out = mapping;
-    return err;
+    if (err != ERR_OK)
+        return err;
+    // Most of a file stays a hole. On a disk, a fault would read megabytes of
+    // it ahead, and each simulated run would have to restore them.
+    madvise(mapping, size, MADV_RANDOM);
+    *out = mapping;
+    return ERR_OK;
 }
 
 enum {
