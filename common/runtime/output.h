@@ -15,6 +15,12 @@
 
 #include "common/runtime/buf.h"
 
+// A test drops output beyond this size, and goes on: how much a node prints
+// depends on the machine's speed, so it must not decide whether a test passes.
+enum {
+    OUTPUT_KEPT_MIB = 32,
+};
+
 // Replaces stdout and stderr, once for a process. What is printed without an
 // on_print stays unlabeled. Call it before other threads print.
 void output_capture(void);

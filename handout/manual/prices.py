@@ -69,8 +69,8 @@ those of `make test` |
 
 def sizes(table: Table) -> str:
     return """\
-A node or unit test may use {MEMORY_MIB} MiB of memory and write {OUTPUT_MIB} MiB. \
-A whole simulation may use {SIMULATION_MIB} MiB.
+A node or unit test may use {MEMORY_MIB} MiB of memory, and a simulation \
+{SIMULATION_MIB} MiB. A unit test may print {OUTPUT_MIB} MiB.
 """.format_map(
         table.numbers
     )

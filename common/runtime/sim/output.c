@@ -10,6 +10,7 @@
 static bool skips_files;
 static bool is_shared = true;
 static struct process *in_line; // its last text has no newline yet; or NULL
+static size_t stored;           // bytes, of all nodes
 
 void sim_output_skip_files(void)
 {
@@ -33,7 +34,7 @@ static void copy_to_file(struct process *node, struct slice head,
         output_write(node->output_fd, head, text);
 }
 
-bool output_store(int fd, struct slice head, struct slice text)
+static bool store(int fd, struct slice head, struct slice text)
 {
     struct process *node = sim_thread()->node;
     copy_to_file(node, head, text);
@@ -44,6 +45,21 @@ bool output_store(int fd, struct slice head, struct slice text)
     bool is_unfinished = text.size > 0 && text.data[text.size - 1] != '\n';
     in_line = is_unfinished && node->self.on_print != NULL ? node : NULL;
     return output_write(fd, head, text);
+}
+
+bool output_store(int fd, struct slice head, struct slice text)
+{
+    const size_t most = (size_t)OUTPUT_KEPT_MIB << 20;
+    if (stored >= most)
+        return true;
+    stored += head.size + text.size;
+    if (stored < most)
+        return store(fd, head, text);
+    char note[128];
+    snprintf(note, sizeof note,
+             "\n(the nodes have printed %d MiB; further output is dropped)\n",
+             OUTPUT_KEPT_MIB);
+    return store(fd, slice_text(""), slice_text(note));
 }
 
 void sim_output_node_ended(struct process *node)

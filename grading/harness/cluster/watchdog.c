@@ -1,4 +1,5 @@
-// watchdog.c - ends a node that exceeds a limit of check/usage.h.
+// watchdog.c - ends a node that exceeds a limit of check/usage.h. Output ends
+// no node: a log that is too long is emptied.
 //
 // It is a thread of its own, since the test may be blocked in a call to that
 // very node. A node's processor time counts only from the test's last progress,
@@ -8,13 +9,17 @@
 // whose wait that was. So processor time fails no test: it explains a failure.
 // Only in a part that has failed so before is a node ended at that limit, since
 // each further test would keep the processors busy until its timeout.
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "common/runtime/output.h"
 #include "common/runtime/thread.h"
 #include "common/runtime/world.h"
 #include "grading/harness/check/setting.h"
@@ -57,13 +62,20 @@ static double cpu_s_of(const struct watched *node)
     return (double)used.tv_sec + (double)used.tv_nsec / 1e9;
 }
 
-static int64_t log_size(const struct cluster *c, const struct member *home)
+// The node appends to its log, so it continues at the new end.
+static void empty_full_log(const struct cluster *c, const struct member *home)
 {
-    struct stat log;
     char *path = cluster_path(c, "log/%s", home->name);
-    int64_t size = stat(path, &log) == 0 ? log.st_size : -1;
+    struct stat log;
+    int fd = -1;
+    if (lstat(path, &log) == 0 && log.st_size >= (off_t)OUTPUT_KEPT_MIB << 20)
+        fd = open(path, O_WRONLY | O_APPEND | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
     free(path);
-    return size;
+    if (fd < 0)
+        return;
+    dprintf(fd, "(this log has reached %d MiB; earlier output is dropped)\n",
+            OUTPUT_KEPT_MIB);
+    close(fd);
 }
 
 static enum finding check_locked(struct watchdog *w, const struct member *home,
@@ -76,8 +88,9 @@ static enum finding check_locked(struct watchdog *w, const struct member *home,
     if (cpu_s - node->measured_s < BUSY_S)
         return FINDING_PASSED;
     node->measured_s = cpu_s;
+    empty_full_log(w->c, home);
     struct usage used = {.memory = process_memory(home->process),
-                         .output = log_size(w->c, home),
+                         .output = -1,
                          .cpu_s = cpu_s - node->at_progress_s};
     return usage_check(used, w->cpu_limit_s);
 }

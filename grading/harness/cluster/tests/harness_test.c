@@ -168,9 +168,24 @@ static void node_grows(struct cluster *c)
 }
 #endif
 
+static bool has_dropped_output(const char *path)
+{
+    char line[128] = "";
+    FILE *log = fopen(path, "re");
+    ck_assert_ptr_nonnull(log);
+    bool has_note = false;
+    // The node's blocks of zeros may come before the note.
+    for (int letter; !has_note && (letter = getc(log)) != EOF;)
+        if (letter == '(' && fgets(line, sizeof line, log) != NULL)
+            has_note = strstr(line, "earlier output is dropped") != NULL;
+    fclose(log);
+    return has_note;
+}
+
 static void node_babbles(struct cluster *c)
 {
-    await_nothing(c, "babbles");
+    cluster_start(c, "s1", "babbles");
+    eventually(c, has_dropped_output("log/s1"), 1000000);
 }
 
 static void node_is_deaf(struct cluster *c)
@@ -715,8 +730,7 @@ static const struct a_case cases[] = {
     {"a node spins", node_spins, "of processor time without progress"},
     {"a busy node may stay while the test goes on",
      node_is_busy_during_progress, NULL},
-    {"a node prints without end", node_babbles,
-     "s1 has exceeded the limit of 256 MiB for its output"},
+    {"a node may print without end", node_babbles, NULL},
 #ifndef WITH_SANITIZER
     {"a node allocates without end", node_grows,
      "s1 has exceeded the limit of 1024 MiB of memory"},

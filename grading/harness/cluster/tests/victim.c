@@ -115,8 +115,9 @@ static void allocate(void)
 static void print(void)
 {
     static const char block[BLOCK];
-    while (write(STDOUT_FILENO, block, sizeof block) > 0)
-        continue;
+    while (process_interrupted() == 0)
+        if (write(STDOUT_FILENO, block, sizeof block) < 0)
+            abort();
 }
 
 // What it does once it is up; returns the status, or -1: nothing yet.

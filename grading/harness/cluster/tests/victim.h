@@ -15,7 +15,7 @@
 //     stops     ends in order, with the signal in its status
 //     spins     computes without end
 //     grows     allocates without end
-//     babbles   prints without end
+//     babbles   prints until SIGTERM
 //     killed    gets SIGKILL, as if from the out-of-memory killer
 //     cancelled gets SIGTERM, as if from a batch system
 #ifndef GRADING_CLUSTER_TESTS_VICTIM_H

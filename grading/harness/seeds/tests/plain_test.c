@@ -5,11 +5,13 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 
 #include "common/kv/api.pb-c.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/mutex.h"
+#include "common/runtime/output.h"
 #include "common/runtime/process.h"
 #include "common/runtime/sim/heap.h"
 #include "grading/harness/check/unit.h"
@@ -142,6 +144,19 @@ START_TEST(printf_arrives)
     use_nodes("plain", "");
     fails("crash", "signal 6");
     assert_said(last_run.output, "a line\nand half a line");
+}
+END_TEST
+
+START_TEST(much_output_is_dropped)
+{
+    use_nodes("plain", "");
+    passes(one_life, "babble");
+    char *path = xasprintf("%s/nodes.out", last_run.folder);
+    struct stat output;
+    ck_assert_int_eq(stat(path, &output), 0);
+    ck_assert_int_gt(output.st_size, (OUTPUT_KEPT_MIB - 1) << 20);
+    ck_assert_int_lt(output.st_size, (OUTPUT_KEPT_MIB + 1) << 20);
+    free(path);
 }
 END_TEST
 
@@ -283,6 +298,8 @@ int main(int argc, char **argv)
         {"plain", "malloc and free behave like glibc's", malloc_is_like_glibc,
          0},
         {"plain", "a node's printf arrives before a crash", printf_arrives, 0},
+        {"plain", "a node may print more than is kept", much_output_is_dropped,
+         0},
         {"plain", "memory that was never touched does not count",
          untouched_memory_is_free, 0},
         {"plain", "time passes for a loop that reads the clock",

@@ -211,6 +211,13 @@ static void crash(void)
     abort();
 }
 
+// More than a unit test may print.
+static void babble(void)
+{
+    for (int i = 0; i < 300; i++)
+        printf("%*d\n", 1 << 20, i);
+}
+
 // The first incarnation dies with an open stream; the second reads the file.
 // NOLINTBEGIN(clang-analyzer-unix.Stream): it stays open on purpose
 static void own_file(void)
@@ -248,6 +255,7 @@ int node_main(int argc, char **argv)
         {"poll_lock", poll_lock},
         {"pool", pool},
         {"crash", crash},
+        {"babble", babble},
         {"own_file", own_file},
         {NULL, NULL},
     };
