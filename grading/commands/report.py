@@ -174,7 +174,7 @@ def publish(ledger: Ledger, whole: Book, reveal: str | None = None) -> Book:
     whole.reveal = reveal or whole.reveal
     for result, score in whole.scored:
         write_changed(f"{out}/pages/{result.name}.html",
-                      pages.of_class(whole, result, score))
+                      pages.render_report(whole, result, score))
     remove_others(f"{out}/pages", {r.name for r, _ in whole.scored})
     write_changed(f"{out}/index.html", index.render_class_page(whole))
     write_changed(f"{out}/gradebook.csv", gradebook_csv.render_gradebook(whole))

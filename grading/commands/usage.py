@@ -127,7 +127,7 @@ SEARCH = Argument(
     "--search",
     metavar="WHOM",
     help="whose code to check with the fault searches and the published seeds: "
-    "NAME,..., all or none. A failed search keeps its part from full points, "
+    "NAME,..., all or none. Any failure there keeps its part from full points, "
     "and a wrong answer caps it",
 )
 NO_SANDBOX = Argument(

@@ -8,6 +8,7 @@ from grading.grader.intake.lab_releases import TOP, Lab
 from grading.grader.judging import judge
 from grading.results import failure_pages
 from grading.results.results import (
+    FreeFailure,
     Omission,
     Outcome,
     Result,
@@ -120,6 +121,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         safety_cap=lab.safety_cap,
         wrong_answer_cap=next((t.wrong_answer_cap for t in graded.tests), None),
         wrong_answers=wrong_answers_of(graded),
+        free_failures=[FreeFailure(**failure) for failure in graded.checked.free],
         parts=parts_graded(lab, graded),
         code={
             path: data.decode(errors="surrogateescape")

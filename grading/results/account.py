@@ -55,6 +55,16 @@ class Account:
             return None
         return payer
 
+    def price_of_twin(self, title: str) -> Price:
+        """Returns what TWIN in a price comes to now, for the test with this title: its
+        points, or the cap if that costs less."""
+        test = next((entry for entry in self.entries if entry.title == title), None)
+        if test is None or test.has_failed:
+            return Price.FREE
+        if shares.total([self.cap, test.points]) <= self.earned:
+            return Price.TEST
+        return Price.CAP
+
     def can_lose(self, price: Price) -> bool:
         """Whether a finding of a check with this price would cost points."""
         if Price.TEST in price and self.earned > 0:

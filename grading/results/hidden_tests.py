@@ -57,8 +57,10 @@ def masked(result: Result, reveal: str) -> Result:
     runs = [
         masked_run(run, reveal) if run["test"] in shown else run for run in result.runs
     ]
+    twins = {f"{test.suite} sim: {test.name}" for test in hidden}
     return dataclasses.replace(
         result,
+        free_failures=[f for f in result.free_failures if f.test not in twins],
         runs=runs,
         notes=notes,
         hidden_log="",

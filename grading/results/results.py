@@ -77,6 +77,17 @@ class WrongAnswer:
 
 
 @dataclasses.dataclass
+class FreeFailure:
+    """A failed run of a check that has cost no points."""
+
+    part: str
+    test: str  # the title of the simulated test
+    message: str
+    again: str  # the command that repeats it
+    why: str
+
+
+@dataclasses.dataclass
 class Omission:
     """A step of a check that has not judged a part, or not to its end."""
 
@@ -165,6 +176,8 @@ class Result:
     has_obstacle: bool = False  # `rejected` is not the student's doing
     # The titles of the assignment's sections, by number; stored since version 7.0.
     sections: dict[str, str] = dataclasses.field(default_factory=dict)
+    # Stored since version 9.0. Those of graded tests are among the runs.
+    free_failures: list[FreeFailure] = dataclasses.field(default_factory=list)
 
     @property
     def upload(self) -> int:
@@ -301,6 +314,7 @@ def from_json(row: dict[str, typing.Any]) -> Result:
     result = Result(**{name: value for name, value in row.items() if name in FIELDS})
     result.tests = [Test(**test) for test in row["tests"]]
     result.wrong_answers = [WrongAnswer(**w) for w in row.get("wrong_answers", [])]
+    result.free_failures = [FreeFailure(**f) for f in row.get("free_failures", [])]
     result.omitted = [Omission(**omission) for omission in row.get("omitted", [])]
     result.outcomes = {
         title: Outcome(**outcome) for title, outcome in row["outcomes"].items()

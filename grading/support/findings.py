@@ -15,6 +15,7 @@ from subprocess import CompletedProcess
 from typing import AnyStr
 
 FILE = "grading/harness/check/findings.def"
+COLUMNS = 4  # of prices; the tables up to 8.0 have one for each Step
 
 # The findings that the grader itself declares. Every table has them.
 PASSED = "passed"
@@ -48,7 +49,8 @@ class Whose(enum.Enum):
 
 
 class Step(enum.Enum):
-    """In the order of the table's columns. The values are for people."""
+    """In the order of the columns of the tables up to 8.0. The values are for
+    people."""
 
     SAFETY_TEST = "a safety test"
     OTHER_TEST = "another test"
@@ -68,6 +70,7 @@ class Price(enum.Flag):
     WITHHOLD = enum.auto()
     UNCHECKED = enum.auto()
     UNSAFE = enum.auto()
+    TWIN = enum.auto()
     # Only for releases up to 7.0: the part's cheapest safety test, if all have passed.
     CHEAPEST = enum.auto()
     # Only for releases before 7.0: like STOP, but for all steps and parts of the
@@ -95,6 +98,13 @@ class Table:
     rules: dict[str, Rule]  # by finding
     numbers: dict[str, int]
 
+    @property
+    def is_earlier(self) -> bool:
+        """Whether the table is of a release up to 8.0. There, a graded test has no
+        published seeds unless it names some, and a failure's repeats are equal runs
+        that vote."""
+        return "TWIN_SEEDS" not in self.numbers
+
     def price(self, finding: str, step: Step) -> Price:
         return self.rules[finding].prices[step]
 
@@ -120,6 +130,11 @@ ENTRY = re.compile(
 def rule_of(entry: re.Match[str]) -> Rule:
     cells = entry["prices"].split(",")
     prices = [Price.named(map(str.strip, cell.split("|"))) for cell in cells]
+    if len(prices) == COLUMNS:
+        test, search, seeds, memory = prices
+        # A published seed that could cost a test confirms that test's own failure.
+        twin = Price.TEST if Price.TWIN in seeds else Price.FREE
+        prices = [test, test, twin, search, seeds, memory]
     by_step = dict(zip(Step, prices, strict=True))
     return Rule(Whose[entry["whose"]], entry["text"], by_step)
 
@@ -138,7 +153,7 @@ def parse(text: str) -> Table:
             table.rules[entry["name"].lower()] = rule_of(entry)
         except (KeyError, ValueError):
             raise ValueError(
-                f"{entry['name']} needs {len(Step)} prices, in words that this "
+                f"{entry['name']} needs {COLUMNS} prices, in words that this "
                 "version of the course knows"
             ) from None
     return table

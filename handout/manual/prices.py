@@ -7,11 +7,16 @@ from grading.support.findings import Price, Rule, Step, Table, Whose
 
 RULES = Path("docs/learn/points.md")
 PAGES = RULES, Path("docs/reference/prices.md")
-COLUMNS = [step for step in Step if step is not Step.TWIN]
+# This release prices all graded tests alike.
+COLUMNS = {
+    Step.SAFETY_TEST: "a graded test",
+    **{step: step.value for step in (Step.SEARCH, Step.SEEDS, Step.MEMORY)},
+}
 # prices.md explains these words.
 WORDS = {
     Price.TEST: "test",
     Price.REPEAT: "if repeated",
+    Price.TWIN: "twin",
     Price.NOT_FULL: "not full",
     Price.CAP: "**cap**",
     Price.WITHHOLD: "withheld",
@@ -35,18 +40,34 @@ def price_table(rules: list[Rule]) -> str:
     texts = collections.defaultdict(list)
     for rule in rules:
         texts[tuple(cell(rule.prices[step]) for step in COLUMNS)].append(rule.text)
-    head = row(["finding", *(f"in {step.value}" for step in COLUMNS)])
+    head = row(["finding", *(f"in {name}" for name in COLUMNS.values())])
     body = [row(["; ".join(same), *cells]) for cells, same in texts.items()]
     return head + "|---" * (len(COLUMNS) + 1) + "|\n" + "".join(body)
 
 
 def repeats(table: Table) -> str:
-    by_twin = [r.text for r in table.rules.values() if r.prices[Step.TWIN]]
-    return (
-        f"A repeated failure counts if {table.numbers['REPEATS_FAILING']} of "
-        f"{table.numbers['REPEATS']} further runs with the same seed fail too.\n"
-        "It counts at once if the simulated test fails too, and both findings are "
-        f"among these: {', or '.join(by_twin)}.\n"
+    return """\
+A failure counts at once if a published seed of the same test fails too, and both \
+findings have the price "twin" there.
+Otherwise it counts if {REPEATS} further runs all fail. The first has {SLOWER} times \
+the ticks and time limits, and the others have the standard tick.
+With processes, each has another seed.
+""".format_map(
+        table.numbers
+    )
+
+
+def seeds(table: Table) -> str:
+    return """\
+| run | seeds |
+|---|---|
+| a test with processes | secret; `make points` draws its own |
+| its twin | from 1 to the test's repetitions or published seeds, at least to \
+{TWIN_SEEDS} |
+| a unit test | from 1 to its repetitions |
+| the memory check | {MEMORY_SEED} |
+""".format_map(
+        table.numbers
     )
 
 
@@ -82,6 +103,7 @@ def blocks() -> dict[str, str]:
     return {
         "prices": price_table(rules),
         "repeats": repeats(table),
+        "seeds": seeds(table),
         "limits": limits(table),
         "sizes": sizes(table),
     }

@@ -164,7 +164,7 @@ def report_files(
     """Returns the files of one report, by their paths in the zip. Returns {} if no path
     reaches its authors, or if no uploaded file has a format that can hold it."""
     report_name = f"lab{book.name}-report.html"
-    page = student_page.of_class(book, result, score)
+    page = student_page.render_report(book, result, score)
     if lms_name == "moodle":
         directories = moodle_directories(book, result)
         return {

@@ -1,4 +1,7 @@
-"""Renders the tests in a student's report: first the failures, then all tests."""
+"""Renders the tests in a student's report: first the failures, then all tests.
+
+Every failure that grading saw is shown, also one that has cost no points.
+"""
 import collections
 import enum
 import itertools
@@ -12,7 +15,7 @@ from grading.gradebook.scoring import points
 from grading.gradebook.scoring.overrides import AppliedOverrides, Override
 from grading.gradebook.scoring.points import Score, format_number
 from grading.results import failure_pages
-from grading.results.results import Result, Test, WrongAnswer
+from grading.results.results import FreeFailure, Result, Run, Test, WrongAnswer
 from grading.support.text import plural
 
 GIST_MAX = 160  # characters of a message, in a folded failure
@@ -32,7 +35,7 @@ class State(enum.Enum):
 
     @property
     def tone(self) -> str:
-        """The tone of this state's markup.tag()."""
+        """Returns the tone of this state's markup.tag()."""
         return {State.PASSED: "", State.FAILED: "bad"}.get(self, "warn")
 
 
@@ -45,6 +48,7 @@ STATES = {
 
 
 def state_of(result: Result, test: Test) -> State:
+    """Returns a test's outcome, telling unwritten code from other failures."""
     state, run = STATES[result.outcomes[test.title].word], result.run_of(test)
     if state is State.FAILED and run is not None and run["verdict"] == "unsolved":
         return State.UNWRITTEN
@@ -89,12 +93,50 @@ def failures_to_explain(result: Result) -> list[Test]:
     return sorted(tests, key=sort_key)
 
 
-def other_caps(result: Result) -> list[WrongAnswer]:
+def caps_from_checks(result: Result) -> list[WrongAnswer]:
     """Returns the wrong answers that cap a part's points, but were not found by a test
     with points."""
     if result.wrong_answer_cap == 100:
         return []
     return [answer for answer in result.wrong_answers if answer.message or answer.again]
+
+
+def failed_runs(result: Result, test: Test) -> list[Run]:
+    """Returns a test's runs that did not pass. A simulated twin counts only if it has
+    failed: it may have had no result."""
+    return [
+        run
+        for run in result.runs_of(test)
+        if run["verdict"] != "pass"
+        and (run["attempt"] != "twin" or run["verdict"] == "fail")
+    ]
+
+
+def excused_tests(result: Result) -> list[Test]:
+    """Returns the tests that keep their points although a run has failed."""
+    return [
+        test
+        for test in in_order(result)
+        if state_of(result, test) is State.PASSED and failed_runs(result, test)
+    ]
+
+
+def free_check_failures(result: Result) -> list[FreeFailure]:
+    """Returns the checks' failures that cost nothing, and that no test's card shows."""
+    shown = {run.get("again") for run in result.runs}
+    failures = [free for free in result.free_failures if free.again not in shown]
+    if result.wrong_answer_cap == 100:  # the term has turned the cap off
+        failures += [
+            FreeFailure(**vars(answer))
+            for answer in result.wrong_answers
+            if answer.again and answer.again not in shown
+        ]
+    return failures
+
+
+def has_free_failures(result: Result) -> bool:
+    """Returns whether the report has the section on failures that cost nothing."""
+    return bool(excused_tests(result) or free_check_failures(result))
 
 
 # --- phrases -----------------------------------------------------------------
@@ -120,24 +162,25 @@ def override_of(line: Override) -> str:
     )
 
 
-def anchor(result: Result, test: Test) -> str:
+def card_id(result: Result, test: Test) -> str:
     """Returns the HTML id of a test's failure card."""
     return f"t{result.tests.index(test) + 1}"
 
 
-def link(result: Result, test: Test) -> str:
+def link_to_output(result: Result, test: Test) -> str:
     """Renders a test's name, as a link to its output if the report shows that."""
     if not has_output(result, test):
         return escaped(test.name)
-    return f'<a href="#{anchor(result, test)}">{escaped(test.name)}</a>'
+    return f'<a href="#{card_id(result, test)}">{escaped(test.name)}</a>'
 
 
 def section_name(result: Result, section: str) -> str:
+    """Renders a section's number, and its title if that is known."""
     title = result.sections.get(section)
     return escaped(f"{section}, “{title}”" if title else section)
 
 
-def verdict(result: Result, test: Test) -> str:
+def verdict_tag(result: Result, test: Test) -> str:
     """Renders the tag that says how a test ended."""
     state, run = state_of(result, test), result.run_of(test)
     if state is State.FAILED and run is not None and run["verdict"] == "timeout":
@@ -145,7 +188,7 @@ def verdict(result: Result, test: Test) -> str:
     return badge(state.value, state.tone)
 
 
-def details(result: Result, test: Test, applied: AppliedOverrides) -> str:
+def facts_about(result: Result, test: Test, applied: AppliedOverrides) -> str:
     """Renders the test's claim, what is unusual about its runs, and its override."""
     lines = [escaped(test.claim)]
     run = result.run_of(test)
@@ -169,7 +212,7 @@ def details(result: Result, test: Test, applied: AppliedOverrides) -> str:
 # --- failures ----------------------------------------------------------------
 
 
-def card(name: str, summary: str, body: str, is_open: bool) -> str:
+def folding_card(name: str, summary: str, body: str, is_open: bool) -> str:
     """Renders a box that can be folded. A link to `name` unfolds it, since the link's
     target is inside."""
     return (
@@ -178,27 +221,53 @@ def card(name: str, summary: str, body: str, is_open: bool) -> str:
     )
 
 
-def cap_card(position: int, answer: WrongAnswer) -> str:
-    """Renders the card for a wrong answer that caps a part's points."""
-    body = f"<pre>{escaped(compiler_errors.without_host_details(answer.message))}</pre>"
-    if answer.again:
+def code_block(text: str, css_class: str = "") -> str:
+    """Renders preformatted text. It may scroll, so it takes the keyboard's focus."""
+    attribute = f' class="{css_class}"' if css_class else ""
+    return f'<pre{attribute} tabindex="0">{escaped(text)}</pre>'
+
+
+def gist_of(run: Run) -> str:
+    """Returns the beginning of a run's message, in one line."""
+    first_line = compiler_errors.without_host_details(run["message"].partition("\n")[0])
+    return textwrap.shorten(first_line, GIST_MAX, placeholder=" …")
+
+
+def check_card(name: str, failure: WrongAnswer | FreeFailure, is_open: bool) -> str:
+    """Renders the card for a failed run of a check."""
+    body = f'<p class="dim">{escaped(failure.test)}</p>'
+    body += code_block(compiler_errors.without_host_details(failure.message))
+    if failure.again:
         body += "<p>This command repeats the run, and explains it:</p>"
-        body += f"<pre>{escaped(answer.again)}</pre>"
-    summary = f"<strong>Part {escaped(answer.part)}: {escaped(answer.why)}</strong>"
-    return card(f"cap{position}", summary, body, is_open=True)
+        body += code_block(failure.again)
+    summary = f"<strong>Part {escaped(failure.part)}: {escaped(failure.why)}</strong>"
+    return folding_card(name, summary, body, is_open)
+
+
+def other_failures_list(runs: list[Run]) -> str:
+    """Renders a line for each of a test's further failed runs; "" if there is none."""
+    items = []
+    for run in runs:
+        place = "In the simulation, seed" if run["attempt"] == "twin" else "Seed"
+        item = escaped(f"{place} {run.get('seed', '?')}: {gist_of(run)}")
+        if run.get("again"):
+            item += code_block(run["again"])
+        items.append(f"<li>{item}</li>")
+    return f"<p>Other runs that failed:</p><ul>{''.join(items)}</ul>" if items else ""
 
 
 def failure_card(
     result: Result, test: Test, applied: AppliedOverrides, is_open: bool
 ) -> str:
     """Renders the card with a test's failure and its output."""
-    run = result.run_of(test)
+    failed, state = failed_runs(result, test), state_of(result, test)
+    run = failed[0] if state is State.PASSED else result.run_of(test)
     assert run is not None
     place = f"Part {escaped(test.part)}"
     if test.section:
         place += f", section {section_name(result, test.section)}"
-    body = f'<p class="dim">{place}</p><p>{details(result, test, applied)}</p>'
-    if state_of(result, test) is State.NOT_JUDGED:
+    body = f'<p class="dim">{place}</p><p>{facts_about(result, test, applied)}</p>'
+    if state is State.NOT_JUDGED:
         body += (
             "<p>This test says nothing about the submission, since "
             f"{escaped(result.outcomes[test.title].why)}. No points are given or taken "
@@ -206,30 +275,47 @@ def failure_card(
         )
     output = run["block"].strip("\n") or run["message"]
     output = compiler_errors.without_host_details(OVERLOADED.sub("", output))
-    body += f"<pre>{escaped(textwrap.dedent(output))}</pre>{failure_pages.show(run)}"
-    summary = f'<span class="n">{verdict(result, test)}</span>'
+    body += code_block(textwrap.dedent(output)) + failure_pages.show(run)
+    body += other_failures_list([other for other in failed if other is not run])
+    summary = f'<span class="n">{verdict_tag(result, test)}</span>'
     summary += f"<strong>{escaped(test.name)}</strong>"
-    gist = compiler_errors.without_host_details(run["message"].partition("\n")[0])
-    gist = textwrap.shorten(gist, GIST_MAX, placeholder=" …")
-    summary += f'<span class="gist">{escaped(gist)}</span>'
-    return card(anchor(result, test), summary, body, is_open)
+    summary += f'<span class="gist">{escaped(gist_of(run))}</span>'
+    return folding_card(card_id(result, test), summary, body, is_open)
 
 
-def failures(result: Result, applied: AppliedOverrides) -> list[str]:
+def failures_section(result: Result, applied: AppliedOverrides) -> list[str]:
     """Renders the section "What went wrong"; [] if nothing did."""
     cards = [
-        cap_card(position, answer)
-        for position, answer in enumerate(other_caps(result), 1)
+        check_card(f"cap{position}", answer, is_open=True)
+        for position, answer in enumerate(caps_from_checks(result), 1)
     ]
     for position, test in enumerate(failures_to_explain(result)):
         cards.append(failure_card(result, test, applied, is_open=position == 0))
     return ["<h2>What went wrong</h2>", *cards] if cards else []
 
 
+def free_failures_section(result: Result, applied: AppliedOverrides) -> list[str]:
+    """Renders the failures that have cost no points; [] if there is none."""
+    if not has_free_failures(result):
+        return []
+    section = ['<h2 id="free">Failures that cost no points</h2>']
+    for position, failure in enumerate(free_check_failures(result), 1):
+        section.append(check_card(f"free{position}", failure, is_open=False))
+    if excused := excused_tests(result):
+        section.append(
+            "<p>These tests failed, and then passed when they were repeated. The cause "
+            "is a rare bug, such as a race, or a busy grading machine.</p>"
+        )
+        section += [
+            failure_card(result, test, applied, is_open=False) for test in excused
+        ]
+    return section
+
+
 # --- all tests ---------------------------------------------------------------
 
 
-def points_of(tests: list[Test], score: Score) -> str:
+def points_of_tests(tests: list[Test], score: Score) -> str:
     """Formats the tests' points as "7 of 10", or as "10" if they are the maximum."""
     earned = points.total_of([score.tests[test.title] for test in tests])
     maximum = sum(test.points for test in tests)
@@ -238,7 +324,7 @@ def points_of(tests: list[Test], score: Score) -> str:
     return points_of_maximum(earned, maximum)
 
 
-def section(
+def section_table(
     result: Result, tests: list[Test], applied: AppliedOverrides, score: Score
 ) -> str:
     """Renders the folded table of the tests for one section of the assignment."""
@@ -253,20 +339,20 @@ def section(
         if counts[state]
     ]
     rows = "".join(
-        f"<tr><td>{link(result, test)}<br>"
-        f'<span class="dim">{details(result, test, applied)}</span></td>'
-        f'<td class="n">{verdict(result, test)}</td>'
-        f'<td class="n">{points_of([test], score)}</td></tr>'
+        f"<tr><td>{link_to_output(result, test)}<br>"
+        f'<span class="dim">{facts_about(result, test, applied)}</span></td>'
+        f'<td class="n">{verdict_tag(result, test)}</td>'
+        f'<td class="n">{points_of_tests([test], score)}</td></tr>'
         for test in tests
     )
     return (
-        f'<details class="section"><summary><span class="n">{points_of(tests, score)}'
+        f'<details class="section"><summary><span class="n">{points_of_tests(tests, score)}'
         f"</span>{escaped(title)} {' '.join(tags)}</summary>"
         f"<table>{rows}</table></details>"
     )
 
 
-def by_section(
+def all_tests_section(
     result: Result, applied: AppliedOverrides, score: Score
 ) -> Iterator[str]:
     """Yields the HTML of "All tests", grouped by part and then by section."""
@@ -279,4 +365,4 @@ def by_section(
             f"{plural(len(tests), 'test')}</h3>"
         )
         for _, section_tests in itertools.groupby(tests, lambda test: test.section):
-            yield section(result, list(section_tests), applied, score)
+            yield section_table(result, list(section_tests), applied, score)

@@ -39,7 +39,7 @@ PRIVATE = re.compile(r"identical to (?!the handout)")
 STYLE = Path(__file__).with_suffix(".css").read_text("utf-8")
 
 
-def handed_in(book: Book, result: Result) -> str:
+def upload_phrase(book: Book, result: Result) -> str:
     """Returns a phrase on when the work was handed in, or "" if nothing is known."""
     if not result.date:
         return "handed in late" if result.late else ""
@@ -50,7 +50,7 @@ def handed_in(book: Book, result: Result) -> str:
     return f"{event} {format_time(result.date)}{late}"
 
 
-def authors(book: Book, result: Result) -> str:
+def author_names(book: Book, result: Result) -> str:
     """Returns the names of everyone whose grade the page shows."""
     team = book.grades_by_submission[result.name]
     if (
@@ -61,21 +61,25 @@ def authors(book: Book, result: Result) -> str:
     return " · ".join(sorted((grade.person.name for grade in team), key=letters))
 
 
-def heading(book: Book, result: Result) -> str:
+def student_header(book: Book, result: Result) -> str:
     """Renders the page's header: the lab, the authors, the deadline and the upload
     time."""
-    rated = book.counted_attempt(result)
+    counted = book.counted_attempt(result)
     facts = []
-    if rated.due:
-        extended = " (extended)" if rated.due != book.rules.due else ""
-        facts.append(f"due {datetimes.said(rated.due)}{extended}")
-    facts.append(handed_in(book, result))
+    if counted.due:
+        extended = " (extended)" if counted.due != book.rules.due else ""
+        facts.append(f"due {datetimes.said(counted.due)}{extended}")
+    facts.append(upload_phrase(book, result))
     if book.rules.free_days:
-        facts.append(f"late days left: {rated.free_days_left - rated.free_days_used}")
-    return page_header([book.term_name, result.title], authors(book, result), facts)
+        facts.append(
+            f"late days left: {counted.free_days_left - counted.free_days_used}"
+        )
+    return page_header(
+        [book.term_name, result.title], author_names(book, result), facts
+    )
 
 
-def not_checked(result: Result) -> list[str]:
+def omission_sentences(result: Result) -> list[str]:
     """Returns sentences on the checks that were left out, except those that the
     submission's notes already have."""
     not_needed = [
@@ -89,7 +93,7 @@ def not_checked(result: Result) -> list[str]:
     return sentences
 
 
-def why_not_run(result: Result) -> list[str]:
+def not_run_section(result: Result) -> list[str]:
     """Renders why no test ran: the upload was rejected, or did not build. Returns []
     for any other submission."""
     if result.rejected is not None:
@@ -102,15 +106,17 @@ def why_not_run(result: Result) -> list[str]:
     why = next(iter(result.outcomes.values())).why or "it was not run"
     return [
         f"<h2>{escaped(capitalize(why))}</h2>",
-        '<pre class="source">'
-        f"{escaped(compiler_errors.summarize_build_log(result.build_log))}</pre>",
+        outcomes.code_block(
+            compiler_errors.summarize_build_log(result.build_log), "source"
+        ),
     ]
 
 
 # --- files -------------------------------------------------------------------
 
 
-def as_code(paths: typing.Iterable[str]) -> str:
+def paths_as_code(paths: typing.Iterable[str]) -> str:
+    """Renders file names, separated by commas."""
     return ", ".join(f"<code>{escaped(path)}</code>" for path in paths)
 
 
@@ -119,13 +125,13 @@ def files_section(result: Result) -> list[str]:
     notes = " ".join(result.notes)  # the page shows them already
     missing = [path for path in result.missing if path not in notes]
     items = [
-        f"{as_code([uploaded_name])} was graded as {as_code([graded_name])}"
+        f"{paths_as_code([uploaded_name])} was graded as {paths_as_code([graded_name])}"
         for uploaded_name, graded_name in result.renamed.items()
         if uploaded_name not in notes
     ]
     if missing:
-        items.append(f"Missing, so the handout's are used: {as_code(missing)}")
-    items.append(f"Graded: {as_code(result.taken) or 'nothing'}")
+        items.append(f"Missing, so the handout's are used: {paths_as_code(missing)}")
+    items.append(f"Graded: {paths_as_code(result.taken) or 'nothing'}")
     if result.given:
         items.append(
             f"{result.given} files come with the handout; their "
@@ -134,7 +140,7 @@ def files_section(result: Result) -> list[str]:
     if result.ignored:
         items.append(
             "Not used: "
-            + first([as_code([path]) for path in result.ignored], LISTED_MAX)
+            + first([paths_as_code([path]) for path in result.ignored], LISTED_MAX)
         )
     return [
         "<h2>Files</h2>",
@@ -142,7 +148,7 @@ def files_section(result: Result) -> list[str]:
     ]
 
 
-def listings(result: Result) -> typing.Iterator[str]:
+def code_listings(result: Result) -> typing.Iterator[str]:
     """Renders the graded code, with the line numbers that failures cite."""
     for path, text in result.code.items():
         lines = re.split(r"\r?\n", text[:CODE_MAX].rstrip())
@@ -151,17 +157,17 @@ def listings(result: Result) -> typing.Iterator[str]:
         )
         rest = "\n(the rest is not shown)" if len(text) > CODE_MAX else ""
         yield (
-            f'<details class="listing"><summary>{as_code([path])}</summary>'
-            f'<pre class="source">{escaped(numbered)}{rest}</pre></details>'
+            f'<details class="listing"><summary>{paths_as_code([path])}</summary>'
+            f"{outcomes.code_block(numbered + rest, 'source')}</details>"
         )
 
 
-def footer(result: Result) -> str:
+def student_footer(result: Result) -> str:
     """Renders when and how the submission was graded."""
     graded = f"graded {format_time(result.graded)}"
     if result.release:
         graded += f", with the tests of {result.release_name}"
-    sentences = [graded, *not_checked(result)]
+    sentences = [graded, *omission_sentences(result)]
     if result.machine is not None and result.machine >= 1.05:
         sentences.append(
             f"all time limits were {result.machine:.2g} times as long as usual, "
@@ -172,6 +178,7 @@ def footer(result: Result) -> str:
 
 
 def notes_section(result: Result) -> list[str]:
+    """Renders the grader's notes that the student may read; [] if there is none."""
     public_notes = [note for note in result.notes if not PRIVATE.search(note)]
     if not public_notes:
         return []
@@ -181,27 +188,28 @@ def notes_section(result: Result) -> list[str]:
     ]
 
 
-def of_class(book: Book, result: Result, score: Score) -> bytes:
+def render_report(book: Book, result: Result, score: Score) -> bytes:
     """Renders a submission's whole page, with the class's deadline and `reveal`
     setting."""
-    team, rated = book.grades_by_submission[result.name], book.counted_attempt(result)
+    team, counted = book.grades_by_submission[result.name], book.counted_attempt(result)
     applied, derived = team[0].applied, derivation.explain_grade(book, team[0], team)
     score = doubts.score_for_student(book, result, score)
-    result = dataclasses.replace(book.masked_result(result), late=rated.is_late)
+    result = dataclasses.replace(book.masked_result(result), late=counted.is_late)
     body = [
-        heading(book, result),
+        student_header(book, result),
         student_summary.overview(result, applied, score, derived),
-        *why_not_run(result),
+        *not_run_section(result),
         *notes_section(result),
-        *outcomes.failures(result, applied),
-        *outcomes.by_section(result, applied, score),
+        *outcomes.failures_section(result, applied),
+        *outcomes.free_failures_section(result, applied),
+        *outcomes.all_tests_section(result, applied, score),
         *files_section(result),
-        *listings(result),
-        footer(result),
+        *code_listings(result),
+        student_footer(result),
     ]
     scripts = {run["page_script"] for run in result.runs if run.get("page")}
     return render_page(
-        f"{authors(book, result)}: {result.title}",
+        f"{author_names(book, result)}: {result.title}",
         body,
         STYLE + failure_pages.STYLE,
         failure_pages.OPEN if scripts else "",

@@ -30,12 +30,14 @@ class Reason(NamedTuple):
 
 
 def difference(after: float | None, before: float | None) -> float | None:
+    """Returns the change in points, or None if either number is unknown."""
     if after is None or before is None:
         return None
     return round(after - before, 2)
 
 
 def earned_by(tests: list[Test], score: Score) -> float | None:
+    """Returns the sum of the tests' points, or None if one is unknown."""
     return points.total_of([score.tests[test.title] for test in tests])
 
 
@@ -45,16 +47,16 @@ def lost_by(tests: list[Test], score: Score) -> float | None:
     return difference(earned_by(tests, score), sum(test.points for test in tests))
 
 
-def label(score: Score, part: str) -> str:
+def part_title(score: Score, part: str) -> str:
     """Returns a part's title, capitalized, as HTML."""
-    # The blank makes capital() take a single word for a sentence.
+    # The blank makes capitalize() take a single word for a sentence.
     return escaped(capitalize(score.label(part) + " ").strip())
 
 
 # --- why not more ------------------------------------------------------------
 
 
-def place_of(tests: list[Test]) -> str:
+def sections_phrase(tests: list[Test]) -> str:
     """Returns a phrase such as "sections 2.1, 2.3". It names the tests' parts instead
     if there are too many sections, or if a test has no section."""
     noun, names = "section", list(dict.fromkeys(test.section for test in tests))
@@ -65,7 +67,7 @@ def place_of(tests: list[Test]) -> str:
     return escaped(f"{noun} {', '.join(names)}")
 
 
-def test_reasons(
+def reasons_in_tests(
     result: Result, applied: AppliedOverrides, score: Score
 ) -> Iterator[Reason]:
     """Yields the points that tests have lost, grouped by cause, and each override of a
@@ -76,7 +78,7 @@ def test_reasons(
             by_state[outcomes.state_of(result, test)].append(test)
     for state, tests in by_state.items():
         if tests:
-            text = f"{plural(len(tests), 'test')} {CAUSES[state]}, in {place_of(tests)}"
+            text = f"{plural(len(tests), 'test')} {CAUSES[state]}, in {sections_phrase(tests)}"
             causes = {result.outcomes[test.title].why for test in tests}
             if len(causes) == 1 and "" not in causes:
                 text += f": {escaped(causes.pop())}"
@@ -87,7 +89,7 @@ def test_reasons(
             yield Reason(f"“{escaped(test.name)}” {decision}", lost_by([test], score))
 
 
-def part_reasons(result: Result, score: Score) -> Iterator[Reason]:
+def reasons_in_parts(result: Result, score: Score) -> Iterator[Reason]:
     """Yields the points that caps, checks and manual items have cost."""
     for part, earned in score.parts.items():
         remark = escaped(capitalize(score.part_remarks.get(part, "")))
@@ -98,13 +100,13 @@ def part_reasons(result: Result, score: Score) -> Iterator[Reason]:
         if remark:
             yield Reason(remark, difference(earned, test_points))
         elif part in score.manual_items and earned != maximum:
-            text = f"{label(score, part)}, graded by the staff"
+            text = f"{part_title(score, part)}, graded by the staff"
             yield Reason(text, difference(earned, maximum))
         elif earned is None and test_points is not None:
-            yield Reason(f"{label(score, part)} is not fully checked yet", None)
+            yield Reason(f"{part_title(score, part)} is not fully checked yet", None)
 
 
-def total_reasons(score: Score) -> Iterator[Reason]:
+def reasons_in_total(score: Score) -> Iterator[Reason]:
     """Yields the late penalty and the overrides of the total."""
     before = points.total_of(list(score.parts.values()))
     for line, total in score.changes:
@@ -116,6 +118,7 @@ def total_reasons(score: Score) -> Iterator[Reason]:
 
 
 def format_change(change: float | None) -> str:
+    """Formats a change in points with its sign; an unknown one as "?"."""
     if change is None:
         return "?"
     if change == 0:
@@ -126,9 +129,9 @@ def format_change(change: float | None) -> str:
 def reasons_card(result: Result, applied: AppliedOverrides, score: Score) -> str:
     """Renders the card that lists each step from the maximum to the total."""
     reasons = [
-        *test_reasons(result, applied, score),
-        *part_reasons(result, score),
-        *total_reasons(score),
+        *reasons_in_tests(result, applied, score),
+        *reasons_in_parts(result, score),
+        *reasons_in_total(score),
     ]
     rows = "".join(
         f"<tr><td>{reason.html}</td>"
@@ -137,6 +140,8 @@ def reasons_card(result: Result, applied: AppliedOverrides, score: Score) -> str
     )
     is_full = result.built and score.total == score.maximum
     title = "Full points" if is_full else "Why not more"
+    if not rows and outcomes.has_free_failures(result):
+        return f"<h2>{title}</h2><p>Some runs failed, but cost no points.</p>"
     if not rows:
         text = "Every test passed." if result.built else "No test could be run."
         return f"<h2>{title}</h2><p>{text}</p>"
@@ -148,10 +153,10 @@ def reasons_card(result: Result, applied: AppliedOverrides, score: Score) -> str
 
 def advice_on_failure(result: Result, test: Test) -> str:
     """Renders the advice to start with this failed test."""
-    text = f"Start with {outcomes.link(result, test)}."
-    # A run with a "world" is a simulated check's, so the test's section may not apply.
-    failed_in_a_check = "world" in (result.run_of(test) or {})
-    if test.section and not failed_in_a_check:
+    text = f"Start with {outcomes.link_to_output(result, test)}."
+    # A run with a "world" is a check's, and may be of another test and section.
+    twin = f"{test.suite} sim: {test.name}"
+    if test.section and (result.run_of(test) or {}).get("world", twin) == twin:
         text += f" Reread section {outcomes.section_name(result, test.section)}."
     if test.hidden:
         return text + " Your handout lacks this test, so try cases of your own."
@@ -181,7 +186,7 @@ def advice_on_code(result: Result) -> Iterator[str]:
         yield advice_on_failure(result, min(failed, key=lambda test: test.hidden))
     elif State.FAILED in states.values():
         yield 'See under <a href="#tests">All tests</a> why tests failed.'
-    if outcomes.other_caps(result):
+    if outcomes.caps_from_checks(result):
         yield 'Read about <a href="#cap1">the run that limits your points</a>.'
     unwritten = [
         test
@@ -189,7 +194,9 @@ def advice_on_code(result: Result) -> Iterator[str]:
         if states[test.title] is State.UNWRITTEN
     ]
     if unwritten:
-        yield f"Write the missing code, starting with {place_of(unwritten[:1])}."
+        yield f"Write the missing code, starting with {sections_phrase(unwritten[:1])}."
+    if outcomes.has_free_failures(result):
+        yield 'Read about <a href="#free">the failures that cost no points</a>.'
 
 
 def advice_card(result: Result, score: Score) -> str:
@@ -227,7 +234,7 @@ def points_card(score: Score) -> str:
 def parts_card(score: Score, derived: Sequence[str]) -> str:
     """Renders the card with each part's points, and the folded steps in `derived`."""
     rows = "".join(
-        f"<tr><td>{label(score, part)}</td>"
+        f"<tr><td>{part_title(score, part)}</td>"
         f"<td>{progress_bar(score.parts[part], maximum)}</td>"
         f'<td class="n">{points_of_maximum(score.parts[part], maximum)}</td></tr>'
         for part, maximum in score.part_maximums.items()

@@ -244,7 +244,7 @@ class StoredTerm(contextlib.ExitStack):
         read, path = term_settings.read, self.top / "course.toml"
         cached = functools.cache(lambda _: read(self.top.resolve()))
         for name, new in (
-            ("gradebook.reports.student_page.of_class", page_stand_in),
+            ("gradebook.reports.student_page.render_report", page_stand_in),
             ("gradebook.reports.class_page.index", lambda *_: b""),
             (
                 "gradebook.settings.term_settings.read",

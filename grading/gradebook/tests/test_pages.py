@@ -231,6 +231,27 @@ def test_escaping(out):
         assert at < 0 and "&lt;x&gt;" in text, f"{name}: all is escaped"
 
 
+def test_full_points_hide_no_failure(out):
+    clean_run, flaky, checked = map(a_graded, ("clean", "flaky", "checked"))
+    for graded in clean_run, flaky, checked:
+        for outcome in graded.outcomes.values():
+            outcome.word = "pass"
+        for run in graded.runs:
+            run["verdict"] = "pass"
+    failure = {"attempt": "again-1", "verdict": "fail", "block": "a deadlock"}
+    flaky.runs.append(flaky.runs[0] | failure)
+    checked.checked.free.append(
+        dict(part="I", test="s sim: n", message="a deadlock", again="make x", why="why")
+    )
+    report.write(out, LAB, [clean_run, flaky, checked], ABOUT)
+    assert "There is nothing to fix" in read(out, "pages/clean.html")
+    for name in "flaky", "checked":
+        text = read(out, f"pages/{name}.html")
+        assert "Full points" in text and "a deadlock" in text
+        assert "nothing to fix" not in text and "Every test passed" not in text
+    assert "make x" in text and not re.search(r"<pre(?![^>]* tabindex)", text)
+
+
 def test_outcomes(out):
     """Pages explain tests that timed out or were not judged."""
     late = a_graded("late")
@@ -242,7 +263,7 @@ def test_outcomes(out):
     unknown = a_graded("unknown", "infrastructure", "the reference failed")
     report.write(out, LAB, [late, unknown], ABOUT)
     text = read(out, "pages/late.html")
-    assert ">timed out<" in text and "<pre>slow</pre>" in text, (
+    assert ">timed out<" in text and '<pre tabindex="0">slow</pre>' in text, (
         "a test that timed out is called so, and the page does not "
         "mention the machine"
     )

@@ -71,7 +71,9 @@ def test_githubs_summary_is_marked(book, monkeypatch):
 
 
 def test_a_page_and_a_comment_are_marked(book):
-    assert_marked_for_a_student(student_page.of_class(book, *book.scored[0]).decode())
+    assert_marked_for_a_student(
+        student_page.render_report(book, *book.scored[0]).decode()
+    )
     assert_marked_for_a_student(feedback.worksheet_comment(book, *book.scored[0]))
 
 

@@ -107,7 +107,12 @@ class Checker:
         )
 
     def run_twin(self, work: Work, test: Test, seed: int) -> Record:
+        """Returns the record of the twin's published seeds, which the check then
+        reuses. Releases up to 8.0 run the twin with the test's own seed instead."""
         check = search_check.Searches(work.course, work.tests)
+        if not work.prices.is_earlier:
+            listed = next(t for t in check.published() if t.title == test.title)
+            return self.record_of(work, check, search_check.seeds_of(listed))
         tree, loop_scale = self.tree_of(work, check), work.loop_scale(test.part)
         return self.known_failure(check) or self.trusted(
             check, check.run_twin(tree, test, seed, loop_scale)

@@ -2,7 +2,8 @@
 
 The first repetition runs alone, since its finding may stop the others. A finding
 that is to be repeated counts if the simulated twin confirms it. Otherwise the
-reference must pass with the same seed, and enough further runs must fail.
+reference must pass with the same seed, and the further runs must fail: all of them,
+or in releases up to 8.0, most.
 grading/harness/runner/repeats.c has the same steps, without the reference.
 """
 import dataclasses
@@ -27,6 +28,24 @@ class Run(NamedTuple):
 def again(table: Table) -> list[str]:
     """Names the attempts that repeat a failure."""
     return [f"again-{n}" for n in range(1, table.numbers["REPEATS"] + 1)]
+
+
+def seed_offset(table: Table, attempt: str) -> int:
+    """Returns what an attempt with processes adds to its repetition's seed."""
+    if table.is_earlier or attempt not in again(table):
+        return 0
+    return (again(table).index(attempt) + 1) * table.numbers["REPEAT_SEED_STEP"]
+
+
+def time_factor(table: Table, attempt: str, usual: float) -> float:
+    """Returns the factor for an attempt's ticks and time limits. The first repeat
+    allows for a busy machine, and the others for code whose own sleeps do not grow
+    with the ticks."""
+    if table.is_earlier or attempt == GRADED:
+        return usual
+    if attempt in (*CONTROLS, again(table)[0]):
+        return usual * table.numbers["SLOWER"]
+    return 1
 
 
 def rank_of(price: Price) -> int:
@@ -145,8 +164,9 @@ class Decision:
 
     def repeat(self, repetition: int, failure: Record) -> None:
         """Asks for no more runs than could decide."""
-        failures_needed = self.table.numbers["REPEATS_FAILING"]
-        passes_needed = self.table.numbers["REPEATS"] - failures_needed + 1
+        most = self.table.numbers["REPEATS"]
+        failures_needed = self.table.numbers.get("REPEATS_FAILING", most)
+        passes_needed = most - failures_needed + 1
         failures = passes = undecided = 0
         for attempt in again(self.table):
             if failures + undecided >= failures_needed:

@@ -10,7 +10,7 @@ from grading.grader.judging.runs import Record
 from grading.grader.judging.sim_checks import Check, Probe
 from grading.results.account import Account, Entry
 from grading.support import findings
-from grading.support.findings import Price, Step
+from grading.support.findings import Price, Step, Whose
 
 
 class Tally:
@@ -22,18 +22,18 @@ class Tally:
         self.stopped: set[tuple[Step, str]] = set()  # steps and parts
         self.withheld: set[str] = set()  # parts
 
-    def account(self, part: str) -> Account:
+    def account(self, part: str, is_adjusted: bool = False) -> Account:
         tests = [test for test in self.work.tests if test.part == part]
         entries = []
         for test in sorted(tests, key=lambda test: test.program):
             has_failed = self.work.outcomes[test.title].word == "fail"
-            earned = 0 if has_failed and not self.is_adjusted else test.points
+            earned = 0 if has_failed and not is_adjusted else test.points
             is_safety = test.kind == "safety"
             entries.append(
                 Entry(test.title, is_safety, test.points, has_failed, earned)
             )
         is_capped = any(cap["part"] == part for cap in self.checked.caps)
-        if not self.is_adjusted:
+        if not is_adjusted:
             is_capped |= any(self.work.outcomes[test.title].cap for test in tests)
         return Account(entries, tests[0].wrong_answer_cap, is_capped)
 
@@ -43,7 +43,8 @@ class Tally:
             return False
         if step is Step.MEMORY and self.work.outcomes[probe.twin].word != "pass":
             return False
-        is_at_stake = self.account(part).can_lose(self.table.worst(step))
+        account = self.account(part, self.is_adjusted)
+        is_at_stake = account.can_lose(self.table.worst(step))
         if part in self.withheld or not is_at_stake:
             self.omit(step, part, runs.unrun(findings.NOT_RUN, ""))
             self.stopped.add((step, part))
@@ -53,27 +54,45 @@ class Tally:
     def charge(self, probe: Probe, row: Record) -> None:
         step, part = probe.step, probe.test.part
         price = self.table.price(row["finding"], step)
-        if payer := self.account(part).payer(price):
-            self.deduct(payer.title, probe, row)
-        twin = self.work.outcomes.get(probe.twin)
-        if Price.TEST in price and twin is not None and twin.word == "pass":
-            self.deduct(probe.twin, probe, row)
+        if Price.TWIN in price and Price.CAP not in price:
+            price |= self.account(part).price_of_twin(probe.twin)
+        payer = self.find_payer(probe, price)
+        if payer is not None:
+            self.deduct(payer, probe, row)
+        elif self.is_free_failure(row["finding"], price):
+            self.checked.free.append(self.describe(probe, row))
         if Price.CAP in price:
-            self.checked.caps.append(
-                {
-                    "part": part,
-                    "test": probe.test.title,
-                    "message": row["message"],
-                    "again": row["again"],
-                    "why": self.table.text(row["finding"]),
-                }
-            )
+            self.checked.caps.append(self.describe(probe, row))
         if price & (Price.WITHHOLD | Price.UNCHECKED):
             self.omit(step, part, row)
         if Price.WITHHOLD in price:
             self.withheld.add(part)
         if Price.STOP in price:
             self.stopped.add((step, part))
+
+    def find_payer(self, probe: Probe, price: Price) -> str | None:
+        """Returns the title of the test that loses its points to a check's finding."""
+        twin = self.work.outcomes.get(probe.twin)
+        if Price.TEST in price and twin is not None and twin.word == "pass":
+            return probe.twin
+        payer = self.account(probe.test.part, self.is_adjusted).payer(price)
+        return None if payer is None else payer.title
+
+    def is_free_failure(self, finding: str, price: Price) -> bool:
+        """Whether the report would not show a finding that has cost no test."""
+        shown_elsewhere = Price.CAP | Price.WITHHOLD | Price.UNCHECKED
+        is_own = self.table.whose(finding) is Whose.STUDENT
+        return is_own and not price & shown_elsewhere
+
+    def describe(self, probe: Probe, row: Record) -> Record:
+        """Returns the fields of a results.WrongAnswer or FreeFailure."""
+        return {
+            "part": probe.test.part,
+            "test": probe.test.title,
+            "message": row["message"],
+            "again": row["again"],
+            "why": self.table.text(row["finding"]),
+        }
 
     def deduct(self, title: str, probe: Probe, row: Record) -> None:
         """Fails a test that had passed, and gives it the check's run to show."""

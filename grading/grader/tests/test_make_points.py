@@ -55,6 +55,11 @@ def of_part(part):
 
 
 TESTS = [test for part in PARTS for test in of_part(part)]
+# A part whose tests with nodes have more points than the cap takes.
+TESTS += [
+    course.Test("nodes", f"large-{name}", "large", weight=weight)
+    for name, weight in dict(a=2, b=2, c=3, d=5).items()
+]
 
 
 def in_each_step(finding):
@@ -64,7 +69,7 @@ def in_each_step(finding):
         "real:safety-safe:2": [finding],
         "real:other-live:1": [finding],
         "real:twin-live:1": [finding, findings.PASSED],
-        "sim:twin-live:1": [finding],
+        "seeds:twin-live:1": [finding],
         "sim:search-first:1": [finding],
         "seeds:seeds-generated:1": [finding],
         "memory:memory-safe:1": [finding],
@@ -84,12 +89,16 @@ def random_endings(dice):
     for part in PARTS:
         keys += [f"real:{part}-{name}:1" for name in ("unit", "safe", "live")]
         keys += [f"sim:{part}-{name}:1" for name in ("first", "second")]
-        keys += [f"real:{part}-safe:2", f"seeds:{part}-generated:1"]
+        keys += [
+            f"real:{part}-safe:2",
+            f"seeds:{part}-generated:1",
+            f"seeds:{part}-safe:1",
+        ]
         keys += [f"memory:{part}-{name}:1" for name in ("safe", "live")]
     endings = {key: random_runs(dice) for key in keys if dice.random() < 0.3}
     for key in filter(lambda key: key.startswith("memory"), endings):
         endings[key] = endings[key][-1:]  # the grader runs it again, for the report
-    twins = (f"sim:{part}-live:1" for part in PARTS if dice.random() < 0.5)
+    twins = (f"seeds:{part}-live:1" for part in PARTS if dice.random() < 0.5)
     return endings | dict.fromkeys(twins, [dice.choice(["waited", "endless_loop"])])
 
 
@@ -99,7 +108,7 @@ SUBMISSIONS = {
         in_each_step(findings.PASSED)
         | {
             "real:twin-live:1": ["waited", "passed"],
-            "sim:twin-live:1": ["endless_loop"],
+            "seeds:twin-live:1": ["endless_loop"],
         }
     ),
     "wrong-behind-another-finding": course.answer(
@@ -124,6 +133,18 @@ SUBMISSIONS = {
             "seeds:twin-generated:1": ["unwritten"],
         }
     ),
+    "slow-in-the-simulation": course.answer(
+        {
+            "seeds:safety-safe:1": ["failed_check"],
+            "sim:safety-first:1": ["failed_check"],
+            "real:other-safe:1": ["crashed", "waited", "waited", "passed"],
+            "seeds:seeds-generated:1": ["waited"],
+            "memory:memory-safe:1": ["waited"],
+            "seeds:large-a:1": ["waited"],
+            "seeds:large-b:1": ["waited"],
+            "seeds:large-d:1": ["waited"],
+        }
+    ),
     **{name: course.answer({}, code) for name, code in CODE.items()},
     **{
         f"random-{seed}": course.answer(random_endings(random.Random(seed)))
@@ -141,8 +162,8 @@ def standin(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def by_the_grader(standin, tmp_path_factory):
-    """By submission and part, the points; None if they are withheld."""
+def graded(standin, tmp_path_factory):
+    """The grading directory."""
     place = tmp_path_factory.mktemp("class")
     for name, files in SUBMISSIONS.items():
         workbench.lay(files, f"{place}/class/{name}")
@@ -152,7 +173,13 @@ def by_the_grader(standin, tmp_path_factory):
         if evidence.RAISED in line:  # a row of the table, or the doubt's announcement
             name = findings.NOT_RUN
             assert line.startswith(name) or line.endswith(f"): {name}")
-    return points_in(place)
+    return place
+
+
+@pytest.fixture(scope="module")
+def by_the_grader(graded):
+    """By submission and part, the points; None if they are withheld."""
+    return points_in(graded)
 
 
 def points_in(place):
@@ -219,23 +246,53 @@ def test_the_grader_charges_what_the_table_says(finding, by_the_grader):
 
 
 @pytest.mark.slow
-def test_a_wait_counts_at_once_if_the_twin_waits_too(by_the_grader):
+def test_a_failure_counts_if_the_twin_fails_too(by_the_grader):
     assert by_the_grader["waited"]["twin"] == 11
-    assert by_the_grader["waits-for-a-loop"]["twin"] == 11
-    assert by_the_grader["crashed"]["twin"] == 12, "it passes when it is repeated"
-    assert by_the_grader["killed"]["twin"] == 12, "the run is made again"
+    assert by_the_grader["waits-for-a-loop"]["twin"] == 9
+    assert by_the_grader["inconclusive"]["twin"] == 12, "it passes when it is repeated"
+
+
+@pytest.mark.slow
+def test_any_failure_in_the_simulation_costs_points_up_to_the_cap(by_the_grader):
+    points = dict(safety=10, other=12, twin=12, search=12, seeds=11, memory=11, large=9)
+    assert by_the_grader["slow-in-the-simulation"] == points
+
+
+@pytest.mark.slow
+def test_free_failures_are_reported(standin, graded, tmp_path):
+    name = "slow-in-the-simulation"
+    page = (graded / f"pages/{name}.html").read_text()
+    free = page[page.index('id="free"') : page.index('id="tests"')]
+    assert "other-safe" in free and "2 of 5 runs passed" in free
+    assert "make test LAB=1 T=&#x27;search sim: safety-first&#x27; SEED=1" in free
+    assert "T=&#x27;nodes sim: safety-safe&#x27; SEED=2 SIM=1" in page
+
+    words = ["-f", "evasion", "--points", memory_check.OUT, *PROGRAMS, SANITIZED]
+    printed = run_tests(standin, tmp_path, SUBMISSIONS[name], *words)
+    assert re.findall(r"(?m)^failed .*: (\S+)$", printed) == [
+        "other-safe",
+        "safety-first",
+    ]
+
+
+@pytest.mark.slow
+def test_make_test_counts_failures_in_the_simulation(standin, tmp_path):
+    failing = {"sim:safety-safe:1": ["waited"], "sim:seeds-generated:1": ["waited"]}
+    printed = run_tests(standin, tmp_path, course.answer(failing), "-a", *PROGRAMS)
+    points = dict(re.findall(r"(?m)^points  ([a-z]+) *(\d+) of 12", printed))
+    assert (points["safety"], points["seeds"], points["other"]) == ("10", "11", "12")
 
 
 @pytest.mark.slow
 def test_checks_do_not_add_to_a_loss(by_the_grader):
-    points = dict(search=9, memory=3, other=11, safety=11, twin=11, seeds=12)
+    points = dict(search=9, memory=3, other=11, safety=11, twin=11, seeds=12, large=12)
     assert by_the_grader["one-cause"] == points
 
 
 @pytest.mark.slow
 def test_version_7_keeps_its_prices(standin, tmp_path):
     """Its own grader, and today's on its stored results and on its handout."""
-    points = dict(search=9, memory=1, other=9, safety=10, twin=10, seeds=12)
+    points = dict(search=9, memory=1, other=9, safety=10, twin=10, seeds=12, large=12)
     old = lab_releases.export(lab_releases.commit_of("c2f31ce5"), str(tmp_path))
     then, now, work = tmp_path / "then", tmp_path / "now", tmp_path / "class"
     workbench.lay(SUBMISSIONS["one-cause"], f"{work}/ann")
@@ -255,8 +312,8 @@ def test_version_7_keeps_its_prices(standin, tmp_path):
 
 @pytest.mark.slow
 def test_findings_of_the_build_are_charged(by_the_grader):
-    assert set(by_the_grader["constructor"].values()) == {3}
-    assert set(by_the_grader["sanitizer"].values()) == {11}
+    assert by_the_grader["constructor"] == dict.fromkeys(PARTS, 3) | {"large": 12}
+    assert by_the_grader["sanitizer"] == dict.fromkeys(PARTS, 11) | {"large": 10}
 
 
 @pytest.mark.slow
@@ -288,14 +345,14 @@ def test_make_test_and_the_autograder_agree(name, standin, tmp_path):
 # --- the tables themselves ---------------------------------------------------
 
 CHECKS = Step.SEARCH, Step.SEEDS, Step.MEMORY
-COSTS = Price.TEST | Price.CHEAPEST | Price.NOT_FULL | Price.CAP
+COSTS = Price.TEST | Price.TWIN | Price.CHEAPEST | Price.NOT_FULL | Price.CAP
 
 
 @pytest.mark.parametrize("step", CHECKS)
 def test_stopping_a_check_never_earns_more_than_failing_it(step):
-    """The worst that a run can show in a step is a wrong answer or a memory error."""
-    shown = findings.WRONG_ANSWER, findings.MEMORY_ERROR
-    worst = (TABLE.price(shown[0], step) | TABLE.price(shown[1], step)) & COSTS
+    """The memory check looks for memory errors, and the others for wrong answers."""
+    sought = findings.MEMORY_ERROR if step is Step.MEMORY else findings.WRONG_ANSWER
+    worst = TABLE.price(sought, step) & COSTS & ~Price.TWIN  # the cap includes that
     for finding in TABLE.rules.keys() - {findings.WAIVED}:
         price = TABLE.price(finding, step)
         assert not price & (Price.UNCHECKED | Price.ABANDON), finding
@@ -325,9 +382,9 @@ def test_only_the_students_findings_cost_points(table):
 @pytest.mark.parametrize(
     "row, complaint",
     [
-        ('FINDING(A, STUDENT, "a", FREE, FREE)', "A needs 6 prices"),
-        ('FINDING(A, STUDENT, "a", FREE, FREE, FREE, FREE, FREE, DEAR)', "A needs 6"),
-        ('FINDING(A, TEACHER, "a", FREE, FREE, FREE, FREE, FREE, FREE)', "A needs 6"),
+        ('FINDING(A, STUDENT, "a", FREE, FREE)', "A needs 4 prices"),
+        ('FINDING(A, STUDENT, "a", FREE, FREE, FREE, DEAR)', "A needs 4"),
+        ('FINDING(A, TEACHER, "a", FREE, FREE, FREE, FREE)', "A needs 4"),
         ("RULE(A)", "not a row of the table: RULE"),
     ],
 )

@@ -375,8 +375,8 @@ static const char *aim_of(const struct block *b)
     return has_failed_check(b) && rule_of(b) == NULL ? b->test->claim : NULL;
 }
 
-// Keeps the section's text for the page. Returns its "PATH:LINE" (owned), or
-// NULL.
+// Keeps the section's text for the page. Returns the assignment's path (owned),
+// or NULL.
 static char *keep_section(const struct block *b, const char *section)
 {
     char *rule = rule_read(b->program, b->test->part, section);
@@ -420,8 +420,7 @@ static char *cost_of(const struct block *b)
     if (finding_whose(finding) == WHOSE_MACHINE)
         return xasprintf("none, since %s: run the test again",
                          finding_text(finding));
-    enum step step =
-        setting_is_simulated(b->program) ? STEP_SEEDS : STEP_OTHER_TEST;
+    enum step step = setting_is_simulated(b->program) ? STEP_SEEDS : STEP_TEST;
     if ((finding_price(finding, step) & PRICE_CAP) == 0 ||
         term_wrong_answer_cap() == 100)
         return NULL;

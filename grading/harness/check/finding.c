@@ -19,6 +19,7 @@ enum {
     WITHHOLD = PRICE_WITHHOLD,
     UNCHECKED = PRICE_UNCHECKED,
     UNSAFE = PRICE_UNSAFE,
+    TWIN = PRICE_TWIN,
 };
 
 static const struct rule {
@@ -28,8 +29,8 @@ static const struct rule {
     unsigned prices[STEPS];
 } rules[] = {
 #define NUMBER(name, value)
-#define FINDING(name, whose, text, safety, other, twin, search, seeds, memory) \
-    {#name, WHOSE_##whose, text, {safety, other, twin, search, seeds, memory}},
+#define FINDING(name, whose, text, test, search, seeds, memory)                \
+    {#name, WHOSE_##whose, text, {test, search, seeds, memory}},
 #include "grading/harness/check/findings.def"
 };
 

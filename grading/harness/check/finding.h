@@ -33,23 +33,19 @@ enum whose {
 
 // In the order of the table's columns.
 enum step {
-    STEP_SAFETY_TEST, // a repetition of a graded test of safety
-    STEP_OTHER_TEST,  // of liveness, of a limit, or a search with points
-    STEP_TWIN,        // a failed test once more, simulated, with the same seed
-    STEP_SEARCH,      // a search without points
-    STEP_SEEDS,       // the published seeds of a test
-    STEP_MEMORY,      // a passed test, simulated, under AddressSanitizer
+    STEP_TEST,   // a repetition of a graded test, or a search with points
+    STEP_SEARCH, // a search without points
+    STEP_SEEDS,  // the published seeds of a simulated test
+    STEP_MEMORY, // a passed test, simulated, under AddressSanitizer
 };
 enum { STEPS = STEP_MEMORY + 1 };
 
 // A price is a set of these.
 enum price {
     PRICE_FREE = 0,
-    // The points of the test. For a twin: if the test and its twin both end in
-    // findings with this price, the failure counts without being repeated.
-    PRICE_TEST = 1 << 0,
-    // A busy machine can cause the finding, so the rest of the price applies
-    // only if the twin or RULE_REPEATS_FAILING further runs fail too.
+    PRICE_TEST = 1 << 0, // the points of the test
+    // Chance or a busy machine can cause the finding, so the rest of the price
+    // applies only if the failure recurs (runner/repeats.h).
     PRICE_REPEAT = 1 << 1,
     // The part's cheapest test, unless a test or the cap costs that much
     // anyway.
@@ -63,6 +59,9 @@ enum price {
     // A term's safety_cap applies, if the test is one of safety. Only the
     // grader knows that setting.
     PRICE_UNSAFE = 1 << 7,
+    // The points of the simulated test's twin, the same test with processes. If
+    // that would take the part below its cap, the cap applies instead.
+    PRICE_TWIN = 1 << 8,
 };
 
 unsigned finding_price(enum finding finding, enum step step);

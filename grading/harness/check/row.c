@@ -218,7 +218,6 @@ bool listing_read(FILE *in, struct listing *l)
             .load = json_number(line, "load") != 0,
             .rank = row_rank(line),
             .repetitions = (int)json_number(line, "repetitions"),
-            .is_safety = field_is(line, "kind", kind_text(GRADED_SAFETY)),
             .is_open = json_number(line, "open") != 0,
             .faults = (int)json_number(line, "faults"),
             .published_seeds = (int)json_number(line, "published_seeds"),

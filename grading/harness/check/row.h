@@ -74,9 +74,8 @@ struct listing {
     bool load;        // the same
     struct rank rank; // with CAUSE_OTHER
     int repetitions;  // at least 1
-    bool is_safety;
-    int faults;   // of a search scenario; otherwise 0
-    bool is_open; // its program is built in the open form
+    int faults;       // of a search scenario; otherwise 0
+    bool is_open;     // its program is built in the open form
     int published_seeds;
     int hundredths; // of points that it states
     int weight;

@@ -18,11 +18,8 @@ static char *cut_section(const char *path, const char *text,
     if (at == NULL)
         return NULL;
     at += strlen("## ");
-    int line = 1;
-    for (const char *p = text; p < at; p++)
-        line += *p == '\n';
     const char *end = strstr(at, "\n##");
-    return xasprintf("%s:%d\n%.*s", path, line,
+    return xasprintf("%s\n%.*s", path,
                      end != NULL ? (int)(end - at) : (int)strlen(at), at);
 }
 

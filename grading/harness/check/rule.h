@@ -18,7 +18,7 @@ void unit_answers_begin(void);
 void unit_answers_end(void);
 
 // Reads `section` from the assignment that contains `part`, in the lab of the
-// test program. Returns "PATH:LINE", a newline, the heading and the text
+// test program. Returns the path, a newline, the heading and the text
 // (owned), or NULL if it is not found below the working directory.
 char *rule_read(const char *program, const char *part, const char *section);
 

@@ -13,25 +13,12 @@
 
 // --- Twins -------------------------------------------------------------------
 
-static bool are_twins(const struct test *graded, const struct test *simulated)
-{
-    return test_is_graded(graded) && tests_are_twins(graded, simulated);
-}
-
 static struct test *find_simulated(const struct run *run,
                                    const struct test *graded)
 {
     for (size_t i = 0; i < run->test_count; i++)
-        if (!run->tests[i]->is_sanitized && are_twins(graded, run->tests[i]))
-            return run->tests[i];
-    return NULL;
-}
-
-static struct test *find_graded(const struct run *run,
-                                const struct test *simulated)
-{
-    for (size_t i = 0; i < run->test_count; i++)
-        if (are_twins(run->tests[i], simulated))
+        if (!run->tests[i]->is_sanitized &&
+            tests_are_twins(graded, run->tests[i]))
             return run->tests[i];
     return NULL;
 }
@@ -64,15 +51,30 @@ static void run_graded(struct run *run)
     }
 }
 
-static bool is_of_step(const struct run *run, const struct test *test,
-                       enum step step)
+// The checks, in their order. Twins come first, because the others cost a part
+// nothing once it has lost a test.
+static const struct check {
+    enum step step;
+    bool is_of_graded; // its tests are the twins of those with points
+    const char *name;
+} checks[] = {
+    {STEP_SEEDS, true, "the graded tests in the simulation"},
+    {STEP_SEARCH, false, "the searches"},
+    {STEP_SEEDS, false, "the other published seeds"},
+    {STEP_MEMORY, true, "the passed tests under AddressSanitizer"},
+};
+
+static bool is_of_check(const struct run *run, const struct test *test,
+                        const struct check *check)
 {
-    if (test_step(test) != step)
+    if (test_step(test) != check->step)
         return false;
-    if (step == STEP_SEEDS)
-        return test->about.published_seeds > 0;
-    const struct test *graded = find_graded(run, test);
-    return step != STEP_MEMORY || (graded != NULL && !points_are_lost(graded));
+    const struct test *graded = test_find_graded(run, test);
+    if ((graded != NULL) != check->is_of_graded)
+        return false;
+    if (check->step == STEP_SEEDS)
+        return test_published_seeds(run, test) > 0;
+    return graded == NULL || !points_are_lost(graded);
 }
 
 static bool is_stopped(const struct run *run, const char *part, enum step step)
@@ -85,12 +87,13 @@ static bool is_stopped(const struct run *run, const char *part, enum step step)
     return false;
 }
 
-// Returns the probe of a test that the step needs now, or NULL.
+// Returns the probe of a test that the check needs now, or NULL.
 static const struct probe *ask(struct run *run, struct test *test,
-                               enum step step)
+                               const struct check *check)
 {
     const char *part = test->about.part;
-    if (!is_of_step(run, test, step) || is_stopped(run, part, step))
+    enum step step = check->step;
+    if (!is_of_check(run, test, check) || is_stopped(run, part, step))
         return NULL;
     if (points_of_part(run, part).withheld_by != NULL ||
         !points_are_at_stake(run, part, step)) {
@@ -103,14 +106,15 @@ static const struct probe *ask(struct run *run, struct test *test,
 
 // The runs go side by side. Their findings count in the order of the tests, as
 // if each had waited for the one before.
-static void run_check(struct run *run, enum step step, const char *what)
+static void run_check(struct run *run, const struct check *check)
 {
+    probes_begin_check(run);
     for (size_t i = 0; i < run->test_count; i++)
-        ask(run, run->tests[i], step);
-    run_asked(run, what);
+        ask(run, run->tests[i], check);
+    run_asked(run, check->name);
     for (size_t i = 0; i < run->test_count; i++) {
         struct test *test = run->tests[i];
-        const struct probe *probe = ask(run, test, step);
+        const struct probe *probe = ask(run, test, check);
         if (probe == NULL)
             continue;
         probe_charge(probe, test);
@@ -139,10 +143,9 @@ int grade_run(struct run *run)
               compare_tests);
     show_scale(run);
     run_graded(run);
-    run_check(run, STEP_SEARCH, "the searches");
-    run_check(run, STEP_SEEDS, "the published seeds");
-    if (!run->sanitizer_fails)
-        run_check(run, STEP_MEMORY, "the passed tests under AddressSanitizer");
+    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
+        if (checks[i].step != STEP_MEMORY || !run->sanitizer_fails)
+            run_check(run, &checks[i]);
     int status = process_interrupted() == 0 ? receipt_print(run) : 1;
     probes_release(&probes);
     run->probes = NULL;

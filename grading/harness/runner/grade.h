@@ -1,9 +1,9 @@
 // grade.h - `make points`: the grader's checks, on a student's machine.
 //
 // The steps are those of docs/learn/points.md, in the grader's order: graded
-// tests, searches, published seeds, memory errors. Only the seeds of the first
-// and the last step differ from the grader's, which are secret. Read next:
-// repeats.h, points.h.
+// tests, their twins' published seeds, searches, the other published seeds, and
+// memory errors. Only the seeds of tests with processes differ from the
+// grader's, which are secret. Read next: repeats.h, points.h.
 #ifndef GRADING_RUNNER_GRADE_H
 #define GRADING_RUNNER_GRADE_H
 

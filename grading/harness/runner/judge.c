@@ -295,23 +295,32 @@ enum finding judge_run(struct run *run, const struct job *job, char **message)
     return finding;
 }
 
+// A failure is worse than a pass, and one with a price worse than a free one.
+static bool is_worse_seed(enum finding finding, enum finding earlier)
+{
+    if (earlier == FINDING_PASSED)
+        return true;
+    return finding_price(earlier, STEP_SEEDS) == PRICE_FREE &&
+           finding_price(finding, STEP_SEEDS) != PRICE_FREE;
+}
+
 enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message)
 {
     enum finding found = FINDING_PASSED;
-    bool is_priced = false;
-    int count = 0;
+    bool is_stopped = false;
+    uint64_t count = 0;
     FILE *in = fopen(job->result, "re");
     char *row = NULL;
     size_t room = 0;
     *message = xstrdup("");
-    while (!is_priced && in != NULL && getline(&row, &room, in) > 0) {
+    while (!is_stopped && in != NULL && getline(&row, &room, in) > 0) {
         enum finding finding = row_finding(row);
         count++;
-        is_priced = finding_price(finding, STEP_SEEDS) != PRICE_FREE;
-        if (!is_priced && found != FINDING_PASSED)
+        is_stopped = (finding_price(finding, STEP_SEEDS) & PRICE_STOP) != 0;
+        if (!is_stopped && !is_worse_seed(finding, found))
             continue;
         found = finding;
-        *seed = (uint64_t)count;
+        *seed = count;
         free(*message);
         *message = json_text(row, "message");
     }
@@ -320,7 +329,7 @@ enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message)
         fclose(in);
     unlink(job->output);
     bool is_whole = job->end.exited && job->end.code == 0 &&
-                    (is_priced || count == job->test->about.published_seeds);
+                    (is_stopped || count == job->count);
     return is_whole ? found : finding_of_end(job);
 }
 

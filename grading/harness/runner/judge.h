@@ -22,9 +22,8 @@ bool judge_test(struct run *run, struct job *job);
 // and "" if there is none.
 enum finding judge_run(struct run *run, const struct job *job, char **message);
 
-// The same for a job that has run a test's published seeds: the finding of the
-// first seed that has a price, or else of the first that has failed, with its
-// number in *seed.
+// The same for a job that has run a test's published seeds: the most expensive
+// finding, with the first seed that has it in *seed.
 enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message);
 
 // Has it reported a failure already?

@@ -489,7 +489,7 @@ static void read_settings(struct run *run, bool foreground)
     run->time_scale = setting_number("LAB_TIME_SCALE", 1) * run->machine_factor;
 }
 
-// Prices what the build and the searches have found.
+// Prices what the build, the simulated tests and the searches have found.
 static void charge_ungraded(struct run *run)
 {
     for (size_t i = 0; i < run->test_count; i++) {
@@ -497,8 +497,14 @@ static void charge_ungraded(struct run *run)
         if (b != NULL)
             points_charge(run->tests[i], b->finding);
     }
-    for (size_t i = 0; i < run->test_count && run->has_all; i++)
-        if (test_step(run->tests[i]) == STEP_SEARCH)
+    if (!run->has_all)
+        return;
+    for (size_t i = 0; i < run->test_count; i++)
+        if (test_find_graded(run, run->tests[i]) != NULL)
+            points_deduct(run, run->tests[i]);
+    for (size_t i = 0; i < run->test_count; i++)
+        if (test_step(run->tests[i]) == STEP_SEARCH ||
+            run->tests[i]->about.published_seeds > 0)
             points_deduct(run, run->tests[i]);
 }
 

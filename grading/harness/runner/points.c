@@ -4,6 +4,7 @@
 
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
+#include "grading/harness/runner/order.h"
 
 bool test_is_graded(const struct test *test)
 {
@@ -22,8 +23,37 @@ enum step test_step(const struct test *test)
         return STEP_MEMORY;
     if (!test_is_graded(test) && setting_is_simulated(test->program))
         return about->faults > 0 ? STEP_SEARCH : STEP_SEEDS;
-    return about->is_safety && about->faults == 0 ? STEP_SAFETY_TEST
-                                                  : STEP_OTHER_TEST;
+    return STEP_TEST;
+}
+
+// Only such a program has no code of the student's in its own process.
+bool test_starts_nodes(const struct test *test)
+{
+    static const char ending[] = "cluster_test";
+    size_t size = strlen(test->program);
+    return size >= strlen(ending) &&
+           strcmp(test->program + size - strlen(ending), ending) == 0;
+}
+
+struct test *test_find_graded(const struct run *run,
+                              const struct test *simulated)
+{
+    for (size_t i = 0; i < run->test_count; i++)
+        if (test_is_graded(run->tests[i]) &&
+            tests_are_twins(run->tests[i], simulated))
+            return run->tests[i];
+    return NULL;
+}
+
+int test_published_seeds(const struct run *run, const struct test *simulated)
+{
+    int seeds = simulated->about.published_seeds;
+    const struct test *graded = test_find_graded(run, simulated);
+    if (graded == NULL)
+        return seeds;
+    if (seeds < graded->about.repetitions)
+        seeds = graded->about.repetitions;
+    return seeds < RULE_TWIN_SEEDS ? RULE_TWIN_SEEDS : seeds;
 }
 
 // --- Prices ------------------------------------------------------------------
@@ -48,20 +78,11 @@ bool points_charge(struct test *test, enum finding finding)
     return is_worst;
 }
 
-// Only such a program has no code of the student's in its own process.
-static bool starts_nodes(const char *program)
-{
-    static const char ending[] = "cluster_test";
-    size_t size = strlen(program);
-    return size >= strlen(ending) &&
-           strcmp(program + size - strlen(ending), ending) == 0;
-}
-
 const struct build_finding *points_find_build(const struct run *run,
                                               const struct test *test)
 {
     for (size_t i = 0; i < run->built_count; i++)
-        if (!starts_nodes(test->program) &&
+        if (!test_starts_nodes(test) &&
             finding_price(run->built[i].finding, test_step(test)) != PRICE_FREE)
             return &run->built[i];
     return NULL;
@@ -156,8 +177,23 @@ static struct test *find_payer(const struct run *run, const char *part)
     return cheapest;
 }
 
-void points_deduct(struct run *run, const struct test *check)
+static void charge_twin(struct run *run, struct test *check)
 {
+    struct test *twin = test_find_graded(run, check);
+    struct points p = points_of_part(run, check->about.part);
+    if (twin == NULL || twin->is_not_run || points_are_lost(twin) ||
+        p.got <= cap_of(p))
+        return;
+    if (p.got - points_of_test(run, twin) >= cap_of(p))
+        twin->lost_to = check;
+    else
+        check->price |= PRICE_CAP;
+}
+
+void points_deduct(struct run *run, struct test *check)
+{
+    if ((check->price & PRICE_TWIN) != 0)
+        charge_twin(run, check);
     struct test *payer = find_payer(run, check->about.part);
     if ((check->price & PRICE_NOT_FULL) != 0 && payer != NULL)
         payer->lost_to = check;
@@ -168,8 +204,6 @@ bool points_are_at_stake(const struct run *run, const char *part,
 {
     unsigned worst = step_worst_price(step);
     struct points p = points_of_part(run, part);
-    if ((worst & PRICE_TEST) != 0 && p.got > 0)
-        return true;
     if ((worst & PRICE_CAP) != 0 && p.got > cap_of(p))
         return true;
     return (worst & PRICE_NOT_FULL) != 0 && find_payer(run, part) != NULL;

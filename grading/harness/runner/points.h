@@ -22,6 +22,16 @@ bool test_is_in_part(const struct test *test, const char *part);
 // that is not a search stands for a published seed.
 enum step test_step(const struct test *test);
 
+// Whether the test runs its nodes as processes.
+bool test_starts_nodes(const struct test *test);
+
+// The same test with processes, if that has points; else NULL.
+struct test *test_find_graded(const struct run *run,
+                              const struct test *simulated);
+
+// Grading runs a simulated test with the seeds from 1 to this number.
+int test_published_seeds(const struct run *run, const struct test *simulated);
+
 // Adds the price of a finding to the test's. Returns whether it is the most
 // expensive so far, and so has become test->priced.
 bool points_charge(struct test *test, enum finding finding);
@@ -31,7 +41,7 @@ const struct build_finding *points_find_build(const struct run *run,
                                               const struct test *test);
 
 // Has a graded test pay for the findings of a check, as the check's price says.
-void points_deduct(struct run *run, const struct test *check);
+void points_deduct(struct run *run, struct test *check);
 
 // The points that the test states, or its share of its section's. A share is
 // known only if the run has all tests (run->has_all); otherwise it is 0.

@@ -9,6 +9,18 @@
 #include "grading/harness/runner/pool.h"
 #include "grading/harness/runner/test_jobs.h"
 
+// Only a run with processes has a seed that the student cannot know.
+static uint64_t seed_of(const struct run *run, const struct test *test,
+                        int repetition, int attempt)
+{
+    if (test->is_sanitized)
+        return RULE_MEMORY_SEED;
+    if (!test_starts_nodes(test))
+        return (uint64_t)repetition;
+    return setting_seed_of(run->seed, repetition) +
+           (uint64_t)attempt * RULE_REPEAT_SEED_STEP;
+}
+
 const struct probe *probes_ask(struct run *run, struct test *test,
                                enum probe_kind kind, int repetition,
                                int attempt)
@@ -26,7 +38,8 @@ const struct probe *probes_ask(struct run *run, struct test *test,
         .kind = kind,
         .repetition = repetition,
         .attempt = attempt,
-        .seed = setting_seed_of(run->seed, repetition),
+        .seed = seed_of(run, test, repetition, attempt),
+        .check = p->checks,
         .is_wanted = built == NULL,
         .finding = built != NULL ? built->finding : FINDING_NOT_RUN,
         .message = xstrdup(""),
@@ -49,14 +62,15 @@ bool probes_are_wanted(const struct run *run)
     return count_wanted(run) > 0;
 }
 
-// Twins and graded tests do not stop each other.
+void probes_begin_check(struct run *run)
+{
+    run->probes->checks++;
+}
+
 static bool stops(const struct probe *earlier, const struct probe *probe)
 {
     enum step step = test_step(probe->test);
-    bool is_check = step == STEP_SEARCH || step == STEP_MEMORY ||
-                    probe->kind == PROBE_SEEDS;
-    return is_check && earlier->kind == probe->kind &&
-           test_step(earlier->test) == step &&
+    return probe->check > 0 && earlier->check == probe->check &&
            test_is_in_part(earlier->test, probe->test->about.part) &&
            finding_whose(earlier->finding) == WHOSE_STUDENT &&
            (finding_price(earlier->finding, step) & PRICE_STOP) != 0;
@@ -70,16 +84,28 @@ static bool is_stopped(const struct probes *p, size_t at)
     return false;
 }
 
+// See repeats.h for the ticks of a failure's repeats.
+static double time_scale_of(const struct run *run, const struct probe *probe)
+{
+    if (probe->kind != PROBE_TEST || probe->attempt == 1)
+        return run->time_scale * RULE_SLOWER;
+    if (probe->attempt > 1)
+        return run->time_scale / run->machine_factor;
+    return run->time_scale;
+}
+
 static struct job *new_job(struct run *run, struct probe *probe)
 {
     double time_scale = run->time_scale;
-    if (probe->kind != PROBE_TEST)
-        run->time_scale *= RULE_SLOWER;
+    run->time_scale = time_scale_of(run, probe);
     struct job *job =
         test_job_new(run, probe->test, probe->repetition, probe->seed);
     run->time_scale = time_scale;
     if (probe->kind == PROBE_SEEDS) {
-        job_set(job, xasprintf("SIM_PUBLISHED=%zu", probe->test->about.index));
+        int seeds = test_published_seeds(run, probe->test);
+        job->count = (uint64_t)seeds;
+        job_set(job, xasprintf("SIM_PUBLISHED=%zu %d", probe->test->about.index,
+                               seeds));
         job_set(job, xasprintf("SIM_OUT=%s", job->result));
     }
     job->probe = probe;
@@ -138,6 +164,14 @@ void probe_charge(const struct probe *probe, struct test *test)
     test->seed = probe->seed;
     free(test->message);
     test->message = xstrdup(probe->message);
+}
+
+void probe_excuse(const struct probe *probe)
+{
+    if (probe->test->priced != FINDING_PASSED)
+        return;
+    probe->test->priced = probe->finding;
+    probe->test->seed = probe->seed;
 }
 
 void probes_release(struct probes *probes)

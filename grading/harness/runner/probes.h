@@ -18,6 +18,7 @@ struct probe {
     enum probe_kind kind;
     int repetition;
     int attempt; // from 0; further ones repeat a failure
+    int check;   // that has asked for it, from 1; 0: a graded test has
     uint64_t seed;
     int tries; // up to RULE_TRIES, while the machine spoils the run
     bool is_wanted;
@@ -28,12 +29,16 @@ struct probe {
 struct probes {
     struct probe **all; // owned, in the order in which they were asked for
     size_t count;
+    int checks; // that have begun
 };
 
 // Returns the probe, which has a finding unless it is new.
 const struct probe *probes_ask(struct run *run, struct test *test,
                                enum probe_kind kind, int repetition,
                                int attempt);
+
+// The probes that are new from now on belong to the next check.
+void probes_begin_check(struct run *run);
 
 // Whether any probe is new.
 bool probes_are_wanted(const struct run *run);
@@ -44,6 +49,9 @@ void probes_run(struct run *run);
 
 // Charges the test with the probe's finding (points_charge).
 void probe_charge(const struct probe *probe, struct test *test);
+
+// Notes a failure for the receipt, without charging its test.
+void probe_excuse(const struct probe *probe);
 
 void probes_release(struct probes *probes);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/runtime/json.h"
+#include "grading/harness/runner/order.h"
 #include "grading/harness/runner/points.h"
 #include "grading/harness/runner/show.h"
 
@@ -39,9 +40,7 @@ static void print_message(const struct test *test)
 static const char *name_of(enum step step)
 {
     switch (step) {
-    case STEP_SAFETY_TEST:
-    case STEP_OTHER_TEST:
-    case STEP_TWIN:
+    case STEP_TEST:
         break;
     case STEP_SEARCH:
         return "the searches";
@@ -61,6 +60,8 @@ static void print_deduction(const struct run *run, const struct test *test)
     print_title(label, test);
     if (cause == test)
         printf("    %s\n", finding_text(test->priced));
+    else if (test_step(cause) == STEP_SEEDS && tests_are_twins(test, cause))
+        printf("    in the simulation, %s\n", finding_text(cause->priced));
     else
         printf("    it passes, but pays for %s: %s\n",
                name_of(test_step(cause)), finding_text(cause->priced));
@@ -70,15 +71,17 @@ static void print_deduction(const struct run *run, const struct test *test)
 // Failures without a deduction are still bugs, and may hide a wrong answer.
 static void print_if_free(const struct run *run, const struct test *test)
 {
-    if (test_is_graded(test) || test->to_do != NULL ||
-        test->priced == FINDING_PASSED ||
-        (test->price & (PRICE_CAP | PRICE_WITHHOLD)) != 0)
+    unsigned shown_elsewhere = PRICE_TEST | PRICE_CAP | PRICE_WITHHOLD;
+    if (test->to_do != NULL || test->priced == FINDING_PASSED ||
+        (test->price & shown_elsewhere) != 0)
         return;
     for (size_t i = 0; i < run->test_count; i++)
         if (run->tests[i]->lost_to == test)
             return;
     print_title("failed", test);
-    printf("    nothing is deducted for this failure\n");
+    printf("    %s\n", test_is_graded(test)
+                           ? "it passed when repeated, so nothing is deducted"
+                           : "nothing is deducted for this failure");
     print_again(run, test);
 }
 

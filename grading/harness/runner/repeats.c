@@ -8,63 +8,46 @@ static unsigned price_of(const struct probe *probe)
     return finding_price(probe->finding, test_step(probe->test));
 }
 
-static bool is_for_twins(enum finding finding)
+static bool costs_twin(enum finding finding)
 {
-    return (finding_price(finding, STEP_TWIN) & PRICE_TEST) != 0;
+    return (finding_price(finding, STEP_SEEDS) & PRICE_TWIN) != 0;
 }
 
-// Returns false if the twin has yet to run.
-static bool ask_twin(struct run *run, const struct probe *failure,
-                     struct test *twin, bool *confirms)
-{
-    *confirms = false;
-    if (twin == NULL || !is_for_twins(failure->finding))
-        return true;
-    const struct probe *probe =
-        probes_ask(run, twin, PROBE_SLOW, failure->repetition, 0);
-    *confirms = is_for_twins(probe->finding);
-    return !probe->is_wanted;
-}
-
-// Returns false if further runs are needed. Asks for no more than could decide.
+// Returns false if a further run is needed.
 static bool repeat(struct run *run, const struct probe *failure)
 {
-    const int passes_needed = RULE_REPEATS - RULE_REPEATS_FAILING + 1;
-    int failures = 0;
-    int passes = 0;
-    int open = 0;
-    for (int attempt = 1; failures + open < RULE_REPEATS_FAILING &&
-                          passes + open < passes_needed;
-         attempt++) {
-        const struct probe *probe = probes_ask(run, failure->test, PROBE_TEST,
-                                               failure->repetition, attempt);
-        if (probe->finding == FINDING_PASSED)
-            passes++;
-        else if (finding_whose(probe->finding) == WHOSE_STUDENT)
-            failures++;
-        else
-            open++;
-        if (!probe->is_wanted &&
-            (price_of(probe) & (PRICE_CAP | PRICE_WITHHOLD)) != 0)
-            probe_charge(probe, failure->test);
+    struct test *test = failure->test;
+    for (int attempt = 1; attempt <= RULE_REPEATS; attempt++) {
+        const struct probe *probe =
+            probes_ask(run, test, PROBE_TEST, failure->repetition, attempt);
+        if (probe->is_wanted)
+            return false;
+        if (probe->finding == FINDING_PASSED) {
+            probe_excuse(failure);
+            return true;
+        }
+        if ((price_of(probe) & (PRICE_CAP | PRICE_WITHHOLD)) != 0) {
+            probe_charge(probe, test);
+            return true;
+        }
     }
-    if (failures >= RULE_REPEATS_FAILING)
-        probe_charge(failure, failure->test);
-    return open == 0 || (failure->test->price & PRICE_WITHHOLD) != 0;
+    probe_charge(failure, test);
+    return true;
 }
 
 // Returns false if further runs are needed.
 static bool settle(struct run *run, const struct probe *failure,
                    struct test *twin)
 {
-    unsigned price = price_of(failure);
-    unsigned adds = price & ~failure->test->price & (PRICE_TEST | PRICE_CAP);
-    if ((price & PRICE_REPEAT) == 0 || adds == 0)
+    if ((price_of(failure) & PRICE_REPEAT) == 0 ||
+        points_are_lost(failure->test))
         return true;
-    bool twin_confirms = false;
-    if (!ask_twin(run, failure, twin, &twin_confirms))
+    if (twin == NULL || !costs_twin(failure->finding))
+        return repeat(run, failure);
+    const struct probe *seeds = probes_ask(run, twin, PROBE_SEEDS, 1, 0);
+    if (seeds->is_wanted)
         return false;
-    if (!twin_confirms)
+    if (!costs_twin(seeds->finding))
         return repeat(run, failure);
     probe_charge(failure, failure->test);
     return true;

@@ -1,9 +1,13 @@
 // repeats.h - which runs of a graded test count, and which are still needed.
 //
 // The first repetition runs alone, since its finding may stop the others. A
-// finding that is to be repeated (PRICE_REPEAT) counts if the simulated twin
-// ends in it too, or if enough further runs with the same seed fail. The grader
-// has the same steps in judging/repeats.py, and also tries the reference.
+// finding with PRICE_REPEAT counts if a published seed of the test's simulated
+// twin fails too, or else if RULE_REPEATS further runs all fail.
+//
+// The first of these runs has longer ticks, for a machine that is too busy. The
+// others have the standard ticks, for code whose own sleeps do not grow with
+// the ticks. The grader has the same steps in judging/repeats.py, and also
+// tries the reference.
 #ifndef GRADING_RUNNER_REPEATS_H
 #define GRADING_RUNNER_REPEATS_H
 

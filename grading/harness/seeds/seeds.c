@@ -181,8 +181,8 @@ static bool crashes_without_faults(const struct seeds *s, uint64_t seed)
     return crashes;
 }
 
-// In a published seed, crashes and unwritten code are free. Neither may be a
-// way around the cap.
+// In a published seed, crashes and unwritten code cost less than the cap.
+// Neither may be a way around it.
 static enum finding finding_of_published(const struct seeds *s, uint64_t seed,
                                          const struct trial *t)
 {
@@ -276,11 +276,19 @@ static int run_seeds(struct seeds *s, const struct settings *o,
     return 0;
 }
 
+// After any other failure, a later seed may still show a wrong answer.
+static bool stops_seeds(enum finding finding)
+{
+    return (finding_price(finding, STEP_SEEDS) & PRICE_STOP) != 0;
+}
+
 static int run_published(struct seeds *s, const struct settings *o,
                          const struct graded_test *tests, size_t count)
 {
     size_t index = 0;
-    if (sscanf(o->published, "%zu", &index) != 1 || index >= count) {
+    uint64_t last = 0;
+    int fields = sscanf(o->published, "%zu %" SCNu64, &index, &last);
+    if (fields < 1 || index >= count) {
         fprintf(stderr, "SIM_PUBLISHED is \"%s\"\n", o->published);
         return 2;
     }
@@ -288,10 +296,10 @@ static int run_published(struct seeds *s, const struct settings *o,
     FILE *out = open_rows(o->out);
     if (out == NULL)
         return 2;
-    uint64_t last = (uint64_t)s->test->published_seeds;
+    if (fields == 1)
+        last = (uint64_t)s->test->published_seeds;
     struct failures failures = {0};
-    for (uint64_t seed = 1;
-         seed <= last && finding_price(failures.last, STEP_SEEDS) == PRICE_FREE;
+    for (uint64_t seed = 1; seed <= last && !stops_seeds(failures.last);
          seed++) {
         seed += batch_run(s, seed, 1, last - seed + 1, out); // those that pass
         if (seed <= last)

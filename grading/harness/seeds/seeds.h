@@ -6,8 +6,8 @@
 //
 //   SIM_RUN    "INDEX FIRST STEP COUNT": the test, and the seeds FIRST,
 //              FIRST + STEP, ...
-//   SIM_PUBLISHED "INDEX" instead: that test's published seeds, in order, up to
-//              the first whose finding has a price (finding.h)
+//   SIM_PUBLISHED "INDEX [LAST]" instead: that test's published seeds, or those
+//              from 1 to LAST, until a finding has PRICE_STOP (finding.h)
 //   SIM_REPLAY a trace (trace.h) instead: the same run, or what is left of it
 //   SIM_TIMES  replay it so often, and compare all runs; of seeds, each that
 //              fails

@@ -76,7 +76,7 @@ if [ -n "${UNIT_LIST:-}" ]; then
     list >"$UNIT_LIST"
 elif [ -n "${SIM_PUBLISHED:-}" ]; then
     # The first seed passes, and the second is the last.
-    find_test "$SIM_PUBLISHED"
+    find_test "${SIM_PUBLISHED% *}"
     run "seeds:$name:1"
     path_of "$SIM_OUT"
     printf '%s\n' '{"finding": "passed", "verdict": "pass"}' "$row" >"$path"
