@@ -346,8 +346,9 @@ def section_table(
         for test in tests
     )
     return (
-        f'<details class="section"><summary><span class="n">{points_of_tests(tests, score)}'
-        f"</span>{escaped(title)} {' '.join(tags)}</summary>"
+        '<details class="section"><summary><span class="n">'
+        f"{points_of_tests(tests, score)}</span>"
+        f"{escaped(title)} {' '.join(tags)}</summary>"
         f"<table>{rows}</table></details>"
     )
 

@@ -78,7 +78,8 @@ def reasons_in_tests(
             by_state[outcomes.state_of(result, test)].append(test)
     for state, tests in by_state.items():
         if tests:
-            text = f"{plural(len(tests), 'test')} {CAUSES[state]}, in {sections_phrase(tests)}"
+            text = f"{plural(len(tests), 'test')} {CAUSES[state]}"
+            text += f", in {sections_phrase(tests)}"
             causes = {result.outcomes[test.title].why for test in tests}
             if len(causes) == 1 and "" not in causes:
                 text += f": {escaped(causes.pop())}"
@@ -151,12 +152,20 @@ def reasons_card(result: Result, applied: AppliedOverrides, score: Score) -> str
 # --- what to do --------------------------------------------------------------
 
 
+def is_about_own_rule(result: Result, test: Test) -> bool:
+    """Returns whether a test has failed by itself or in its twin's published seeds. It
+    may also pay for another check, whose run has a "world"."""
+    run = result.run_of(test) or {}
+    if "world" not in run:
+        return True
+    is_twin = run["world"] == f"{test.suite} sim: {test.name}"
+    return is_twin and run["attempt"] != "memory"
+
+
 def advice_on_failure(result: Result, test: Test) -> str:
     """Renders the advice to start with this failed test."""
     text = f"Start with {outcomes.link_to_output(result, test)}."
-    # A run with a "world" is a check's, and may be of another test and section.
-    twin = f"{test.suite} sim: {test.name}"
-    if test.section and (result.run_of(test) or {}).get("world", twin) == twin:
+    if test.section and is_about_own_rule(result, test):
         text += f" Reread section {outcomes.section_name(result, test.section)}."
     if test.hidden:
         return text + " Your handout lacks this test, so try cases of your own."

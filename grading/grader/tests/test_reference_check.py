@@ -103,9 +103,8 @@ def test_a_check_is_left_out_only_while_its_part_has_nothing_to_lose(place):
     endings = {"real:unit:1": ["crashed"], "sim:world:1": ["wrong_answer"]}
     graded = Class(place, endings)
     assert graded.grade() == (0, "12", "3")
-    assert "Not needed for these points: the searches" in read(
-        graded.out, "pages/bob.html"
-    )
+    omitted = "Not needed for these points: the published seeds of part a, the searches"
+    assert omitted in read(graded.out, "pages/bob.html")
     override(graded.out, "bob,unit,9,the test was unfair")
     course.grade(graded.top, "report", 1, "--out", graded.out)
     assert graded.points() == ("12", "")

@@ -1,8 +1,11 @@
 // block_test.c - tests which rule and which commands a failure names.
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "grading/harness/check/block.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/unit.h"
 
 static void expect_in_block(const char *program, struct graded_test test,
@@ -95,11 +98,30 @@ START_TEST(failed_search_names_make_search)
 }
 END_TEST
 
+// A student's copy has other line numbers than the course's.
+START_TEST(a_section_is_cited_without_a_line)
+{
+    ck_assert_int_eq(chdir(getenv("TMPDIR")), 0);
+    ck_assert_int_eq(mkdir("lab9-x", 0777), 0);
+    FILE *file = fopen("lab9-x/assignment.md", "we");
+    fputs("# Lab\n### 1.1 One\nfirst\n#### 1.2 Two\nsecond\n## End\n", file);
+    fclose(file);
+    char *first = rule_read("build/debug/tests/lab9-x/a_test", "I", "1.1");
+    char *second = rule_read("build/debug/tests/lab9-x/a_test", "I", "1.2");
+    ck_assert_str_eq(first, "lab9-x/assignment.md\n1.1 One\nfirst");
+    ck_assert_str_eq(second, "lab9-x/assignment.md\n1.2 Two\nsecond");
+    free(first);
+    free(second);
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
         {"check", "a rule is cited only for its own checks",
          a_rule_is_cited_only_for_its_own_checks, 0},
+        {"check", "a section is cited without a line number",
+         a_section_is_cited_without_a_line, 0},
         {"check", "the command for gdb fits the test",
          command_for_gdb_fits_the_test, 0},
         {"check", "commands name the lab as it was typed",

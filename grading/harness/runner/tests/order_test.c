@@ -346,7 +346,7 @@ START_TEST(what_has_hung_is_not_run_on_a_terminal)
 {
     struct terminal t;
     start_on_terminal(&t, HUNG);
-    terminal_await(&t, "\npoints  a 6 of 11, b 6 of 6; not final\r\n"
+    terminal_await(&t, "\npoints  a 6 of 11, b 4.5 of 6 (capped); not final\r\n"
                        "5 passed, 2 failed, 2 not run (V=1 shows all)\r\n");
     ck_assert_int_eq(terminal_end(&t), 1);
     terminal_release(&t);

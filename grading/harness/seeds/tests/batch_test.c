@@ -170,6 +170,21 @@ START_TEST(seeds_start_from_a_snapshot)
 }
 END_TEST
 
+// A later seed could show a wrong answer, which costs more.
+START_TEST(published_seeds_go_on_after_a_failure)
+{
+    static char rows[TEXT_MAX];
+    char *program = process_own_path();
+    char *command =
+        xasprintf("VICTIMS=1 SIM_PUBLISHED='%d 6' '%s'", FAILS, program);
+    ck_assert_int_eq(shell(rows, command), 0);
+    ck_assert_int_eq(count(rows, "\"finding\": \"failed_check\""), 1);
+    ck_assert_int_eq(count(rows, "\"finding\": \"passed\""), 5);
+    free(command);
+    free(program);
+}
+END_TEST
+
 START_TEST(without_close_range_seeds_run_alone)
 {
     setenv("NO_CLOSE_RANGE", "1", 1);
@@ -248,6 +263,8 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"seeds", "seeds start from a snapshot", seeds_start_from_a_snapshot,
          30},
+        {"seeds", "published seeds go on after a failure",
+         published_seeds_go_on_after_a_failure, 30},
         {"seeds", "where a run's files cannot be closed, seeds run alone",
          without_close_range_seeds_run_alone, 30},
         {"seeds", "a seed fails the same way in a batch and alone",
