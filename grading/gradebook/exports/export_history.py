@@ -40,8 +40,8 @@ from pathlib import Path
 from grading.formats import spreadsheet
 from grading.gradebook.exports.grade_column import CANVAS_ID, normalize_cell
 from grading.gradebook.lists.roster_file import RosterFile
-from grading.gradebook.records import earlier
-from grading.gradebook.records.earlier import UNKNOWN
+from grading.gradebook.records import legacy_exports
+from grading.gradebook.records.legacy_exports import UNKNOWN
 from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
@@ -260,7 +260,7 @@ class ExportHistory:
 
     def _load(self, stored: typing.Any) -> None:
         """Sets the columns and comments from the parsed JSON, of any version."""
-        stored = earlier.export_history(stored, self._cells_of_last_file)
+        stored = legacy_exports.upgrade_history(stored, self._cells_of_last_file)
         self.comments = stored["comments"]
         for title, fields in stored["columns"].items():
             column = ColumnHistory(**fields)

@@ -1,4 +1,14 @@
 """Reads rosters, attempts and the instructor's files, and passes them to scoring/.
 
-Start with class_scores.py, which opens a Book for each deadline.
+Start with term_ledger.py, which computes a Book (book.py) for each deadline. It takes
+these steps:
+
+    step                       modules
+    find the teams             initial_teams, teams, deadline_people
+    find each attempt's team   authors, attribution, who_file
+    find each upload's time    upload_replay, upload_matcher, upload_times, time_parser
+    read the decisions         decision_reader, decision_history, late_file,
+                               point_files, old_overrides
+    look for warning signs     roster_evidence, disputes
+    compute the grades         deadline_reader, free_days
 """

@@ -1,17 +1,21 @@
 """Matches the authors that a submission names with the people of the class.
 
-An author is matched by id, else by Moodle's participant number, else by name. An
-archive that is graded by hand may also be named after an address: ann.tar.gz.
-A name is not enough in two cases:
+An LMS (a course system, such as Canvas) writes the author into a file's name, as in
+amesann_901_5001_lab1.tar.gz. AuthorMatcher looks for that person by id, else by
+Moodle's participant number, else by name. A name is not enough in two cases:
 
-- The listed namesake has another id of the same kind. The author is then a
-  stranger. Ids of different kinds prove nothing: a list of student numbers
-  still matches Canvas's files by name.
-- Two authors with different ids or numbers match one person. If neither match
-  is certain, who.csv must decide.
+- The student with that name has another id of the same *kind*, such as another login.
+  The student is then *ruled out*. Ids of different kinds show nothing: a roster with
+  student numbers still matches Canvas's files by name.
+- Two authors with different ids match one student. If neither match is certain, both
+  are *contested*, and who.csv must decide.
+
+The *shape* of an id says whether it looks like a number, an address or a login.
+attribution.py turns the matches into owners.
 """
 import collections
 import dataclasses
+import itertools
 import re
 from collections.abc import Callable
 
@@ -20,7 +24,7 @@ from grading.formats.people import Person
 from grading.gradebook.lists.people_index import PeopleIndex
 from grading.results.results import Result
 
-# The kind of id that a course system writes into its file names.
+# The kind of id that an LMS writes into its file names.
 KIND_IN_FILE_NAMES = {
     "Canvas": people.CANVAS_ID,
     "Blackboard": people.LOGIN,
@@ -35,9 +39,9 @@ STUDENT_NUMBERS = {"sid", "student id", "id number", "sis user id", "orgdefinedi
 class Author:
     """A person or team, as a submission names it."""
 
-    result: Result
+    result: Result  # the submission
     name: str
-    ids: list[str]  # from the course system; may hold an empty one
+    ids: list[str]  # from the LMS; may hold an empty one
 
     @property
     def keys(self) -> list[str]:
@@ -46,12 +50,13 @@ class Author:
 
     @property
     def is_alone(self) -> bool:
+        """Whether the submission names no other author."""
         return len(self.result.named) == 1
 
     @property
     def system(self) -> str:
-        """The course system's name, the --names pattern, or "" if unknown."""
-        if self.result.names:
+        """The LMS's name, the --names pattern, or "" if unknown."""
+        if self.result.names:  # the instructor has passed a pattern for file names
             return self.result.names
         return submission_names.system_of(self.result.path)
 
@@ -69,16 +74,16 @@ class Author:
         return people.keys_of(self.ids if self.ids else [self.result.id])
 
     def differs_from(self, other: "Author") -> bool:
-        """Whether one course system gave the two different ids or numbers."""
+        """Returns whether one LMS gave the two different ids or numbers."""
         if self.system != other.system or self.identifiers & other.identifiers:
             return False
-        shapes = {people.shape_of(mark) for mark in self.identifiers}
-        return any(people.shape_of(mark) in shapes for mark in other.identifiers)
+        shapes = {people.shape_of(key) for key in self.identifiers}
+        return any(people.shape_of(key) in shapes for key in other.identifiers)
 
 
 @dataclasses.dataclass
 class Match:
-    """The listed people whom an author may be."""
+    """The people of the rosters whom an author may be."""
 
     author: Author
     candidates: list[Person]
@@ -88,6 +93,7 @@ class Match:
 
     @property
     def is_ambiguous(self) -> bool:
+        """Whether who.csv must decide who the author is."""
         return self.is_contested or len(self.candidates) > 1
 
     @property
@@ -100,7 +106,7 @@ class Match:
 
 @dataclasses.dataclass
 class Claim:
-    """An author who would count as a listed person."""
+    """An author who would count as one person of the rosters."""
 
     author: Author
     is_certain: bool  # by id, number or who.csv
@@ -108,7 +114,7 @@ class Claim:
 
 def authors_of(result: Result) -> list[Author]:
     """Returns the authors that a submission names."""
-    return [Author(result, name, ids) for name, *ids, _ in result.named]
+    return [Author(result, name, ids) for name, *ids, _submission in result.named]
 
 
 class AuthorMatcher:
@@ -117,17 +123,16 @@ class AuthorMatcher:
     def __init__(
         self,
         index: PeopleIndex,
-        team_indexes: list[PeopleIndex],  # all teams that lists have shown
+        team_indexes: list[PeopleIndex],
         declared: dict[str, list[Person]],
         enrolled_at_arrival: Callable[[Result, list[Person]], list[Person]],
     ) -> None:
-        self.index = index
-        self.team_indexes = team_indexes
-        self.enrolled_at_arrival = (
-            enrolled_at_arrival  # leaves out those who joined after an upload
-        )
+        self.index = index  # the people of the class
+        self.team_indexes = team_indexes  # one for each version of the teams
         self.declared = declared  # the authors in who.csv, by submission
-        # By course system and shape of an id: the kinds that such ids match.
+        # Removes the candidates who joined the class after a result arrived.
+        self.enrolled_at_arrival = enrolled_at_arrival
+        # By LMS and shape: the kinds of ids in the roster that such ids have matched.
         self.id_kinds: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
 
     def match(self, results: list[Result]) -> list[list[Match]]:
@@ -136,9 +141,9 @@ class AuthorMatcher:
             for author in authors_of(result):
                 self._learn_kinds(author)
         by_result = [list(map(self._match, authors_of(result))) for result in results]
-        matches = [match for matches in by_result for match in matches]
-        claims = self._claims(matches)
-        for match in matches:
+        all_matches = list(itertools.chain(*by_result))
+        claims = self._claims(all_matches)
+        for match in all_matches:
             self._retract_if_contested(match, claims)
         return by_result
 
@@ -149,9 +154,9 @@ class AuthorMatcher:
         identified = self._by_identifier(author)
         match = Match(author, identified) if identified else self._by_name(author)
         if match.is_ambiguous and author.is_alone:
-            known = self.enrolled_at_arrival(author.result, match.candidates)
-            if len(known) == 1:
-                match.candidates = known
+            enrolled = self.enrolled_at_arrival(author.result, match.candidates)
+            if len(enrolled) == 1:
+                match.candidates = enrolled
         return match
 
     def _by_identifier(self, author: Author) -> list[Person]:
@@ -159,7 +164,7 @@ class AuthorMatcher:
         else by a login at the start of the name."""
         matches = [
             person
-            for person in self.index.find("", author.keys)
+            for person in self.index.find_by_id(author.keys)
             if not is_coincidence(author, person)
         ]
         if not matches:
@@ -172,15 +177,16 @@ class AuthorMatcher:
         """Returns the students with the author's Moodle number. A group's number may
         equal that of an anonymous participant, who is then left out."""
         number = author.result.id
-        matches = people.with_number(
-            self.index.with_any_word([number]), author.name, number
-        )
-        named = [person for person in matches if not person.is_anonymous]
-        if named != matches and any(
-            index.teams_named(author.team_name) for index in self.team_indexes
-        ):
-            return named
+        candidates = self.index.with_any_word([number])
+        matches = people.with_number(candidates, author.name, number)
+        not_anonymous = [person for person in matches if not person.is_anonymous]
+        if not_anonymous != matches and self._is_team(author.team_name):
+            return not_anonymous
         return matches
+
+    def _is_team(self, name: str) -> bool:
+        """Returns whether any roster has shown a team with this name."""
+        return any(index.teams_named(name) for index in self.team_indexes)
 
     def _by_leading_login(self, author: Author) -> list[Person]:
         """Returns the students whose login begins the author's name, as Brightspace may
@@ -190,14 +196,14 @@ class AuthorMatcher:
             return []
         return [
             person
-            for person in self.index.find("", [login])
+            for person in self.index.find_by_id([login])
             if person.names and person.fits(author.name)
         ]
 
     def _by_name(self, author: Author) -> Match:
         """Matches by name, and rules out the namesakes who have another id."""
         match = Match(author, [], is_by_name=True)
-        for person in self.index.find(author.name, []):
+        for person in self.index.find(author.name, keys=[]):
             if self._has_other_id(author, person):
                 match.ruled_out.append(person)
             else:
@@ -207,28 +213,26 @@ class AuthorMatcher:
         return match
 
     def _by_short_form(self, author: Author) -> list[Person]:
-        """Returns the people whom an archive graded by hand names by a short form, such
-        as "ann" for ann@example.edu."""
-        is_team = any(index.teams_named(author.name) for index in self.team_indexes)
-        if is_team or not author.result.by_hand:
+        """Returns the people whom an archive that the instructor has named may mean,
+        such as ann@example.edu for ann.tar.gz."""
+        if self._is_team(author.name) or not author.result.by_hand:
             return []
         return self.index.with_short_form(author.name)
 
     # --- ids that differ ---
 
     def _learn_kinds(self, author: Author) -> None:
-        """Records which columns of the roster hold the ids that this author's course
-        system uses. The name must match too, since one number may occur in two
-        unrelated columns."""
+        """Records which columns of the roster hold the ids that this author's LMS uses.
+        The name must match too, since one number may occur in two unrelated columns."""
         for key in people.keys_of(author.ids):
-            for person in self.index.find("", [key]):
+            for person in self.index.find_by_id([key]):
                 if author.name in author.ids or person.fits(author.name):
                     shape = people.shape_of(key)
                     self.id_kinds[author.system, shape] |= person.kinds_of(key)
 
     def _has_other_id(self, author: Author, person: Person) -> bool:
-        """Whether the roster has an id or number for this person that rules the author
-        out, since the author has another one of the same kind."""
+        """Returns whether the roster has an id or number for this person that rules the
+        author out, since the author has another one of the same kind."""
         if author.system == "Moodle" and author.result.id and person.number:
             return author.result.id != person.number
         return any(
@@ -284,21 +288,22 @@ class AuthorMatcher:
 
 
 def is_coincidence(author: Author, person: Person) -> bool:
-    """Whether a Canvas id merely equals another kind of number of this person."""
+    """Returns whether the author's Canvas id merely happens to equal another kind of
+    number that this person has."""
     if author.system != "Canvas":
         return False
-    kinds = {
-        kind for key in people.keys_of(author.ids) for kind in person.kinds_of(key)
-    }
-    if not kinds or people.CANVAS_ID in kinds:
+    matching_kinds: set[str] = set()
+    for key in people.keys_of(author.ids):
+        matching_kinds |= person.kinds_of(key)
+    if not matching_kinds or people.CANVAS_ID in matching_kinds:
         return False
     if people.CANVAS_ID in person.ids:
-        return True
-    return kinds <= STUDENT_NUMBERS and not person.fits(author.name)
+        return True  # the person's own Canvas id is another one
+    return matching_kinds.issubset(STUDENT_NUMBERS) and not person.fits(author.name)
 
 
 def may_be_group(author: Author, person: Person) -> bool:
-    """Whether the author may be a group that this student has uploaded for. Canvas
-    gives a group's work the group's name and one member's id."""
+    """Returns whether the author may be a group that this student has uploaded for.
+    Canvas gives a group's work the group's name and one member's id."""
     has_other_name = author.keys[0] != author.name and not person.fits(author.name)
-    return has_other_name and " " not in author.name
+    return has_other_name and " " not in author.name  # Canvas removes all spaces

@@ -1,7 +1,20 @@
-"""Defines Book, which holds one deadline's grades for the reports and exports."""
+"""Defines Book, which holds one deadline's grades for the reports and exports.
+
+Ledger.book() returns a filled Book. There are two ways to read it:
+
+    for grade in book.grades.values():   # one for each student, even without work
+        ...
+    for result, score in book.scored:    # one for each submission that counts
+        ...
+
+A *uid* identifies a person, and a *label*, such as ann@3fa2c1, identifies an attempt. A
+*doubt* is a reason to withhold a grade from the LMS (the course system, such as
+Moodle).
+"""
 import collections
 import dataclasses
 import typing
+from dataclasses import field
 
 from grading.formats import datetimes
 from grading.formats.people import Person
@@ -32,7 +45,7 @@ ScoredResult = tuple[Result, Score]
 class SubmissionRemark(typing.NamedTuple):
     """A remark for the instructor about some submissions."""
 
-    text: str  # the remark's text
+    text: str
     results: list[Result]  # the submissions that it is about
     shows_times: bool = False  # also show their upload times, unparsed
 
@@ -41,49 +54,50 @@ class SubmissionRemark(typing.NamedTuple):
 class Book:
     """One deadline's grades, with its people, attempts and remarks."""
 
-    lab: str
+    lab: str  # the lab's number, such as "2"
     people: DeadlinePeople
     rules: LateRules
-    deadline: term_settings.Deadline | None
+    deadline: term_settings.Deadline | None  # None outside a term
     directory: str  # the grading directory
     received_attempts: ReceivedAttempts
-    upload_times: UploadTimes = dataclasses.field(default_factory=UploadTimes)
-    history: DecisionHistory = dataclasses.field(default_factory=DecisionHistory)
+    upload_times: UploadTimes = field(default_factory=UploadTimes)
+    history: DecisionHistory = field(default_factory=DecisionHistory)
+
+    # --- deadline_reader.py sets these fields ---
+
+    grades: dict[str, Grade] = field(default_factory=dict)  # by uid
+    # Each submission that counts, with its score.
+    scored: list[ScoredResult] = field(default_factory=list)
+    # By the name of such a submission: the grades of the students whom it counts for.
+    grades_by_submission: dict[str, list[Grade]] = field(default_factory=dict)
+    attempts: list[Attempt] = field(default_factory=list)  # all graded attempts
+    # The graded attempts that count for no student.
+    replaced_attempts: list[Attempt] = field(default_factory=list)
     # Work that is not graded yet, and may count.
-    waiting: list[Result] = dataclasses.field(default_factory=list)
-    # An error for each line of the instructor's files that matches nothing.
-    errors: list[str] = dataclasses.field(default_factory=list)
-    remarks: list[str] = dataclasses.field(default_factory=list)
-    manual_maximums: dict[str, float] = dataclasses.field(
-        default_factory=dict
-    )  # maximums
-    grades: dict[str, Grade] = dataclasses.field(default_factory=dict)  # by uid
-    # The attempts that count; and by each one's name, the grades of its students.
-    scored: list[ScoredResult] = dataclasses.field(default_factory=list)
-    grades_by_submission: dict[str, list[Grade]] = dataclasses.field(
-        default_factory=dict
-    )
-    # All attempts, and those that count for no student.
-    attempts: list[Attempt] = dataclasses.field(default_factory=list)
-    replaced_attempts: list[Attempt] = dataclasses.field(default_factory=list)
-    # Submissions that match no student of the class list, or several.
-    unmatched: list[Result] = dataclasses.field(default_factory=list)
-    ambiguous: list[Result] = dataclasses.field(default_factory=list)
-    # By uid, conflicting grades that an export found in the course system.
-    lms_conflicts: dict[str, str] = dataclasses.field(default_factory=dict)
-    # If Canvas applies the late penalty: by uid, the share of the maximum that an
-    # export found in Canvas for late work. None: the points have not arrived yet.
-    lms_late_shares: dict[str, float | None] = dataclasses.field(default_factory=dict)
-    # The uids of the students who have a row in that export.
-    exported_uids: set[str] = dataclasses.field(default_factory=set)
-    matches_roster: bool = True  # some submission matches the class list
+    waiting: list[Result] = field(default_factory=list)
+    unmatched: list[Result] = field(default_factory=list)  # these fit no student
+    ambiguous: list[Result] = field(default_factory=list)  # these fit several students
+    matches_roster: bool = True  # False if every submission is unmatched
+    # The maximum of each item that is graded by hand, such as "style".
+    manual_maximums: dict[str, float] = field(default_factory=dict)
     reveal: str = term_settings.REVEAL_CHOICES[0]  # what students see of hidden tests
+    # A message for each entry of the instructor's files that cannot be applied.
+    errors: list[str] = field(default_factory=list)
+    remarks: list[str] = field(default_factory=list)  # warnings for the instructor
+
+    # --- an export to the LMS sets these fields ---
+
+    exported_uids: set[str] = field(default_factory=set)  # the students in the export
+    # By uid: a grade that the LMS already has, and that conflicts with this book's.
+    lms_conflicts: dict[str, str] = field(default_factory=dict)
+    # By uid, if Canvas applies the late penalty: the share of the maximum that Canvas
+    # shows for late work. None means that Canvas has not received the points yet.
+    lms_late_shares: dict[str, float | None] = field(default_factory=dict)
 
     # --- filling the book ---
 
     def record_unmatched(self, attempts: list[Attempt]) -> None:
-        """Records the submissions that match no listed student, or several, in
-        `strangers` and `unclear`."""
+        """Records the submissions that match no student of the roster, or several."""
         people = self.people
         for attempt in attempts:
             if attempt.result.name in people.ambiguous_names:
@@ -95,21 +109,22 @@ class Book:
     def authorship_doubts(self, attempts: list[Attempt]) -> dict[str, str]:
         """Returns the text of a doubt, by uid, for each student who may have written an
         unmatched submission, or whose submission may have further authors."""
+        people = self.people
         with_work = {uid for attempt in attempts for uid in attempt.members}
-        reasons = {}
-        if self.people.suspected_groups or self.unmatched:
-            reason = (
-                POSSIBLE_GROUP if self.people.suspected_groups else UNMATCHED_SUBMISSION
-            )
-            reasons = dict.fromkeys(self.people.enrolled_uids - with_work, reason)
-        # A further member's attempts, lines and free days would count, too.
+        without_work = people.enrolled_uids - with_work
+        doubts = {}
+        if people.suspected_groups:
+            doubts = dict.fromkeys(without_work, POSSIBLE_GROUP)
+        elif self.unmatched:
+            doubts = dict.fromkeys(without_work, UNMATCHED_SUBMISSION)
+        # An unknown teammate's attempts, decisions and late days would count too.
         for uploaders in self._uploaders_by_group(attempts):
-            if len(uploaders) > 1 or self.people.enrolled_uids - with_work:
-                reasons |= dict.fromkeys(uploaders, POSSIBLE_GROUP)
-        candidates = [self.people.by_uid[uid] for uid in self.people.possible_authors]
-        teams = {member.uid for member in self.people.with_teammates(candidates)}
-        reasons |= dict.fromkeys(teams & self.people.enrolled_uids, AMBIGUOUS_AUTHOR)
-        return reasons
+            if len(uploaders) > 1 or without_work:
+                doubts |= dict.fromkeys(uploaders, POSSIBLE_GROUP)
+        for author in people.possible_authors:
+            team = people.enrolled_uids.intersection(people.team_uids(author))
+            doubts |= dict.fromkeys(team, AMBIGUOUS_AUTHOR)
+        return doubts
 
     def _uploaders_by_group(self, attempts: list[Attempt]) -> list[set[str]]:
         """Returns, for each name that may be a group's, the uids of those who handed in
@@ -122,23 +137,23 @@ class Book:
         return list(uploaders.values())
 
     def may_have_work(self, person: Person, doubt: str) -> bool:
-        """Whether a student who has no attempt probably has work, or soon will, judging
-        by the student's doubt.
+        """Returns whether a student without an attempt probably has work, or soon will.
 
-        An unmatched submission suggests that only if no submission matches the roster,
-        or if the deadline's roster lacks the student. That roster then also lacks the
-        team and number by which the student's work would be found.
+        doubt: the text of the student's doubt, or "".
         """
         if doubt != UNMATCHED_SUBMISSION:
             return bool(doubt)
+        # An unmatched submission is probably this student's only if it had no chance to
+        # match: the roster fits no work at all, or lacks the student's team and number.
         rows = self.people.rows
-        return not self.matches_roster or (bool(rows) and person.uid not in rows)
+        is_missing_from_roster = bool(rows) and person.uid not in rows
+        return not self.matches_roster or is_missing_from_roster
 
     def update_history(
         self, grades: dict[str, Grade], decisions: list[Decision]
     ) -> None:
-        """Stores each grade's facts and each line's basis in `memory`, for the
-        journal."""
+        """Stores today's facts about each grade, and the facts that each decision was
+        made for, in `history`. Ledger.save() writes them to the journal."""
         journal_names = self.people.journal_names
         self.history.shown_facts = {
             journal_names.get(uid, uid): grade.facts for uid, grade in grades.items()
@@ -146,10 +161,8 @@ class Book:
         self.history.bases = {}
         for decision in decisions:
             if decision.basis and decision.uids:
-                people = tuple(journal_names.get(uid, uid) for uid in decision.uids)
-                self.history.bases[decision.key] = decision.basis._replace(
-                    people=people
-                )
+                names = tuple(journal_names.get(uid, uid) for uid in decision.uids)
+                self.history.bases[decision.key] = decision.basis._replace(people=names)
 
     def set_grades(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
         """Stores the grades, omitting dropped students who have no work."""
@@ -176,11 +189,11 @@ class Book:
         self.reveal = self._configured_reveal()
 
     def _is_shown(self, grade: Grade) -> bool:
-        """Whether the reports list this student."""
+        """Returns whether the reports list this student."""
         if grade.counted or grade.excused or grade.doubt == NOT_GRADED_YET:
             return True
-        uid, sheet = grade.person.uid, self.people.current_roster
-        has_row = not sheet or uid in sheet.rows or uid in self.people.rows
+        uid, roster = grade.person.uid, self.people.current_roster
+        has_row = not roster or uid in roster.rows or uid in self.people.rows
         if grade.person.is_anonymous and not has_row:
             return False  # a participant of another deadline
         return uid in self.people.enrolled_uids
@@ -190,36 +203,38 @@ class Book:
         rated, score = team[0].counted, team[0].score
         assert rated is not None and score is not None
         result = rated.attempt.result
-        if (
-            result.name in self.grades_by_submission
-        ):  # another student's attempt has this name
+        if result.name in self.grades_by_submission:
+            # Another student's attempt has this name.
             result.name = rated.attempt.label
         if rated.time_source:
-            like = rated.time_source.result
-            result.date, result.uploaded = like.date, like.uploaded
-            result.late = like.late
+            source = rated.time_source.result
+            result.date, result.uploaded = source.date, source.uploaded
+            result.late = source.late
         if self.deadline:
-            subject = result.title.split(": ", 1)[-1]
+            subject = result.title.split(": ", 1)[-1]  # drops "Lab 1: "
             result.title = f"Lab {self.name}: {subject}"
         self.grades_by_submission[result.name] = team
         self.scored.append((result, score))
 
     def _configured_reveal(self) -> str:
+        """Returns the `reveal` setting of the term, or else of the grading
+        directory."""
         if self.deadline:
             return self.deadline.lab.reveal
         return grading_dir.read_options(self.directory).get("reveal", self.reveal)
 
-    # --- reading it ---
+    # --- reading the book ---
 
     def require_valid(self) -> "Book":
-        """Returns the book. Raises Fatal if `wrong` has errors in the instructor's
-        files."""
+        """Returns the book, or raises Fatal if the instructor's files have errors."""
         if self.errors:
             raise Fatal("\n".join(self.errors))
         return self
 
     @property
     def name(self) -> str:
+        """The deadline's name, such as "1-a". Outside a term, it is the lab's
+        number."""
         return self.deadline.name if self.deadline else self.lab
 
     @property
@@ -229,6 +244,7 @@ class Book:
 
     @property
     def due_text(self) -> str:
+        """The due date as a phrase for reports, or "" if there is no due date."""
         return f"due {datetimes.said(self.rules.due)}" if self.rules.due else ""
 
     @property
@@ -247,20 +263,23 @@ class Book:
 
         is_lasting: prefer a login or address, which stays unique if a namesake joins.
         """
-        people = self.people
-        keys = sorted(people.rows.get(person.uid, person).keys)  # today's come first
-        keys += sorted(person.keys.difference(keys))
-        logins = [key for key in keys if is_lasting and not key.isdecimal()]
-        for name in (*logins, person.name, *keys, person.number):
-            named = people.find_exact(name) if name else None
-            if (
-                named
-                and named.uid == person.uid
-                and not people.index.team_members(name)
-            ):
+        current_keys = self.people.rows.get(person.uid, person).keys
+        keys = sorted(current_keys) + sorted(person.keys - current_keys)
+        candidates = [person.name, *keys, person.number]
+        if is_lasting:
+            candidates = [key for key in keys if not key.isdecimal()] + candidates
+        for name in candidates:
+            if name and self._means_only(name, person):
                 return name
         result = self.grades.get(person.uid, Grade(person)).result
         return result.name if result else person.name
+
+    def _means_only(self, name: str, person: Person) -> bool:
+        """Returns whether a name stands for this person, and for no team."""
+        found = self.people.find_exact(name)
+        if found is None or found.uid != person.uid:
+            return False
+        return not self.people.index.team_members(name)
 
     def counted_attempt(self, result: Result) -> RatedAttempt:
         """Returns the attempt, with its lateness, that a scored result belongs to."""
@@ -269,7 +288,8 @@ class Book:
         return counted
 
     def masked_result(self, result: Result) -> Result:
-        """Returns the full result, masked for the student to see."""
+        """Returns the full result, without the details of hidden tests that students
+        may not see."""
         return hidden_tests.masked(complete(result), self.reveal)
 
     def write_documents(
@@ -278,14 +298,16 @@ class Book:
         suffix: str,
         document: typing.Callable[[Result, Score], bytes],
     ) -> list[str]:
-        """Writes document(result, score) to a file in the directory `place`, for each
-        scored submission. Returns the paths."""
+        """Writes the file NAME + `suffix` for each submission that counts, and returns
+        the paths.
+
+        document: returns a file's content. It gets no total for a withheld grade.
+        """
         paths = []
         for result, score in self.scored:
             path = f"{directory}/{result.name}{suffix}"
-            exported = dataclasses.replace(
-                score, total=points.exportable_total(result, score)
-            )
+            total = points.exportable_total(result, score)
+            exported = dataclasses.replace(score, total=total)
             write_whole(path, document(self.masked_result(result), exported))
             paths.append(path)
         return paths
@@ -331,7 +353,8 @@ class Book:
 
     @property
     def skipped_checks(self) -> dict[str, list[Result]]:
-        """Maps each reason for a skipped check to its submissions."""
+        """The submissions for which the grader skipped a check, by the reason in
+        Result.unchecked."""
         by_reason: dict[str, list[Result]] = {}
         for result, _ in self.scored:
             for reason in result.unchecked:
@@ -340,16 +363,19 @@ class Book:
 
     @property
     def omitted_checks(self) -> dict[str, list[Result]]:
-        """Maps each sentence about checks that were left out to its submissions."""
+        """The submissions for which a check that could have cost points was left out,
+        by the sentence in Result.not_checked."""
+        by_label = {result.label: result for result, _ in self.scored}
         by_sentence: dict[str, list[Result]] = {}
-        for result in {result.label: result for result, _ in self.scored}.values():
+        for result in by_label.values():
             for sentence in result.not_checked:
                 by_sentence.setdefault(sentence, []).append(result)
         return by_sentence
 
     @property
     def sandbox_levels(self) -> dict[str, list[Result]]:
-        """Maps each sandbox level, weakest first, to its submissions."""
+        """The submissions, by the sandbox level that they were tested in, weakest
+        first."""
         by_level = {}
         for level in LEVELS.values():
             results = [result for result, _ in self.scored if result.sandbox == level]

@@ -1,17 +1,20 @@
-"""Finds the facts that each line of the instructor's files was written for: its basis.
+"""Remembers which work each of the instructor's decisions was made for.
 
-These files have no dates. So a line is taken to be about the facts that the grader
-had last shown when the line first appeared. The journal remembers those facts,
-and scoring/outdated.py compares them with today's.
+Suppose that the instructor sets Ann's total to 15 in overrides.csv, and Ann then
+uploads again. The 15 points were meant for her first attempt, but the file does not say
+so. So the grader assumes that a new entry is about the Facts that it last showed to the
+instructor. Those facts are the decision's *basis*. The journal stores each basis, and
+scoring/outdated.py compares it with today's facts.
 
-A line stays the same if it moves, or if its reason, the spelling of its student
-or the format of its value changes. A line with another value is a new decision.
+A *key* identifies a decision from one command to the next. It consists of the
+decision's value, its student, and a number that tells duplicates apart. So an entry
+keeps its basis if it moves or gets another reason, but an entry with another value is a
+new decision.
 """
 import collections
 import dataclasses
 import json
 import re
-import typing
 from pathlib import Path
 
 from grading.gradebook.records.events import (
@@ -26,28 +29,31 @@ from grading.gradebook.scoring.grades import Attempt, Decision, Facts
 from grading.gradebook.scoring.old_form_doubts import bonus_id
 from grading.gradebook.scoring.overrides import normalize
 
-SEPARATOR = "\t"  # between the content, student and number in a line's key
-BONUS = re.compile(r"(?:^|, )\+([\d.]*[1-9][\d.]*)(?=,|$)")  # in "one 6, +2, -50%"
+SEPARATOR = "\t"  # between the content, student and number in an entry's key
+# Finds the amount of each bonus in a text such as "one 6, +2, -50%".
+BONUS = re.compile(r"(?:^|, )\+([\d.]*[1-9][\d.]*)(?=,|$)")
 
 
 @dataclasses.dataclass
 class DecisionHistory:
-    """The facts that the journal has recorded about lines and shown grades."""
+    """What the journal has recorded about decisions and about the grades last shown."""
 
-    bases: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by key
-    shown_facts: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by person
-    # Evidence that `grade confirm` has declared void, by its id.
+    # The basis of each decision, by its key.
+    bases: dict[str, Facts] = dataclasses.field(default_factory=dict)
+    # The facts that were last shown, by uid or by DeadlinePeople.journal_names.
+    shown_facts: dict[str, Facts] = dataclasses.field(default_factory=dict)
+    # The ids of the evidence that `grade confirm` has dismissed.
     dismissed_evidence: set[str] = dataclasses.field(default_factory=set)
-    lacks_bases: bool = False  # the lines are older than the journal
+    lacks_bases: bool = False  # the decisions are from a version that stored no bases
 
     @property
     def bonuses(self) -> set[str]:
-        """The old-form bonuses that were last shown: see scoring/old_rows.py."""
-        return {mark for facts in self.shown_facts.values() for mark in facts.bonuses}
+        """The ids of the bonuses last shown: see scoring/old_form_doubts.py."""
+        return {bonus for facts in self.shown_facts.values() for bonus in facts.bonuses}
 
 
 def replay(journal: Journal) -> DecisionHistory:
-    """Returns the memory that the journal's entries add up to."""
+    """Returns the history that the journal's events add up to."""
     history = DecisionHistory(lacks_bases=journal.legacy_state.has_undated_lines)
     bases: dict[str, JsonObject | None] = {}
     shown: dict[str, JsonObject | None] = {}
@@ -68,12 +74,10 @@ def replay(journal: Journal) -> DecisionHistory:
 
 
 def check_facts(journal: Journal, event: Event) -> None:
-    """Raises Fatal if an entry has malformed facts."""
-    rows = (
-        list(event.lines.values())
-        if isinstance(event, (GradesShown, DoubtsConfirmed))
-        else []
-    )
+    """Raises Fatal if an event has malformed facts."""
+    rows: list[JsonObject | None] = []
+    if isinstance(event, (GradesShown, DoubtsConfirmed)):
+        rows += event.lines.values()
     if isinstance(event, GradesShown):
         rows += event.people.values()
     try:
@@ -83,8 +87,8 @@ def check_facts(journal: Journal, event: Event) -> None:
         raise journal.damage_error(event) from None
 
 
-def facts_from_json(row: dict[str, typing.Any]) -> Facts:
-    """Converts stored JSON to Facts."""
+def facts_from_json(row: JsonObject) -> Facts:
+    """Converts stored JSON, which has lists in place of tuples, to Facts."""
     facts = Facts(**row)
     return facts._replace(
         attempts=tuple(facts.attempts),
@@ -120,7 +124,7 @@ def add_facts_of_version_8(history: DecisionHistory, directory: str) -> None:
 def changed_facts(
     old: dict[str, Facts], new: dict[str, Facts]
 ) -> dict[str, JsonObject | None]:
-    """Returns the facts that differ, by key, for a journal entry. None removes a
+    """Returns the facts that differ, by key, for a GradesShown event. None removes a
     key."""
     return {
         key: new[key]._asdict() if key in new else None
@@ -130,8 +134,7 @@ def changed_facts(
 
 
 def record(journal: Journal, history: DecisionHistory) -> None:
-    """Adds a journal entry with the differences between `memory` and the journal, if
-    there are any."""
+    """Adds an event to the journal if `history` differs from what the journal has."""
     old = replay(journal)
     event = GradesShown(
         changed_facts(old.bases, history.bases),
@@ -142,17 +145,13 @@ def record(journal: Journal, history: DecisionHistory) -> None:
 
 
 class BasisFinder:
-    """Finds the facts that each line was written for. Call add() for each line, and
-    then recall().
-
-    local: the name under which the memory knows each stranger, by uid.
-    """
+    """Finds each decision's basis. Call add() for each one, then assign_bases()."""
 
     def __init__(self, history: DecisionHistory, journal_names: dict[str, str]) -> None:
         self.history = history
-        self.journal_names = journal_names
-        self.occurrences: collections.Counter[str] = collections.Counter()
-        # The lines that depend on an attempt, each with the attempt that it names.
+        self.journal_names = journal_names  # how the journal knows each stranger
+        self.occurrences: collections.Counter[str] = collections.Counter()  # by key
+        # The entries that depend on an attempt, each with the attempt that it names.
         self.named_attempts: dict[Decision, Attempt | None] = {}
 
     def add(
@@ -162,13 +161,13 @@ class BasisFinder:
         value: str,
         named_attempt: Attempt | None,
     ) -> None:
-        """Gives a line the key that identifies it from one command to the next.
+        """Gives a decision its key.
 
-        named: the attempt whose label is in the line's student cell, if any.
+        student, value: the texts in the entry's cells.
+        named_attempt: the attempt whose label is in the student's cell, if any.
         """
-        key = SEPARATOR.join(
-            [normalize(f"{decision.kind} {value}"), normalize(student)]
-        )
+        content = normalize(f"{decision.kind} {value}")
+        key = f"{content}{SEPARATOR}{normalize(student)}"
         self.occurrences[key] += 1
         decision.key = f"{key}{SEPARATOR}{self.occurrences[key]}"
         decision.names_an_attempt = named_attempt is not None
@@ -176,8 +175,9 @@ class BasisFinder:
             self.named_attempts[decision] = named_attempt
 
     def assign_bases(self) -> None:
-        """Gives each line its basis, after all have been added."""
+        """Gives each entry its basis, after all have been added."""
         keys = {decision.key for decision in self.named_attempts}
+        # The bases of the entries that are no longer in the files.
         vanished = {
             key: facts for key, facts in self.history.bases.items() if key not in keys
         }
@@ -195,18 +195,18 @@ class BasisFinder:
                 decision.attempt_labels = (named_attempt.label,)
 
     def journal_names_of(self, decision: Decision) -> tuple[str, ...]:
-        """Returns the line's people, by the names under which the memory knows them."""
+        """Returns the names under which the journal knows a decision's people."""
         return tuple(self.journal_names.get(uid, uid) for uid in decision.uids or ())
 
     def _is_about(self, decision: Decision, facts: Facts) -> bool:
+        """Returns whether a decision and a stored basis have a person in common."""
         return not set(facts.people).isdisjoint(self.journal_names_of(decision))
 
     def _basis_before_edit(
         self, decision: Decision, vanished: dict[str, Facts]
     ) -> Facts | None:
-        """Returns the line's earlier basis, if only the spelling of its student has
-        changed. Removes that basis from `vanished`, which has the lines that are no
-        longer in the files."""
+        """Returns an entry's earlier basis, if only the spelling of its student has
+        changed. Removes that basis from `vanished`."""
         content, _, _ = decision.key.partition(SEPARATOR)
         for key, facts in vanished.items():
             if key.startswith(content + SEPARATOR) and self._is_about(decision, facts):
@@ -219,36 +219,33 @@ class BasisFinder:
         named_attempt: Attempt | None,
         vanished: dict[str, Facts],
     ) -> Facts | None:
-        """Returns a new line's basis, which is the facts that were last shown. None
+        """Returns a new entry's basis, which is the facts that were last shown. None
         stands for today's facts."""
         if not self.history.shown_facts:
             return None
-        shown = self.history.shown_facts.get(
-            self.journal_names_of(decision)[0], Facts()
-        )
+        student = self.journal_names_of(decision)[0]
+        shown = self.history.shown_facts.get(student, Facts())
         if decision.kind == "attempt" and decision.value not in shown.attempts:
-            return None
+            return None  # the instructor knows of an attempt that was not shown yet
         if named_attempt:
-            attempts = (*shown.attempts, named_attempt.label)
-            test_points = (
-                shown.test_points if named_attempt.files_hash == shown.files else ""
-            )
+            has_shown_files = named_attempt.files_hash == shown.files
             return shown._replace(
-                attempts=attempts,
+                attempts=(*shown.attempts, named_attempt.label),
                 files=named_attempt.files_hash,
-                test_points=test_points,
+                test_points=shown.test_points if has_shown_files else "",
             )
-        if decision.sets_lateness and self._replaces_older_time(
-            decision, shown, vanished
-        ):
+        if not decision.sets_lateness:
+            return shown
+        if self._replaces_older_time(decision, shown, vanished):
             return shown._replace(is_unclear=True)
         return shown
 
     def _replaces_older_time(
         self, decision: Decision, shown: Facts, vanished: dict[str, Facts]
     ) -> bool:
-        """Whether a new line may replace a vanished line about an older attempt. It is
-        then unclear whether the new line means that attempt or the last one."""
+        """Returns whether a new entry may replace a vanished entry about an older
+        attempt. It is then unclear whether the new entry means that attempt or the last
+        one."""
         return any(
             self._is_about(decision, facts) and facts.dated not in ((), shown.dated)
             for facts in vanished.values()

@@ -1,33 +1,36 @@
-"""Finds the people whom each line of the instructor's files is about.
+"""Turns the entries of late.csv, overrides.csv and manual.csv into Decisions.
 
-A line may name a student, a team, or a submission. A label such as ann@3fa2c1 also
-says which attempt the line is for. In overrides.csv, a student's line changes only that
-student. In the other files, it applies to the whole team.
+late_file.py and point_files.py parse those files. This module finds the students whom
+each entry is about, by their *uids*. For example, the entry `days,0,ann` becomes:
+
+    Decision("days", (UID_OF_ANN,), "DIR/late.csv:2", 0)
+
+In overrides.csv, a student's entry changes only that student. In the other files, it
+applies to the student's whole team. An entry that names no one adds a message to
+Book.errors, so that the instructor sees all mistakes at once.
 """
-import collections
 import dataclasses
 import datetime
-import functools
-import os
 import re
 import typing
 
-from grading.formats.file_tree import stem_of
-from grading.formats.people import Person, spellings
+from grading.formats.people import Person
 from grading.formats.submission_names import name_of
 from grading.gradebook.ledger import late_file, old_overrides, point_files
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.decision_history import BasisFinder
-from grading.gradebook.records import earlier
+from grading.gradebook.ledger.student_names import NameResolver
+from grading.gradebook.records import first_release
 from grading.gradebook.scoring import overrides
 from grading.gradebook.scoring.grades import Attempt, Decision, Grade, ManualEntry
-from grading.gradebook.scoring.overrides import did_you_mean, normalize
+from grading.gradebook.scoring.overrides import Override, normalize
 from grading.results.results import Outcome, Result
 from grading.support.errors import Fatal
 
 TEAM_NAME = re.compile(r"team\s+(.+)", re.IGNORECASE | re.DOTALL)
-ATTEMPT_LABEL = re.compile(r".+@[0-9a-f]{6}")
-SUSPICIOUS_AMOUNT = 1000  # a German spreadsheet program saves -1.125 as -1125
+# An adjustment this large may have lost its decimal point: a German spreadsheet program
+# saves -1.125 as -1125.
+SUSPICIOUS_AMOUNT = 1000
 ROSTER_REMEDY = (
     "; write a name, id or address from the roster, or pass a roster that has this "
     "student with --roster"
@@ -35,134 +38,30 @@ ROSTER_REMEDY = (
 
 
 class Subject(typing.NamedTuple):
-    """The students whom a line of overrides.csv changes."""
+    """The students whom an entry of overrides.csv changes."""
 
     uids: tuple[str, ...]
     is_personal: bool  # it changes the one student in `uids`, and no teammate
 
 
 class DecisionReader:
-    """Turns the lines of a deadline's files into Decisions.
-
-    waiting: the attempts that are not graded yet. Lines may name them too.
-    """
+    """Reads one deadline's decisions into `decisions`. Start with read_all()."""
 
     def __init__(
         self, book: Book, attempts: list[Attempt], waiting: list[Attempt]
     ) -> None:
         self.book = book
         self.people = book.people
-        self.attempts = attempts
+        self.attempts = attempts  # those that are graded
+        self.waiting = waiting  # those that are not; entries may name them too
         self.all_attempts = attempts + waiting
+        self.names = NameResolver(book.people, self.all_attempts)
+        self.basis_finder = BasisFinder(book.history, book.people.journal_names)
         self.decisions: list[Decision] = []
-        self.with_own_manual_row: set[
-            str
-        ] = set()  # uids with their own row in manual.csv
-        self.basis_finder = BasisFinder(book.history, self.people.journal_names)
-        self.by_label: dict[str, list[Attempt]] = collections.defaultdict(list)
-        for attempt in self.all_attempts:
-            for word in {attempt.label, attempt.result.name}:
-                self.by_label[word].append(attempt)
-
-    # --- names ---
-
-    @functools.cached_property
-    def by_spelling(self) -> dict[str, list[Attempt]]:
-        """The attempts, by each normalized name of their students."""
-        attempts = collections.defaultdict(list)
-        for attempt in self.all_attempts:
-            result = attempt.result
-            words = {normalize(name) for name in names_of_student(result)}
-            for word in words | spellings(result.student) | spellings(result.called):
-                attempts[word].append(attempt)
-        return attempts
-
-    def attempts_named(self, text: str) -> list[Attempt]:
-        """Returns the attempts whose student has this name, preferring exact
-        matches."""
-        similar: dict[Attempt, None] = {}
-        for word in normalize(text), *spellings(text):
-            similar |= dict.fromkeys(self.by_spelling.get(word, ()))
-        named = overrides.find_by_name(
-            text, list(similar), lambda attempt: names_of_student(attempt.result)
-        )
-        return named if named else list(similar)
-
-    def attempt_labeled(self, text: str) -> Attempt | None:
-        """Returns the attempt that has this label."""
-        attempts = self.by_label.get(text, ())
-        return next((attempt for attempt in attempts if attempt.label == text), None)
-
-    def resolve(
-        self, location: str, text: str, what: str, remedy: str = ""
-    ) -> tuple[str, ...]:
-        """Resolves the name of a person, team or attempt to uids, or raises Fatal.
-        `where`, `what` and `remedy` go into the error message."""
-        if attempt := self.attempt_labeled(text):
-            return tuple(sorted(attempt.owners))
-        by_owners = {
-            tuple(sorted(attempt.owners)): attempt
-            for attempt in self.attempts_named(text)
-        }
-        person = self.people.find_exact(text)
-        if person and not self.is_submission_of_others(text, person):
-            return (person.uid,)
-        if team := self.people.index.team_members(text):
-            return tuple(member.uid for member in team)
-        has_namesakes = len(self.people.index.find(text, [text])) > 1
-        is_submission = text.removesuffix(".html") in self.by_label
-        if len(by_owners) == 1 and (is_submission or not has_namesakes):
-            return next(iter(by_owners))
-        if not by_owners and (person := self.people.find_student(text)):
-            return (person.uid,)
-        problem = self.why_unknown(text, list(by_owners.values()), what, remedy)
-        raise Fatal(f"{location}: {problem}")
-
-    def is_submission_of_others(self, text: str, person: Person) -> bool:
-        """Whether the text is the name of a submission that this person did not write.
-        The submission then wins, since who.csv may have given it to someone else."""
-        attempts = self.by_label.get(text.removesuffix(".html"), ())
-        return bool(attempts) and all(
-            person.uid not in attempt.owners for attempt in attempts
-        )
-
-    def why_unknown(
-        self, text: str, matches: list[Attempt], what: str, remedy: str
-    ) -> str:
-        """Says why a name fits no one, or several people."""
-        if ATTEMPT_LABEL.fullmatch(text):
-            return f'there is no attempt "{text}", or it is withdrawn: remove the entry'
-        index = self.people.index
-        namesakes = index.find(text, [text]) or index.with_short_form(text)
-        if len(matches) > 1 and len(matches) >= len(namesakes):
-            pages = sorted(f"{attempt.result.name}.html" for attempt in matches)
-            return f'"{text}" may be {" or ".join(pages)}: write one of these'
-        if namesakes:
-            return f'several students are called "{text}": write an id or address'
-        names = [person.name for person in self.people.by_uid.values()]
-        for attempt in self.all_attempts:
-            names += names_of_student(attempt.result)[:-1]
-        hint = did_you_mean(text, names) or remedy
-        return f'there is no student "{text}" (for {what}){hint}'
-
-    def picked_label(self, entry: late_file.LateEntry, uids: tuple[str, ...]) -> str:
-        """Returns the label of the attempt that an `attempt` line picks."""
-        labels = [
-            attempt.label
-            for attempt in self.by_label.get(str(entry.value), ())
-            if not set(uids).isdisjoint(attempt.members)
-        ]
-        if len(labels) != 1:
-            raise Fatal(
-                f'{entry.location}: "{entry.value}" must name one attempt of '
-                f"{entry.student}: see `grading/grade explain`"
-            )
-        return labels[0]
-
-    # --- files ---
+        self.with_own_manual_row: set[str] = set()  # uids
 
     def read_all(self, late_entries: list[late_file.LateEntry]) -> dict[str, float]:
-        """Reads overrides.csv and manual.csv, and adds their lines and those of
+        """Reads overrides.csv and manual.csv, and adds their entries and those of
         late.csv to `decisions`. Returns the maximum of each manual item."""
         directory = self.book.directory
         file = point_files.read_overrides(directory)
@@ -178,49 +77,59 @@ class DecisionReader:
         self.basis_finder.assign_bases()
         return maximums
 
-    def add_override(self, override: overrides.Override) -> None:
-        """Adds a row of overrides.csv. If it names no one, the book gets an error."""
-        if override.reason.isdigit():
-            self.book.remarks.append(
-                f"{override.location}: the reason is only a number: "
-                "write decimals as 1.5"
-            )
-        if (
-            override.is_old_form
-            and override.sign
-            and override.amount >= SUSPICIOUS_AMOUNT
-        ):
-            self.book.remarks.append(
-                f'{override.location}: points "{override.points_text}": '
-                "a spreadsheet program may have "
-                "dropped a decimal point"
-            )
+    def add(self, decision: Decision, student: str, value: str) -> None:
+        """Adds a decision. The texts `student` and `value` identify it in the
+        journal."""
+        self.decisions.append(decision)
+        named_attempt = self.names.attempt_labeled(student)
+        self.basis_finder.add(decision, student, value, named_attempt)
+
+    # --- overrides.csv ---
+
+    def add_override(self, override: Override) -> None:
+        """Adds an entry of overrides.csv."""
+        self.warn_about_decimals(override)
         kind = "excuse" if override.sign == overrides.EXCUSED else "override"
         if override.student == point_files.EVERYONE:
             self.decisions.append(Decision(kind, None, override.location, override))
             return
         try:
-            subject = (
-                self.old_form_subject_of(override)
-                if override.is_old_form
-                else self.subject_of(override)
-            )
+            subject = self.subject_of(override)
         except Fatal as error:
-            if kind == "excuse" or not self.was_graded_by_first_release(
-                override.student
-            ):
+            if kind == "excuse" or not self.was_graded_by_first_release(override):
                 self.book.errors.append(str(error))
             return
         decision = Decision(kind, subject.uids, override.location, override)
         decision.is_personal = subject.is_personal
-        self.add(
-            decision,
-            override.student,
-            f"{normalize(override.test)} {override.points_text}",
-        )
+        value = f"{normalize(override.test)} {override.points_text}"
+        self.add(decision, override.student, value)
 
-    def subject_of(self, override: overrides.Override) -> Subject:
-        """Returns the student that an override names, or else the whole team."""
+    def warn_about_decimals(self, override: Override) -> None:
+        """Adds a remark if a decimal comma seems to have split or changed the
+        points."""
+        if override.reason.isdigit():
+            self.book.remarks.append(
+                f"{override.location}: the reason is only a number: "
+                "write decimals as 1.5"
+            )
+        is_old_adjustment = override.is_old_form and override.sign
+        if is_old_adjustment and override.amount >= SUSPICIOUS_AMOUNT:
+            self.book.remarks.append(
+                f'{override.location}: points "{override.points_text}": '
+                "a spreadsheet program may have dropped a decimal point"
+            )
+
+    def was_graded_by_first_release(self, override: Override) -> bool:
+        """Returns whether an override is for a submission whose result the first
+        release has discarded. Such an override is not an error."""
+        if self.book.deadline or override.student in self.names.by_name:
+            return False
+        return override.student in first_release.graded_submissions(self.book.directory)
+
+    def subject_of(self, override: Override) -> Subject:
+        """Returns the student or team that an override changes, or raises Fatal."""
+        if override.is_old_form:
+            return self.old_form_subject_of(override)
         text = override.student
         person, team = self.people.find_student(text), self.team_named(text)
         if person and team and team != (person.uid,):
@@ -228,18 +137,23 @@ class DecisionReader:
                 f'{override.location}: "{text}" is both a student and a team: write '
                 f'"{self.book.name_for(person)}" or "team {text}"'
             )
-        if person and not self.is_submission_of_others(text, person):
+        if person and not self.names.is_submission_of_others(text, person):
             return Subject((person.uid,), is_personal=True)
         if team:
             return Subject(team, is_personal=False)
-        owners = self.resolve_in_override(override, text)
-        if len(owners) == 1 and text.removesuffix(".html") not in self.by_label:
+        return self.subject_by_submission(override)
+
+    def subject_by_submission(self, override: Override) -> Subject:
+        """Returns the subject of an override that names a submission or its author,
+        rather than a student or team of the roster."""
+        owners = self.resolve_in_override(override, override.student)
+        if len(owners) == 1 and not self.names.is_submission(override.student):
             return Subject(owners, is_personal=True)  # such as "Jane Doe (102)"
         if override.sign != overrides.EXCUSED:
             return Subject(owners, is_personal=False)  # it reaches their teammates
-        members = self.people.with_teammates(
-            self.people.index.by_uid[uid] for uid in owners
-        )
+        # An excuse reaches only the people whom it lists, so list the whole team.
+        by_uid = self.people.index.by_uid
+        members = self.people.with_teammates(by_uid[uid] for uid in owners)
         return Subject(tuple(member.uid for member in members), is_personal=False)
 
     def team_named(self, text: str) -> tuple[str, ...]:
@@ -249,57 +163,38 @@ class DecisionReader:
             members = self.people.index.team_members(match[1])
         return tuple(member.uid for member in members)
 
-    def resolve_in_override(
-        self, override: overrides.Override, text: str
-    ) -> tuple[str, ...]:
-        """Resolves a name in an override to uids."""
-        what = f'"{override.test}"' if override.test else "the whole submission"
-        return self.resolve(override.location, text, what, ROSTER_REMEDY)
+    def resolve_in_override(self, override: Override, text: str) -> tuple[str, ...]:
+        """Returns the uids that a name in an override stands for, or raises Fatal."""
+        purpose = f'"{override.test}"' if override.test else "the whole submission"
+        return self.names.resolve(override.location, text, purpose, ROSTER_REMEDY)
 
-    def old_form_subject_of(self, override: overrides.Override) -> Subject:
-        """Returns whom an old-form override names. Only "only NAME" is personal."""
-        member = old_overrides.single_member(override.student)
-        if not member or self.people.find_exact(override.student):
-            return Subject(
-                self.resolve_in_override(override, override.student), is_personal=False
-            )
+    def old_form_subject_of(self, override: Override) -> Subject:
+        """Returns the subject of an override in the form of old_overrides.py. Such an
+        override changes the whole team, unless its student is "only NAME"."""
+        location, text = override.location, override.student
+        member = old_overrides.single_member(text)
+        if not member or self.people.find_exact(text):
+            return Subject(self.resolve_in_override(override, text), is_personal=False)
         uids = self.resolve_in_override(override, member)
         if override.test:
             raise Fatal(
-                f'{override.location}: "{override.student}" can change only the total: '
-                "leave "
-                "the test empty"
+                f'{location}: "{text}" can change only the total: leave the test empty'
             )
         if not self.people.find_student(member):
-            raise Fatal(
-                f'{override.location}: "{override.student}" must name one student'
-            )
+            raise Fatal(f'{location}: "{text}" must name one student')
         return Subject(uids, is_personal=True)
 
-    def add(self, decision: Decision, student: str, value: str) -> None:
-        """Adds a decision, and registers it with the line memory under its student and
-        value."""
-        self.decisions.append(decision)
-        self.basis_finder.add(decision, student, value, self.attempt_labeled(student))
-
-    def was_graded_by_first_release(self, student: str) -> bool:
-        """Whether the first release has graded this student. It kept only the last
-        invocation's results, but overrides for earlier students are valid too."""
-        if self.book.deadline or student in self.by_label:
-            return False
-        return student in earlier.names_in_runs(self.book.directory)
+    # --- late.csv and manual.csv ---
 
     def add_late(self, entry: late_file.LateEntry) -> None:
-        """Adds an entry of late.csv. If it names no one, the book gets an error."""
+        """Adds an entry of late.csv."""
+        value = entry.value
         try:
-            uids = self.resolve(
+            uids = self.names.resolve(
                 entry.location, entry.student, entry.rule, ROSTER_REMEDY
             )
-            value = (
-                self.picked_label(entry, uids)
-                if entry.rule == "attempt"
-                else entry.value
-            )
+            if entry.rule == "attempt":
+                value = self.picked_label(entry, uids)
         except Fatal as error:
             self.book.errors.append(str(error))
             return
@@ -312,10 +207,25 @@ class DecisionReader:
                 "so it has no effect"
             )
 
+    def picked_label(self, entry: late_file.LateEntry, uids: tuple[str, ...]) -> str:
+        """Returns the label of the attempt that an `attempt` entry picks. Raises Fatal
+        unless it is exactly one attempt of these students."""
+        labels = [
+            attempt.label
+            for attempt in self.names.by_name.get(str(entry.value), ())
+            if set(uids).intersection(attempt.members)
+        ]
+        if len(labels) != 1:
+            raise Fatal(
+                f'{entry.location}: "{entry.value}" must name one attempt of '
+                f"{entry.student}: see `grading/grade explain`"
+            )
+        return labels[0]
+
     def add_manual(self, entry: ManualEntry) -> None:
         """Adds a decision for each filled cell in a row of manual.csv."""
         try:
-            uids = self.resolve(
+            uids = self.names.resolve(
                 entry.location, entry.student, "manual points", ROSTER_REMEDY
             )
         except Fatal as error:
@@ -338,8 +248,11 @@ class DecisionReader:
 
     def empty_attempts(self, authorship_doubts: dict[str, str]) -> list[Attempt]:
         """Returns an empty attempt for each student or team that handed in nothing, but
-        has manual points or an overridden total. Removes those students from `unknown`,
-        which has the result of Book.unknown_work()."""
+        has manual points or an overridden total. Only an attempt can carry points.
+
+        authorship_doubts: from Book.authorship_doubts(). Students who get an empty
+        attempt are removed from it.
+        """
         with_work: set[str] = set()
         for attempt in self.all_attempts:
             with_work.update(attempt.members, attempt.owners)
@@ -360,11 +273,10 @@ class DecisionReader:
         student without work. Returns None if it gives none, or the student may have
         work."""
         gives_points = decision.gives_points_without_work
-        may_have_work = self.book.may_have_work(
-            person, authorship_doubts.get(person.uid, "")
-        )
+        doubt = authorship_doubts.get(person.uid, "")
+        may_have_work = self.book.may_have_work(person, doubt)
         if gives_points and self.attempts and not may_have_work:
-            team = [member.uid for member in self.people.with_teammates([person])]
+            team = self.people.team_uids(person.uid)
             for uid in team:
                 authorship_doubts.pop(uid, None)
             return empty_attempt(person, team, self.attempts[0].result)
@@ -376,47 +288,9 @@ class DecisionReader:
         return None
 
 
-def uids_of(books: list[Book], command: str, student: str) -> tuple[str, ...]:
-    """Returns the uids of the student or team that a command's argument names, in the
-    first deadline that knows the name. The argument may have any form that the
-    instructor's files allow. Raises Fatal if no deadline knows it."""
-    errors = []
-    for book in books:
-        what = f"lab {book.name}" if len(books) == 1 else "any deadline"
-        try:
-            return DecisionReader(book, book.attempts, []).resolve(
-                command, student, what
-            )
-        except Fatal as error:
-            errors.append(error)
-    raise errors[0] if errors else Fatal("nothing has been graded yet")
-
-
-def grades_of(books: list[Book], command: str, student: str) -> list[Grade]:
-    """Returns the grades, in all these books, of whomever a command's argument
-    names."""
-    uids = uids_of(books, command, student)
-    return [book.grades[uid] for book in books for uid in uids if uid in book.grades]
-
-
-def names_of_student(result: Result) -> list[str]:
-    """Returns the names by which a line may refer to a result's student. The last name
-    is unique. The archive's name is included because format 1 used it."""
-    names = (
-        result.student,
-        result.called,
-        result.id,
-        f"{result.student} ({result.id or result.name})",
-        stem_of(os.path.basename(result.path)),
-        result.name,
-        f"{result.name}.html",
-    )
-    return [name for name in names if name]
-
-
 def empty_attempt(person: Person, team: list[str], template: Result) -> Attempt:
-    """Returns an attempt without work. It copies its tests from `like`, which may be
-    any result of the deadline."""
+    """Returns an attempt without work. It copies its tests from `template`, which may
+    be any result of the deadline."""
     name = name_of(f"nothing-{person.name}-{person.id}".replace("/", "-"))
     not_run = Outcome("not run", "nothing was handed in")
     result = Result(
@@ -435,3 +309,26 @@ def empty_attempt(person: Person, team: list[str], template: Result) -> Attempt:
         outcomes={test.title: not_run for test in template.tests},
     )
     return Attempt(result, name, [person.uid], team, is_empty=True)
+
+
+def uids_of(books: list[Book], command: str, student: str) -> tuple[str, ...]:
+    """Returns the uids of the student or team that a command's argument names, in the
+    first deadline that knows the name. Raises Fatal if no deadline knows it."""
+    if not books:
+        raise Fatal("nothing has been graded yet")
+    errors = []
+    for book in books:
+        purpose = f"lab {book.name}" if len(books) == 1 else "any deadline"
+        resolver = NameResolver(book.people, book.attempts)
+        try:
+            return resolver.resolve(command, student, purpose)
+        except Fatal as error:
+            errors.append(error)
+    raise errors[0]
+
+
+def grades_of(books: list[Book], command: str, student: str) -> list[Grade]:
+    """Returns the grades of the student or team that a command's argument names, in all
+    these books."""
+    uids = uids_of(books, command, student)
+    return [book.grades[uid] for book in books for uid in uids if uid in book.grades]

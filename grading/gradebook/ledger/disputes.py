@@ -1,9 +1,15 @@
-"""Finds evidence in a deadline's rosters and downloads that a grade may be wrong.
+"""Finds signs in a deadline's rosters and downloads that a grade may be wrong.
 
-Each piece of evidence has an id, by which `grade confirm` dismisses it. Doubts with
-the same cause share that id, so confirming one student settles all of them.
+A *dispute* is a doubt that comes from those files, and not from the scoring rules. For
+example, Ann has a graded attempt, but the newest roster says that she has handed in
+nothing. Her grade is then withheld, with one of the messages below. Start with find().
+
+A doubt lists the ids of its *evidence*, which `grade confirm` dismisses. Doubts with
+the same cause share an id, so confirming one student settles all of them. The journal
+stores these ids, so their format must not change. A *uid* identifies a person.
 """
 import collections
+import itertools
 import re
 from collections.abc import Iterator
 
@@ -36,65 +42,77 @@ INHERITED_TEAMS = (
 )
 MEMBERS_UPLOADED_ALONE = "their members have handed in under their own names"
 POINTS_WITHOUT_WORK = "an entry gives points to one, and none has handed in work"
-INHERITED_TEAMS_ID = "the term's teams"
+INHERITED_TEAMS_ID = "the term's teams"  # the evidence of that doubt
 REGROUPED = (
-    "the teams have changed; {}: if others handed it in, name them all in who.csv; "
-    "when all teams are right, `confirm` one student"
+    "the teams have changed; {credits}: if others handed it in, name them all in "
+    "who.csv; when all teams are right, `confirm` one student"
 )
 NEWCOMER = (
-    "may be {names} with a new address or name: if so, add {lines} to who.csv; if not, "
-    "`confirm`"
+    "may be {names} with a new address or name: if so, add {entries} to who.csv; "
+    "if not, `confirm`"
 )
 REVEAL_REMEDY = "reveal the identities in Moodle, and pass a new worksheet to `report`"
 ANONYMOUS_WORK = f"the work is anonymous: {REVEAL_REMEDY}"
 
+NAMES_SHOWN_MAX = 3  # in the doubt about a newcomer
+
 Dispute = tuple[str, Doubt]  # a student's uid, and the doubt about that student
+
+
+def for_whole_team(book: Book, uid: str, doubt: Doubt) -> list[Dispute]:
+    """Returns the same doubt for a student and each teammate."""
+    return [(member, doubt) for member in book.people.team_uids(uid)]
+
+
+# --- a roster's rows ---------------------------------------------------------
 
 
 def time_zone_disputes(
     book: Book, contradictions: dict[str, list[str]]
 ) -> Iterator[Dispute]:
-    """Yields a doubt for each member of a team whose worksheet contradicts the due
-    date.
+    """Yields a doubt for each team whose worksheet contradicts the due date.
 
     contradictions: the result of worksheet.contradictions(), by uid.
     """
     for uid, cells in contradictions.items():
         if cells:
-            doubt = Doubt(
-                DUE_DATE_MISMATCH.format(cell=cells[0]), evidence=tuple(cells)
-            )
-            team = book.people.with_teammates([book.people.by_uid[uid]])
-            yield from ((member.uid, doubt) for member in team)
+            text = DUE_DATE_MISMATCH.format(cell=cells[0])
+            yield from for_whole_team(book, uid, Doubt(text, evidence=tuple(cells)))
 
 
 def shows_no_submission(row: Person | None, attempt: Attempt) -> bool:
-    """Whether a roster's row says that this attempt does not exist. After a regrouping,
-    the row is about another group's work, and says nothing."""
+    """Returns whether a roster's row says that this attempt does not exist. After a
+    regrouping, the row is about another group's work, and says nothing."""
     if row is None or attempt.group not in ("", team_names.key_of(row.team)):
         return False
     return row.status.state is Word.NOTHING
 
 
+def was_removed(book: Book, uid: str, attempt: Attempt) -> bool:
+    """Returns whether a roster that is newer than the attempt shows no submission for
+    any of its owners."""
+    last_download = book.upload_times.last_download.get(uid, 0)
+    if attempt.by_hand or attempt.result.seen.first > last_download:
+        return False
+    rows = [book.people.rows.get(owner) for owner in attempt.owners]
+    return all(shows_no_submission(row, attempt) for row in rows)
+
+
 def row_doubt(book: Book, uid: str, attempts: list[Attempt]) -> Doubt | None:
     """Returns a doubt if a student's row has an unknown status, or shows that work was
     reopened or removed."""
-    rows, received = book.people.rows, book.upload_times.last_download.get(uid, 0)
-    status = rows[uid].status
+    status = book.people.rows[uid].status
     if status.unknown:
+        # Without its numbers, a status is the same evidence for all students.
         text = re.sub(r"\d+", "N", status.unknown)
         return Doubt(UNKNOWN_STATUS.format(text=text), evidence=(f"status {text}",))
     if status.state is Word.REOPENED and not attempts:
         return Doubt(REOPENED, evidence=(f"{uid} reopened",))
-    removed = [
-        f"{attempt.label} removed"
-        for attempt in attempts
-        if not attempt.by_hand and attempt.result.seen.first <= received
-        if all(
-            shows_no_submission(rows.get(owner), attempt) for owner in attempt.owners
-        )
-    ]
-    return Doubt(SUBMISSION_REMOVED, evidence=tuple(removed)) if removed else None
+    removed = [attempt for attempt in attempts if was_removed(book, uid, attempt)]
+    if not removed:
+        return None
+    evidence = tuple(f"{attempt.label} removed" for attempt in removed)
+    return Doubt(SUBMISSION_REMOVED, evidence=evidence)
 
 
 def row_disputes(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
@@ -105,39 +123,44 @@ def row_disputes(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
             attempts_of[uid].append(attempt)
     for uid in book.people.rows:
         if doubt := row_doubt(book, uid, attempts_of[uid]):
-            team = book.people.with_teammates([book.people.by_uid[uid]])
-            yield from ((member.uid, doubt) for member in team)
+            yield from for_whole_team(book, uid, doubt)
 
 
 def missing_row_disputes(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
-    """Yields a doubt for each student whom no worksheet of the deadline lists, since a
-    download has only the students of its worksheet."""
+    """Yields a doubt for each student without work whom no worksheet of the deadline
+    lists. A download from Moodle has only the students of its worksheet."""
     people = book.people
-    seen = uids_in(people.rosters) | {
-        uid for attempt in attempts for uid in attempt.members
-    }
-    if any(roster.is_worksheet for roster in people.rosters):
-        for uid in people.enrolled_uids - seen:
-            yield uid, Doubt(NOT_IN_WORKSHEET, evidence=(f"{uid} has no row",))
+    if not any(roster.is_worksheet for roster in people.rosters):
+        return
+    with_work = {uid for attempt in attempts for uid in attempt.members}
+    for uid in people.enrolled_uids - uids_in(people.rosters) - with_work:
+        yield uid, Doubt(NOT_IN_WORKSHEET, evidence=(f"{uid} has no row",))
 
 
 def anonymity_disputes(
     book: Book, roster: RosterFile, attempts: list[Attempt], decisions: list[Decision]
 ) -> Iterator[Dispute]:
-    """Yields doubts while Moodle hides the identities. Any anonymous work may belong to
-    a named student, who may also have lines, or an archive graded by hand."""
+    """Yields doubts while Moodle hides the identities.
+
+    Any anonymous work may belong to a student whom another roster names. If such a
+    student also has a decision or an attempt, the anonymous grades are in doubt too.
+    """
     people = book.people.by_uid
     named = {uid for uid, person in people.items() if not person.is_anonymous}
     if not roster.is_anonymous or not named.isdisjoint(roster.rows):
         return
-    has_named_line = any(decision.is_about(named) for decision in decisions)
+    has_named_decision = any(decision.is_about(named) for decision in decisions)
     has_named_work = any(named.intersection(attempt.members) for attempt in attempts)
-    for uid in people if has_named_line or has_named_work else named:
+    affected = set(people) if has_named_decision or has_named_work else named
+    for uid in affected:
         yield uid, Doubt(ANONYMOUS_WORK)
 
 
+# --- teams -------------------------------------------------------------------
+
+
 def has_personal_name(book: Book, attempt: Attempt) -> bool:
-    """Whether a team's attempt has the names of only some members."""
+    """Returns whether a team's attempt has the names of only some members."""
     if len(attempt.owners) == len(attempt.members):
         return False
     author = authors_of(attempt.result)[0]
@@ -146,9 +169,9 @@ def has_personal_name(book: Book, attempt: Attempt) -> bool:
 
 
 def contradicts_team(attempts: list[Attempt]) -> bool:
-    """Whether a team's uploads under personal names look like individual work. One
-    upload may appear under each member's name, with one number: Canvas does that if it
-    grades a group individually."""
+    """Returns whether a team's uploads under personal names look like individual work.
+    One upload may appear under each member's name, with one number: Canvas does that if
+    it grades a group individually."""
     uploaders = {tuple(attempt.owners) for attempt in attempts}
     if all(attempt.by_hand for attempt in attempts):
         return len(uploaders) > 1
@@ -191,72 +214,75 @@ def inherited_team_disputes(
     people = book.people
     if not people.team_history[-1].is_inherited:
         return
-    members = {
-        uid
-        for uid, person in people.by_uid.items()
-        if len(people.with_teammates([person])) > 1
-    }
+    members = {uid for uid in people.by_uid if len(people.team_uids(uid)) > 1}
     if fact := evidence_against_teams(book, attempts, decisions, members):
+        text = INHERITED_TEAMS.format(fact=fact)
         for uid in members:
-            yield uid, Doubt(
-                INHERITED_TEAMS.format(fact=fact), evidence=(INHERITED_TEAMS_ID,)
-            )
+            yield uid, Doubt(text, evidence=(INHERITED_TEAMS_ID,))
+
+
+def regrouping_id(book: Book, label: str) -> str:
+    """Returns the id of the evidence that an attempt's team has changed. It includes
+    the number of uploads, since the new team may upload the same files again."""
+    upload_count = max(1, len(book.upload_times.by_label.get(label, ())))
+    affected = ", ".join(sorted(book.people.regrouped[label]))
+    return f"{label} x{upload_count} regrouped: {affected}"
 
 
 def regrouping_disputes(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
     """Yields doubts for everyone whose team has changed since it handed in."""
-    regrouped = book.people.regrouped
-    ids = {}
-    for label, uids in regrouped.items():
-        # The new team may upload the same files again.
-        uploads = max(1, len(book.upload_times.by_label.get(label, ())))
-        ids[label] = f"{label} x{uploads} regrouped: {', '.join(sorted(uids))}"
-    evidence = tuple(ids.values())
-    credits = collections.defaultdict(set)  # by uid
+    id_by_label = {label: regrouping_id(book, label) for label in book.people.regrouped}
+    sentences_by_uid = collections.defaultdict(set)
     for attempt in attempts:
-        if (
-            attempt.label in ids
-            and ids[attempt.label] not in book.history.dismissed_evidence
-        ):
-            names = names_of(book, attempt.members, " and ")
-            for uid in regrouped[attempt.label]:
-                credits[uid].add(f"{attempt.result.name} counts for {names}")
-    for uid, texts in credits.items():
-        yield uid, Doubt(REGROUPED.format("; ".join(sorted(texts))), evidence=evidence)
+        evidence_id = id_by_label.get(attempt.label)
+        if evidence_id is None or evidence_id in book.history.dismissed_evidence:
+            continue
+        names = names_of(book, attempt.members, " and ")
+        for uid in book.people.regrouped[attempt.label]:
+            sentences_by_uid[uid].add(f"{attempt.result.name} counts for {names}")
+    for uid, sentences in sentences_by_uid.items():
+        text = REGROUPED.format(credits="; ".join(sorted(sentences)))
+        yield uid, Doubt(text, evidence=tuple(id_by_label.values()))
+
+
+# --- students with a new name or address -------------------------------------
 
 
 def newcomer_disputes(
     book: Book, attempts: list[Attempt], decisions: list[Decision]
 ) -> Iterator[Dispute]:
-    """Yields a doubt for each newcomer who may be an earlier student with work or
-    lines."""
-    # The people of each attempt and line. One that includes the newcomer is no problem.
-    groups = [attempt.members for attempt in attempts]
-    groups += [list(decision.uids or ()) for decision in decisions]
-    for uid, earlier in book.people.enrollment.predecessors.items():
-        apart = {other for group in groups if uid not in group for other in group}
-        if others := earlier & apart:
-            yield uid, newcomer_doubt(book, uid, others)
+    """Yields a doubt for each newcomer who may be an earlier student, if that student
+    has an attempt or decision that the newcomer does not share."""
+    uid_lists = [attempt.members for attempt in attempts]
+    uid_lists += [list(decision.uids or ()) for decision in decisions]
+    for newcomer, predecessors in book.people.enrollment.predecessors.items():
+        unshared = [uids for uids in uid_lists if newcomer not in uids]
+        if suspects := predecessors.intersection(itertools.chain(*unshared)):
+            yield newcomer, newcomer_doubt(book, newcomer, suspects)
 
 
-def newcomer_doubt(book: Book, uid: str, others: set[str]) -> Doubt:
-    """Returns the doubt that asks whether a newcomer is one of the `others`. It names
+def newcomer_doubt(book: Book, uid: str, suspects: set[str]) -> Doubt:
+    """Returns the doubt that asks whether a newcomer is one of the `suspects`. It names
     the first few of them, beginning with namesakes."""
-    everyone, key_of = book.people.by_uid, book.people.unique_key
-    names = everyone[uid].names
-    namesakes = {other for other in others if names & everyone[other].names}
-    first = (sorted(namesakes) + sorted(others - namesakes))[:3]
-    entries = (f"{key_of(everyone[old])},{key_of(everyone[uid])}" for old in first)
+    people = book.people
+    newcomer = people.by_uid[uid]
+    namesakes = {old for old in suspects if newcomer.names & people.by_uid[old].names}
+    shown = (sorted(namesakes) + sorted(suspects - namesakes))[:NAMES_SHOWN_MAX]
+    new_key = people.unique_key(newcomer)
+    entries = [f"{people.unique_key(people.by_uid[old])},{new_key}" for old in shown]
     text = NEWCOMER.format(
-        names=names_of(book, first, " or "), lines=" or ".join(entries)
+        names=names_of(book, shown, " or "), entries=" or ".join(entries)
     )
     return Doubt(text, evidence=(f"{uid} is new", f"{uid} has no row"))
 
 
 def names_of(book: Book, uids: list[str], separator: str) -> str:
-    return separator.join(
-        book.people.display_name(book.people.by_uid[uid]) for uid in uids
-    )
+    """Returns these people's names for a message."""
+    people = [book.people.by_uid[uid] for uid in uids]
+    return separator.join(map(book.people.display_name, people))
+
+
+# --- all disputes ------------------------------------------------------------
 
 
 def find(
@@ -265,12 +291,10 @@ def find(
     decisions: list[Decision],
     contradictions: dict[str, list[str]],
 ) -> dict[str, Doubt]:
-    """Returns, by uid, the doubt to resolve first."""
+    """Returns each student's most urgent dispute that is not dismissed, by uid."""
     candidates = [
         *time_zone_disputes(book, contradictions),
         *inherited_team_disputes(book, attempts, decisions),
-    ]
-    candidates += [
         *regrouping_disputes(book, attempts),
         *newcomer_disputes(book, attempts, decisions),
     ]

@@ -1,7 +1,12 @@
-"""Counts the free days that earlier deadlines have used.
+"""Counts the free late days that students have used in earlier deadlines.
 
-In a term, the count comes from the grades of the earlier deadlines. Outside a term,
-it comes from results.json in each sibling grading directory.
+A course may give each student a few *free days*, which cancel the penalty for one late
+day each. They are spent on the earliest deadline first (rule 5 of
+docs/reference/grading-rules.md). If Ann has three, and lab 1 was two days late, one is
+left for lab 2.
+
+In a term, the count comes from the grades of the earlier deadlines. Outside a term, it
+comes from results.json in each grading directory that has the same parent.
 """
 import collections
 import datetime
@@ -16,17 +21,16 @@ from grading.gradebook.scoring.grades import Doubt, Grade
 from grading.results.results import summary
 from grading.support.errors import Fatal
 
-StoredJson = dict[str, typing.Any]  # a submission, as results.json has it
-SubmissionIndex = dict[
-    str, list[StoredJson]
-]  # one deadline's submissions, by key and name
+StoredJson = dict[str, typing.Any]  # results.json, or one submission in it
+# One deadline's submissions, by each spelling of a name and by "key ID".
+SubmissionIndex = dict[str, list[StoredJson]]
 
 
 class UsedFreeDays(typing.NamedTuple):
     """The free days that earlier deadlines have used."""
 
-    days: dict[str, int]  # by uid
-    doubts: dict[str, str]  # by uid: the earlier doubt that may change `spent`
+    days: dict[str, int]  # by uid, which identifies a person
+    doubts: dict[str, str]  # by uid: why `days` may still change
 
 
 def used_in_term(earlier_books: list[Book]) -> UsedFreeDays:
@@ -42,11 +46,12 @@ def used_in_term(earlier_books: list[Book]) -> UsedFreeDays:
 
 
 def cause_of_doubt(book: Book, grade: Grade, doubt: Doubt) -> str:
-    """Names the deadline and the person whose doubt has to be resolved."""
+    """Returns a text that names the deadline and the person whose doubt must be
+    resolved."""
     if doubt.cause:
         return doubt.cause
-    whose = f"lab {book.name} of {book.people.display_name(grade.person)}"
-    return "; ".join(f"{whose}: {text}" for text in grade.texts_to_show(doubt))
+    source = f"lab {book.name} of {book.people.display_name(grade.person)}"
+    return "; ".join(f"{source}: {text}" for text in grade.texts_to_show(doubt))
 
 
 def used_outside_term(book: Book, people: typing.Iterable[Person]) -> UsedFreeDays:
@@ -71,27 +76,28 @@ def read_results(directory: str) -> StoredJson:
 def earlier_deadlines(
     due: datetime.datetime, directory: str, lab: str
 ) -> list[SubmissionIndex]:
-    """Returns the results of each earlier deadline. Copies of a grading
-    directory have the same due date and lab, and count once."""
+    """Returns the submissions of each deadline before the one in `directory`. Copies of
+    a grading directory have the same due date and lab, and count once."""
     directory = os.path.abspath(directory)
-    pattern = os.path.join(glob.escape(os.path.dirname(directory)), "*", "results.json")
+    parent = glob.escape(os.path.dirname(directory))
     by_deadline: dict[object, SubmissionIndex] = collections.defaultdict(dict)
-    for path in sorted(glob.glob(pattern)):
+    for path in sorted(glob.glob(os.path.join(parent, "*", "results.json"))):
         sibling = os.path.dirname(path)
         if sibling == directory:
             continue
-        graded = read_results(sibling)
+        stored = read_results(sibling)
         rules, _ = late_file.read(f"{sibling}/late.csv")
+        sibling_due = rules.due if rules.due else due
+        sibling_lab = int(stored.get("lab", lab))
         # Deadlines are ordered by due date, and then by lab.
-        deadline = rules.due or due, int(graded.get("lab", lab))
-        if deadline < (due, int(lab)):
-            add_submissions(by_deadline[deadline], graded)
+        if (sibling_due, sibling_lab) < (due, int(lab)):
+            add_submissions(by_deadline[sibling_due, sibling_lab], stored)
     return list(by_deadline.values())
 
 
-def add_submissions(index: SubmissionIndex, graded: StoredJson) -> None:
+def add_submissions(index: SubmissionIndex, stored: StoredJson) -> None:
     """Indexes a directory's submissions by their students' ids and names."""
-    for name, submission in graded.get("submissions", {}).items():
+    for name, submission in stored.get("submissions", {}).items():
         submission.pop("outcomes", None)  # saves memory
         words = {f"key {key}" for key in submission.get("keys", ())}
         words |= spellings(submission.get("student") or name)

@@ -1,16 +1,16 @@
-"""Reads DIR/late.csv: extensions, lateness, and the attempts that count.
+"""Reads DIR/late.csv, in which the instructor decides about late work.
 
     rule,value,student
-    due,2026-10-15 23:59,ann
-    uploaded,2026-10-14 09:05,cy@81d0e4
-    days,2,"Doe, Jane"
-    attempt,bob@3fa2c1,bob
+    due,2026-10-15 23:59,ann              Ann has an extension
+    uploaded,2026-10-14 09:05,cy@81d0e4   that attempt was uploaded at this time
+    days,2,"Doe, Jane"                    Jane's work is two days late
+    attempt,bob@3fa2c1,bob                that attempt counts for Bob
 
-An `uploaded` line without a value is ignored. prefill() adds such lines, for the
-instructor to fill in.
+If the grader lacks an upload's time, add_blank_times() appends an `uploaded` entry for
+the instructor to fill in. The entry is ignored while its value is empty.
 
-Outside a term, lines without a student set class-wide rules: `due`, `zone` and
-those in late_rules.py.
+Outside a term, entries without a student set the class's rules: `due`, `zone` and those
+in settings/late_rules.py.
 """
 import codecs
 import dataclasses
@@ -26,15 +26,17 @@ from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
 COLUMNS = ["rule", "value", "student"]
-CLASS_RULES = ("due", "zone", *SETTINGS)  # fields of Rules
+CLASS_RULES = ("due", "zone", *SETTINGS)  # fields of LateRules
 STUDENT_RULES = ("due", "uploaded", "days", "attempt")
+PLAUSIBLE_YEARS = range(1971, 3000)
+# A file's first two bytes show whether it is in UTF-16.
 ENCODING_BY_BOM = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 
 
 class LateEntry(typing.NamedTuple):
     """An entry of late.csv about one student or team."""
 
-    location: str  # "DIR/late.csv:2"
+    location: str  # such as "DIR/late.csv:2"
     student: str
     rule: str  # one of STUDENT_RULES
     value: object  # a time, a number of days, or the name of an attempt
@@ -43,59 +45,64 @@ class LateEntry(typing.NamedTuple):
 def read(
     path: str, deadline: term_settings.Deadline | None = None
 ) -> tuple[LateRules, list[LateEntry]]:
-    """Returns the class-wide rules, and the per-student lines."""
-    file = LateFileParser(path, deadline)
+    """Returns the class-wide rules, and the per-student entries."""
+    parser = LateFileParser(path, deadline)
     if os.path.exists(path):
-        file.read()
-    return file.rules, file.entries
+        parser.read()
+    return parser.rules, parser.entries
 
 
 def add_blank_times(path: str, labels: list[str]) -> None:
-    """Appends an `uploaded` line without a value for each label that has no `uploaded`
-    line yet. Keeps the file's columns, delimiter and encoding."""
+    """Appends an `uploaded` entry without a value for each of these attempts, unless it
+    already has one. Keeps the file's columns, delimiter and encoding."""
     if not labels:
         return
-    data = (",".join(COLUMNS) + "\r\n").encode()
+    data = (",".join(COLUMNS) + "\r\n").encode()  # the header of a new file
     if os.path.exists(path):
         data = Path(path).read_bytes()
     table = spreadsheet.table_in(path, data, {"rule"})
     rows = [dict(zip(table.titles, cells)) for _, cells in table.rows]
-    already_listed = {
-        row["student"] for row in rows if row["rule"].lower() == "uploaded"
-    }
-    new_rows = [
-        {"rule": "uploaded", "student": label}
-        for label in labels
-        if label not in already_listed
-    ]
+    with_entry = {row["student"] for row in rows if row["rule"].lower() == "uploaded"}
     text = "".join(
-        table.delimiter.join(row.get(title, "") for title in table.titles) + "\r\n"
-        for row in new_rows
+        blank_time(label, table) for label in labels if label not in with_entry
     )
+    if not text:
+        return
     encoding = ENCODING_BY_BOM.get(data[:2], "ascii")
     if not data.endswith("\n".encode(encoding)):
         text = "\r\n" + text
-    if new_rows:
-        write_whole(path, data + text.encode(encoding))
+    write_whole(path, data + text.encode(encoding))
+
+
+def blank_time(label: str, table: spreadsheet.Table) -> str:
+    """Returns the line `uploaded,,LABEL`, with the table's columns and delimiter."""
+    cells = {"rule": "uploaded", "student": label}
+    return table.delimiter.join(cells.get(title, "") for title in table.titles) + "\r\n"
 
 
 class LateFileParser:
-    """Parses one late.csv into class-wide `rules` and per-student `lines`."""
+    """Parses one late.csv into class-wide `rules` and per-student `entries`."""
 
     def __init__(self, path: str, deadline: term_settings.Deadline | None) -> None:
         self.path = path
         self.deadline = deadline
         self.rules = LateRules()
         self.entries: list[LateEntry] = []
-        self.rule_locations: dict[str, str] = {}  # where each class-wide rule was set
+        # Where each class-wide rule was set, for error messages.
+        self.rule_locations: dict[str, str] = {}
         # Whether 10/12/2026 means December 10; None if the file does not show it.
         self.day_first: bool | None = None
         if deadline:
-            self.rules = dataclasses.replace(deadline.term.late_rules, due=deadline.due)
-            keys = {rule: f"late.{rule}" for rule in SETTINGS}
-            keys |= {"due": f"{deadline.key}.due", "zone": "zone"}
-            for rule, key in keys.items():
-                self.rule_locations[rule] = f"{key} in {deadline.term.path}"
+            self.adopt_term_rules(deadline)
+
+    def adopt_term_rules(self, deadline: term_settings.Deadline) -> None:
+        """Takes all class-wide rules from course.toml. The file may only repeat
+        them."""
+        self.rules = dataclasses.replace(deadline.term.late_rules, due=deadline.due)
+        toml_keys = {rule: f"late.{rule}" for rule in SETTINGS}
+        toml_keys |= {"due": f"{deadline.key}.due", "zone": "zone"}
+        for rule, key in toml_keys.items():
+            self.rule_locations[rule] = f"{key} in {deadline.term.path}"
 
     def read(self) -> None:
         """Parses the file. Raises Fatal for an invalid entry, or a missing due date."""
@@ -120,7 +127,8 @@ class LateFileParser:
             raise Fatal(f'{self.path}: add a class-wide entry with "due"')
 
     def needs_due_date(self) -> bool:
-        """Whether the file has a rule or line that makes sense only with a due date."""
+        """Returns whether the file has a rule or entry that makes sense only with a due
+        date."""
         defaults = LateRules(attempt=self.rules.attempt)  # `attempt` needs no due date
         if self.rules != defaults:
             return True
@@ -129,8 +137,8 @@ class LateFileParser:
     def set_class_rule(
         self, line_number: int, rule: str, value: object, cells: dict[str, str]
     ) -> None:
-        """Sets a class-wide rule. Raises Fatal if course.toml or another line gives the
-        rule a different value."""
+        """Sets a class-wide rule. Raises Fatal if course.toml or another entry gives
+        the rule a different value."""
         if rule in self.rule_locations and value != getattr(self.rules, rule):
             message = (
                 f'{self.path}:{line_number}: {cells["rule"]} "{cells["value"]}" '
@@ -145,29 +153,28 @@ class LateFileParser:
     def parse_value(self, location: str, rule: str, cells: dict[str, str]) -> object:
         """Parses an entry's value, according to its rule."""
         text = " ".join(cells["value"].split())  # a pasted date may have odd spaces
+        if rule in ("due", "uploaded"):
+            text = datetimes.with_year(text, self.rules.due)
         if rule == "due":
-            return self.parse_due_date(
-                location, datetimes.with_year(text, self.rules.due)
-            )
+            return self.parse_due_date(location, text)
         if rule == "uploaded":
-            return self.parse_upload_time(
-                location, datetimes.with_year(text, self.rules.due)
-            )
+            return self.parse_upload_time(location, text)
         if rule == "zone":
             return parse_zone(location, text)
         if rule == "attempt" and cells["student"]:
             return text
-        return parse_setting(
-            location, cells["rule"], text, SETTINGS.get(rule, AllowedValues())
-        )
+        allowed = SETTINGS.get(rule, AllowedValues())  # `days` takes any whole number
+        return parse_setting(location, cells["rule"], text, allowed)
 
     def parse_upload_time(self, location: str, text: str) -> datetime.datetime:
         """Parses an upload time, which needs both a date and a time of day."""
         zone = self.rules.zone
         time = datetimes.moment(text, zone, self.day_first)
         # If a time of day can be appended to the text, the text has none.
-        is_bare_date = datetimes.moment(f"{text} 23:59", zone, True) is not None
-        if time is not None and not is_bare_date and 1970 < time.year < 3000:
+        is_bare_date = (
+            datetimes.moment(f"{text} 23:59", zone, day_first=True) is not None
+        )
+        if time is not None and not is_bare_date and time.year in PLAUSIBLE_YEARS:
             return time
         example = "" if is_bare_date else self.both_readings(text)
         raise Fatal(
@@ -189,7 +196,7 @@ class LateFileParser:
     def parse_due_date(self, location: str, text: str) -> datetime.datetime:
         """Parses a due date. Without a time of day, it means 23:59."""
         due = datetimes.due_date(text, self.rules.zone, self.day_first)
-        if due is not None and 1970 < due.year < 3000:
+        if due is not None and due.year in PLAUSIBLE_YEARS:
             return due
         example = self.both_readings(text) or "2026-10-12 23:59"
         raise Fatal(f'{location}: due "{text}": write it as {example}')
@@ -209,6 +216,7 @@ def check_rule(location: str, rule: str, cells: dict[str, str]) -> None:
 
 
 def parse_zone(location: str, text: str) -> datetime.tzinfo:
+    """Parses the name of a time zone, such as Europe/Rome."""
     try:
         return datetimes.zone_of(text)
     except Fatal as error:
@@ -216,25 +224,25 @@ def parse_zone(location: str, text: str) -> datetime.tzinfo:
 
 
 def parse_setting(
-    location: str, rule: str, text: str, setting: AllowedValues
+    location: str, rule: str, text: str, allowed: AllowedValues
 ) -> object:
-    """Parses a number or word that must be within the setting's range."""
-    if text.casefold() in setting.words:
+    """Parses a number or word that must be one of the allowed values."""
+    if text.casefold() in allowed.words:
         return text.casefold()
-    if setting.words:
+    if allowed.words:
         raise Fatal(
-            f'{location}: {rule} "{text}": {" or ".join(setting.words)} is needed'
+            f'{location}: {rule} "{text}": {" or ".join(allowed.words)} is needed'
         )
     try:
         value = float(text.replace(",", ".").rstrip("% "))
     except ValueError:
         value = -1  # fails the range check below
-    is_in_range = 0 <= value <= setting.maximum
-    if is_in_range and not setting.is_integer:
+    is_in_range = 0 <= value <= allowed.maximum
+    if is_in_range and not allowed.is_integer:
         return value
     if is_in_range and value.is_integer():
         return int(value)
-    kind = "whole number" if setting.is_integer else "number"
+    kind = "whole number" if allowed.is_integer else "number"
     raise Fatal(
-        f'{location}: {rule} "{text}": a {kind} from 0 to {setting.maximum} is needed'
+        f'{location}: {rule} "{text}": a {kind} from 0 to {allowed.maximum} is needed'
     )

@@ -8,18 +8,21 @@ DIR/overrides.csv changes the points that the tests give:
     ann,set,6,each word is counted,right but for its order
     Red,subtract,10%,,no report
 
-`who` is a student, a team or a submission (decisions.py); `*` is everyone.
-`action` is a key of SIGNS. `points` never has a sign, since spreadsheet programs
-drop a plus. Without a `test`, the row is about the total. The columns `by` and `date`
-are optional. A file with the header of earlier versions goes through old_overrides.py.
+    who      a student, a team or a submission (student_names.py), or * for everyone
+    action   set, add, subtract, excuse or comment
+    points   a number without a sign, since spreadsheet programs drop a plus
+    test     a test or a part; if it is empty, the row is about the total
+
+The columns `by` and `date` are optional. A file with the header of versions up to 8.0
+goes through old_overrides.py.
 
 DIR/manual.csv has points that no test gives, such as for style:
 
     student,style (10),oral exam (20),comment
     ann,8,17,clear names
 
-In a term, course.toml defines the items and their maximums. An empty cell does
-not mean 0: the student's total stays unknown.
+In a term, course.toml defines the items and their maximums. An empty cell does not mean
+0: the student's total stays unknown.
 """
 import dataclasses
 import os
@@ -29,14 +32,15 @@ from grading.formats import spreadsheet
 from grading.gradebook.ledger import old_overrides
 from grading.gradebook.scoring.grades import ManualEntry
 from grading.gradebook.scoring.overrides import EXCUSED, Override, normalize
-from grading.gradebook.settings.term_settings import Deadline, nearest_hint
+from grading.gradebook.settings.term_settings import Deadline
+from grading.gradebook.settings.toml_table import nearest_hint
 from grading.support.errors import Fatal
 
 OVERRIDES_FILE = "overrides.csv"
 OVERRIDE_COLUMNS = ["who", "action", "points", "test", "reason"]
 MANUAL_FILE = "manual.csv"
-EVERYONE = "*"
-# The sign of each action's overrides.Line. A comment adds 0 points.
+EVERYONE = "*"  # in the column `who`
+# The Override.sign of each action. A comment adds 0 points.
 SIGN_OF_ACTION = {
     "set": "",
     "add": "+",
@@ -45,10 +49,12 @@ SIGN_OF_ACTION = {
     "comment": "+",
 }
 NUMBER = r"\d+(?:[.,]\d+)?"
+# Matches "2.5", "10%" and "45 of 100".
 POINTS_CELL = re.compile(
     rf"(?P<amount>{NUMBER})\s*(?:(?P<percent>%)|of\s+(?P<out_of>{NUMBER}))?"
 )
-ITEM_TITLE = re.compile(rf"(?P<name>.*?)\s*(?:\((?P<most>{NUMBER})\))?", re.DOTALL)
+# Matches a column's title in manual.csv: "style" or "style (10)".
+ITEM_TITLE = re.compile(rf"(?P<name>.*?)\s*(?:\((?P<maximum>{NUMBER})\))?", re.DOTALL)
 
 
 def parse_number(text: str) -> float:
@@ -69,14 +75,15 @@ class OverridesFile:
 
 
 def has_old_form(path: str) -> bool:
-    """Whether an overrides.csv exists, and has the header of earlier versions."""
+    """Returns whether an overrides.csv exists, and has the header of earlier
+    versions."""
     if not os.path.exists(path) or spreadsheet.has_columns(path, OVERRIDE_COLUMNS):
         return False
     return spreadsheet.has_columns(path, old_overrides.COLUMNS)
 
 
 def read_overrides(directory: str) -> OverridesFile:
-    """Reads overrides.csv in the directory `out`. A missing file counts as empty."""
+    """Reads overrides.csv in a grading directory. A missing file counts as empty."""
     path = f"{directory}/{OVERRIDES_FILE}"
     if not os.path.exists(path):
         return OverridesFile(path)
@@ -98,9 +105,10 @@ def parse_old_override(location: str, cells: dict[str, str]) -> Override:
 
 def parse_override(location: str, cells: dict[str, str]) -> Override:
     """Parses a row. Raises Fatal, naming the cell, if the row is unclear."""
-    for column, content in ("who", "student"), ("reason", "reason"):
-        if not cells[column]:
-            raise Fatal(f"{location}: the {content} is missing")
+    if not cells["who"]:
+        raise Fatal(f"{location}: the student is missing")
+    if not cells["reason"]:
+        raise Fatal(f"{location}: the reason is missing")
     action = cells["action"].casefold()
     if action not in SIGN_OF_ACTION:
         raise Fatal(
@@ -127,7 +135,7 @@ def parse_override(location: str, cells: dict[str, str]) -> Override:
 
 
 def check_scope(override: Override, action: str) -> None:
-    """Raises Fatal if the action cannot apply to the line's test or students."""
+    """Raises Fatal if the action cannot apply to the override's test or students."""
     if action == "excuse" and (override.test or override.student == EVERYONE):
         raise Fatal(
             f"{override.location}: an excuse covers a whole deadline: name "
@@ -142,12 +150,14 @@ def check_scope(override: Override, action: str) -> None:
 
 
 def with_points(override: Override, text: str) -> Override:
-    """Returns the line with the number in its `points` cell."""
+    """Returns a copy of the override, with the points that the text of its cell
+    gives."""
     match = POINTS_CELL.fullmatch(text)
     # Only an adjustment may be a percentage, and only "set" may use "45 of 100".
-    forbidden_unit, example = (
-        ("out_of", "10%") if override.sign else ("percent", "45 of 100")
-    )
+    if override.sign:
+        forbidden_unit, example = "out_of", "10%"
+    else:
+        forbidden_unit, example = "percent", "45 of 100"
     if match is None or match[forbidden_unit]:
         raise Fatal(
             f'{override.location}: points "{text}": '
@@ -170,11 +180,11 @@ def with_points(override: Override, text: str) -> Override:
 def parse_item_title(
     path: str, title: str, deadline: Deadline | None
 ) -> tuple[str, float]:
-    """Returns a column's item and its maximum."""
+    """Returns the item that a column of manual.csv is for, and the item's maximum."""
     match = ITEM_TITLE.fullmatch(title)
     assert match is not None
     name = match["name"]
-    maximum = parse_number(match["most"]) if match["most"] else None
+    maximum = parse_number(match["maximum"]) if match["maximum"] else None
     if deadline is not None:
         return item_of_deadline(path, title, name, maximum, deadline)
     if maximum is None:

@@ -1,7 +1,15 @@
 """Replays the rosters of a deadline, to find its teams at each time.
 
-A Moodle worksheet, or a roster that comes with a download, shows the teams from then
-on. Any other list of teams that is passed to `report` corrects all earlier ones.
+Teams may change while a deadline is open, and an upload counts for the team that handed
+it in. So a deadline has a *history*: a list of Teams, oldest first. A roster with a
+team column changes the history in one of two ways:
+
+- A Moodle worksheet, or a roster that comes with a download, shows the teams from then
+  on. It adds a version to the history.
+- Any other roster that is passed to `report` is a *correction*. It replaces the whole
+  history, as if the teams had always been this way.
+
+Start with replay(). Students are identified by uid, and teams by team_names.key_of().
 """
 import collections
 import json
@@ -13,13 +21,14 @@ from grading.gradebook.records.events import FROM_COPY
 
 
 class Teams:
-    """The teams of a deadline, from the Unix time `since` on. `name_by_uid` maps each
-    student's uid to a team's name, or to a placeholder such as "N/A"."""
+    """One version of a deadline's teams."""
 
     def __init__(
         self, name_by_uid: dict[str, str], since: float = 0, is_inherited: bool = False
     ) -> None:
-        self.name_by_uid, self.since = name_by_uid, since
+        # Each student's team, or a placeholder such as "N/A" for no team.
+        self.name_by_uid = name_by_uid
+        self.since = since  # the Unix time from which this version applies
         self._members = members_by_team(name_by_uid)
         # Inherited teams come from the term's roster or another one, and may not
         # apply to this deadline.
@@ -37,15 +46,17 @@ class Teams:
 
     def team_of(self, uid: str) -> frozenset[str]:
         """Returns the uids of the student and the teammates."""
-        return self.members_of(self.name_of(uid)) or frozenset([uid])
+        members = self.members_of(self.name_of(uid))
+        return members if members else frozenset([uid])
 
     def members_of(self, name: str) -> frozenset[str]:
         """Returns the uids of the members of the team with this name."""
         return self._members.get(team_names.key_of(name), frozenset())
 
     def updated_by(self, roster: RosterFile) -> "Teams":
-        """Returns the teams as a later roster changes them."""
+        """Returns the next version of the teams, which a later roster shows."""
         new_names = team_names_in(roster)
+        # A worksheet may show one section, and then says nothing about the others.
         if not roster.is_worksheet or not self.are_known:
             new_names |= teams_of_missing(self.name_by_uid, new_names)
         return Teams(self.name_by_uid | new_names, roster.event.time)
@@ -115,57 +126,68 @@ def affected_by_regrouping(
     at_upload: Teams, versions: list[Teams], members: set[str]
 ) -> set[str]:
     """Returns everyone who was or is a teammate of these members, if their team has
-    changed. Otherwise returns an empty set. Forming a team before handing in is not a
-    change.
+    changed. Otherwise returns an empty set.
 
     at_upload: the teams that the work was handed in with.
     versions: the versions of the teams to compare them with.
     """
-    changed = [
-        version.team_of(uid)
-        for version in versions
-        for uid in members
-        if version.team_of(uid) != at_upload.team_of(uid)
-        if version.since > at_upload.since or version.name_of(uid)
-    ]
-    # The team has also changed if its name now belongs to other people entirely.
-    with_same_name = (
-        version.members_of(at_upload.name_of(min(members))) for version in versions
-    )
-    changed += [team for team in with_same_name if team and team.isdisjoint(members)]
-    return members.union(*changed) if changed else set()
+    other_teams = []
+    for version in versions:
+        other_teams += differing_teams(at_upload, version, members)
+    return members.union(*other_teams) if other_teams else set()
+
+
+def differing_teams(
+    at_upload: Teams, version: Teams, members: set[str]
+) -> list[frozenset[str]]:
+    """Returns the teams of `version` that contradict these members' team at upload."""
+    differing = []
+    is_earlier = version.since <= at_upload.since
+    for uid in members:
+        if is_earlier and not version.name_of(uid):
+            continue  # forming a team before handing in is not a change
+        if version.team_of(uid) != at_upload.team_of(uid):
+            differing.append(version.team_of(uid))
+    # The team has also changed if its name belongs to other people entirely.
+    same_name = version.members_of(at_upload.name_of(min(members)))
+    if same_name and same_name.isdisjoint(members):
+        differing.append(same_name)
+    return differing
 
 
 def constant_teammates(history: list[Teams], uids: list[str]) -> set[str]:
-    """Returns these people, and those who were their teammates at all times."""
-    constant = (
-        frozenset.intersection(*(teams.team_of(uid) for teams in history))
-        for uid in uids
-    )
-    return set(uids).union(*constant)
+    """Returns these people, and those who were their teammates in every version."""
+    constant = set(uids)
+    for uid in uids:
+        teams = [version.team_of(uid) for version in history]
+        constant |= frozenset.intersection(*teams)
+    return constant
 
 
 def teams_of_missing(old: dict[str, str], new: dict[str, str]) -> dict[str, str]:
-    """Returns the team names, by uid, of the people whom a new roster lacks. Such a
-    person stays in a team only if its other members are unchanged, since a name may be
-    reused for another team.
+    """Returns the team names, by uid, of the people whom a new roster lacks.
+
+    Such a person stays in a team only if its other members are unchanged, since the
+    team's name may have been reused. Otherwise the person's team "Red" becomes "Red
+    before".
 
     old, new: the team names by uid, before and in the new roster.
     """
-    before = members_by_team({uid: old.get(uid, "") for uid in new})
-    now = members_by_team(new)
-    new_names = {members: new[min(members)] for members in now.values()}
-    taken = {*now, *map(team_names.key_of, old.values())}
+    # Both are by the team's key, and have only the people in the new roster.
+    old_members = members_by_team({uid: old.get(uid, "") for uid in new})
+    new_members = members_by_team(new)
+    new_name_of = {members: new[min(members)] for members in new_members.values()}
+    taken_keys = {*new_members, *map(team_names.key_of, old.values())}
 
-    def team_now(team: str) -> str:
+    def current_name(team: str) -> str:
         key = team_names.key_of(team)
-        if key not in before and key not in now:
-            return team
-        if before.get(key) in new_names:
-            return new_names[before[key]]
-        return team_names.former_name(team, taken)
+        if key not in old_members and key not in new_members:
+            return team  # the new roster says nothing about this team
+        if old_members.get(key) in new_name_of:
+            return new_name_of[old_members[key]]  # the same people, perhaps renamed
+        return team_names.former_name(team, taken_keys)
 
-    return {uid: team_now(team) for uid, team in old.items() if uid not in new}
+    return {uid: current_name(team) for uid, team in old.items() if uid not in new}
 
 
 def members_by_team(teams: dict[str, str]) -> dict[str, frozenset[str]]:

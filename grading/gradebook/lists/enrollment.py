@@ -1,8 +1,16 @@
-"""Replays a term's rosters, to find who is in the class.
+"""Replays a term's rosters in order, to find who is in the class today.
 
-The first roster is also the term's. A later one for the term replaces it, and one for
-a deadline only adds students. A Moodle worksheet may show a single section, so it
-removes students only if it has nearly all of their former classmates.
+A roster is given either for the whole term or for one deadline's directory:
+
+- The first roster counts as the term's, whatever it was given for.
+- A later roster for the term replaces the earlier ones, and so may drop students.
+- A later roster for a deadline only adds students.
+- A Moodle worksheet may show a single section. So it drops a student only if it has
+  nearly all of that student's former classmates.
+
+If Ann Ames vanishes from the rosters as Ann Birch appears, they may be one student. The
+earlier person is then a *predecessor* of the newcomer, and ledger/disputes.py asks the
+instructor. People are identified by uid (registry.py).
 """
 import collections
 import itertools
@@ -14,7 +22,8 @@ from grading.formats import spreadsheet
 from grading.formats.people import Person
 from grading.gradebook.lists import roster_file
 from grading.gradebook.lists.people_index import PeopleIndex
-from grading.gradebook.lists.roster_file import PersonRegistry, RosterFile, may_be_same
+from grading.gradebook.lists.registry import PersonRegistry, may_be_same
+from grading.gradebook.lists.roster_file import RosterFile
 from grading.gradebook.records.events import FROM_COPY, RosterReceived
 from grading.gradebook.records.journal import Journal
 
@@ -23,64 +32,78 @@ DROPPED_SHARE_MAX = 0.2
 
 
 class Enrollment:
-    """The students of a term.
-
-    home: the term's directory, or the only grading directory outside a term.
-    journals: the journal of each directory.
-    """
+    """The students of a term, and the rosters that list them."""
 
     def __init__(self, term_dir: str, journals: dict[str, Journal]) -> None:
-        self.term_dir, self.journals = term_dir, journals
+        """Replays the rosters in the journals.
+
+        term_dir: the term's directory, or the only grading directory outside a term.
+        journals: the journal of each directory.
+        """
+        self.term_dir = term_dir
+        self.journals = journals
         self.registry = PersonRegistry(journals[term_dir].legacy_state.register)
         self._all_rosters: list[RosterFile] = []
-        new_rosters = [
-            (directory, event)
-            for directory in journals
-            for event in journals[directory].valid_events(RosterReceived)
-        ]
-        self.add_rosters(*sorted(new_rosters, key=lambda pair: pair[1].time))
 
-    def add_rosters(self, *new_rosters: tuple[str, RosterReceived]) -> None:
-        """Adds rosters, each given as its directory and its journal entry. Then replays
-        all rosters, to find the current students."""
-        for directory, event in new_rosters:
-            roster = roster_file.parse(
-                directory, event, self.journals[directory].read_roster(event)
-            )
-            self.registry.add_roster(roster)
-            self._all_rosters.append(roster)
+        # _replay() computes the following fields.
+        # Oldest first, without the worksheets of a wrong Moodle assignment.
+        self.rosters: list[RosterFile] = []
+        # By directory: the rosters that no later one has replaced, oldest first.
+        self.rosters_in_force: dict[str, list[RosterFile]] = {}
+        self.enrolled_uids: set[str] = set()  # the current students
+        # Moodle's numbers, by directory and then by uid.
+        self.participant_numbers: dict[str, dict[str, str]] = {}
+        # By a newcomer's uid: the uids of the earlier students whom it may be.
+        self.predecessors: dict[str, set[str]] = {}
+
+        received = [
+            (directory, event)
+            for directory, journal in journals.items()
+            for event in journal.valid_events(RosterReceived)
+        ]
+        for directory, event in sorted(received, key=lambda pair: pair[1].time):
+            self._load_roster(directory, event)
+        self._replay()
+
+    def add_roster(self, directory: str, event: RosterReceived) -> None:
+        """Adds a roster from the journal of `directory`, and updates the students."""
+        self._load_roster(directory, event)
+        self._replay()
+
+    def _load_roster(self, directory: str, event: RosterReceived) -> None:
+        """Parses a roster, and registers its people."""
+        data = self.journals[directory].read_roster(event)
+        roster = roster_file.parse(directory, event, data)
+        self.registry.add_roster(roster)
+        self._all_rosters.append(roster)
+
+    def _replay(self) -> None:
+        """Recomputes the students from all rosters."""
         self._all_rosters.sort(key=lambda roster: roster.event.time)
         for roster in self._all_rosters:
             roster.rows = self.registry.with_current_uids(roster.rows)
-        # Moodle's numbers by directory and uid.
-        self.participant_numbers: dict[str, dict[str, str]] = collections.defaultdict(
-            dict
-        )
-        newest_first = list(filter(self._accept_numbers, reversed(self._all_rosters)))
-        self.rosters = newest_first[::-1]
-        self._replay()
+        self._select_rosters()
+        self._find_enrolled()
         self._find_predecessors()
         if self.predecessors and self._merge_as_declared():
-            self.add_rosters()  # replays again, now that some people are merged
+            self._replay()  # ends: each round leaves fewer people
 
-    def _accept_numbers(self, roster: RosterFile) -> bool:
-        """Records a roster's participant numbers, and returns True. Returns False
-        instead if a later worksheet of the same directory is for another Moodle
-        assignment, and so replaces this roster. Must be called for the newest roster
-        first."""
-        if are_of_different_assignments(
-            roster.participant_numbers, self.participant_numbers[roster.directory]
-        ):
-            return False
-        self.participant_numbers[roster.directory] = (
-            roster.participant_numbers | self.participant_numbers[roster.directory]
-        )
-        return True
+    def _select_rosters(self) -> None:
+        """Sets `rosters` and `participant_numbers`. A worksheet is left out if a later
+        one for the same directory belongs to another Moodle assignment."""
+        self.participant_numbers = collections.defaultdict(dict)
+        self.rosters = []
+        for roster in reversed(self._all_rosters):
+            numbers = roster.participant_numbers
+            later_numbers = self.participant_numbers[roster.directory]
+            if not are_of_different_assignments(numbers, later_numbers):
+                self.participant_numbers[roster.directory] = numbers | later_numbers
+                self.rosters.insert(0, roster)
 
-    def _replay(self) -> None:
+    def _find_enrolled(self) -> None:
         """Finds the rosters that are in force, and the current students."""
-        # By directory: the rosters that are in force, oldest first.
-        self.rosters_in_force: dict[str, list[RosterFile]] = {}
+        self.rosters_in_force = {}
+        # Those who were in a roster that the term's roster has replaced.
         self._former_uids = set(
             map(self.registry.current_uid, self.registry.legacy_uids)
         )
@@ -90,10 +113,8 @@ class Enrollment:
             else:
                 self._put_in_force(roster)
             self.rosters_in_force.setdefault(self.term_dir, [roster])
-        self.enrolled_uids = (
-            uids_in(itertools.chain(*self.rosters_in_force.values()))
-            - self._former_uids
-        )
+        in_any_roster = uids_in(itertools.chain(*self.rosters_in_force.values()))
+        self.enrolled_uids = in_any_roster - self._former_uids
         self.enrolled_uids |= uids_in(self.rosters_in_force.get(self.term_dir, []))
         self.enrolled_uids -= dropped_by_worksheets(self.rosters)
 
@@ -114,28 +135,27 @@ class Enrollment:
     # --- newcomers ---
 
     def _find_predecessors(self) -> None:
-        """Finds the earlier students whom a newcomer may be, with a new address or
-        name. Two people differ if one roster or Moodle assignment has had both."""
-        sources: dict[str, set[object]] = collections.defaultdict(set)
-        self._last_listed: dict[str, float] = {}
+        """Finds the earlier students whom each newcomer may be.
+
+        A *source* is a roster, or all worksheets of one deadline. Two people who have a
+        source in common are certainly different. So this method groups people by their
+        sources, and compares only groups that share none.
+        """
+        sources_by_uid: dict[str, set[object]] = collections.defaultdict(set)
+        self._last_listed: dict[str, float] = {}  # by uid: the last roster's time
         for roster in self.rosters:
             source = roster.directory if roster.is_worksheet else roster
             for uid in roster.rows:
-                sources[uid].add(source)
+                sources_by_uid[uid].add(source)
                 self._last_listed[uid] = roster.event.time
-        uids_by_sources = collections.defaultdict(list)
-        for uid, own_sources in sources.items():
-            uids_by_sources[frozenset(own_sources)].append(uid)
-        # By a newcomer's uid: the uids of the earlier students.
-        self.predecessors: dict[str, set[str]] = collections.defaultdict(set)
-        for old, new in itertools.permutations(uids_by_sources, 2):
+        groups = collections.defaultdict(list)  # uids, by their set of sources
+        for uid, sources in sources_by_uid.items():
+            groups[frozenset(sources)].append(uid)
+        self.predecessors = collections.defaultdict(set)
+        for old, new in itertools.permutations(groups, 2):
             if old.isdisjoint(new):
-                share_classmates = any(
-                    old & other and new & other for other in uids_by_sources
-                )
-                self._pair_newcomers(
-                    uids_by_sources[old], uids_by_sources[new], share_classmates
-                )
+                share_classmates = any(old & other and new & other for other in groups)
+                self._pair_newcomers(groups[old], groups[new], share_classmates)
 
     def _pair_newcomers(
         self, old_uids: list[str], new_uids: list[str], share_classmates: bool
@@ -148,39 +168,36 @@ class Enrollment:
         )
         for person in (everyone[uid] for uid in new_uids):
             namesakes = vanished.with_any_word(person.names)
-            for other in vanished.by_uid.values() if share_classmates else namesakes:
+            candidates = vanished.by_uid.values() if share_classmates else namesakes
+            for other in candidates:
                 self._note_predecessor(person, other)
 
-    def _note_predecessor(self, person: Person, other: Person) -> None:
-        """Records `other` as a predecessor of `person`, if the two may be one student.
-        If no roster has listed `other` since `person` joined, `other` is no longer
-        listed."""
-        if (
-            person.is_anonymous
-            or other.row > person.row
-            or not may_be_same(person, other)
-        ):
+    def _note_predecessor(self, newcomer: Person, other: Person) -> None:
+        """Records `other` as a predecessor, if the two may be one student. If no roster
+        has listed `other` since the newcomer joined, `other` is no longer enrolled."""
+        other_joined_later = other.row > newcomer.row
+        if newcomer.is_anonymous or other_joined_later:
             return
-        self.predecessors[person.uid].add(other.uid)
-        if self._last_listed[other.uid] < person.since:
+        if not may_be_same(newcomer, other):
+            return
+        self.predecessors[newcomer.uid].add(other.uid)
+        if self._last_listed[other.uid] < newcomer.since:
             self.enrolled_uids.discard(other.uid)
 
     def _merge_as_declared(self) -> bool:
-        """Merges each newcomer with a predecessor, if a line of who.csv has the old id
-        and the new id. Returns whether any people were merged."""
-        paths = filter(
-            os.path.exists,
-            (f"{directory}/{roster_file.WHO_FILE}" for directory in self.journals),
-        )
-        lines = [
-            line for path in paths for line in spreadsheet.lines(path, {"submission"})
-        ]
-        count = len(self.registry.people)
-        for _, cells in lines:
-            old, new = map(self._find_person, [*cells, "", ""][:2])
+        """Merges each newcomer with a predecessor, if who.csv has the entry
+        OLD_ID,NEW_ID. Returns whether any people were merged."""
+        paths = [f"{directory}/{roster_file.WHO_FILE}" for directory in self.journals]
+        entries = []
+        for path in filter(os.path.exists, paths):
+            entries += spreadsheet.lines(path, {"submission"})
+        count_before = len(self.registry.people)
+        for _line_number, cells in entries:
+            old_id, new_id, *_ = [*cells, "", ""]  # either cell may be missing
+            old, new = self._find_person(old_id), self._find_person(new_id)
             if old and new and old.uid in self.predecessors.get(new.uid, ()):
                 self.registry.merge_people(new, old)
-        return len(self.registry.people) < count
+        return len(self.registry.people) < count_before
 
     def _find_person(self, text: str) -> Person | None:
         """Returns the person whom a cell of who.csv names, or None. The name of a
@@ -190,17 +207,16 @@ class Enrollment:
             return matches[0]
         return self.registry.with_number(text.rpartition("_")[2])
 
-    # --- questions ---
+    # --- lookups ---
 
     def current_roster(self, directory: str) -> RosterFile | None:
         """Returns the last roster that is in force for a directory, or None."""
-        return (
-            self.rosters_in_force[directory][-1]
-            if directory in self.rosters_in_force
-            else None
-        )
+        if directory not in self.rosters_in_force:
+            return None
+        return self.rosters_in_force[directory][-1]
 
     def rosters_of(self, directory: str) -> list[RosterFile]:
+        """Returns the rosters that were given for a directory, oldest first."""
         return [roster for roster in self.rosters if roster.directory == directory]
 
     def directories_of_assignment(self, worksheet: RosterFile) -> list[str]:
@@ -213,29 +229,29 @@ class Enrollment:
 
     def term_roster_at(self, time: float) -> RosterFile | None:
         """Returns the term's roster at this Unix time, or None."""
-        of_term = self.rosters[:1] + self.rosters_of(self.term_dir)
-        return next(
-            (roster for roster in of_term[::-1] if roster.event.time <= time), None
-        )
+        term_rosters = self.rosters[:1] + self.rosters_of(self.term_dir)
+        for roster in reversed(term_rosters):
+            if roster.event.time <= time:
+                return roster
+        return None
 
     def next_roster_time(self, time: float) -> float:
         """Returns the time of the first roster that was passed to a command at or after
         `time`, or infinity if there is no such roster."""
-        times = (
-            roster.event.time
-            for roster in self.rosters
-            if roster.event.command != FROM_COPY
-        )
-        return next((passed for passed in times if passed >= time), math.inf)
+        for roster in self.rosters:
+            if roster.event.command != FROM_COPY and roster.event.time >= time:
+                return roster.event.time
+        return math.inf
 
 
 def uids_in(rosters: Iterable[RosterFile]) -> set[str]:
+    """Returns the uids of everyone in these rosters."""
     return {uid for roster in rosters for uid in roster.rows}
 
 
 def dropped_by_worksheets(rosters: list[RosterFile]) -> set[str]:
     """Returns the uids of the students who have left the class, according to Moodle's
-    worksheets. rosters: oldest first."""
+    worksheets. The rosters must be sorted oldest first."""
     dropped: set[str] = set()
     last_roster: dict[str, RosterFile] = {}  # by uid
     for roster in rosters:
@@ -266,4 +282,6 @@ def missing_from(
 def are_of_different_assignments(one: dict[str, str], other: dict[str, str]) -> bool:
     """Returns whether two sets of participant numbers, by uid, contradict each other.
     Moodle numbers the participants of each assignment differently."""
-    return not one.keys().isdisjoint(other) and one.items().isdisjoint(other.items())
+    share_students = not one.keys().isdisjoint(other)
+    agree_on_a_number = not one.items().isdisjoint(other.items())
+    return share_students and not agree_on_a_number

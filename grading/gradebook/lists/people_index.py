@@ -1,4 +1,13 @@
-"""Looks up people and teams without scanning the whole class."""
+"""Looks up people and teams by the words that files use for them.
+
+For example, find() gets Ann from "Ames, Ann" or from her id, with_short_form() gets her
+from "ann" if her address is ann@example.edu, and find_joint_name() gets both authors of
+"ann+bob". Each lookup returns all matches, so the caller can tell an unknown name from
+an ambiguous one.
+
+A *key* is an id, login or address in normal form. A *uid* identifies a person
+(registry.py).
+"""
 import collections
 import re
 from collections.abc import Iterable, Sequence
@@ -27,7 +36,7 @@ class PeopleIndex:
 
     def __init__(self, everyone: Sequence[Person]) -> None:
         self.by_uid: dict[str, Person] = {}
-        # By each name, spelling, key and participant number.
+        # By each name, spelling of a name, key and Moodle participant number.
         self.by_word: dict[str, list[Person]] = collections.defaultdict(list)
         self.by_short_form: dict[str, list[Person]] = collections.defaultdict(list)
         # The members, by team_names.key_of().
@@ -36,17 +45,20 @@ class PeopleIndex:
             self.add(person)
 
     def add(self, person: Person) -> None:
+        """Adds a person. Call it again after the person has gained names or ids."""
         self.by_uid[person.uid] = person
-        for word in {person.name, person.number, *person.keys, *person.names} - {""}:
+        words = {person.name, person.number, *person.keys, *person.names}
+        for word in filter(None, words):
             self.by_word[word].append(person)
-        for word in set(map(short_form, person.keys)) - person.keys - {""}:
+        short_forms = {short_form(key) for key in person.keys}
+        for word in filter(None, short_forms - person.keys):
             self.by_short_form[word].append(person)
-        team = team_names.key_of(person.team)
-        if team:
+        if team := team_names.key_of(person.team):
             self.teams[team].append(person)
 
     def remove(self, person: Person) -> None:
-        """Removes a person, who must not be in a team."""
+        """Removes a person, who must not be in a team. Lookups skip anyone who is not
+        in `by_uid`."""
         del self.by_uid[person.uid]
 
     def with_any_word(self, words: Iterable[str]) -> list[Person]:
@@ -61,9 +73,14 @@ class PeopleIndex:
         return [by_row[row] for row in sorted(by_row)]
 
     def find(self, name: str, keys: Sequence[str], number: str = "") -> list[Person]:
-        """Finds people as people.find() does: by id, else by number, else by name."""
+        """Returns the people who have one of these ids; or else those with this
+        participant number; or else those with this name."""
         words = [*map(people.key_of, keys), number, *people.spellings(name)]
         return people.find(self.with_any_word(words), name, keys, number)
+
+    def find_by_id(self, keys: Sequence[str]) -> list[Person]:
+        """Returns the people who have one of these ids."""
+        return self.find("", keys)
 
     def with_short_form(self, text: str) -> list[Person]:
         """Returns everyone who has an id or address with this short_form()."""
@@ -104,5 +121,6 @@ class PeopleIndex:
         for separator in MEMBER_SEPARATORS:
             matches = [self.find(word, [word]) for word in re.split(separator, name)]
             if all(len(candidates) == 1 for candidates in matches):
-                return list({person.row: person for (person,) in matches}.values())
+                distinct = {person.row: person for (person,) in matches}
+                return list(distinct.values())
         return []

@@ -1,7 +1,13 @@
-"""Decides which cells of a class list's team column name the same team.
+"""Decides which cells of a roster's team column name the same team.
 
-Case, spacing and accents do not matter, but symbols do: "C", "C++" and "C#" are
-three teams. A placeholder such as "N/A" means that the student works alone.
+Two cells name the same team if key_of() gives them the same *key*. Case, spacing and
+accents do not matter, but symbols do. A *placeholder* means that the student works
+alone.
+
+    cells                 key
+    "Red", " r e d"       "red"
+    "C++"                 "c++", which differs from "c"
+    "N/A", "-", "solo"    "", since these are placeholders
 """
 import functools
 import re
@@ -38,17 +44,17 @@ FORMER_SUFFIX = re.compile(r" before( that)*$")
 
 
 def letters_of(name: str) -> str:
-    """Returns a name as a course system writes it, without symbols such as "+"."""
+    """Returns a name as an LMS writes it in file names, without symbols such as "+"."""
     return "".join(people.letters(name))
 
 
 def is_placeholder(name: str) -> bool:
-    """Whether a cell means that the student has no team."""
+    """Returns whether a cell means that the student has no team."""
     name = FORMER_SUFFIX.sub("", name)
     if letters_of(name) in PLACEHOLDERS or SPREADSHEET_ERROR.fullmatch(name):
         return True
-    # Only punctuation and spaces, such as "-" or "?".
-    return all(unicodedata.category(character)[0] in "PZ" for character in name)
+    # Unicode's categories P and Z are punctuation, such as "-" or "?", and spaces.
+    return all(unicodedata.category(char).startswith(("P", "Z")) for char in name)
 
 
 @functools.lru_cache(maxsize=None)

@@ -1,10 +1,17 @@
-"""Reads the dates in Moodle's grading worksheet.
+"""Reads the dates in Moodle's grading worksheet, and compares them with the term's.
 
-An extension is part of the status. If the assignment has user or group overrides,
-three columns follow the status: each student's first day, due date and cut-off date.
+The *worksheet* is a roster for one Moodle assignment. Each row has a student's upload
+time, and a status such as "Submitted for grading - 2 hours late". The ledger needs two
+things from it:
 
-Times are in the zone of the downloader's profile, which the file does not name. But
-a status says how late an upload is, so each late row shows Moodle's due date.
+- extensions() finds the students who have more time. An extension is part of the
+  status. If the assignment has user or group overrides, three columns follow the
+  status: each student's first day, due date and cut-off date.
+- contradictions() finds signs of a wrong time zone. The times are in the zone of the
+  downloader's profile, which the file does not name. But an upload's time minus its
+  lateness gives Moodle's due date, which must agree with the term's.
+
+Students are identified by uid (registry.py).
 """
 import datetime
 import re
@@ -18,43 +25,53 @@ from grading.formats.status import YEAR
 from grading.gradebook.lists.roster_file import RosterFile
 from grading.gradebook.settings.late_rules import DAY, LateRules
 
-WORD = re.compile(r"[^\s:\uff1a]+")
+WORD = re.compile(r"[^\s:\uff1a]+")  # ends at a space or colon, also a full-width one
 MINUTE_S = 60  # the precision of a worksheet's times
 
 
 def extensions(worksheet: RosterFile, rules: LateRules) -> dict[str, str]:
     """Returns the text of each student's extension or later due date, by uid."""
     dates = due_dates(worksheet)
-    later = {date for date in set(dates.values()) if may_be_later(date, rules)}
-    own_dates = {uid: date for uid, date in dates.items() if date in later}
+    later_dates = {date for date in set(dates.values()) if may_be_later(date, rules)}
+    overridden = {uid: date for uid, date in dates.items() if date in later_dates}
     granted = {uid: row.status.extension for uid, row in worksheet.rows.items()}
-    texts = [*own_dates.items(), *granted.items()]
+    # A granted extension comes last, so it wins. A text without a year has no date.
+    texts = [*overridden.items(), *granted.items()]
     return {uid: text for uid, text in texts if YEAR.search(text)}
 
 
 def may_be_later(date: str, rules: LateRules) -> bool:
-    """Whether a due date in Moodle may be later than the term's. A date within the
-    grace period is not later."""
+    """Returns whether a due date in Moodle may be later than the term's. A date within
+    the grace period is not later."""
     due = datetimes.moment(date, rules.zone)
-    return not due or not rules.due or rules.days_late(rules.due, due) > 0
+    if due is None or rules.due is None:
+        return True
+    return rules.days_late(rules.due, due) > 0
 
 
 def due_dates(worksheet: RosterFile) -> dict[str, str]:
-    """Returns the text of each student's due date, by uid, if the worksheet has that
+    """Returns the text of each student's due date by uid, if the worksheet has that
     column."""
-    column, rows = due_date_column(worksheet.table), worksheet.table.rows
+    column = due_date_column(worksheet.table)
     if column < 0:
         return {}
-    return {uid: rows[row.row][1][column] for uid, row in worksheet.rows.items()}
+    dates = {}
+    for uid, student in worksheet.rows.items():
+        _line_number, cells = worksheet.table.rows[student.row]
+        dates[uid] = cells[column]
+    return dates
 
 
 def due_date_column(table: Table) -> int:
     """Returns the index of the due date's column, or -1. If the title is in an unknown
     language, the position decides."""
     column = table.column(*titles(Use.DUE))
-    status, following = table.column("status"), table.column("group", "grade")
-    if column < 0 and status >= 0 and following == status + 4:
-        return status + 2  # the second of the three columns that follow the status
+    if column >= 0:
+        return column
+    status = table.column("status")
+    has_three_date_columns = table.column("group", "grade") == status + 4
+    if status >= 0 and has_three_date_columns:
+        return status + 2  # the second of those columns
     return column
 
 
@@ -69,44 +86,58 @@ def extension_end(text: str, zone: datetime.tzinfo | None) -> datetime.datetime 
 # --- Moodle's due date and the term's ----------------------------------------
 
 
-def may_match_due_date(earliest: float, latest: float, rules: LateRules) -> bool:
-    """Whether a due date in Moodle between these two Unix times would agree with the
-    term's. Moodle's date may include the grace period. It may also be earlier by whole
-    days, if only the term's date was postponed."""
+def local_due_date(rules: LateRules) -> datetime.datetime:
+    """Returns the term's due date as a worksheet would show it: in local time, without
+    seconds or a zone."""
     assert rules.due is not None
-    due = rules.due.astimezone(rules.zone).replace(second=0, tzinfo=None)
-    days = max(0, round((rules.due.timestamp() - latest) / DAY.total_seconds()))
-    postponed = datetimes.local(due - days * DAY, rules.zone).timestamp()
-    with_grace = postponed + rules.grace_minutes * MINUTE_S
-    return earliest <= with_grace and postponed <= latest
+    return rules.due.astimezone(rules.zone).replace(second=0, tzinfo=None)
+
+
+def may_match_due_date(earliest: float, latest: float, rules: LateRules) -> bool:
+    """Returns whether a due date in Moodle between these two Unix times would agree
+    with the term's. Moodle's date may include the grace period. It may also be earlier
+    by whole days, if only the term's date was postponed."""
+    assert rules.due is not None
+    days_postponed = max(
+        0, round((rules.due.timestamp() - latest) / DAY.total_seconds())
+    )
+    original_date = local_due_date(rules) - days_postponed * DAY
+    original_due = datetimes.local(original_date, rules.zone).timestamp()
+    end_of_grace = original_due + rules.grace_minutes * MINUTE_S
+    return earliest <= end_of_grace and original_due <= latest
 
 
 def fits_due_date(
     row: Person, uploaded: datetime.datetime | None, rules: LateRules
 ) -> bool:
-    """Whether a row's upload time and lateness agree with the term's due date."""
+    """Returns whether a row's upload time and lateness agree with the term's due date.
+    A row that is not understood always agrees."""
     if uploaded is None or row.status.state is None or row.status.unknown:
         return True
-    time, late_s = uploaded.timestamp(), row.status.late_s
     assert rules.due is not None
     if not row.status.is_late:
         return rules.days_late(rules.due, uploaded) == 0
+    # Both the upload time and the lateness are rounded, so each stands for a range.
+    earliest_upload = uploaded.timestamp()
+    latest_upload = earliest_upload + MINUTE_S
+    late_s = row.status.late_s
     if late_s is None:
-        return may_match_due_date(0, time + MINUTE_S, rules) and uploaded >= rules.due
-    return may_match_due_date(time - late_s.stop, time + MINUTE_S - late_s.start, rules)
+        return may_match_due_date(0, latest_upload, rules) and uploaded >= rules.due
+    return may_match_due_date(
+        earliest_upload - late_s.stop, latest_upload - late_s.start, rules
+    )
 
 
 def offsets_from_due_date(
     worksheet: RosterFile, rules: LateRules
 ) -> dict[str, datetime.timedelta]:
-    """Returns how far each of the worksheet's due dates is after the term's."""
-    assert rules.due is not None
-    term_due = rules.due.astimezone(rules.zone).replace(second=0, tzinfo=None)
-    return {
-        text: due.replace(tzinfo=None) - term_due
-        for text in dict.fromkeys(due_dates(worksheet).values())
-        if (due := datetimes.moment(text, rules.zone))
-    }
+    """Returns how far each due date in the worksheet is after the term's, by the
+    date's text."""
+    offsets = {}
+    for text in dict.fromkeys(due_dates(worksheet).values()):  # each text once
+        if due := datetimes.moment(text, rules.zone):
+            offsets[text] = due.replace(tzinfo=None) - local_due_date(rules)
+    return offsets
 
 
 def contradicting_due_dates(
@@ -134,12 +165,15 @@ def contradicting_due_dates(
 
 def contradictions(
     worksheet: RosterFile,
-    sections: list[RosterFile],  # the worksheets of other students
+    sections: list[RosterFile],
     rules: LateRules,
-    moment: Callable[[str], datetime.datetime | None],
+    parse_time: Callable[[str], datetime.datetime | None],
 ) -> list[str]:
     """Describes each cell that shows another time zone or due date than the term's.
-    moment: parses an upload's time."""
+
+    sections: the worksheets of the class's other sections.
+    parse_time: parses an upload's time.
+    """
     if rules.due is None or not rules.penalizes_lateness:
         return []
     extended = extensions(worksheet, rules)
@@ -148,7 +182,7 @@ def contradictions(
     cells += [
         f'it calls an upload of "{row.time}" {describe_lateness(row)}'
         for uid, row in worksheet.rows.items()
-        if uid not in extended and not fits_due_date(row, moment(row.time), rules)
+        if uid not in extended and not fits_due_date(row, parse_time(row.time), rules)
     ]
     return cells
 

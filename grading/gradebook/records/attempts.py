@@ -1,18 +1,26 @@
-"""Joins the results in a grading directory with the downloads in its journal.
+"""Finds out which attempts at a lab are graded, and which still wait for a result.
 
-An attempt is *waiting* if it was received but has no result yet. A result is ignored if
-only withdrawn downloads had it. An *arrival* is a Received entry: one occasion on which
-the grader got a download.
+An *attempt* is one upload of a student or team. Its *label*, such as ann@3fa2c1,
+identifies it. The journal says which attempts each download from the LMS had, and the
+grader stores a Result for each attempt that it has tested. This module joins the two:
+
+    in a download   has a result   the attempt is
+    yes             yes            graded
+    yes             no             waiting, such as after an interrupted grading
+    only withdrawn  yes or no      ignored
+
+An *arrival* is one occasion on which the grader read a download: a DownloadReceived
+event. The same attempt may arrive many times.
 """
 import collections
 import copy
 import datetime
 import functools
-import itertools
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from grading.formats import datetimes
-from grading.gradebook.records import earlier
+from grading.gradebook.records import first_release, legacy_journal
 from grading.gradebook.records.events import (
     AttemptsGraded,
     DownloadReceived,
@@ -28,7 +36,7 @@ IDENTITY_FIELDS = "name student id people path names hash uploaded late history"
 
 
 def identity_of(attempt: object) -> JsonObject:
-    """Returns the IDENTITY fields of a submission, or of its result."""
+    """Returns the IDENTITY_FIELDS of a submission, or of its result."""
     return {field: getattr(attempt, field) for field in IDENTITY_FIELDS}
 
 
@@ -43,7 +51,11 @@ def latest_creation_time(download: DownloadReceived) -> float:
 
 
 def later_uploads(identity: JsonObject, by_time: dict[str, list[Result]]) -> list[str]:
-    """Returns the labels of the uploads in an attempt's history that came after it."""
+    """Returns the labels of the uploads that an attempt's authors made after it,
+    according to the attempt's history in Gradescope.
+
+    by_time: all known attempts, by their upload times.
+    """
     authors = set(results.keys_of(identity["people"]))
     return [
         result.label
@@ -62,44 +74,62 @@ def is_after(time: str, other: str) -> bool:
     return first is not None and second is not None and first > second
 
 
+class DownloadTimes(NamedTuple):
+    """When a download was made and first received, as Unix times."""
+
+    created_by: float  # the LMS wrote it at this time or earlier
+    first_arrival: float
+
+
 class ReceivedAttempts:
     """The graded and the waiting attempts at one lab."""
 
     def __init__(
         self, journal: Journal, lab: str, stored_results: Iterable[Result]
     ) -> None:
-        """Sorts the stored results (`found`) and the journal's attempts into `graded`
-        and `waiting`."""
         self.journal = journal
         by_label = {result.label: result for result in stored_results}
-        self.arrivals = [
-            event
-            for event in journal.valid_events(DownloadReceived)
-            if event.lab == lab
-        ]
         self.withdrawn_labels = self._find_withdrawn_labels(lab, by_label)
-        self.arrivals += self._unrecorded_arrivals(by_label)
-        self.arrivals.sort(key=lambda arrival: arrival.time)
+        self.arrivals = self._find_arrivals(lab, by_label)  # oldest first
         self.arrivals_of: dict[str, list[DownloadReceived]] = {}  # by label
         for arrival in self.arrivals:
             for label in set(arrival.labels) - self.withdrawn_labels:
                 self.arrivals_of.setdefault(label, []).append(arrival)
+
         self.graded = [
             self._as_received(result)
             for label, result in by_label.items()
             if label in self.arrivals_of
         ]
         expected = self._expected_attempts(lab)
+        # The labels that have a result, although the journal does not say so yet.
         self.newly_graded = sorted(expected.keys() & by_label.keys())
-        missing = [
-            placeholder_result(expected[label])
-            for label in expected
+        self.waiting = self._find_waiting(expected, by_label)
+
+    def _find_arrivals(
+        self, lab: str, by_label: dict[str, Result]
+    ) -> list[DownloadReceived]:
+        """Returns the arrivals of the downloads that are not withdrawn, oldest
+        first."""
+        events = self.journal.valid_events(DownloadReceived)
+        arrivals = [event for event in events if event.lab == lab]
+        arrivals += self._unrecorded_arrivals(by_label)
+        return sorted(arrivals, key=lambda arrival: arrival.time)
+
+    def _find_waiting(
+        self, expected: dict[str, JsonObject], by_label: dict[str, Result]
+    ) -> list[Result]:
+        """Returns a placeholder for each expected attempt that has no result."""
+        placeholders = [
+            placeholder_result(identity)
+            for label, identity in expected.items()
             if label not in by_label
         ]
-        self.waiting = [
+        all_attempts = self.graded + placeholders
+        return [
             self._as_received(attempt)
-            for attempt in missing
-            if not earlier.is_replaced(attempt, itertools.chain(self.graded, missing))
+            for attempt in placeholders
+            if not legacy_journal.was_received_again(attempt, all_attempts)
         ]
 
     def _find_withdrawn_labels(self, lab: str, by_label: dict[str, Result]) -> set[str]:
@@ -112,14 +142,14 @@ class ReceivedAttempts:
             labels.update(download.labels)
         # The first release gave the same attempts other labels; withdraw those too.
         stored = (in_withdrawn - in_valid) & by_label.keys()
-        in_withdrawn |= {earlier.first_label(by_label[label]) for label in stored}
+        in_withdrawn |= {first_release.label_of(by_label[label]) for label in stored}
         return in_withdrawn - in_valid
 
     def _unrecorded_arrivals(
         self, by_label: dict[str, Result]
     ) -> list[DownloadReceived]:
-        """Returns made-up arrivals for the times at which a result was seen before the
-        journal first mentions it."""
+        """Returns an arrival for each time at which the grader saw a result before the
+        journal first mentions it. Such results come from versions without a journal."""
         # Newest first, so that each label ends up with its earliest time.
         events = sorted(
             self.journal.all_events(DownloadReceived), key=lambda event: -event.seen
@@ -181,7 +211,7 @@ class ReceivedAttempts:
         return inactive
 
     def record_newly_graded(self) -> None:
-        """Adds a journal entry for the attempts that have newly received their
+        """Adds a journal event for the attempts that have newly received their
         results."""
         if self.newly_graded:
             self.journal.add(AttemptsGraded(self.newly_graded))
@@ -192,29 +222,32 @@ class ReceivedAttempts:
         return self.arrivals_of[result.label][0].time
 
     @functools.cached_property
-    def _download_times(self) -> dict[int, tuple[float, float]]:
-        """Maps each download's number to the time of its first arrival, and the latest
-        time at which the LMS can have written it."""
-        return {
-            arrival.number: (arrival.time, latest_creation_time(arrival))
-            for arrival in reversed(self.arrivals)
-            if arrival.number
-        }
+    def _download_times(self) -> dict[int, DownloadTimes]:
+        """The times of each download, by its number."""
+        times: dict[int, DownloadTimes] = {}
+        for arrival in self.arrivals:
+            if arrival.number and arrival.number not in times:
+                created_by = latest_creation_time(arrival)
+                times[arrival.number] = DownloadTimes(created_by, arrival.time)
+        return times
 
     def last_time_absent(self, result: Result) -> float:
-        """Returns when the LMS wrote the last download that arrived before any had this
-        attempt, or 0 if there is no such download."""
-        times, first_arrival = self._download_times.values(), self.arrival_time(result)
-        return max(
-            (made for arrived, made in times if arrived < first_arrival), default=0
-        )
+        """Returns the last Unix time at which the LMS is known to have lacked this
+        attempt, judging by the earlier downloads. Returns 0 if there are none."""
+        arrival_time = self.arrival_time(result)
+        earlier_times = [
+            download.created_by
+            for download in self._download_times.values()
+            if download.first_arrival < arrival_time
+        ]
+        return max(earlier_times, default=0)
 
 
 def load(directory: str, lab: str) -> ReceivedAttempts:
     """Loads the attempts at a lab from a grading directory."""
-    return ReceivedAttempts(
-        Journal(directory), lab, results.load_brief(directory, lab).values()
-    )
+    journal = Journal(directory)
+    stored_results = results.load_brief(directory, lab).values()
+    return ReceivedAttempts(journal, lab, stored_results)
 
 
 def graded_labs(directory: str) -> list[str]:

@@ -1,4 +1,14 @@
-"""Defines the entries of a journal. Each is stored as one line of JSON."""
+"""Defines the events that a grading directory's journal records (see journal.py).
+
+Each event is stored as one line of JSON, with its kind and its fields:
+
+    {"kind": "withdrawn", "time": 1798852178.1, "download": 2}
+
+Later releases must read these lines, so kinds and field names must never change.
+
+A *download* is a set of submissions from the LMS (the course system, such as Moodle). A
+*label*, such as ann@3fa2c1, identifies one attempt. A *uid* identifies one person.
+"""
 import dataclasses
 import hashlib
 from dataclasses import field
@@ -9,15 +19,16 @@ from grading.gradebook.settings.late_rules import LateRules
 from grading.results.results import Result
 
 JsonObject = dict[str, Any]
-ROSTER_COPY = (
-    "roster.csv"  # a copy of the last roster; once edited, it counts as a new one
-)
-FROM_COPY = "copied"  # the Listed.command of a roster that was found as DIR/roster.csv
+# A copy of the current roster. If the instructor edits it, it counts as a new roster.
+ROSTER_COPY = "roster.csv"
+# The RosterReceived.command of a roster that was found as DIR/roster.csv.
+FROM_COPY = "copied"
 # The fields of an attempt's identity that every release has stored.
 ALWAYS_STORED = {"name", "student", "people", "path", "late", "history"}
 
 
 def checksum(data: bytes) -> str:
+    """Returns a short hash that identifies a file's content."""
     return hashlib.sha256(data).hexdigest()[:12]
 
 
@@ -35,61 +46,74 @@ class Event:
 
 @dataclasses.dataclass
 class LegacyState(Event):
-    """The state of a directory from version 7.0 or earlier, when its journal began."""
+    """What version 7.0 or earlier had stored in the directory when its journal began.
+    legacy_journal.py creates this event."""
 
-    register: JsonObject = field(default_factory=dict)  # of a class_list.Register
-    teams: dict[str, str] | None = None  # by uid
-    are_terms_teams: bool | None = None  # None: unknown
-    teams_checksum: str = ""  # of the last roster
-    numbers: dict[str, str] = field(default_factory=dict)  # Moodle's, by uid
-    owners: dict[str, str] = field(default_factory=dict)  # uids, by label
-    uploads: JsonObject = field(default_factory=dict)  # of an uploads.Uploads
+    # Everyone whom a roster had listed, for lists/registry.py.
+    register: JsonObject = field(default_factory=dict)
+    teams: dict[str, str] | None = None  # each student's team name, by uid
+    # Whether `teams` came from the term's roster; None if that is unknown.
+    are_terms_teams: bool | None = None
+    teams_checksum: str = ""  # identifies the teams in the last roster
+    # Moodle's participant numbers, by uid.
+    numbers: dict[str, str] = field(default_factory=dict)
+    # The uid of each attempt's author, by label.
+    owners: dict[str, str] = field(default_factory=dict)
+    # The upload times that rosters had shown, for ledger/upload_times.py.
+    uploads: JsonObject = field(default_factory=dict)
     roster: str = ""  # the checksum of the last roster whose times are in `uploads`
     downloads: list[int] = field(default_factory=list)  # the old downloads' numbers
-    has_undated_lines: bool = False  # the decisions' facts were not recorded
+    # True if it was not recorded which attempts the instructor's decisions were for.
+    has_undated_lines: bool = False
 
 
 @dataclasses.dataclass
 class DownloadReceived(Event):
-    """A download was received. It is identified by its attempts, since file names are
-    reused."""
+    """The grader has read a download. Two downloads are the same if they have the same
+    attempts, whatever their file names are."""
 
     lab: str
-    labels: list[str]
-    seen: float  # when the grader read it
-    number: int = 0  # from 1; 0: the download that had these attempts is unknown
-    paths: list[str] = field(default_factory=list)
-    # The next three fields are by the attempt's label. This one has the attempts to
-    # grade, each with the fields in attempts.IDENTITY.
+    labels: list[str]  # all attempts in the download
+    seen: float  # when the grader read it, as a Unix time
+    # The number for `grade withdraw`, from 1. It is 0 if the download is unknown.
+    number: int = 0
+    paths: list[str] = field(default_factory=list)  # as given on the command line
+    # By label: the attempt's identity, which has the attempts.IDENTITY_FIELDS.
     attempts: dict[str, JsonObject] = field(default_factory=dict)
-    saved: dict[str, float] = field(default_factory=dict)  # the archive's time
-    file_dates: dict[str, str] = field(default_factory=dict)  # in Moodle's zip
+    # By label: when the archive that has the attempt was saved, as a Unix time.
+    saved: dict[str, float] = field(default_factory=dict)
+    # By label: the date of the attempt's files in Moodle's zip, without a time zone.
+    file_dates: dict[str, str] = field(default_factory=dict)
 
     def check(self) -> None:
+        """Also checks the identity of each attempt."""
         super().check()
         for label, identity in self.attempts.items():
             check_fields(identity, Result)
-            if label not in self.labels or not ALWAYS_STORED <= identity.keys():
+            is_complete = ALWAYS_STORED.issubset(identity)
+            if label not in self.labels or not is_complete:
                 raise KeyError(label)
 
 
 @dataclasses.dataclass
 class RosterReceived(Event):
-    """A roster was given. It is kept as DIR/rosters/CHECKSUM.csv."""
+    """The instructor has passed a roster. Its content is in DIR/rosters/."""
 
-    checksum: str
-    path: str
-    saved_ns: int  # the file's time; two downloads may have the same bytes
-    command: str  # the command that was given the roster, or COPIED
-    download: int = 0  # the number of the download that it came with
-    ends_teams: bool = False  # the roster settles the doubt about the term's teams
-    # The late rules at that time, as late_rules.Rules.stored() has them.
-    rules: JsonObject | None = None
+    checksum: str  # of the content, which is stored as CHECKSUM.csv
+    path: str  # where the roster was read from
+    saved_ns: int  # that file's modification time
+    command: str  # the command that was given the roster, or FROM_COPY
+    download: int = 0  # the number of the download that it came with, if any
+    ends_teams: bool = False  # the roster confirms that students now work alone
+    rules: JsonObject | None = None  # LateRules.to_json() at that time
 
     def check(self) -> None:
+        """Also checks the late rules."""
         super().check()
         rules = dict(self.rules or {})
-        check_fields({"time": rules.pop("due", None) or 0}, Event)  # a Unix time
+        # Unlike LateRules.due, the stored due date has the type of Event.time.
+        due = rules.pop("due", None)
+        check_fields({"time": due or 0}, Event)
         check_fields(rules, LateRules)
 
 
@@ -103,27 +127,27 @@ class AttemptsGraded(Event):
 
 @dataclasses.dataclass
 class GradesShown(Event):
-    """Grades were shown to the instructor. The fields hold the changes to
-    line_memory.Memory; a value of None removes its key."""
+    """Grades were shown to the instructor. Each field has only the changes since the
+    last such event, in which None removes a key. See ledger/decision_history.py."""
 
-    lines: dict[str, JsonObject | None]
-    people: dict[str, JsonObject | None]
+    lines: dict[str, JsonObject | None]  # by decision: the Facts that it was made for
+    people: dict[str, JsonObject | None]  # by person: the Facts that were shown
 
 
 @dataclasses.dataclass
 class DoubtsConfirmed(Event):
-    """The instructor has run `grade confirm`."""
+    """The instructor has run `grade confirm`, to release withheld grades."""
 
-    lines: dict[str, JsonObject | None]  # by decision: the facts that it is valid for
-    dismissed: list[str]  # the ids of evidence
+    lines: dict[str, JsonObject | None]  # by decision: the Facts that it now holds for
+    dismissed: list[str]  # the ids of the evidence that no longer withholds a grade
 
 
 @dataclasses.dataclass
 class ReportsExported(Event):
     """Reports were exported for an LMS."""
 
-    system: str
-    reports: dict[str, str]  # a checksum of what each one says, by its page's name
+    system: str  # the LMS, such as "moodle"
+    reports: dict[str, str]  # each report's checksum, by the name of its page
     # The instructor had deleted the previous zip, which means that it was uploaded.
     # Version 8.0 always assumed so.
     follows_upload: bool = True
@@ -133,7 +157,7 @@ class ReportsExported(Event):
 class DownloadWithdrawn(Event):
     """The instructor has run `grade withdraw`."""
 
-    download: int
+    download: int  # the download's number
 
 
 # Maps the "kind" that each line of a journal has to its class.

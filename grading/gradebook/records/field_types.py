@@ -1,4 +1,10 @@
-"""Checks values that were read from JSON against the annotations of a class."""
+"""Checks values that were read from JSON against the annotations of a class.
+
+The journal uses this module to refuse a damaged line as soon as it is read. For
+example, DownloadWithdrawn has the field `download: int`, so this call raises TypeError:
+
+    check_fields({"download": "two"}, DownloadWithdrawn)
+"""
 import functools
 import math
 import types
@@ -9,11 +15,11 @@ from typing import Any
 annotations_of = functools.cache(typing.get_type_hints)
 
 
-def check_fields(fields: dict[str, Any], record: type) -> None:
-    """Checks each field against its annotation in the class `record`. Raises KeyError
+def check_fields(fields: dict[str, Any], record_class: type) -> None:
+    """Checks each field against its annotation in `record_class`. Raises KeyError
     for a field that the class lacks, and TypeError for a value of another type."""
     for name, value in fields.items():
-        if not has_type(value, annotations_of(record)[name]):
+        if not has_type(value, annotations_of(record_class)[name]):
             raise TypeError(name)
 
 
@@ -23,7 +29,7 @@ def has_type(value: Any, expected: Any) -> bool:
     if expected in (str, bool, types.NoneType):
         return isinstance(value, expected)
     if expected in (int, float):
-        return isinstance(value, (int, float)) and abs(value) < math.inf
+        return isinstance(value, (int, float)) and abs(value) < math.inf  # not NaN
     container, arguments = typing.get_origin(expected), typing.get_args(expected)
     if container in (types.UnionType, typing.Union):
         return any(has_type(value, choice) for choice in arguments)
@@ -36,4 +42,5 @@ def has_type(value: Any, expected: Any) -> bool:
 
 
 def all_have_type(values: Iterable[Any], expected: Any) -> bool:
+    """Returns whether each of the values fits the annotation."""
     return all(has_type(value, expected) for value in values)

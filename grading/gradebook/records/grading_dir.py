@@ -1,8 +1,12 @@
-"""Finds and locks a grading directory, and keeps its options.
+"""Finds and locks a grading directory, and stores its options.
 
-    options   --release, --parts and --reveal, kept for later invocations
-    lock      held while grading
-    .lock     held while reports are written; in a term, at its top
+A *grading directory* (DIR) has the results, reports and decision files of one deadline.
+This module manages three of its files:
+
+    DIR/options   --release, --parts and --reveal, which later commands reuse
+    DIR/lock      held while tests run, so that only one grader uses the directory
+    DIR/.lock     held while journals and reports are written; the deadlines of a
+                  term share one such file, in the term's directory
 """
 import contextlib
 import json
@@ -10,7 +14,7 @@ import os
 from collections.abc import Iterator
 from typing import IO
 
-from grading.gradebook.records import earlier
+from grading.gradebook.records import first_release
 from grading.gradebook.settings import term_settings
 from grading.support import record
 from grading.support.errors import Fatal
@@ -19,11 +23,17 @@ from handout.labs import TOP
 
 DEFAULT_PARENT = os.environ.get("GRADE_OUT") or os.path.join(TOP, "build", "grade")
 
+# The directory for which this process is inside lock_for_writing(), if any.
+locked_directories: list[str] = []
+
 
 def default_for(lab: str, move: bool = True) -> str:
-    """Returns a lab's default grading directory. With `move`, files that the first
-    release left in its parent are moved into it."""
-    return earlier.directory_of(lab, os.path.join(DEFAULT_PARENT, "lab" + lab), move)
+    """Returns a lab's default grading directory, such as build/grade/lab2.
+
+    move: whether to move files that the first release left in build/grade into it.
+    """
+    lab_dir = os.path.join(DEFAULT_PARENT, "lab" + lab)
+    return first_release.find_directory(lab, lab_dir, move)
 
 
 def lock_for_grading(directory: str) -> IO[bytes]:
@@ -46,12 +56,9 @@ def lock_for_grading(directory: str) -> IO[bytes]:
     return lock_file
 
 
-locked_directories: list[str] = []  # not empty while this process is inside writing()
-
-
 @contextlib.contextmanager
 def lock_for_writing(directory: str) -> Iterator[None]:
-    """Holds the lock for rosters and reports in this term or directory.
+    """Holds the lock for writing journals, rosters and reports in a `with` block.
 
     Calls may be nested. Any wait is short: the lock is never held while tests run.
     """
@@ -59,7 +66,8 @@ def lock_for_writing(directory: str) -> Iterator[None]:
         yield
         return
     term = term_settings.find_term(directory)
-    with record.waiting_lock(f"{term.directory if term else directory}/.lock"):
+    lock_dir = term.directory if term else directory
+    with record.waiting_lock(f"{lock_dir}/.lock"):
         locked_directories.append(directory)
         try:
             yield

@@ -1,10 +1,14 @@
-"""Records the events in a grading directory, or in a term's top directory.
+"""Reads and appends to the journal, which records the events in a grading directory.
 
-    DIR/journal.jsonl         one line for each entry: entries.py
-        rosters/CHECKSUM.csv  each roster, as it was given
+The gradebook stores what happened, and recomputes all grades from it. Each grading
+directory (DIR) has a journal, and so does a term's directory:
 
-No line is ever changed or removed. Lines are added by replacing the file, so neither a
-kill nor a full disk leaves half an entry, or a download without its roster.
+    DIR/journal.jsonl          one line for each event; see events.py
+    DIR/rosters/CHECKSUM.csv   each roster, exactly as it was given
+
+No line is ever changed or removed. To undo a download, the instructor *withdraws* it,
+which adds another event. Lines are added by replacing the whole file, so neither a kill
+nor a full disk leaves half an event, or a download without its roster.
 """
 import dataclasses
 import json
@@ -13,7 +17,7 @@ import time
 from pathlib import Path
 from typing import TypeVar
 
-from grading.gradebook.records import earlier
+from grading.gradebook.records import legacy_journal
 from grading.gradebook.records.events import (
     CLASS_BY_KIND,
     KIND_BY_CLASS,
@@ -29,9 +33,13 @@ from grading.results import results
 from grading.support.errors import Fatal
 from grading.support.storage import write_changed, write_whole
 
-FILE, ROSTERS_DIR = "journal.jsonl", "rosters"
-INPUT_FILES = (FILE, ROSTERS_DIR, *earlier.FILES)  # all that a Journal reads
-# Stands in for a new journal while its first rosters are written.
+FILE = "journal.jsonl"
+ROSTERS_DIR = "rosters"
+# Everything that a Journal reads from its directory.
+INPUT_FILES = (FILE, ROSTERS_DIR, *legacy_journal.CONVERTER_BY_FILE)
+STORED_ROSTER = "[0-9a-f]" * 12 + ".csv"  # a glob for the files in ROSTERS_DIR
+# The content of a new journal while its first rosters are written. Without it, a crash
+# could leave rosters without a journal, which looks like a deleted journal.
 PLACEHOLDER = b'{"kind": "placeholder"}\n'
 RESTORE_REMEDY = "restore it from a backup"
 
@@ -41,32 +49,35 @@ EventT = TypeVar("EventT", bound=Event)
 class Journal:
     """The journal of one directory.
 
-    add() makes an entry visible to this object's readers, and save() writes it to the
-    file. A caller of save() must have held grading_dir.writing() since it created the
-    Journal.
+    The add methods change only this object, and save() writes the new events to the
+    file. A caller of save() must have held grading_dir.lock_for_writing() since it
+    created the Journal.
     """
 
     def __init__(self, directory: str) -> None:
-        self.directory, self.path = directory, f"{directory}/{FILE}"
+        self.directory = directory
+        self.path = f"{directory}/{FILE}"
         self._text = self._read()
-        self.exists = bool(self._text)
-        self._line_numbers: dict[int, int] = {}  # by the id() of a stored entry
+        self.exists = bool(self._text)  # whether any event was stored before
+        self._line_numbers: dict[int, int] = {}  # by the id() of a stored event
         lines = enumerate(self._text.splitlines(), 1)
         self.events = [self._parse(number, line) for number, line in lines if line]
-        self._saved_count = len(self.events)
-        self._new_rosters: dict[str, bytes] = {}  # by checksum
+        self._saved_count = len(self.events)  # the others are only in memory
+        self._new_rosters: dict[str, bytes] = {}  # their contents, by checksum
         if not self.exists:
-            self.events = earlier.entries(directory)
-            for event in self.all_events(RosterReceived):
-                self._new_rosters[event.checksum] = Path(
-                    directory, ROSTER_COPY
-                ).read_bytes()
+            self._import_legacy_files()
+
+    def _import_legacy_files(self) -> None:
+        """Begins the journal with the state that an old version has left, if any."""
+        self.events = legacy_journal.read_events(self.directory)
+        for event in self.all_events(RosterReceived):
+            data = Path(self.directory, ROSTER_COPY).read_bytes()
+            self._new_rosters[event.checksum] = data
 
     def _read(self) -> bytes:
-        """Returns the file's text, or nothing if no entry was ever stored."""
-        has_rosters = any(
-            Path(self.directory, ROSTERS_DIR).glob("[0-9a-f]" * 12 + ".csv")
-        )
+        """Returns the file's content, which is empty for a new journal. Raises Fatal if
+        other files show that the journal was deleted or emptied."""
+        has_rosters = any(Path(self.directory, ROSTERS_DIR).glob(STORED_ROSTER))
         if not os.path.exists(self.path):
             if has_rosters:
                 raise Fatal(f"{self.path} is missing: {RESTORE_REMEDY}")
@@ -79,7 +90,7 @@ class Journal:
         return b""
 
     def _parse(self, number: int, line: bytes) -> Event:
-        """Returns the entry in line `number`, or raises Fatal if the line is
+        """Returns the event in line `number`, or raises Fatal if the line is
         damaged."""
         try:
             fields = json.loads(line)
@@ -91,26 +102,28 @@ class Journal:
         return event
 
     def _damage_error_at(self, number: int) -> Fatal:
+        """Returns the error for a line that cannot be used."""
         return Fatal(
             f"{self.path}:{number} is damaged, or from a later version: "
             f"{RESTORE_REMEDY}"
         )
 
     def damage_error(self, event: Event) -> Fatal:
-        """Returns the error for an entry whose content a reader cannot use."""
+        """Returns the error for an event whose content a reader cannot use."""
         return self._damage_error_at(self._line_numbers.get(id(event), 1))
 
     # --- reading ---
 
     def all_events(self, kind: type[EventT]) -> list[EventT]:
-        """Returns the entries of a kind, including withdrawn ones."""
+        """Returns the events of a kind, including withdrawn ones."""
         return [event for event in self.events if isinstance(event, kind)]
 
     def valid_events(self, kind: type[EventT]) -> list[EventT]:
-        """Returns the entries of a kind, without withdrawn downloads and the rosters
+        """Returns the events of a kind, without withdrawn downloads and the rosters
         that came with them."""
-        withdrawn, events = set(), []
-        # Backward, since a withdrawal cancels only the entries before it.
+        withdrawn = set()
+        events = []
+        # Backward, since a withdrawal cancels only the events before it.
         for event in reversed(self.events):
             if isinstance(event, DownloadWithdrawn):
                 withdrawn.add(event.download)
@@ -121,10 +134,12 @@ class Journal:
     @property
     def legacy_state(self) -> LegacyState:
         """The state that version 7.0 or earlier left; empty for a newer directory."""
-        return next(iter(self.all_events(LegacyState)), LegacyState())
+        states = self.all_events(LegacyState)
+        return states[0] if states else LegacyState()
 
     def downloads(self, lab: str) -> dict[int, DownloadReceived]:
-        """Returns each download's last entry by number, even if it is withdrawn."""
+        """Returns the last event of each download by number, including withdrawn
+        downloads."""
         events = sorted(self.all_events(DownloadReceived), key=download_number_of)
         return {
             event.number: event for event in events if event.number and event.lab == lab
@@ -136,7 +151,8 @@ class Journal:
         return numbers - {event.number for event in self.valid_events(DownloadReceived)}
 
     def number_for(self, download: DownloadReceived) -> int:
-        """Returns a download's number, which is new unless it was received before."""
+        """Returns the number that a download got when it was first received, or else an
+        unused number."""
         for number, known in self.downloads(download.lab).items():
             if known.labels == download.labels:
                 return number
@@ -158,11 +174,12 @@ class Journal:
     # --- writing ---
 
     def next_time(self) -> float:
-        """Returns the present time, or a later one if the clock was set back."""
+        """Returns the time for a new event: the present time, or just after the last
+        event if the clock was set back."""
         return max([time.time(), *(event.time + 0.001 for event in self.events)])
 
     def add(self, event: Event, at: float | None = None) -> None:
-        """Appends an entry in memory, with the time `at` or else the present time."""
+        """Appends an event in memory, with the time `at` or else the present time."""
         event.time = self.next_time() if at is None else at
         self.events.append(event)
 
@@ -173,25 +190,20 @@ class Journal:
         return number
 
     def add_roster(self, event: RosterReceived, data: bytes) -> None:
-        """Appends an entry for a roster, and keeps the roster's content for save()."""
+        """Appends an event for a roster, and keeps the roster's content for save()."""
         self._new_rosters[event.checksum] = data
         self.events.append(event)
 
     def save(self, until: int | None = None) -> None:
-        """Writes the new entries and rosters.
+        """Writes the new events and rosters to disk.
 
-        until: the index of the first entry that is not to be written yet.
+        until: the index of the first event that is not to be written yet.
         """
-        lines = [
-            json.dumps({"kind": KIND_BY_CLASS[type(event)], **vars(event)}).encode()
-            for event in self.events[self._saved_count : until]
-        ]
+        lines = [to_line(event) for event in self.events[self._saved_count : until]]
         if not lines:
             return
         if not os.path.exists(self.path):
-            write_whole(
-                self.path, PLACEHOLDER
-            )  # rosters without a journal are an error
+            write_whole(self.path, PLACEHOLDER)
         for roster_checksum, data in self._new_rosters.items():
             write_changed(f"{self.directory}/{ROSTERS_DIR}/{roster_checksum}.csv", data)
         self._text = b"\n".join([*self._text.splitlines(), *lines, b""])
@@ -199,8 +211,13 @@ class Journal:
         self._saved_count += len(lines)
 
 
+def to_line(event: Event) -> bytes:
+    """Returns an event as a line of the journal, without the newline."""
+    return json.dumps({"kind": KIND_BY_CLASS[type(event)], **vars(event)}).encode()
+
+
 def download_number_of(event: Event) -> int:
-    """Returns the number of the download that an entry belongs to, or 0."""
+    """Returns the number of the download that an event belongs to, or 0."""
     if isinstance(event, DownloadReceived):
         return event.number
     return event.download if isinstance(event, RosterReceived) else 0

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from grading.formats import datetimes
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.records import earlier, grading_dir
+from grading.gradebook.records import grading_dir, legacy_grades
 from grading.gradebook.reports.class_remarks import StandingFact
 from grading.gradebook.scoring.grades import Grade, RatedAttempt
 from grading.gradebook.scoring.points import Score, format_number, total_of
@@ -190,7 +190,7 @@ def format_grades(book: Book) -> dict[str, ShownGrade]:
 
 def grades_in_results_json(book: Book) -> dict[str, ShownGrade]:
     """Returns the grades in results.json, for a directory without shown.json."""
-    summaries = earlier.Summaries(book.directory)
+    summaries = legacy_grades.Summaries(book.directory)
     grades = {}
     for uid, grade in book.grades.items():
         names = [rated.attempt.result.name for rated in grade.attempts]

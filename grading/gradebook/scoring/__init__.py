@@ -1,9 +1,16 @@
 """Turns attempts and the instructor's decisions into grades, or into doubts.
 
-A doubt is a reason why a grade may be wrong. The grade is not exported until the
+A *doubt* is a reason why a grade may be wrong. The grade is not exported until the
 doubt is resolved.
 
-Start with rules.py, which implements docs/reference/grading-rules.md. evaluation.py
-applies those rules to the records of grades.py, which ledger/ reads from files. This
-package touches no file, as test_pure_scoring.py checks.
+    grades.py             the inputs and outputs, as data classes
+    evaluation.py         runs the steps below; start here
+    lateness_entries.py   matches the entries of late.csv with attempts
+    rules.py              chooses the attempt that counts, and its late penalty
+    adjustments.py        applies the penalty and overrides.py to points.py's score
+    doubt_finder.py       finds doubts, with *_doubts.py and outdated.py
+    doubts.py             the doubts' messages
+
+ledger/ reads the inputs from files. This package touches no file, as
+test_pure_scoring.py checks.
 """

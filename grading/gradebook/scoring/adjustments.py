@@ -1,8 +1,24 @@
-"""Applies the late penalty, overrides and manual points to one attempt."""
+"""Applies the late penalty, overrides and manual points to one attempt.
+
+The penalty comes before the instructor's overrides of the total. For example:
+
+    tests and manual points         40
+    one day late, at 10 % a day     36
+    overrides.csv adds 2            38
+
+evaluation.py calls score() for the attempt that counts. outdated.py also calls it, to
+see whether a decision makes a difference. Rule numbers refer to
+docs/reference/grading-rules.md.
+"""
 import dataclasses
 
 from grading.gradebook.scoring import overrides, points, rules
-from grading.gradebook.scoring.grades import DeadlineInputs, Decision, RatedAttempt
+from grading.gradebook.scoring.grades import (
+    DeadlineInputs,
+    Decision,
+    ManualEntry,
+    RatedAttempt,
+)
 from grading.gradebook.scoring.overrides import AppliedOverrides, Override
 from grading.gradebook.scoring.points import Score
 from grading.support.errors import Fatal
@@ -15,32 +31,33 @@ class AdjustedScore:
     """An attempt's score after the late penalty and the instructor's decisions."""
 
     score: Score
-    applied: AppliedOverrides
-    free_days: int  # the number that the attempt spends
+    applied: AppliedOverrides  # including the penalty
+    free_days: int  # the free late days that the attempt uses
     decided_total: float | None  # None: unknown, or the attempt is unreadable
-    errors: list[str]  # a message for each line that does not fit the attempt
+    errors: list[str]  # a message for each entry that does not fit the attempt
 
 
 def score(
     rated: RatedAttempt, decisions: list[Decision], deadline: DeadlineInputs
 ) -> AdjustedScore:
-    """Returns an attempt's score after the late penalty and `lines`, which are its
-    overrides and manual points."""
+    """Returns an attempt's score after the late penalty, and after the overrides and
+    manual points in `decisions`."""
     collector = DecisionCollector(rated, deadline)
     collector.add_all(decisions)
     applied, result = collector.applied, rated.attempt.result
     total_overrides = applied.total
 
-    applied.total = penalty_overrides(rated, deadline.rules_file) + total_overrides
-    adjusted = points.score(result, applied, deadline.manual_maximums)
+    def score_with(free_days: int) -> Score:
+        attempt = dataclasses.replace(rated, free_days_used=free_days)
+        penalty = penalty_overrides(attempt, deadline.rules_file)
+        applied.total = penalty + total_overrides
+        return points.score(result, applied, deadline.manual_maximums)
+
+    adjusted = score_with(rated.free_days_used)
     free_days = rules.free_days_spent(rated, adjusted.total)
     if free_days != rated.free_days_used:
-        # Score again, since the penalty's text names the free days that are spent.
-        without_free_days = dataclasses.replace(rated, free_days_used=free_days)
-        applied.total = (
-            penalty_overrides(without_free_days, deadline.rules_file) + total_overrides
-        )
-        adjusted = points.score(result, applied, deadline.manual_maximums)
+        # Work that earns nothing uses no free days, so the penalty's text must change.
+        adjusted = score_with(free_days)
     decided_total = adjusted.total if points.is_decided(result, adjusted) else None
     return AdjustedScore(adjusted, applied, free_days, decided_total, collector.errors)
 
@@ -57,15 +74,19 @@ def penalty_overrides(rated: RatedAttempt, rules_file: str) -> list[Override]:
 
 
 class DecisionCollector:
-    """Collects a team's overrides and manual points in `applied`. Manual points, their
-    comments and old-form overrides count only once if they repeat a teammate's."""
+    """Collects a team's overrides and manual points in `applied`.
+
+    An instructor often enters the same manual points or comment for each member of a
+    team. Such a repetition counts only once, as does a repeated override in the old
+    form of ledger/old_overrides.py.
+    """
 
     def __init__(self, rated: RatedAttempt, deadline: DeadlineInputs) -> None:
         self.attempt = rated.attempt
         self.manual_max = sum(deadline.manual_maximums.values())
         self.applied = AppliedOverrides()
         self.errors: list[str] = []
-        # By a line's content or manual item: the people of the first such line.
+        # By an entry's content or manual item: the people of the first such entry.
         self._first_uids: dict[object, tuple[str, ...] | None] = {}
 
     def add_all(self, decisions: list[Decision]) -> None:
@@ -76,22 +97,22 @@ class DecisionCollector:
                 self._add_override(decision.value, decision)
         manual = [decision for decision in decisions if decision.kind == "manual"]
         for decision in sorted(manual, key=self._is_about_a_teammate):
-            comment = Override(
-                decision.location, sign="+", reason=decision.value.comment
-            )
-            if comment.reason:
+            entry: ManualEntry = decision.value
+            if entry.comment:  # it is shown like an override that adds 0 points
+                comment = Override(decision.location, sign="+", reason=entry.comment)
                 self._add_override(comment, decision)
-            for item, amount in decision.value.points.items():
+            for item, amount in entry.points.items():
                 self._add_manual(item, amount, decision)
 
     def _is_about_a_teammate(self, decision: Decision) -> bool:
+        """Returns whether a decision names none of those who handed in the attempt."""
         return not decision.is_about(self.attempt.owners)
 
     def _is_first(self, content: object, decision: Decision) -> bool:
-        """Notes a line's content, and returns False if an earlier line about other
+        """Records an entry's content, and returns False if an earlier entry about other
         people had the same content."""
-        people = decision.uids
-        return self._first_uids.setdefault(content, people) == people
+        first_uids = self._first_uids.setdefault(content, decision.uids)
+        return first_uids == decision.uids
 
     def _add_override(self, override: Override, decision: Decision) -> None:
         """Applies an override or comment, unless it repeats a teammate's."""
@@ -114,7 +135,8 @@ class DecisionCollector:
         """Sets an item's manual points. The first entry counts. A conflicting entry is
         an error if it is about the same people."""
         is_about_same_people = self._is_first(item, decision)
-        if self.applied.manual.setdefault(item, amount) == amount:
+        first_amount = self.applied.manual.setdefault(item, amount)
+        if amount == first_amount:
             return
         self.applied.manual_differs = True
         if is_about_same_people:

@@ -1,8 +1,14 @@
 """Computes each person's grade for one deadline, and how it came about.
 
-grade() is a function of the Deadline alone: the people, their attempts, the
-instructor's decisions and the late rules. It applies the rules of rules.py in
-order, and then looks for doubts. Reports only print its output.
+grade() is a pure function of the DeadlineInputs. It takes four steps:
+
+1. *Rate* each attempt, which finds its lateness and penalty, and choose the attempt
+   that counts for each person (rules.py).
+2. Score that attempt with the instructor's overrides (adjustments.py).
+3. Find the *doubts*, which are reasons to withhold a grade (doubt_finder.py).
+4. Apply excuses.
+
+Rule numbers refer to docs/reference/grading-rules.md. A *uid* identifies a person.
 """
 import collections
 import dataclasses
@@ -11,7 +17,7 @@ from collections.abc import Iterable
 
 from grading.formats.submission_names import name_of
 from grading.gradebook.scoring import adjustments, outdated, rules
-from grading.gradebook.scoring.doubts import DoubtFinder
+from grading.gradebook.scoring.doubt_finder import DoubtFinder
 from grading.gradebook.scoring.grades import (
     DRAFT,
     INACTIVE,
@@ -56,12 +62,10 @@ class Evaluation:
 
     # --- lateness ---
 
-    def due_date(self, people: Iterable[str]) -> datetime.datetime | None:
+    def due_date(self, uids: Iterable[str]) -> datetime.datetime | None:
         """Returns a team's due date, with its extensions."""
-        extensions = [
-            decision.value for decision in self.decisions.about(people, "due")
-        ]
-        return rules.team_due_date(self.rules, extensions)
+        extensions = self.decisions.about(uids, "due")
+        return rules.team_due_date(self.rules, [entry.value for entry in extensions])
 
     def days_late(
         self,
@@ -82,7 +86,8 @@ class Evaluation:
     ) -> RatedAttempt:
         """Returns an attempt with its lateness and penalty.
 
-        like: the upload whose time an archive that was graded by hand inherits.
+        time_source: for an archive that the instructor graded, the upload whose time it
+        inherits (rule 2).
         """
         due = self.due_date(attempt.members)
         days = self.days_late(attempt, due, time_source)
@@ -133,8 +138,8 @@ class Evaluation:
     # --- the attempt that counts ---
 
     def is_only_for_teammates(self, attempt: Attempt, grade: Grade) -> bool:
-        """Whether an attempt is empty, and exists only to carry points that were given
-        to this person's teammates."""
+        """Returns whether an attempt is empty, and exists only to carry points that
+        were given to this person's teammates."""
         if not attempt.is_empty:
             return False
         decisions = self.decisions.about(attempt.members, "override", "manual")
@@ -153,9 +158,8 @@ class Evaluation:
             return
         grade.attempts = self.rate_all(attempts)
         if self.lateness.find_pick(attempts):
-            grade.counted = grade.attempts[
-                attempts.index(self.lateness.default_attempt(attempts))
-            ]
+            picked = self.lateness.default_attempt(attempts)
+            grade.counted = grade.attempts[attempts.index(picked)]
             grade.why_counted = "the instructor picked it"
         elif self.rules.attempt == "best":
             grade.counted = rules.best_attempt(grade.attempts)
@@ -170,39 +174,30 @@ class Evaluation:
 
     def score_team(self, team: list[Grade]) -> None:
         """Scores the people whose grades come from the same attempt. They share one
-        score, except that a member with personal overrides gets a separate one. If the
-        members' manual points differ, every member does."""
+        score, except for the members who need a separate one."""
         rated = team[0].counted
         assert rated is not None
-        people = [grade.person.uid for grade in team]
-        decisions = self.decisions.about(people, "override", "manual")
-        if rated.attempt.is_empty:
-            decisions = self.decisions.about(
-                rated.attempt.members, "override", "manual"
-            )
-        lines_by_uid = {uid: self.decisions_for(uid, decisions) for uid in people}
-        same_manual_points = len(set(map(manual_points, lines_by_uid.values()))) == 1
+        uids = [grade.person.uid for grade in team]
+        concerned = rated.attempt.members if rated.attempt.is_empty else uids
+        decisions = self.decisions.about(concerned, "override", "manual")
+        decisions_by_uid = {uid: self.decisions_for(uid, decisions) for uid in uids}
+        separate_uids = with_separate_scores(decisions_by_uid)
+
         sharing = []
         for grade in team:
-            own_lines = lines_by_uid[grade.person.uid]
-            is_shared = same_manual_points and not any(
-                decision.is_personal for decision in own_lines
-            )
-            if is_shared or len(team) == 1:
-                sharing.append(grade)
+            if grade.person.uid in separate_uids:
+                own_decisions = decisions_by_uid[grade.person.uid]
+                own_copy = personal_copy(rated, grade)
+                self.assign_score([grade], own_copy, own_decisions, is_personal=True)
             else:
-                self.assign_score(
-                    [grade], personal_copy(rated, grade), own_lines, is_personal=True
-                )
-        if sharing:
-            uid = sharing[0].person.uid
-            if len(sharing) < len(team):
-                rated = copy_for(sharing, rated, rated.attempt.result.name)
-            self.assign_score(
-                sharing,
-                rated,
-                [decision for decision in decisions if decision.applies_to(uid)],
-            )
+                sharing.append(grade)
+        if not sharing:
+            return
+        if separate_uids:
+            rated = copy_for(sharing, rated, rated.attempt.result.name)
+        any_member = sharing[0].person.uid
+        shared = [decision for decision in decisions if decision.applies_to(any_member)]
+        self.assign_score(sharing, rated, shared)
 
     def decisions_for(self, uid: str, decisions: list[Decision]) -> list[Decision]:
         """Returns those of a team's decisions that apply to one member. A member with a
@@ -223,7 +218,7 @@ class Evaluation:
         decisions: list[Decision],
         is_personal: bool = False,
     ) -> None:
-        """Scores the attempt with these lines, and stores the score in each of the
+        """Scores the attempt with these decisions, and stores the score in each of the
         grades."""
         adjusted = adjustments.score(rated, decisions, self.deadline)
         self.errors |= dict.fromkeys(adjusted.errors)
@@ -231,8 +226,9 @@ class Evaluation:
         score = adjusted.score
         score.is_personal = is_personal
         owners = rated.attempt.shown_owners
-        score.partners = [g.person.name for g in grades if g.person.uid not in owners]
-        late_lines = self.decisions.about(
+        people = [grade.person for grade in grades]
+        score.partners = [person.name for person in people if person.uid not in owners]
+        late_decisions = self.decisions.about(
             rated.attempt.members, "due", "days", "uploaded", "attempt"
         )
         for grade in grades:
@@ -240,13 +236,13 @@ class Evaluation:
             grade.attempts[grade.attempts.index(grade.counted)] = rated
             grade.counted, grade.score, grade.applied = rated, score, adjusted.applied
             grade.due, grade.free_days_used = rated.due, rated.free_days_used
-            grade.decisions = late_lines + decisions
+            grade.decisions = late_decisions + decisions
 
     # --- doubts and excuses ---
 
     def find_doubts(self, grades: dict[str, Grade]) -> None:
-        """Sets today's facts for each grade and the basis of each line, and then each
-        grade's doubts."""
+        """Sets each grade's doubts. These depend on today's facts about each grade, and
+        on the facts that each decision was made for, so both are set first."""
         for grade in grades.values():
             grade.facts = outdated.current_facts(grade, self.lateness)
         for decision in self.decisions.all:
@@ -254,9 +250,9 @@ class Evaluation:
                 decision.basis = outdated.basis_of(
                     decision, grades[decision.uids[0]], self.deadline
                 )
-        doubts = DoubtFinder(self.deadline, self.lateness)
+        finder = DoubtFinder(self.deadline, self.lateness)
         for grade in grades.values():
-            doubts.check(grade)
+            finder.check(grade)
         # Pages and some exports are for a whole team, so any member's doubt counts.
         for grade in grades.values():
             if grade.score and grade.points is not None and not grade.score.doubt:
@@ -279,8 +275,23 @@ def active_uploads(uploads: list[RatedAttempt]) -> list[RatedAttempt]:
     return active if active else uploads
 
 
+def with_separate_scores(decisions_by_uid: dict[str, list[Decision]]) -> set[str]:
+    """Returns the members of a team who cannot share its score. That is each member
+    with a personal override; or everyone, if their manual points differ."""
+    if len(decisions_by_uid) == 1:
+        return set()
+    distinct_manual_points = set(map(manual_points, decisions_by_uid.values()))
+    if len(distinct_manual_points) > 1:
+        return set(decisions_by_uid)
+    return {
+        uid
+        for uid, decisions in decisions_by_uid.items()
+        if any(decision.is_personal for decision in decisions)
+    }
+
+
 def manual_points(decisions: list[Decision]) -> frozenset[tuple[str, float]]:
-    """Returns the pairs of item and points in the lines from manual.csv."""
+    """Returns the pairs of item and points in the entries from manual.csv."""
     entries = [decision.value for decision in decisions if decision.kind == "manual"]
     return frozenset(item for entry in entries for item in entry.points.items())
 

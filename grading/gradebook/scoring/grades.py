@@ -1,10 +1,24 @@
-"""Defines the records that a grade is computed from, and the grade itself.
+"""Defines the data that a grade is computed from, and the grade itself.
 
-A uid identifies a person throughout the term. A label identifies an attempt.
+ledger/ builds a DeadlineInputs, and evaluation.py turns it into a Grade for each
+person:
+
+    Attempt, Decision, ...  ->  DeadlineInputs  ->  RatedAttempt, Doubt  ->  Grade
+
+The terms used throughout the gradebook:
+
+    uid        identifies a person for the whole term
+    label      identifies an attempt, such as ann@3fa2c1
+    decision   an entry in late.csv, overrides.csv or manual.csv
+    doubt      a reason why a grade may be wrong, and is withheld
+    evidence   what a doubt rests on; `grade confirm` dismisses it by its id
+    free day   a late day without a penalty
+    LMS        the course system, such as Canvas or Moodle
 """
 import collections
 import dataclasses
 import datetime
+import functools
 import typing
 from collections.abc import Iterable
 
@@ -16,7 +30,7 @@ from grading.gradebook.settings.late_rules import LateRules
 from grading.results.results import Result
 from grading.support.text import plural
 
-# The reasons why an attempt can earn no points: the values of Rated.barred.
+# The reasons why an attempt can earn no points: the values of RatedAttempt.why_barred.
 TOO_LATE = "it is too late"
 UNREADABLE = "it could not be read"
 DRAFT = "it is a draft"
@@ -28,18 +42,18 @@ class Attempt:
     """One upload, with its results."""
 
     result: Result
-    label: str  # NAME@3fa2c1
+    label: str  # such as ann@3fa2c1
     owners: list[str]  # the uids of those who handed it in
     members: list[str]  # the owners and their teammates
     time: datetime.datetime | None = None  # when it was uploaded
-    by_hand: bool = False  # it did not come from a course system
-    is_empty: bool = False  # no work; it only carries manual points
+    by_hand: bool = False  # the instructor graded a single archive, not a download
+    is_empty: bool = False  # it has no work, and only carries the instructor's points
     not_after: datetime.datetime | None = None  # the latest that `time` can be
     downloaded: datetime.datetime | None = None  # when a download first had its files
-    is_draft: bool = False  # the course system has it, but it was not submitted
+    is_draft: bool = False  # the LMS has it, but it was not submitted
     is_inactive: bool = False  # in Gradescope, an earlier upload was activated
     came_again: bool = False  # a download without a roster had its files again
-    group: str = ""  # the key of the team whose name it has
+    group: str = ""  # the team's key, if the upload is named after a team
     # If this is a copy for only some members of the team, their uids.
     copied_for: list[str] = dataclasses.field(default_factory=list)
 
@@ -50,12 +64,13 @@ class Attempt:
 
     @property
     def files_hash(self) -> str:
-        """Identifies the attempt's content; "" for no work."""
-        if self.result.rejected is not None:
+        """A text that is equal for attempts with the same files; "" for no work."""
+        if self.result.rejected is not None:  # the upload could not be read
             return self.label
         return self.result.hash
 
     def set_time(self, time: datetime.datetime, zone: datetime.tzinfo | None) -> None:
+        """Sets the upload time, and the date that reports show in the given zone."""
         self.time = time
         self.result.date = f"{time.astimezone(zone):%Y-%m-%dT%H:%M:%S}"
 
@@ -63,21 +78,22 @@ class Attempt:
 class UngradedUpload(typing.NamedTuple):
     """An upload that is known to exist, but has no results."""
 
-    id: str
+    id: str  # identifies this evidence
     members: list[str]  # the uids of its team
-    doubt: str  # the text for a grade that it may change
+    doubt: str  # the message for a grade that it may change
     time: datetime.datetime | None
-    number: int = 0  # the course system's; it grows with each upload
-    received: float | None = None  # when a download had it
+    number: int = 0  # the LMS's number for it, which grows with each upload
+    received: float | None = None  # when the grader read a download that had it
     has_history: bool = False  # its download names other uploads, which may count
     is_draft: bool = False
 
     def is_before(self, attempt: Attempt) -> bool:
-        """Whether it was certainly uploaded before the attempt."""
+        """Returns whether it was certainly uploaded before the attempt."""
         if self.time and attempt.time:
             return self.time < attempt.time
         if self.number and attempt.result.upload:
             return self.number < attempt.result.upload
+        # The order of receipt decides only if the LMS gives no order.
         if self.time or self.number or attempt.time or self.received is None:
             return False
         return self.received < attempt.result.seen.last
@@ -87,37 +103,40 @@ class UncertainExtension(typing.NamedTuple):
     """An extension that a roster shows or implies, but that is too uncertain to
     apply."""
 
-    id: str
+    id: str  # identifies this evidence
     uid: str
-    doubt: str  # the text for a grade that it may change
+    doubt: str  # the message for a grade that it may change
     end: datetime.datetime | None  # None: its date is not understood
 
 
 class Facts(typing.NamedTuple):
-    """The state of one person's or team's work at one time. outdated.py compares the
-    facts that a line was written for with today's. Attempts are given by label."""
+    """The state of one person's or team's work at one time.
 
-    attempts: tuple[str, ...] = ()
-    marked_late: tuple[str, ...] = ()  # by the course system
-    # What a `days` or `uploaded` line is about. For a new line, that is the
-    # picked attempt or else the last one.
+    outdated.py compares the facts that a decision was made for with today's. The
+    journal stores Facts by field name, so the names must not change.
+    """
+
+    attempts: tuple[str, ...] = ()  # the labels of all attempts
+    marked_late: tuple[str, ...] = ()  # those that the LMS marks as late
+    # The labels that a `days` or `uploaded` entry is about. For a new entry, that is
+    # the attempt that the instructor picked, or else the last one.
     dated: tuple[str, ...] = ()
-    counted: str = ""  # the attempt that counts
+    counted: str = ""  # the label of the attempt that counts
     files: str = ""  # the hash of the attempt that counts
-    due: float | None = None  # Unix time
+    due: float | None = None  # with any extension, as a Unix time
     days: int | None = None  # how late the attempt that counts is
     # The test points of that attempt: a number, "unknown", or "" if not recorded.
     test_points: str = ""
-    bonuses: tuple[str, ...] = ()  # old-form rows such as +2; see old_rows.py
-    is_unclear: bool = False  # the line may have been made for other facts
-    people: tuple[str, ...] = ()  # whom a stored line is about
+    bonuses: tuple[str, ...] = ()  # ids such as "ann +2"; see old_form_doubts.py
+    is_unclear: bool = False  # the entry may have been made for other facts
+    people: tuple[str, ...] = ()  # the people whom a stored decision is about
 
 
 @dataclasses.dataclass
 class ManualEntry:
     """A row of manual.csv."""
 
-    location: str  # "DIR/manual.csv:2"
+    location: str  # such as "DIR/manual.csv:2"
     student: str
     points: dict[str, float]  # by item, without the empty cells
     comment: str
@@ -125,59 +144,61 @@ class ManualEntry:
 
 @dataclasses.dataclass(eq=False)
 class Decision:
-    """A line of an instructor's file.
+    """One entry of the instructor's files. Its `kind` determines its `value`:
 
-    kind                 value
-    "due"                the end of an extension
-    "days"               the days late
-    "uploaded"           the time of an upload
-    "attempt"            the label of the attempt that counts
-    "override", "excuse" an overrides.Line
-    "manual"             a ManualEntry
+    kind                   value
+    "due"                  the end of an extension
+    "days"                 the number of days late
+    "uploaded"             the time of an upload
+    "attempt"              the label of the attempt that counts
+    "override", "excuse"   an Override
+    "manual"               a ManualEntry
     """
 
     kind: str
-    uids: tuple[str, ...] | None  # uids; None: the whole class
-    location: str  # "DIR/late.csv:2"
+    uids: tuple[str, ...] | None  # the people whom it names; None for the whole class
+    location: str  # such as "DIR/late.csv:2"
     value: typing.Any
-    key: str = ""  # identifies the line wherever it moves; "" if it is from a roster
+    key: str = ""  # identifies the entry wherever it moves; "" if it is from a roster
     basis: Facts | None = None  # the facts that it was written for; None: today's
-    attempt_labels: tuple[
-        str, ...
-    ] = ()  # the labels that `days` or `uploaded` is about
-    names_an_attempt: bool = False  # its student is a label: NAME@3fa2c1
+    # The attempts that a `days` or `uploaded` entry is about.
+    attempt_labels: tuple[str, ...] = ()
+    names_an_attempt: bool = False  # it has a label in place of a student's name
     is_personal: bool = False  # it changes one student, and no teammate
 
-    def is_about(self, people: Iterable[str]) -> bool:
-        """Whether the line names any of these people."""
-        return not set(people).isdisjoint(self.uids or ())
+    def is_about(self, uids: Iterable[str]) -> bool:
+        """Returns whether the entry names any of these people."""
+        return not set(uids).isdisjoint(self.uids or ())
 
     def applies_to(self, member: str) -> bool:
-        """Whether a line about a team applies to this member."""
+        """Returns whether an entry about a team applies to this member."""
         return not self.is_personal or self.is_about([member])
 
     @property
     def sets_lateness(self) -> bool:
+        """Whether the entry says how late an attempt is."""
         return self.kind in ("days", "uploaded")
 
     @property
     def changes_points(self) -> bool:
+        """Whether the entry is an override or has manual points."""
         return self.kind in ("override", "manual")
 
     @property
     def sets_total(self) -> bool:
-        return (
-            self.kind == "override" and not self.value.test and self.value.sets_points
-        )
+        """Whether the entry replaces the total, rather than adjusting it."""
+        if self.kind != "override":
+            return False
+        return self.value.sets_points and not self.value.test
 
     @property
     def gives_points_without_work(self) -> bool:
-        """Whether the line gives points even to a student who handed in nothing."""
+        """Whether the entry gives points even to a student who handed in nothing."""
         return self.kind == "manual" or self.sets_total
 
     @property
     def depends_on_attempt(self) -> bool:
-        """Whether a new attempt or due date can make the line outdated."""
+        """Whether a new attempt or due date can make the entry outdated."""
         if self.kind == "override":
             return self.uids is not None and self.value.sets_points
         if self.kind == "manual":
@@ -190,17 +211,20 @@ class DecisionIndex:
 
     def __init__(self, decisions: list[Decision]) -> None:
         self.all = decisions
-        # Indexes into `all`, by uid. The key None has the lines for the whole class.
+        # Indexes into `all`, by uid. The key None has the entries for the whole class.
         self._indexes: dict[str | None, list[int]] = collections.defaultdict(list)
         for index, decision in enumerate(decisions):
-            for uid in decision.uids or [None]:
+            if not decision.uids:
+                self._indexes[None].append(index)
+                continue
+            for uid in decision.uids:
                 self._indexes[uid].append(index)
 
-    def about(self, people: Iterable[str], *kinds: str) -> list[Decision]:
+    def about(self, uids: Iterable[str], *kinds: str) -> list[Decision]:
         """Returns the decisions of these kinds about any of these people, in
         the order of their files."""
         indexes = set(self._indexes.get(None, ()))
-        for uid in people:
+        for uid in uids:
             indexes.update(self._indexes.get(uid, ()))
         decisions = [self.all[index] for index in sorted(indexes)]
         return [decision for decision in decisions if decision.kind in kinds]
@@ -208,31 +232,35 @@ class DecisionIndex:
 
 @dataclasses.dataclass
 class DeadlineInputs:
-    """Everything that a deadline's grades depend on. Keys are people's uids."""
+    """Everything that a deadline's grades depend on."""
 
-    people: dict[str, Person]
-    teams: dict[str, list[str]]  # each person's whole team
+    people: dict[str, Person]  # by uid
+    teams: dict[str, list[str]]  # by uid: the uids of the person's whole team
     attempts: list[Attempt]
     decisions: DecisionIndex
     rules: LateRules
-    rules_file: str  # the file that has the late rules
-    manual_maximums: dict[str, float]  # the maximum of each manual item
-    free_days_used: dict[str, int]  # the free days that earlier deadlines have used
-    free_days_doubts: dict[str, str]  # why `spent` may be wrong
-    authorship_doubts: dict[
-        str, str
-    ]  # why work that matches no one may be the person's
-    disputes: dict[str, "Doubt"]  # what a roster or download says against the grade
-    locked_uids: set[str]  # whose grade the course system locks or overrides
-    are_all_locked: bool
-    with_own_manual_row: set[str]  # who has a row in manual.csv that names no one else
-    ungraded_uploads: list[UngradedUpload]
-    uncertain_extensions: list[UncertainExtension]  # those that are not in `decisions`
-    has_roster_times: bool  # some roster has shown upload times
-    dismissed_evidence: set[str]  # evidence that the instructor has declared void
-    shown_bonuses: set[str]  # all Facts.bonuses that were last shown
-    lacks_bases: bool  # the journal does not have the lines' facts
+    rules_file: str  # the name of the file that has the late rules
     now: datetime.datetime
+    manual_maximums: dict[str, float]  # by item that is graded by hand
+    with_own_manual_row: set[str]  # uids with a row in manual.csv to themselves
+
+    # From earlier deadlines, by uid.
+    free_days_used: dict[str, int]
+    free_days_doubts: dict[str, str]  # why `free_days_used` may still change
+
+    # Evidence from rosters and downloads.
+    authorship_doubts: dict[str, str]  # by uid: why unmatched work may be the person's
+    disputes: dict[str, "Doubt"]  # by uid; see ledger/disputes.py
+    ungraded_uploads: list[UngradedUpload]
+    uncertain_extensions: list[UncertainExtension]
+    has_roster_times: bool  # some roster has shown upload times
+    locked_uids: set[str]  # the people whose grades the LMS locks or overrides
+    are_all_locked: bool
+
+    # From the journal; see ledger/decision_history.py.
+    dismissed_evidence: set[str]  # the ids that `grade confirm` has dismissed
+    shown_bonuses: set[str]  # all Facts.bonuses that were last shown
+    lacks_bases: bool  # the decisions are from a version that stored no Facts
 
     def team_of(self, grade: "Grade") -> list[str]:
         """Returns the uids of the team whose attempt counts, or else of today's
@@ -241,33 +269,49 @@ class DeadlineInputs:
             return grade.counted.attempt.members
         return self.teams.get(grade.person.uid, [grade.person.uid])
 
+    def ungraded_uploads_of(self, uid: str) -> list[UngradedUpload]:
+        """Returns the ungraded uploads of a person and the person's teammates."""
+        return self._uploads_by_uid.get(uid, [])
+
+    @functools.cached_property
+    def _uploads_by_uid(self) -> dict[str, list[UngradedUpload]]:
+        """An index of `ungraded_uploads`."""
+        by_uid = collections.defaultdict(list)
+        for upload in self.ungraded_uploads:
+            for uid in upload.members:
+                by_uid[uid].append(upload)
+        return by_uid
+
+    def uncertain_extensions_of(self, team: list[str]) -> list[UncertainExtension]:
+        """Returns the uncertain extensions of these people."""
+        extensions = self.uncertain_extensions
+        return [extension for extension in extensions if extension.uid in team]
+
 
 @dataclasses.dataclass
 class Doubt:
     """Why a grade must not be exported yet, and what `grade confirm` changes."""
 
-    text: str = ""
-    # By the key of each outdated line: its new basis, if the instructor confirms it.
+    text: str = ""  # the message for the instructor
+    # By the key of each outdated entry: its new basis, if the instructor confirms it.
     new_bases: dict[str, Facts] = dataclasses.field(default_factory=dict)
     evidence: tuple[str, ...] = ()  # the ids of the evidence that `confirm` dismisses
     cause: str = ""  # the doubt of an earlier deadline that this one follows from
-    untimed_label: str = (
-        ""  # the label of an attempt whose upload time would resolve it
-    )
+    untimed_label: str = ""  # an attempt whose upload time would resolve the doubt
 
 
 @dataclasses.dataclass(eq=False)
 class RatedAttempt:
-    """An attempt with its lateness."""
+    """An attempt with its lateness and late penalty."""
 
     attempt: Attempt
-    due: datetime.datetime | None
-    days_late: int | None  # days late; None: unknown
-    free_days_left: int  # the free days that are left before this deadline
-    free_days_used: int = 0  # the free days that the attempt spends
-    penalty_percent: float = 0  # the late penalty
+    due: datetime.datetime | None  # the team's due date, with any extension
+    days_late: int | None  # None if it is unknown
+    free_days_left: int  # before this deadline
+    free_days_used: int = 0  # by this attempt, if it counts
+    penalty_percent: float = 0
     why_barred: str = ""  # why it can earn no points; "" if it can
-    time_source: Attempt | None = None  # if graded by hand: whose time it inherits
+    time_source: Attempt | None = None  # if `by_hand`: the upload that dates it
 
     @property
     def upload(self) -> Attempt:
@@ -284,6 +328,7 @@ class RatedAttempt:
 
     @property
     def is_too_late(self) -> bool:
+        """Whether the attempt is so late that it earns no points."""
         return self.why_barred == TOO_LATE
 
     @property
@@ -304,21 +349,22 @@ class Grade:
     """One person's grade for one deadline, and how it came about."""
 
     person: Person
-    attempts: list[RatedAttempt] = dataclasses.field(
-        default_factory=list
-    )  # oldest first
-    counted: RatedAttempt | None = None
-    why_counted: str = ""  # why that attempt counts
-    score: Score | None = None
+    # All attempts of the person or team, oldest first.
+    attempts: list[RatedAttempt] = dataclasses.field(default_factory=list)
+    counted: RatedAttempt | None = None  # the attempt that counts, if any
+    why_counted: str = ""  # such as "it is the latest one"
+    score: Score | None = None  # None if no attempt counts
+    # The overrides and manual points that `score` includes.
     applied: AppliedOverrides = dataclasses.field(default_factory=AppliedOverrides)
+    # The instructor's entries that affect this grade.
     decisions: list[Decision] = dataclasses.field(default_factory=list)
-    excused: Override | None = None
+    excused: Override | None = None  # the entry that excuses the student, if any
     # Why the grade must not be exported yet; the one to resolve first comes first.
     doubts: list[Doubt] = dataclasses.field(default_factory=list)
-    due: datetime.datetime | None = None
-    free_days_used: int = 0  # the free days that this deadline uses
-    free_days_doubt: Doubt | None = None  # why `spent` may be wrong
-    facts: Facts = Facts()
+    due: datetime.datetime | None = None  # with any extension
+    free_days_used: int = 0  # by this deadline
+    free_days_doubt: Doubt | None = None  # why `free_days_used` may be wrong
+    facts: Facts = Facts()  # today's, for the journal
     # Uploads that could change the grade, once they are graded.
     ungraded_uploads: list[UngradedUpload] = dataclasses.field(default_factory=list)
 
@@ -351,6 +397,7 @@ class Grade:
 
     @property
     def result(self) -> Result | None:
+        """The test results of the attempt that counts, or None."""
         return self.counted.attempt.result if self.counted else None
 
     @property
@@ -364,7 +411,7 @@ class Grade:
         if self.excused:
             return None
         if self.score is None or self.result is None:
-            return None if self.doubt else 0
+            return None if self.doubt else 0  # the student has handed in nothing
         if not points.is_decided(self.result, self.score):
             return None
         return self.score.total

@@ -1,10 +1,14 @@
-"""Finds the rows of an old-form overrides.csv that may not mean what they say.
+"""Finds the rows of an old overrides.csv that may not mean what they say.
 
-- A spreadsheet program saves +2 as 2, which turns a bonus into the total.
-- A student's row changes the whole team. So if two teammates each get a row with
-  -10%, the team loses 10 % twice, unless the reasons are spelled alike.
+In the form of versions up to 8.0 (ledger/old_overrides.py), two mistakes are easy to
+make. Each causes a *doubt*, which withholds the grade until the instructor confirms it:
 
-ledger/old_overrides.py describes the form.
+- A spreadsheet program saves +2 as 2, which turns a bonus into the total. To notice
+  this, the journal remembers each bonus by an id such as "ann +2".
+- A student's row changes the whole team. So if two teammates each get a row with -10%,
+  the team loses 10 % twice, unless the reasons are spelled alike.
+
+Start with find().
 """
 import itertools
 from os.path import basename
@@ -22,7 +26,7 @@ APPLIED_TWICE_TEXT = (
 )
 
 
-def old_form_totals(grade: Grade, deadline: DeadlineInputs) -> list[Decision]:
+def rows_about_total(grade: Grade, deadline: DeadlineInputs) -> list[Decision]:
     """Returns the old-form rows that change the student's total."""
     decisions = deadline.decisions.about(deadline.team_of(grade), "override")
     return [
@@ -34,9 +38,9 @@ def old_form_totals(grade: Grade, deadline: DeadlineInputs) -> list[Decision]:
 
 
 def bonus_ids_of(decision: Decision, uid: str) -> set[str]:
-    """Returns the marks under which the journal remembers a row as a bonus, such as
-    "ann +2". One has the student as the row spells it and one has the uid, since either
-    may change."""
+    """Returns the two ids under which the journal remembers a row as a bonus. One has
+    the student as the row spells it, and one has the student's uid, since either may
+    change."""
     override = decision.value
     return {
         bonus_id(name, f"{override.amount:g}")
@@ -45,18 +49,16 @@ def bonus_ids_of(decision: Decision, uid: str) -> set[str]:
 
 
 def bonus_id(student: str, amount: str) -> str:
+    """Returns an id such as "ann +2"."""
     return f"{student} +{amount}"
 
 
 def signed_bonuses(decisions: list[Decision], uid: str) -> set[str]:
-    """Returns the marks of the rows such as +2."""
+    """Returns the ids of the rows that add points, such as +2."""
     ids = set()
     for decision in decisions:
-        if (
-            decision.value.sign == "+"
-            and decision.value.amount
-            and not decision.value.is_percent
-        ):
+        override = decision.value
+        if override.sign == "+" and override.amount and not override.is_percent:
             ids |= bonus_ids_of(decision, uid)
     return ids
 
@@ -64,16 +66,16 @@ def signed_bonuses(decisions: list[Decision], uid: str) -> set[str]:
 def totals_that_were_bonuses(grade: Grade, deadline: DeadlineInputs) -> list[Decision]:
     """Returns the rows that may have lost their plus sign. Each sets the total to the
     amount of a bonus that was last shown, and that the file no longer has."""
-    decisions, uid = old_form_totals(grade, deadline), grade.person.uid
+    decisions, uid = rows_about_total(grade, deadline), grade.person.uid
     vanished = deadline.shown_bonuses - signed_bonuses(decisions, uid)
     totals = [decision for decision in decisions if decision.sets_total]
     return [decision for decision in totals if bonus_ids_of(decision, uid) & vanished]
 
 
 def bonuses_to_remember(grade: Grade, deadline: DeadlineInputs) -> tuple[str, ...]:
-    """Returns the marks of the student's bonuses, with or without their signs."""
+    """Returns the ids of the student's bonuses, even if they have lost their signs."""
     uid = grade.person.uid
-    ids = signed_bonuses(old_form_totals(grade, deadline), uid)
+    ids = signed_bonuses(rows_about_total(grade, deadline), uid)
     for decision in totals_that_were_bonuses(grade, deadline):
         ids |= bonus_ids_of(decision, uid)
     return tuple(sorted(ids))
@@ -81,46 +83,42 @@ def bonuses_to_remember(grade: Grade, deadline: DeadlineInputs) -> tuple[str, ..
 
 def lost_sign_doubt(decision: Decision) -> Doubt:
     """Returns the doubt about a row that may have lost its plus sign."""
-    override = decision.value
-    text = LOST_SIGN_TEXT.format(
-        row=basename(decision.location), points=override.points_text
-    )
-    return Doubt(
-        text, evidence=(f"{override.student} has the total {override.points_text}",)
-    )
+    student, points = decision.value.student, decision.value.points_text
+    text = LOST_SIGN_TEXT.format(row=basename(decision.location), points=points)
+    return Doubt(text, evidence=(f"{student} has the total {points}",))
 
 
 def is_repeated(first: Decision, second: Decision) -> bool:
-    """Whether two rows name different teammates, and adjust the team's total by the
-    same amount with different reasons. Both rows then apply."""
-    if any(
-        decision.uids is None or decision.is_personal for decision in (first, second)
-    ):
+    """Returns whether two rows name different teammates, and adjust the team's total by
+    the same amount with different reasons. Both rows then apply."""
+    if not adjusts_a_team(first) or not adjusts_a_team(second):
         return False
-    one, other = first.value, second.value
-    if not one.sign or not one.amount or one.points_text != other.points_text:
+    if first.value.points_text != second.value.points_text:
         return False
-    return first.uids != second.uids and one.reason != other.reason
+    return first.uids != second.uids and first.value.reason != second.value.reason
+
+
+def adjusts_a_team(decision: Decision) -> bool:
+    """Returns whether a row adds to or subtracts from the total of one whole team."""
+    is_for_one_team = decision.uids is not None and not decision.is_personal
+    override = decision.value
+    return is_for_one_team and not override.sets_points and override.amount != 0
 
 
 def applied_twice_doubt(first: Decision, second: Decision) -> Doubt:
     """Returns the doubt about two rows that may be meant as one adjustment."""
     locations = f"{basename(first.location)} and {basename(second.location)}"
     text = APPLIED_TWICE_TEXT.format(rows=locations, points=first.value.points_text)
-    return Doubt(text, evidence=(" and ".join(sorted([first.key, second.key])),))
+    evidence_id = " and ".join(sorted([first.key, second.key]))
+    return Doubt(text, evidence=(evidence_id,))
 
 
 def find(grade: Grade, deadline: DeadlineInputs) -> list[Doubt]:
     """Returns the doubts about a grade's old-form rows, except those that the
     instructor has dismissed."""
-    pairs = itertools.combinations(old_form_totals(grade, deadline), 2)
-    doubts = [
-        lost_sign_doubt(decision)
-        for decision in totals_that_were_bonuses(grade, deadline)
-    ]
-    doubts += [applied_twice_doubt(*pair) for pair in pairs if is_repeated(*pair)]
-    return [
-        doubt
-        for doubt in doubts
-        if not deadline.dismissed_evidence.issuperset(doubt.evidence)
-    ]
+    doubts = list(map(lost_sign_doubt, totals_that_were_bonuses(grade, deadline)))
+    for first, second in itertools.combinations(rows_about_total(grade, deadline), 2):
+        if is_repeated(first, second):
+            doubts.append(applied_twice_doubt(first, second))
+    dismissed = deadline.dismissed_evidence
+    return [doubt for doubt in doubts if not dismissed.issuperset(doubt.evidence)]

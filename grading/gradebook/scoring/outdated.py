@@ -1,17 +1,22 @@
 """Finds the decisions that may no longer be meant, since the facts have changed.
 
-    line                          is outdated if
-    days                          the due date has changed, or a newer upload has
-                                  another lateness and no line of its own
-    days, uploaded                Canvas no longer marks the upload as late
-    attempt                       there is a new attempt
-    a test's, a part's or manual  other files count
-    points
-    a plain total                 other files count, or the lateness or the test
-                                  points have changed
+Suppose that the instructor sets Ann's total to 15, and Ann then uploads again. The
+decision is now *outdated*, and her grade is withheld until the instructor corrects or
+confirms it. Each decision has a *basis*: the Facts that it was made for, which
+ledger/decision_history.py remembers. This module compares the basis with today's facts.
 
-Extensions, excuses, adjustments such as -10%, and lines for the whole class do
-not depend on any attempt.
+    decision                   is outdated if
+    `days` in late.csv         the due date has changed, or a newer upload has another
+                               lateness and no entry of its own
+    `days` or `uploaded`       Canvas no longer marks the upload as late
+    `attempt` (a *pick*)       there is a new attempt
+    points for a test, a       an attempt with other files counts
+    part or a manual item
+    a total that is set        other files count, or the lateness or the test points
+                               have changed
+
+Extensions, excuses, adjustments such as -10%, and entries for the whole class are never
+outdated.
 """
 import datetime
 import typing
@@ -32,19 +37,21 @@ UNKNOWN_POINTS = "unknown"  # a value of Facts.test_points
 
 
 class Change(typing.NamedTuple):
-    """Why a line is outdated."""
+    """Why an entry is outdated."""
 
     text: str  # completes "since ..."
-    facts: Facts  # what the line is for if the instructor confirms it
+    facts: Facts  # what the entry is for if the instructor confirms it
 
 
 OutdatedDecisions = dict[Decision, Change]
 
 
 def test_points_of(grade: Grade, deadline: DeadlineInputs) -> str:
-    """Returns the grade's test points as text, for Facts.test_points. Personal
-    overrides are left out, so that teammates get the same value: a line that sets a
-    team's total is checked against each member's facts."""
+    """Returns the grade's test points as text, for Facts.test_points.
+
+    Personal overrides are left out. A total that is set for a team is checked against
+    each member's facts, so teammates must get the same value.
+    """
     counted, score = grade.counted, grade.score
     assert counted is not None and score is not None
     if counted.attempt.is_empty or counted.attempt.result.rejected is not None:
@@ -58,7 +65,8 @@ def test_points_of(grade: Grade, deadline: DeadlineInputs) -> str:
 
 
 def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
-    """Returns today's facts about a grade, to compare with those of its lines."""
+    """Returns today's facts about a grade, to compare with the bases of its
+    decisions."""
     due = grade.due.timestamp() if grade.due else None
     bonuses = old_form_doubts.bonuses_to_remember(grade, lateness.deadline)
     if grade.counted is None:
@@ -80,28 +88,33 @@ def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
 
 
 def basis_of(decision: Decision, grade: Grade, deadline: DeadlineInputs) -> Facts:
-    """Returns the facts that a line was written for. Today's facts of the grade fill in
-    whatever the journal has not recorded."""
+    """Returns the facts that an entry was written for. Today's facts of the grade fill
+    in whatever the journal has not recorded."""
     basis, today = decision.basis, grade.facts
     if basis is None:
         is_unclear = deadline.lacks_bases and may_be_old(decision, grade, deadline)
         basis = today._replace(is_unclear=is_unclear)
     elif not basis.attempts and not decision.gives_points_without_work:
-        # The line is older than all attempts. If there are several, it may mean any.
-        is_unclear = len({rated.attempt.files_hash for rated in grade.attempts}) > 1
-        is_unclear &= decision.kind != "attempt" and not decision.names_an_attempt
+        # The entry is older than all attempts. If there are several, it may mean any.
+        names_attempt = decision.kind == "attempt" or decision.names_an_attempt
+        is_unclear = has_differing_attempts(grade) and not names_attempt
         basis = today._replace(due=basis.due, is_unclear=is_unclear)
     if not basis.test_points and basis.files == today.files:
         basis = basis._replace(test_points=today.test_points)
     return basis._replace(dated=decision.attempt_labels)
 
 
+def has_differing_attempts(grade: Grade) -> bool:
+    """Returns whether the student has attempts with different files."""
+    return len({rated.attempt.files_hash for rated in grade.attempts}) > 1
+
+
 def may_be_old(decision: Decision, grade: Grade, deadline: DeadlineInputs) -> bool:
-    """Whether a line whose facts were never recorded may have been written for other
-    facts than today's."""
+    """Returns whether an entry whose facts were never recorded may have been written
+    for other facts than today's."""
     if decision.kind == "uploaded" and decision.names_an_attempt:
         return False
-    if len({rated.attempt.files_hash for rated in grade.attempts}) > 1:
+    if has_differing_attempts(grade):
         return True
     is_extended = grade.due != deadline.rules.due
     if decision.kind == "days":
@@ -122,7 +135,7 @@ def change_of_days(before: int, now: int) -> str:
 
 
 class OutdatedFinder:
-    """Finds the outdated lines of one grade. The grade must have an attempt."""
+    """Finds the outdated entries of one grade. The grade must have an attempt."""
 
     def __init__(
         self, grade: Grade, deadline: DeadlineInputs, lateness: LatenessEntries
@@ -134,21 +147,24 @@ class OutdatedFinder:
         self.deadline = deadline
         self.lateness = lateness
         self.pick = lateness.find_pick([rated.attempt for rated in grade.attempts])
+        # The attempts that could count if their lateness were different.
         self.rivals = rules.rival_attempts(
             grade, deadline.rules, is_picked=bool(self.pick)
         )
 
     def find_all(self) -> OutdatedDecisions:
-        """Returns each outdated line of the grade, with what has changed."""
+        """Returns each outdated entry of the grade, with what has changed."""
         return self.outdated_picks() | self.outdated_lateness() | self.outdated_points()
 
     def _change_of_due_date(self, basis: Facts) -> str:
+        """Describes how the due date has moved since a decision was made."""
         return (
             f"the due date has moved from {self._format_date(basis.due)} "
             f"to {self._format_date(self.today.due)}"
         )
 
     def _format_date(self, seconds: float | None) -> str:
+        """Formats a Unix time in the term's zone."""
         if seconds is None:
             return "none"
         time = datetime.datetime.fromtimestamp(seconds, self.deadline.rules.zone)
@@ -157,7 +173,7 @@ class OutdatedFinder:
     # --- late.csv ---
 
     def outdated_picks(self) -> OutdatedDecisions:
-        """Returns the `attempt` line, if an attempt has arrived since it was
+        """Returns the `attempt` entry, if an attempt has arrived since it was
         written."""
         if self.pick is None or self.pick.basis is None:
             return {}
@@ -167,32 +183,27 @@ class OutdatedFinder:
         ]
         if new_labels:
             return {self.pick: Change(f"attempt {new_labels[-1]} is new", self.today)}
-        return (
-            {self.pick: Change(UNCLEAR_ATTEMPT, self.today)} if basis.is_unclear else {}
-        )
+        if basis.is_unclear:
+            return {self.pick: Change(UNCLEAR_ATTEMPT, self.today)}
+        return {}
 
     def outdated_lateness(self) -> OutdatedDecisions:
-        """Returns the outdated `days` and `uploaded` lines of the attempts that may
+        """Returns the outdated `days` and `uploaded` entries of the attempts that may
         count."""
-        decisions = {}
+        outdated: OutdatedDecisions = {}
         for rated in self.rivals:
-            decision = self.lateness.decision_for(rated.attempt)
-            decision = decision or self.lateness.decision_for(rated.upload)
-            if decision and (text := self._why_lateness_is_outdated(decision, rated)):
-                decisions[decision] = Change(
-                    text, self.today._replace(dated=decision.attempt_labels)
-                )
-            elif decision is None and (decision := self._days_of_older_attempt(rated)):
-                dated = (*decision.attempt_labels, rated.upload.label)
-                text = (
-                    f"the newer attempt {dated[-1]} is "
-                    f"{describe_lateness(rated.days_late)}"
-                )
-                decisions[decision] = Change(text, self.today._replace(dated=dated))
-        return decisions
+            entry = self.lateness.decision_for(rated.attempt)
+            if entry is None:
+                entry = self.lateness.decision_for(rated.upload)
+            if entry is None:
+                outdated |= self._outdated_by_newer_attempt(rated)
+            elif text := self._why_lateness_is_outdated(entry, rated):
+                new_basis = self.today._replace(dated=entry.attempt_labels)
+                outdated[entry] = Change(text, new_basis)
+        return outdated
 
     def _why_lateness_is_outdated(self, decision: Decision, rated: RatedAttempt) -> str:
-        """Says why a `days` or `uploaded` line is outdated; "" if it is not."""
+        """Describes why a `days` or `uploaded` entry is outdated; "" if it is not."""
         basis = decision.basis
         assert basis is not None
         if basis.is_unclear:
@@ -207,17 +218,21 @@ class OutdatedFinder:
             return ""  # a later due date cannot make timely work late
         return self._change_of_due_date(basis) if self.today.due != basis.due else ""
 
-    def _days_of_older_attempt(self, rated: RatedAttempt) -> Decision | None:
-        """Returns the `days` line of an older attempt, if it may be meant for this
-        newer attempt too. An example is a line that forgives lateness."""
-        decisions = self.deadline.decisions.about(rated.attempt.members, "days")
-        general = [decision for decision in decisions if not decision.names_an_attempt]
-        if not general or rated.days_late in (None, general[-1].value):
-            return None
-        basis = general[-1].basis
-        if basis is None or rated.upload.label in basis.attempts:
-            return None
-        return general[-1]
+    def _outdated_by_newer_attempt(self, newer: RatedAttempt) -> OutdatedDecisions:
+        """Returns the `days` entry of an older attempt, if it may be meant for this
+        newer attempt too. An example is an entry that forgives lateness."""
+        entries = self.deadline.decisions.about(newer.attempt.members, "days")
+        about_student = [entry for entry in entries if not entry.names_an_attempt]
+        if not about_student:
+            return {}
+        entry, label = about_student[-1], newer.upload.label
+        if newer.days_late is None or newer.days_late == entry.value:
+            return {}
+        if entry.basis is None or label in entry.basis.attempts:
+            return {}  # the instructor knew of this attempt
+        text = f"the newer attempt {label} is {describe_lateness(newer.days_late)}"
+        new_basis = self.today._replace(dated=(*entry.attempt_labels, label))
+        return {entry: Change(text, new_basis)}
 
     # --- overrides.csv and manual.csv ---
 
@@ -237,26 +252,28 @@ class OutdatedFinder:
         return ", and ".join(filter(None, changes))
 
     def _change_of_test_points(self, basis: Facts) -> str:
-        """Says how the test points have changed since a total was set; "" if they have
-        not."""
+        """Describes how the test points have changed since a total was set; "" if they
+        have not."""
         before, now = basis.test_points, self.today.test_points
         if not before or now in ("", UNKNOWN_POINTS, before):
             return ""
         return f"the test points were {before} and are {now}"
 
     def _change_of_attempt(self, basis: Facts) -> str:
-        """Says which attempt counts instead of the one that a line was made for."""
+        """Describes which attempt counts instead of the one that an entry was made
+        for."""
         counted = self.today.counted
         if not basis.files:
             return f"attempt {counted} has come"
         if not self.today.files:
             return "no attempt is left"
-        if basis.counted == counted:  # the line names another attempt
+        if basis.counted == counted:  # the entry names another attempt
             return f"attempt {counted} counts, which has other files"
         return f"attempt {counted} counts instead of {basis.counted}"
 
     def _change_of_lateness(self, basis: Facts) -> str:
-        """Says how the lateness has changed since a total was set; "" if it has not."""
+        """Describes how the lateness has changed since a total was set; "" if it has
+        not."""
         today = self.today
         if basis.days is not None and today.days is not None:
             return change_of_days(basis.days, today.days)
@@ -269,7 +286,7 @@ class OutdatedFinder:
         return ""
 
     def outdated_points(self) -> OutdatedDecisions:
-        """Returns the outdated overrides and manual points. Returns no line if the
+        """Returns the outdated overrides and manual points. Returns no entry if the
         total is the same with and without them."""
         decisions = [
             decision for decision in self.grade.decisions if decision.changes_points
@@ -277,6 +294,7 @@ class OutdatedFinder:
         suspects = [decision for decision in decisions if self.change_of_work(decision)]
         if not suspects:
             return {}
+        # Try all decisions, none of the suspects, and all but each single suspect.
         totals = {
             self._total(decisions, without=[]),
             self._total(decisions, without=suspects),
@@ -290,9 +308,9 @@ class OutdatedFinder:
         }
 
     def _may_need_other_total(self, decisions: list[Decision]) -> bool:
-        """Whether the last line that sets the total was written for today's files, but
-        for another lateness or other test points. Such a line may need a new value,
-        even if removing it would not change the total."""
+        """Returns whether the last entry that sets the total was written for today's
+        files, but for another lateness or other test points. Such an entry may need a
+        new value, even if removing it would not change the total."""
         totals = [decision for decision in decisions if decision.sets_total]
         if not totals or totals[-1].basis is None:
             return False
@@ -302,7 +320,7 @@ class OutdatedFinder:
     def _total(
         self, decisions: list[Decision], without: list[Decision]
     ) -> float | None:
-        """Returns the total that results from `lines`, if those in `without` are left
-        out."""
+        """Returns the total that results from `decisions`, if those in `without` are
+        left out."""
         remaining = [decision for decision in decisions if decision not in without]
         return adjustments.score(self.counted, remaining, self.deadline).decided_total

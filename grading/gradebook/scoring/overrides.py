@@ -1,7 +1,14 @@
-"""Applies the lines of overrides.csv to an attempt's tests, parts and total.
+"""Defines Override, and finds the test, part or total that each override is about.
 
-ledger/point_files.py reads the file into Lines. apply_line() finds what each line is
-about and checks its points. points.py then computes the score.
+An *override* is an entry of overrides.csv, with which the instructor changes points:
+
+    who,action,points,test,reason
+    ann,set,6,each word is counted,right but for its order
+
+ledger/point_files.py parses the file. apply_override() checks an override against an
+attempt's tests, and adds it to an AppliedOverrides. points.py then computes the score.
+
+The functions that compare the instructor's spelling with known names are here too.
 """
 import dataclasses
 import difflib
@@ -15,14 +22,14 @@ from grading.results.results import Result, Test
 from grading.support import shares
 from grading.support.errors import Fatal
 
-EXCUSED = "excused"
+EXCUSED = "excused"  # the Override.sign of an excuse
 
 
 class Override(typing.NamedTuple):
     """A row of overrides.csv. Late penalties and manual comments take this form too."""
 
     location: str  # "DIR/overrides.csv:2"
-    student: str = ""
+    student: str = ""  # the `who` cell: a student, a team, a submission or "*"
     test: str = ""  # a test, or a part such as "part II"; "" means the total
     sign: str = ""  # "" sets the points; "+" and "-" adjust them; or EXCUSED
     amount: float = 0
@@ -35,12 +42,13 @@ class Override(typing.NamedTuple):
 
     @property
     def sets_points(self) -> bool:
-        """Whether the line replaces the points, rather than adjusting or excusing."""
+        """Whether the override replaces the points, rather than adjusting or
+        excusing."""
         return not self.sign
 
     @property
     def points_text(self) -> str:
-        """The line's points as text, such as "6", "-10%" or "45 of 100"."""
+        """The override's points as text, such as "6", "-10%" or "45 of 100"."""
         if self.sign == EXCUSED:
             return EXCUSED
         if self.out_of:
@@ -80,7 +88,7 @@ def find_by_name(
     names_of: typing.Callable[[Candidate], list[str]],
 ) -> list[Candidate]:
     """Returns the candidates that have `text` as one of their names. If no name matches
-    exactly, compares the names in their plain() form."""
+    exactly, compares the names after normalize()."""
     exact = [candidate for candidate in candidates if text in names_of(candidate)]
     if exact:
         return exact
@@ -100,12 +108,13 @@ def did_you_mean(text: str, names: typing.Iterable[str]) -> str:
 
 
 def names_of_test(test: Test) -> list[str]:
-    """Returns the names by which a line may refer to a test, including former ones."""
+    """Returns the names by which an override may refer to a test, including former
+    ones."""
     return [test.name, *renamed_tests.names(test.title)]
 
 
 def find_test(override: Override, tests: list[Test]) -> Test:
-    """Returns the test that a line names. Raises Fatal unless exactly one test
+    """Returns the test that an override names. Raises Fatal unless exactly one test
     matches."""
     matches = find_by_name(override.test, tests, names_of_test)
     if len(matches) > 1:
@@ -122,8 +131,8 @@ def find_test(override: Override, tests: list[Test]) -> Test:
 
 
 def fit_to_maximum(override: Override, scope: str, maximum: float) -> Override:
-    """Returns the line, with points such as "45 of 100" scaled to `maximum`. Raises
-    Fatal if the line's points exceed the maximum.
+    """Returns the override, with points such as "45 of 100" scaled to `maximum`. Raises
+    Fatal if the override's points exceed the maximum.
 
     scope: "test", "part" or "lab", for the error message.
     """
@@ -145,8 +154,8 @@ def fit_to_maximum(override: Override, scope: str, maximum: float) -> Override:
 def apply_override(
     override: Override, result: Result, applied: AppliedOverrides, manual_max: float
 ) -> None:
-    """Adds a line to `applied`, as an override of a part, a test or the total. Raises
-    Fatal if the line names no single test, or has too many points.
+    """Adds an override to `applied`, for a part, a test or the total. Raises
+    Fatal if the override names no single test, or has too many points.
 
     manual_max: the sum of the maximums of all manual items.
     """

@@ -1,6 +1,15 @@
 """Computes a student's points from test outcomes and overrides.
 
-Start with score(). Rule numbers refer to docs/reference/grading-rules.md.
+score() adds them up in three steps, and the instructor may override the result of each:
+
+1. A test earns all its points or none.
+2. A *part*, such as part II, earns the sum of its tests. A wrong answer or a safety
+   violation *caps* the part at a percentage of its maximum.
+3. The total is the sum of the parts and of the *manual items*, such as style, which are
+   graded by hand.
+
+Points that are not known yet are None, and so is every sum that includes them. Rule
+numbers refer to docs/reference/grading-rules.md.
 """
 import dataclasses
 import math
@@ -32,10 +41,10 @@ class Score:
     tests: dict[str, float | None]  # by title
     parts: dict[str, float | None]  # by the name of a part or manual item
     total: float | None
-    part_maximums: dict[str, float]  # the maximum of each part
-    maximum: float  # the maximum of the total
-    changes: list[TotalChange]  # in the order in which they were applied
-    # The team members who did not hand in this attempt.
+    part_maximums: dict[str, float]  # with the same keys as `parts`
+    maximum: float  # of the total
+    changes: list[TotalChange]  # the overrides of the total, in order
+    # The names of the team members who did not hand in this attempt.
     partners: list[str] = dataclasses.field(default_factory=list)
     doubt: str = ""  # why the total must not be exported yet
     # The keys of `parts` that are manual items.
@@ -52,6 +61,7 @@ class Score:
 
     @property
     def remarks(self) -> list[str]:
+        """Sentences that say why parts differ from the sums of their tests."""
         return list(self.part_remarks.values())
 
     @property
@@ -62,13 +72,12 @@ class Score:
     @property
     def test_points(self) -> float | None:
         """The sum of the parts, without manual items."""
-        parts = self.parts.items()
-        return total_of(
-            [points for part, points in parts if part not in self.manual_items]
-        )
+        tested_parts = [part for part in self.parts if part not in self.manual_items]
+        return total_of([self.parts[part] for part in tested_parts])
 
     @property
     def percent(self) -> float | None:
+        """The total as a percentage of the maximum, or None if it is unknown."""
         if self.total is None or not self.maximum:
             return None
         return 100 * self.total / self.maximum
@@ -80,9 +89,9 @@ def format_number(points: float | None, unknown: str = "") -> str:
 
 
 def is_decided(result: Result, score: Score) -> bool:
-    """Whether the score's total may be used. The total of an unreadable submission may
-    be used only if an override sets it."""
-    if result.rejected is None:
+    """Returns whether the score's total may be used. The total of an unreadable
+    submission may be used only if an override sets it."""
+    if result.rejected is None:  # the submission could be read
         return True
     return any(change.override.sets_points for change in score.changes)
 
@@ -90,6 +99,7 @@ def is_decided(result: Result, score: Score) -> bool:
 def why_withheld(result: Result, score: Score) -> str:
     """Returns the reason why the total must not be exported yet, or "" if it is
     final."""
+    # An obstacle is a reason for the rejection that is not the student's fault.
     if not is_decided(result, score) and not result.has_obstacle:
         return UNREADABLE
     if score.total is not None and is_decided(result, score):
@@ -102,12 +112,12 @@ def why_withheld(result: Result, score: Score) -> str:
 
 
 def exportable_total(result: Result, score: Score) -> float | None:
-    """Returns the total for a course system, or None if it is in doubt."""
+    """Returns the total for an LMS, or None if it is in doubt."""
     return None if why_withheld(result, score) else score.total
 
 
 def found_violation(result: Result, test: Test) -> bool:
-    """Whether the test found a safety violation."""
+    """Returns whether the test found a safety violation."""
     outcome = result.outcomes.get(test.title)
     return test.kind == "safety" and outcome is not None and outcome.is_unsafe
 
@@ -133,15 +143,15 @@ def total_of(points: list[float | None]) -> float | None:
 def total_after(
     total: float | None, override: Override, maximum: float
 ) -> float | None:
-    """Returns the total after one override (rule 7). The line either sets the total, or
-    adjusts it within the range from 0 to `maximum`."""
+    """Returns the total after one override (rule 7). The override either sets the
+    total, or adjusts it within the range from 0 to `maximum`."""
     if override.sets_points:
         return override.amount
     if total is None:
         return None
-    adjustment = (
-        total * override.amount / 100 if override.is_percent else override.amount
-    )
+    adjustment = override.amount
+    if override.is_percent:
+        adjustment = total * override.amount / 100
     if override.sign == "+":
         adjusted = total + adjustment
     else:
@@ -153,7 +163,7 @@ class Cap(NamedTuple):
     """A limit on a part's points."""
 
     points: float
-    reason: str
+    reason: str  # completes "capped at N points, since ..."
 
 
 def safety_cap(score: Score, result: Result, part: str) -> Cap | None:
@@ -162,11 +172,8 @@ def safety_cap(score: Score, result: Result, part: str) -> Cap | None:
     if result.safety_cap is None:
         return None
     for test in result.tests:
-        if (
-            test.part == part
-            and not score.tests[test.title]
-            and found_violation(result, test)
-        ):
+        has_points = bool(score.tests[test.title])
+        if test.part == part and found_violation(result, test) and not has_points:
             points = score.part_maximums[part] * result.safety_cap / 100
             return Cap(points, "a safety test found a violation")
     return None
@@ -207,10 +214,8 @@ def add_part(
     if part in applied.parts:
         override = applied.parts[part]
         score.parts[part] = override.amount
-        remark = (
-            f"part {part} set to {format_number(override.amount)}: {override.reason}"
-        )
-        score.part_remarks[part] = remark
+        amount = format_number(override.amount)
+        score.part_remarks[part] = f"part {part} set to {amount}: {override.reason}"
         return
 
     earned = total_of([score.tests[test.title] for test in tests])
@@ -249,9 +254,8 @@ def override_total(score: Score, overrides: list[Override]) -> None:
         unlimited = total_after(score.total, override, math.inf)
         score.total = total_after(score.total, override, score.maximum)
         if score.total != unlimited:
-            override = override._replace(
-                reason=f"{override.reason} (limited by the maximum)"
-            )
+            reason = f"{override.reason} (limited by the maximum)"
+            override = override._replace(reason=reason)
         score.changes.append(TotalChange(override, score.total))
 
 
@@ -263,7 +267,7 @@ def score(
     """Returns a result's score: the sum of its parts and manual items, changed by the
     overrides of the total.
 
-    manual: the maximum of each manual item.
+    manual_maximums: the maximum of each manual item.
     """
     if applied is None:
         applied = AppliedOverrides()
@@ -272,30 +276,33 @@ def score(
     by_test = {
         test.title: points_of_test(result, test, applied) for test in result.tests
     }
-    points = Score(
+    score = Score(
         by_test, parts={}, total=None, part_maximums={}, maximum=0, changes=[]
     )
+    # A gap is a check that did not run. It leaves a test's or a part's points unknown.
     gaps = evidence.gaps(result, overridden_points(applied))
-    points.gaps = [gap for gap in gaps if gap.part not in applied.parts]
+    score.gaps = [gap for gap in gaps if gap.part not in applied.parts]
     for gap in gaps:
         if gap.test:
-            points.tests[gap.test] = None
+            score.tests[gap.test] = None
+
     parts_of_tests = [test.part for test in result.tests]
     for part in dict.fromkeys(result.parts + parts_of_tests):  # each part once
-        add_part(points, result, part, applied)
+        add_part(score, result, part, applied)
     for item, maximum in manual_maximums.items():
-        add_manual_item(points, item, maximum, applied)
-    points.maximum = round(sum(points.part_maximums.values()), DIGITS)
-    points.total = total_of(list(points.parts.values()))
-    override_total(points, applied.total)
-    return points
+        add_manual_item(score, item, maximum, applied)
+
+    score.maximum = round(sum(score.part_maximums.values()), DIGITS)
+    score.total = total_of(list(score.parts.values()))
+    override_total(score, applied.total)
+    return score
 
 
 def describe_override(override: Override, total: float | None) -> str:
     """Describes an override's effect on the total."""
     if override.sets_points:
         return f"total set to {override.points_text}: {override.reason}"
-    if override.amount == 0:  # the line is only a comment
+    if override.amount == 0:  # the override is only a comment
         return override.reason
     if total is None:
         return f"total changed by {override.points_text}: {override.reason}"
@@ -306,7 +313,7 @@ def describe_override(override: Override, total: float | None) -> str:
 
 
 def notes(result: Result, score: Score) -> list[str]:
-    """Returns remarks for the gradebook that say why points are missing or were
+    """Returns the remarks for gradebook.csv, which say why points are missing or were
     changed."""
     remarks = [outcome.why for outcome in result.outcomes.values() if outcome.why]
     remarks += result.notes + score.remarks

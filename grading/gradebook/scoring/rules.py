@@ -1,7 +1,12 @@
 """Chooses the attempt that counts, and computes the penalty for late work.
 
-Each function cites its rule's number in docs/reference/grading-rules.md. Rule 4 is in
-settings/late_rules.py, rule 7 in points.py, and rule 8 in exports/term_table.py.
+Each function cites its rule's number in docs/reference/grading-rules.md. Rule 4 is also
+in settings/late_rules.py, rule 7 in points.py, and rule 8 in exports/term_table.py.
+
+An *attempt* is usually an upload from the LMS (the course system), which gives it a
+time or a number. But the instructor may also grade a single archive *by hand*, such as
+Ann's upload with a typo fixed. That attempt has neither, so it takes its place in the
+order and its lateness from one of Ann's uploads.
 """
 import datetime
 import typing
@@ -24,18 +29,19 @@ class Position(typing.NamedTuple):
 
 def positions(attempts: list[Attempt]) -> dict[Attempt, Position]:
     """Returns each attempt's position, by the LMS's time or number (rule 1)."""
-    placed = [other for other in attempts if other.time or other.result.upload]
-    all_have_times = all(attempt.time for attempt in placed)
+    lms_ordered = [other for other in attempts if other.time or other.result.upload]
+    all_have_times = all(attempt.time for attempt in lms_ordered)
     position = {}
-    for attempt in placed:
+    for attempt in lms_ordered:
         position[attempt] = Position(
             number_if_untimed=0 if all_have_times else attempt.result.upload,
             time=attempt.time.timestamp() if attempt.time else 0,
             number=attempt.result.upload,
         )
+    # Any other attempt comes directly after the last of its predecessors.
     for attempt in attempts:
         if attempt not in position:
-            earlier = [position[other] for other in predecessors(attempt, placed)]
+            earlier = [position[other] for other in predecessors(attempt, lms_ordered)]
             last = max(earlier, default=Position())
             position[attempt] = last._replace(received=time_received(attempt))
     return position
@@ -56,29 +62,31 @@ def in_order(attempts: list[Attempt]) -> list[Attempt]:
 
 
 def has_same_files(attempt: Attempt, other: Attempt) -> bool:
+    """Returns whether two attempts have identical files."""
     return attempt.result.hash == other.result.hash
 
 
 def was_graded_before(attempt: Attempt, other: Attempt) -> bool:
-    """Whether `attempt` first reached the grader no later than `other` last did."""
+    """Returns whether `attempt` first reached the grader no later than `other` last
+    did."""
     return attempt.result.seen.first <= other.result.seen.last
 
 
-def predecessors(attempt: Attempt, placed: list[Attempt]) -> list[Attempt]:
-    """Returns those of the `placed` attempts that precede an attempt without a time or
-    number (rule 2).
+def predecessors(attempt: Attempt, lms_ordered: list[Attempt]) -> list[Attempt]:
+    """Returns those of the `lms_ordered` attempts that precede an attempt without a
+    time or number (rule 2).
 
     An archive graded by hand follows the attempts with the same files, if there are
     any. An upload with a bound on its time follows the attempts up to that bound. Any
     other attempt follows all that were graded before it.
     """
     if attempt.by_hand:
-        twins = [other for other in placed if has_same_files(other, attempt)]
-        if twins:
-            return twins
+        identical = [other for other in lms_ordered if has_same_files(other, attempt)]
+        if identical:
+            return identical
     if limit := attempt.not_after:
-        return [other for other in placed if other.time and other.time <= limit]
-    return [other for other in placed if was_graded_before(other, attempt)]
+        return [other for other in lms_ordered if other.time and other.time <= limit]
+    return [other for other in lms_ordered if was_graded_before(other, attempt)]
 
 
 def time_sources(attempt: Attempt, attempts: list[Attempt]) -> list[Attempt]:
@@ -98,9 +106,11 @@ def choose_time_source(
 ) -> RatedAttempt:
     """Returns the upload whose time an archive graded by hand inherits: the one with
     the same files, or else the last one that was not too late (rule 2)."""
-    twins = [other for other in candidates if has_same_files(other.attempt, attempt)]
-    if twins:
-        return twins[-1]
+    identical = [
+        other for other in candidates if has_same_files(other.attempt, attempt)
+    ]
+    if identical:
+        return identical[-1]
     return not_too_late(candidates)[-1]
 
 
@@ -130,8 +140,8 @@ def not_too_late(attempts: list[RatedAttempt]) -> list[RatedAttempt]:
 def eligible_attempts(attempts: list[RatedAttempt]) -> list[RatedAttempt]:
     """Returns the attempts that can earn points (rule 1). If there are none, it returns
     the unreadable ones and drafts, or else those that are too late."""
-    able = [rated for rated in attempts if not rated.why_barred]
-    return able if able else not_too_late(attempts)
+    eligible = [rated for rated in attempts if not rated.why_barred]
+    return eligible if eligible else not_too_late(attempts)
 
 
 def latest_attempt(attempts: list[RatedAttempt]) -> RatedAttempt:
@@ -148,7 +158,11 @@ def best_attempt(attempts: list[RatedAttempt]) -> RatedAttempt:
 def rival_attempts(
     grade: Grade, rules: LateRules, is_picked: bool
 ) -> list[RatedAttempt]:
-    """Returns the attempts whose lateness can change the grade (rule 1)."""
+    """Returns the attempts that count, or could count if their lateness were different
+    (rule 1).
+
+    is_picked: the instructor has chosen the attempt that counts.
+    """
     assert grade.counted is not None
     if is_picked:
         return [grade.counted]
@@ -158,8 +172,8 @@ def rival_attempts(
 
 
 def rank_for_best(rated: RatedAttempt) -> tuple[float, int]:
-    """Returns the key by which best() ranks attempts. An attempt that is not fully
-    judged ranks first, since it may be the best."""
+    """Returns the key by which best_attempt() ranks attempts. An attempt that is not
+    fully judged ranks first, since it may be the best."""
     total = points.score(rated.attempt.result).total
     if total is None:
         return float("inf"), -rated.free_days_used

@@ -1,4 +1,15 @@
-"""Defines the rules for late work, which course.toml or late.csv sets."""
+"""Defines the rules for late work, and counts how many days late an upload is.
+
+A term sets the rules in course.toml (term_settings.py). Outside a term, they are in
+late.csv (ledger/late_file.py). For example, with these rules, work that is three days
+late loses 10 %, and uses up both of the student's free late days:
+
+    [late]
+    percent_a_day = 10
+    free_days = 2
+
+Rule numbers refer to docs/reference/grading-rules.md.
+"""
 import dataclasses
 import datetime
 from typing import Any, NamedTuple
@@ -7,17 +18,17 @@ DAY = datetime.timedelta(days=1)
 
 
 class AllowedValues(NamedTuple):
-    """A rule's allowed values."""
+    """The values that one setting may have: either numbers or words."""
 
     maximum: int = 10_000  # numbers go from 0 to this
     is_integer: bool = True  # whether a number must be an integer
     words: tuple[str, ...] = ()  # if there are any, they replace the numbers
 
 
-# Each key is a field of Rules, and a key of [late] in course.toml. late.csv writes
+# Each key is a field of LateRules, and a key of [late] in course.toml. late.csv writes
 # spaces for "_".
 SETTINGS = {
-    "percent_a_day": AllowedValues(100, is_integer=False),
+    "percent_a_day": AllowedValues(maximum=100, is_integer=False),
     "free_days": AllowedValues(),
     "last_day": AllowedValues(),
     "grace_minutes": AllowedValues(),
@@ -29,12 +40,12 @@ SETTINGS = {
 class LateRules:
     """The late rules of one deadline."""
 
-    zone: datetime.tzinfo | None = None  # None: the machine's
-    due: datetime.datetime | None = None
-    percent_a_day: float = 0
-    free_days: int = 0  # for each student, in the whole term
+    zone: datetime.tzinfo | None = None  # None: the computer's time zone
+    due: datetime.datetime | None = None  # None: no work is late
+    percent_a_day: float = 0  # the penalty for each late day that is not free
+    free_days: int = 0  # late days without a penalty, for each student and term
     last_day: int | None = None  # work with more days late gets no points
-    grace_minutes: int = 0
+    grace_minutes: int = 0  # subtracted from each upload's time
     attempt: str = "latest"  # which attempt counts: "latest" or "best"
 
     @property
@@ -48,8 +59,8 @@ class LateRules:
         return {"due": due} | {name: getattr(self, name) for name in SETTINGS}
 
     def updated_from_json(self, stored: dict[str, Any] | None) -> "LateRules":
-        """Returns a copy of these rules with the values from stored(), if any are
-        given."""
+        """Returns a copy of these rules with the values that to_json() has stored, if
+        any."""
         values = dict(stored or {})
         if values.get("due"):
             due = datetime.datetime.fromtimestamp(values["due"], datetime.timezone.utc)

@@ -1,0 +1,61 @@
+"""Finds the teams that a deadline starts with, before its own rosters change them.
+
+There are three cases:
+
+- Version 7.0 or earlier has stored the deadline's teams, in its LegacyState.
+- The deadline was first graded with a roster of its own. It then starts without teams,
+  and teams.replay() takes them from that roster.
+- Otherwise the deadline *inherits* the teams of the term's roster. These may be meant
+  for another lab, so disputes.py checks them against the submissions.
+"""
+from grading.gradebook.ledger import teams
+from grading.gradebook.ledger.teams import Teams
+from grading.gradebook.lists.enrollment import Enrollment, are_of_different_assignments
+from grading.gradebook.records.events import FROM_COPY, LegacyState
+
+
+def legacy_state_of(enrollment: Enrollment, directory: str) -> LegacyState:
+    """Returns the state of a directory before its journal began. Returns an empty state
+    if the stored one came from another Moodle assignment's worksheet."""
+    state = enrollment.journals[directory].legacy_state
+    stored_numbers = enrollment.registry.with_current_uids(state.numbers)
+    current_numbers = enrollment.participant_numbers[directory]
+    if are_of_different_assignments(stored_numbers, current_numbers):
+        return LegacyState(teams={})
+    return state
+
+
+def find(enrollment: Enrollment, directory: str, first_arrival: float) -> Teams:
+    """Returns the initial teams of the deadline that is graded into `directory`.
+
+    first_arrival: when the grader received its first download, as a Unix time.
+    """
+    legacy_teams = legacy_state_of(enrollment, directory).teams
+    if legacy_teams is not None:
+        team_by_uid = enrollment.registry.with_current_uids(legacy_teams)
+        is_inherited = may_be_inherited(enrollment, directory, team_by_uid)
+        return Teams(team_by_uid, is_inherited=is_inherited)
+    if rosters := enrollment.rosters_of(directory):
+        first = rosters[0].event
+        # A roster.csv that was copied into the directory may have been there all along.
+        if first.time <= first_arrival or first.command == FROM_COPY:
+            return Teams({})
+    term_roster = enrollment.term_roster_at(first_arrival)
+    return Teams(teams.team_names_in(term_roster), is_inherited=True)
+
+
+def may_be_inherited(
+    enrollment: Enrollment, directory: str, team_by_uid: dict[str, str]
+) -> bool:
+    """Returns whether the teams that an old version has stored may come from the term's
+    roster or a withdrawn one, rather than from a roster of this deadline."""
+    journal = enrollment.journals[directory]
+    state = journal.legacy_state
+    if journal.withdrawn_downloads().intersection(state.downloads):
+        return True
+    if state.are_terms_teams is not None:
+        return state.are_terms_teams
+    rosters = enrollment.rosters_of(directory)
+    if rosters and rosters[0].has_teams:
+        return False
+    return team_by_uid == teams.team_names_in(enrollment.term_roster_at(0))

@@ -1,0 +1,239 @@
+"""Finds out whether the lateness of a student's work is uncertain.
+
+Lateness depends on three things, and each may be in doubt:
+
+    the due date       a roster hints at an extension that late.csv lacks
+    the upload time    the LMS did not give it, or late.csv has an impossible one
+    the free days      an earlier deadline's grade is withheld
+
+Each check returns a Doubt, which withholds the grade, or None. The *rivals* of a grade
+are the attempts that could count if their lateness were different (rules.py).
+"""
+import datetime
+from os.path import basename
+
+from grading.gradebook.scoring import doubts, rules
+from grading.gradebook.scoring.grades import (
+    Attempt,
+    DeadlineInputs,
+    Decision,
+    Doubt,
+    Grade,
+    RatedAttempt,
+    UncertainExtension,
+)
+from grading.gradebook.scoring.lateness_entries import LatenessEntries
+
+
+class LatenessChecker:
+    """Checks one deadline's grades for uncertain lateness."""
+
+    def __init__(self, deadline: DeadlineInputs, entries: LatenessEntries) -> None:
+        self.deadline = deadline
+        self.rules = deadline.rules
+        self.entries = entries
+
+    # --- the due date ---
+
+    def open_extension_doubt(self, grade: Grade) -> Doubt | None:
+        """Returns a doubt if a student without work may still hand in, because of an
+        extension."""
+        if grade.due is None:
+            return None
+        is_extended = grade.due != self.rules.due
+        if is_extended and self.rules.days_late(grade.due, self.deadline.now) == 0:
+            return Doubt(doubts.EXTENSION_RUNNING)
+        return self._extension_doubt(grade, ending_after=self.deadline.now)
+
+    def due_date_doubt(self, grade: Grade, rivals: list[RatedAttempt]) -> Doubt | None:
+        """Returns a doubt if an extension could change a grade that has an attempt."""
+        assert grade.counted is not None
+        if grade.counted.attempt.is_empty:
+            if doubt := self.open_extension_doubt(grade):
+                return doubt
+        return self._extension_doubt(grade) if may_be_late(rivals) else None
+
+    def _extension_doubt(
+        self, grade: Grade, ending_after: datetime.datetime | None = None
+    ) -> Doubt | None:
+        """Returns a doubt if a roster shows a longer extension than the grade has."""
+        team = self.deadline.team_of(grade)
+        extensions = self.deadline.uncertain_extensions_of(team)
+        if grade.due is None or not extensions:
+            return None
+        unreadable = [extension.id for extension in extensions if extension.end is None]
+        if unreadable and not self._has_extension_in_late_csv(team):
+            return Doubt(doubts.EXTENSION_UNKNOWN, evidence=tuple(unreadable))
+        limit = max(grade.due, ending_after) if ending_after else grade.due
+        longer = [
+            extension
+            for extension in extensions
+            if self._could_help(extension, grade, limit)
+        ]
+        if not longer:
+            return None
+        evidence = tuple(extension.id for extension in longer)
+        return Doubt(longer[0].doubt, evidence=evidence)
+
+    def _has_extension_in_late_csv(self, team: list[str]) -> bool:
+        """Returns whether the instructor has entered an extension for this team."""
+        extensions = self.deadline.decisions.about(team, "due")
+        return any(decision.key for decision in extensions)  # a roster's has no key
+
+    def _could_help(
+        self, extension: UncertainExtension, grade: Grade, limit: datetime.datetime
+    ) -> bool:
+        """Returns whether an extension ends after `limit`, and could change the
+        grade."""
+        assert grade.due is not None
+        if extension.end is None or extension.end <= limit:
+            return False
+        if extension.doubt != doubts.EXTENSION_IMPLIED:
+            return True
+        # An implied extension within the grace period matters only for a late upload.
+        is_beyond_grace = self.rules.days_late(grade.due, extension.end) > 0
+        return is_beyond_grace or any(rated.days_late for rated in grade.attempts)
+
+    # --- the upload time ---
+
+    def time_doubt(self, grade: Grade, is_picked: bool) -> Doubt | None:
+        """Returns a doubt if an upload's time or order is unknown or impossible.
+
+        is_picked: the instructor has chosen the attempt that counts.
+        """
+        assert grade.counted is not None
+        if not is_picked and self._is_tied(grade):
+            return Doubt(doubts.ORDER_UNKNOWN)
+        for rated in grade.attempts:
+            if self._is_dated_after_download(rated, grade):
+                return self._unknown_days_doubt(rated.attempt)
+        if self._lacks_time(grade.counted, grade):
+            return self._unknown_days_doubt(grade.counted.upload)
+        for rated in grade.attempts:
+            is_counted = rated.attempt.label == grade.counted.upload.label
+            if doubt := self._typo_doubt(rated.attempt, is_counted):
+                return doubt
+        return None
+
+    def _is_tied(self, grade: Grade) -> bool:
+        """Returns whether the latest attempt cannot be determined, since an attempt
+        with other files has the same position in the order."""
+        assert grade.counted is not None
+        if self.rules.attempt != "latest":
+            return False
+        counted = grade.counted.attempt
+        position = rules.positions([rated.attempt for rated in grade.attempts])
+        return any(
+            position[rated.attempt] == position[counted]
+            and not rules.has_same_files(rated.attempt, counted)
+            for rated in rules.eligible_attempts(grade.attempts)
+        )
+
+    def _is_dated_after_download(self, rated: RatedAttempt, grade: Grade) -> bool:
+        """Returns whether late.csv dates an upload later than the download that had its
+        files. That entry must be about a second upload of the same files."""
+        attempt = rated.attempt
+        if attempt.not_after is None:
+            return False
+        if attempt.time is not None and attempt.time > attempt.not_after:
+            return True
+        if grade.due is None or rated.days_late is None:
+            return False
+        return rated.days_late > self.rules.days_late(grade.due, attempt.not_after)
+
+    def _lacks_time(self, counted: RatedAttempt, grade: Grade) -> bool:
+        """Returns whether the counted attempt's upload time is unknown, although it
+        matters."""
+        upload = counted.upload
+        attempts = [rated.attempt for rated in grade.attempts]
+        is_picked = self.entries.find_pick(attempts) is not None
+        if has_unknown_position(upload, attempts) and not is_picked:
+            return True  # even a `days` entry does not say whether it is the latest
+        if self._has_entry([upload, counted.attempt]):
+            return False
+        if counted.days_late is not None or not self.rules.penalizes_lateness:
+            return False
+        # Work without a time counts as on time only if nothing hints at lateness.
+        if upload.result.late or upload.result.uploaded or self._has_entry(attempts):
+            return True
+        return self.deadline.has_roster_times and not upload.by_hand
+
+    def _has_entry(self, attempts: list[Attempt]) -> bool:
+        """Returns whether late.csv decides the lateness of any of these attempts."""
+        return any(self.entries.decision_for(attempt) for attempt in attempts)
+
+    def _unknown_days_doubt(self, upload: Attempt) -> Doubt:
+        """Returns the doubt that asks for an upload's time. If there is a later upload,
+        the LMS shows only that one's time, so the text says which upload is meant."""
+        text = doubts.DAYS_UNKNOWN
+        if upload.downloaded and (upload.not_after or self._has_later_upload(upload)):
+            limit = upload.downloaded.astimezone(self.rules.zone)
+            text += doubts.WHICH_UPLOAD.format(attempt=upload.label, limit=limit)
+        decision = self.entries.decision_for(upload)
+        if decision and decision.kind == "days" and not upload.not_after:
+            text += doubts.KEEP_DAYS.format(entry=basename(decision.location))
+        return Doubt(text, untimed_label=upload.label)
+
+    def _has_later_upload(self, upload: Attempt) -> bool:
+        """Returns whether an ungraded upload followed this one's first download."""
+        assert upload.downloaded is not None
+        return any(
+            other.time and other.time > upload.downloaded
+            for uid in upload.members
+            for other in self.deadline.ungraded_uploads_of(uid)
+        )
+
+    def _typo_doubt(self, upload: Attempt, is_counted: bool) -> Doubt | None:
+        """Returns a doubt if an `uploaded` entry has an impossible time."""
+        decision = self.entries.decision_for(upload)
+        if decision is None or decision.kind != "uploaded" or upload.is_empty:
+            return None
+        evidence = f"{upload.label} at {decision.value:%F %R}"
+        if evidence in self.deadline.dismissed_evidence:
+            return None
+        if 0 < upload.result.seen.last < decision.value.timestamp():
+            when = "after the download"
+        elif is_counted and upload.result.late and self._is_before_due_date(decision):
+            when = "before the due date, but the upload is marked late"
+        else:
+            return None
+        text = doubts.WRONG_TIME.format(entry=basename(decision.location), when=when)
+        return Doubt(text, evidence=(evidence,))
+
+    def _is_before_due_date(self, decision: Decision) -> bool:
+        """Returns whether an `uploaded` entry's time is before today's due date, and
+        before the due date that applied when the entry was written."""
+        time: datetime.datetime = decision.value
+        former_due = decision.basis.due if decision.basis else None
+        if former_due and time.timestamp() > former_due:
+            return False  # the due date has moved since
+        return self.rules.due is not None and time < self.rules.due
+
+    # --- the free days ---
+
+    def free_days_doubt(
+        self, counted: RatedAttempt, rivals: list[RatedAttempt]
+    ) -> Doubt | None:
+        """Returns a doubt if the work is known to be late, and the free days that are
+        left depend on an earlier deadline's doubt."""
+        if not self.rules.percent_a_day or not any(rated.days_late for rated in rivals):
+            return None
+        for uid in counted.attempt.members:
+            if cause := self.deadline.free_days_doubts.get(uid):
+                return Doubt(
+                    doubts.FREE_DAYS_UNKNOWN.format(earlier=cause), cause=cause
+                )
+        return None
+
+
+def has_unknown_position(upload: Attempt, attempts: list[Attempt]) -> bool:
+    """Returns whether an upload cannot be ordered, since other attempts have times and
+    it has neither a time nor a number."""
+    if upload.time or upload.not_after or upload.result.upload or upload.by_hand:
+        return False
+    return any(attempt.time for attempt in attempts)
+
+
+def may_be_late(attempts: list[RatedAttempt]) -> bool:
+    """Returns whether any attempt is late, or has an unknown lateness."""
+    return any(rated.days_late != 0 for rated in attempts)
