@@ -245,7 +245,7 @@ class StoredTerm(contextlib.ExitStack):
         cached = functools.cache(lambda _: read(self.top.resolve()))
         for name, new in (
             ("gradebook.reports.student_page.render_report", page_stand_in),
-            ("gradebook.reports.class_page.index", lambda *_: b""),
+            ("gradebook.reports.class_page.render_class_page", lambda *_: b""),
             (
                 "gradebook.settings.term_settings.read",
                 lambda _: cached(path.read_bytes()),
