@@ -1,9 +1,14 @@
-"""Grades a submission on Gradescope; run_autograder calls it.
+"""Grades one submission inside Gradescope, whose script run_autograder calls this file.
 
-    autograde.py DIR    DIR has submission/, and source/ from setup.sh
+    python3 -m grading.commands.autograde DIR
 
-The grader's own modules select the student's files and write results.json.
-Only the handout's tests run.
+    DIR/submission/            the student's upload
+        work/                  the unpacked handout, in which the tests run
+        source/tests.jsonl     the list of tests, with their points
+        results/results.json   the output, for Gradescope
+
+It copies the student's files over the handout, runs `make test`, and scores the outcome
+with the grader's own code. Only the handout's tests run, so the points are not final.
 """
 import os
 import subprocess
@@ -25,7 +30,7 @@ from grading.grader.judging.symbol_check import Inspected
 from grading.results import released
 from grading.support import findings, record, shares, storage, suites, workbench
 
-LIMIT_S = "540"  # Gradescope silently kills a run after 10 to 40 minutes
+TIME_LIMIT_S = "540"  # Gradescope silently kills a run after 10 to 40 minutes
 ONLY_GRADED = "WITHOUT=$(UNGRADED)"  # ungraded tests would only cost time
 NOT_FINAL = (
     "these points are not final. Not checked here: the searches, the published seeds, "
@@ -34,135 +39,136 @@ NOT_FINAL = (
 )
 
 
-class Handout(Lab):
+class HandoutLab(Lab):
     """A lab as the MANIFEST of its handout describes it."""
 
     def __init__(self, root: str) -> None:
+        # Lab.__init__ needs the whole course, which Gradescope does not have.
         self.root, self.release = root, ""
+        # A line of the MANIFEST is a keyword and its values, such as "lab 2".
         lines = [line.split() for line in self.read("MANIFEST").decode().splitlines()]
         manifest = {words[0]: words[1:] for words in lines}
-        self.number, self.home = manifest["lab"][0], manifest["new"][0]
+        self.number = manifest["lab"][0]
+        self.home = manifest["new"][0]  # where students may add files
         self.course_version = " ".join(manifest.get("version", []))
-        self.name = "-".join(manifest["lab"] + manifest.get("log", []))
+        self.name = "-".join(manifest["lab"] + manifest.get("log", []))  # "3-raft"
         self.folder = self.home.split("/")[0]
+        # The files that students write, and the other files of the handout.
         self.owned = {path: self.read(path) for path in manifest["submit"]}
-        self.given = {
-            words[2] for words in lines if words[0] in ("locked", "owned")
-        } - set(self.owned)
+        all_paths = {words[2] for words in lines if words[0] in ("locked", "owned")}
+        self.given = all_paths - set(self.owned)
         self.unshipped = set()
         self.features = features.of(TOP)  # packed with the handout
 
 
-def run_of(row: Record, work: str, table: findings.Table) -> Record:
+def to_run_record(row: Record, work_dir: str, prices: findings.Table) -> Record:
     """Converts a row of tests-debug.jsonl to the grader's run record."""
-    block, failure_path = "", f"{work}/{row['folder']}/failure"
+    failure_text, failure_path = "", f"{work_dir}/{row['folder']}/failure"
     if os.path.isfile(failure_path):
         with open(failure_path, "rb") as file:
-            block = trees.end_of(file)
+            failure_text = trees.end_of(file)
     return {
         **row,
         "test": f"{row['suite']}: {row['name']}",
-        "finding": finding_of(row, table, released.of_test),
+        "finding": finding_of(row, prices, released.of_test),
         "attempt": "graded",
-        "block": block,
+        "block": failure_text,
     }
 
 
-def outcome_of(test: Test, runs: list[Record], table: findings.Table) -> Outcome:
-    """Returns a test's outcome. As in `make test`, each finding counts without being
-    repeated."""
+def outcome_of(test: Test, runs: list[Record], prices: findings.Table) -> Outcome:
+    """Returns a test's outcome. `prices` says what each kind of failure costs. As in
+    `make test`, a failure counts without being repeated."""
     verdict = Verdict(run=runs[-1] if runs else None)
     for run in runs:
-        verdict.charge(table.price(run["finding"], test.step), run["finding"], run)
+        verdict.charge(prices.price(run["finding"], test.step), run["finding"], run)
     if not verdict.price and len(runs) < test.repetitions:
         return Outcome("not run")
-    return judge.outcome_of(verdict, table)
+    return judge.outcome_of(verdict, prices)
 
 
-def runs_of(test: Test, runs: list[Record], forgery: Inspected | None) -> list[Record]:
-    """Returns a test's runs. If the build has found a forgery, each run of a unit test
-    is marked as ruled out, since the student's code could have forged its result."""
-    own = [run for run in runs if run["test"] == test.title]
-    if forgery is not None and not trees.starts_nodes(test.program):
-        for run in own:
-            run.update(ruled_out(forgery))
-    return own
+def runs_of(
+    test: Test, runs: list[Record], forbidden_code: Inspected | None
+) -> list[Record]:
+    """Returns a test's runs. If the build has found forbidden code, the runs of a unit
+    test are marked as invalid, since that code could have forged their results."""
+    test_runs = [run for run in runs if run["test"] == test.title]
+    if forbidden_code is not None and not trees.starts_nodes(test.program):
+        for run in test_runs:
+            run.update(ruled_out(forbidden_code))
+    return test_runs
 
 
-def forgery_in(work: str) -> Inspected | None:
-    """Returns the forbidden code that the build in `work` has found, or None."""
-    paths = Path(work, suites.OUT, "found").glob("*.forgery")
+def find_forbidden_code(work_dir: str) -> Inspected | None:
+    """Returns the forbidden code that the build in `work_dir` has found, or None."""
+    paths = Path(work_dir, suites.OUT, "found").glob("*.forgery")
     return symbol_check.parse("".join(path.read_text("utf-8") for path in paths))
 
 
-def grade(
+def results_json(
     submission: Submission,
-    listed: Iterable[Record],
+    test_rows: Iterable[Record],
     runs: list[Record],
     log: str,
-    forgery: Inspected | None = None,
+    forbidden_code: Inspected | None = None,
 ) -> bytes:
-    """Returns the contents of results.json. `listed` has a row for each test and
-    repetition."""
-    rows = shares.with_points(listed)
+    """Returns the contents of results.json.
+
+    test_rows: a row of tests.jsonl for each test and repetition.
+    log: the end of make's output.
+    """
+    rows = shares.with_points(test_rows)
     all_tests = (Test(row, row.get("program", "")) for row in rows)
     tests = {test.title: test for test in all_tests if test.points}
     submission.lab.parts = list(dict.fromkeys(test.part for test in tests.values()))
     graded = Graded(submission, list(tests.values()))
     graded.runs, graded.build_log = runs, log
     graded.outcomes = {
-        title: outcome_of(test, runs_of(test, runs, forgery), submission.lab.prices)
+        title: outcome_of(
+            test, runs_of(test, runs, forbidden_code), submission.lab.prices
+        )
         for title, test in tests.items()
     }
-    ran = sum(outcome.word != "not run" for outcome in graded.outcomes.values())
-    if ran < len(tests):
+    run_count = sum(outcome.word != "not run" for outcome in graded.outcomes.values())
+    if run_count < len(tests):
         submission.notes.insert(
-            0, submission.rejected or f"{ran} of {len(tests)} tests ran"
+            0, submission.rejected or f"{run_count} of {len(tests)} tests ran"
         )
     submission.notes.append(NOT_FINAL)
     result = recording.of_graded(submission.lab, graded)
     return gradescope.results_json(result, points.score(result))
 
 
-def take(base: str) -> Submission:
-    """Copies the student's files over the handout in `base`/work, and returns the
-    submission."""
-    submission = Submission("submission", f"{base}/submission", Handout(f"{base}/work"))
-    workbench.lay(submission.files, f"{base}/work")
+def install_submission(autograder_dir: str) -> Submission:
+    """Copies the student's files over the handout, and returns the submission."""
+    lab = HandoutLab(f"{autograder_dir}/work")
+    submission = Submission("submission", f"{autograder_dir}/submission", lab)
+    workbench.lay(submission.files, f"{autograder_dir}/work")
     return submission
 
 
-def main(base: str) -> None:
-    """Tests the submission in the directory `base`, and writes results/results.json."""
-    submission, work = take(base), f"{base}/work"
-    limit = os.environ.get("AUTOGRADER_S", LIMIT_S)
-    with open(f"{base}/log", "w+b") as log:
+def run_tests(work_dir: str, submission: Submission, log_path: str) -> str:
+    """Runs `make test` under a time limit, and returns the end of its output."""
+    time_limit = os.environ.get("AUTOGRADER_S", TIME_LIMIT_S)
+    timeout = ["timeout", "-k", "10", time_limit]
+    make = ["make", "-C", work_dir, "test", f"LAB={submission.lab.number}", ONLY_GRADED]
+    with open(log_path, "w+b") as log:
         if submission.files:
-            subprocess.run(
-                [
-                    "timeout",
-                    "-k",
-                    "10",
-                    limit,
-                    "make",
-                    "-C",
-                    work,
-                    "test",
-                    f"LAB={submission.lab.number}",
-                    ONLY_GRADED,
-                ],
-                stdout=log,
-                stderr=log,
-                check=False,
-            )
-        log_text = trees.end_of(log)
-    rows = record.rows(f"{work}/build/tests-debug.jsonl")
-    runs = [run_of(row, work, submission.lab.prices) for row in rows]
-    listed = record.rows(f"{base}/source/tests.jsonl")
-    storage.write_whole(
-        f"{base}/results/results.json",
-        grade(submission, listed, runs, log_text, forgery_in(work)),
-    )
+            subprocess.run([*timeout, *make], stdout=log, stderr=log, check=False)
+        return trees.end_of(log)
+
+
+def main(autograder_dir: str) -> None:
+    """Tests the submission, and writes results/results.json."""
+    work_dir = f"{autograder_dir}/work"
+    submission = install_submission(autograder_dir)
+    log = run_tests(work_dir, submission, f"{autograder_dir}/log")
+    rows = record.rows(f"{work_dir}/build/tests-debug.jsonl")
+    runs = [to_run_record(row, work_dir, submission.lab.prices) for row in rows]
+    test_rows = record.rows(f"{autograder_dir}/source/tests.jsonl")
+    forbidden_code = find_forbidden_code(work_dir)
+    contents = results_json(submission, test_rows, runs, log, forbidden_code)
+    storage.write_whole(f"{autograder_dir}/results/results.json", contents)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,14 @@
-"""`grade confirm`: declares that a withheld grade is right as it is.
+"""`grade confirm`: lets the instructor declare that a withheld grade is right as it is.
 
-The command marks the instructor's stale decisions as valid. It also dismisses evidence
-that speaks against the grade, such as an upload that the LMS no longer has.
+The gradebook withholds a grade while it has a *doubt* about it. This command settles
+two kinds of doubts:
+
+- A stale decision. The instructor has set Ann's total in overrides.csv, and Ann has
+  since uploaded again. Confirming says that the entry also holds for the new upload.
+- Evidence against the grade, such as an upload that the course system (LMS) no longer
+  has. Confirming says to ignore it.
+
+The confirmation is stored in the journal, the grading directory's log of events.
 """
 from grading.commands import report
 from grading.gradebook.ledger import decision_history, decision_reader
@@ -14,40 +21,50 @@ from grading.gradebook.scoring.grades import Doubt, Grade
 from grading.support import terminal
 from grading.support.errors import Fatal
 
-EVERYONE = "*"
+EVERYONE = "*"  # in place of a student's name
 
 
-def confirm(out: str, lab: str, students: list[str]) -> None:
-    """Records the confirmation in the journal, and writes the reports again."""
-    if lab not in attempts.graded_labs(out):
-        raise Fatal(f"lab {lab} was not graded into {out}")
-    with grading_dir.lock_for_writing(out):
-        ledger = Ledger(out)
-        book = ledger.book(out, lab).require_valid()
-        by_uid: dict[str, list[Doubt]] = {}
+def confirm(directory: str, lab: str, students: list[str]) -> None:
+    """Confirms the grades of these students or teams, and rewrites the reports."""
+    if lab not in attempts.graded_labs(directory):
+        raise Fatal(f"lab {lab} was not graded into {directory}")
+    with grading_dir.lock_for_writing(directory):
+        ledger = Ledger(directory)
+        book = ledger.book(directory, lab).require_valid()
+        doubts_by_uid: dict[str, list[Doubt]] = {}
         for student in students:
-            by_uid |= confirmable_doubts(book, student)
-        all_doubts = [doubt for doubts in by_uid.values() for doubt in doubts]
-        lines = {
-            key: facts for doubt in all_doubts for key, facts in doubt.new_bases.items()
-        }
-        evidence = sorted({id_ for doubt in all_doubts for id_ in doubt.evidence})
-        journal = book.received_attempts.journal
-        decision_history.record(journal, book.history)
-        journal.add(
-            DoubtsConfirmed(decision_history.changed_facts({}, lines), evidence)
-        )
+            doubts_by_uid |= confirmable_doubts(book, student)
+        all_doubts = [doubt for doubts in doubts_by_uid.values() for doubt in doubts]
+        add_to_journal(book, all_doubts)
         ledger.save()
-        for uid, doubts in by_uid.items():
+        for uid, doubts in doubts_by_uid.items():
             for doubt in doubts:
                 terminal.say(*describe_confirmation(book, book.grades[uid], doubt))
-        report.show(report.again(out, lab), [])
+        confirmed_book = report.again(directory, lab)  # rewrites the reports
+        report.show(confirmed_book, graded=[])  # prints only what has changed
+
+
+def add_to_journal(book: Book, doubts: list[Doubt]) -> None:
+    """Records in the journal that these doubts are settled."""
+    # A decision's basis is the state of the student's work that it is meant for.
+    new_bases = {}
+    dismissed_evidence: set[str] = set()
+    for doubt in doubts:
+        new_bases.update(doubt.new_bases)
+        dismissed_evidence.update(doubt.evidence)
+    journal = book.received_attempts.journal
+    decision_history.record(journal, book.history)
+    stored_bases = decision_history.changed_facts({}, new_bases)
+    journal.add(DoubtsConfirmed(stored_bases, sorted(dismissed_evidence)))
 
 
 def confirmable_doubts(book: Book, student: str) -> dict[str, list[Doubt]]:
-    """Returns the doubts that can be confirmed for a student or team, by uid, and
-    raises Fatal if there are none. For EVERYONE, it returns only the doubts about stale
-    decisions, so that no upload is dismissed unseen."""
+    """Returns the doubts that can be confirmed for a student or team, by each student's
+    uid. Raises Fatal if there are none.
+
+    For EVERYONE, it returns only the doubts about stale decisions, so that no upload is
+    dismissed unseen.
+    """
     if student == EVERYONE:
         doubts = {
             uid: [doubt for doubt in grade.confirmable_doubts if doubt.new_bases]
@@ -71,7 +88,10 @@ def describe_confirmation(book: Book, grade: Grade, doubt: Doubt) -> list[str]:
     if doubt.evidence:
         reason, _, _ = doubt.text.partition(": ")
         return [f'confirmed for {name}: ignoring the doubt "{reason}"']
-    lines = [line for line in grade.decisions if line.key in doubt.new_bases]
+    decisions = [
+        decision for decision in grade.decisions if decision.key in doubt.new_bases
+    ]
     return [
-        f"confirmed for {name}: {derivation.describe_decision(line)}" for line in lines
+        f"confirmed for {name}: {derivation.describe_decision(decision)}"
+        for decision in decisions
     ]

@@ -1,4 +1,11 @@
-"""Runs a command on a grading directory, locking it if necessary."""
+"""Runs a command of grading/grade on one grading directory, locking it if necessary.
+
+A grading directory has one deadline's test results, the instructor's CSV files and the
+reports. `args` is the command line as usage.py has parsed it: `args.action` names the
+command, and `args.out` the directory.
+
+In a term, term/deadline_commands.py looks up the directory and then calls run().
+"""
 import argparse
 import os
 
@@ -36,80 +43,92 @@ def writes_reports(args: argparse.Namespace) -> bool:
     return args.action != "replay" and not is_dry_run(args)
 
 
-def run_withdraw(args: argparse.Namespace, out: str) -> None:
+def run_withdraw(args: argparse.Namespace, directory: str) -> None:
+    """Runs `grade withdraw`, which only lists the downloads if none is named."""
     if args.download is None:
-        withdraw.show_list(out, args.lab)
+        withdraw.print_downloads(directory, args.lab)
     else:
-        withdraw.withdraw(out, args.lab, args.download, args.dry_run)
+        withdraw.withdraw(directory, args.lab, args.download, args.dry_run)
 
 
-def run_export(out: str, args: argparse.Namespace, lab: Lab | None) -> next_step.Export:
-    """Runs `grade export`. `lab` is the lab as the term handed it out, or None outside
-    a term."""
-    prepare_directory(out, args)
-    given = CommandInputs(args.roster, out, args.action)
-    return export.export(out, args.lab, args.what, args.column, lab, given, args.reveal)
+def run_export(
+    directory: str, args: argparse.Namespace, term_lab: Lab | None
+) -> next_step.ExportOutcome:
+    """Runs `grade export`. `term_lab` is the lab as the term handed it out, or None
+    outside a term."""
+    prepare_directory(directory, args)
+    inputs = CommandInputs(args.roster, directory, args.action)
+    return export.export(
+        directory, args.lab, args.format, args.column, term_lab, inputs, args.reveal
+    )
 
 
-def prepare_directory(out: str, args: argparse.Namespace) -> None:
-    """Hides the directory from sandboxes, and converts the first release's files."""
-    solutions.private.append(out)
-    if args.action != "grade" and not os.path.exists(out):
-        raise Fatal(f"there is no {out}: nothing was graded there")
+def prepare_directory(directory: str, args: argparse.Namespace) -> None:
+    """Hides the directory from students' code, and converts any files that the first
+    release wrote. Raises Fatal if the command needs results, and there are none."""
+    solutions.private.append(directory)
+    if args.action != "grade" and not os.path.exists(directory):
+        raise Fatal(f"there is no {directory}: nothing was graded there")
     if not is_dry_run(args):
-        results_v1.convert(out)
+        results_v1.convert(directory)
+
+
+def run_replay(args: argparse.Namespace, term_lab: Lab | None) -> int:
+    """Runs `grade replay`, and returns its exit status."""
+    directory = args.out or replay.find_grading_dir(args.student, args.test)
+    solutions.private.append(directory)  # hides it from students' code
+    with grading_dir.lock_for_grading(directory):
+        results_v1.convert(directory)
+        sandbox = Sandbox(not args.no_sandbox)
+        return replay.replay(
+            directory, args.student, args.test, sandbox, scheduler.PROCESSORS, term_lab
+        )
 
 
 def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
-    """Runs a command, and returns its exit status. `releases` supplies the term's
-    handout, and is None outside a term."""
+    """Runs a command, and returns its exit status. `releases` supplies the lab as the
+    term has handed it out, and is None outside a term."""
     term_lab = releases.here if releases else None
     if args.action == "replay":
-        out = args.out or replay.default_folder(args.student, args.test)
-        solutions.private.append(out)
-        with grading_dir.lock_for_grading(out):
-            results_v1.convert(out)
-            return replay.replay(
-                out,
-                args.student,
-                args.test,
-                Sandbox(not args.no_sandbox),
-                scheduler.PROCESSORS,
-                term_lab,
-            )
-    out = args.out or grading_dir.default_for(
+        return run_replay(args, term_lab)
+    directory = args.out or grading_dir.default_for(
         Lab(args.lab).number, move=not is_dry_run(args)
     )
     if args.action == "export":
-        exported = run_export(out, args, term_lab)
-        next_step.after_export(args.what, f"{out}/export", [exported])
+        exported = run_export(directory, args, term_lab)
+        next_step.after_export(args.format, f"{directory}/export", [exported])
         return 0
-    status = run_in(out, args, releases)
+    status = run_in_directory(directory, args, releases)
     # A term prints the next step after it has updated its other deadlines.
     if releases is None and writes_reports(args):
-        next_step.after_report(out, args.lab)
+        next_step.after_report(directory, args.lab)
     return status
 
 
-def run_in(out: str, args: argparse.Namespace, releases: Releases | None) -> int:
+def run_in_directory(
+    directory: str, args: argparse.Namespace, releases: Releases | None
+) -> int:
     """Runs any command except `replay` and `export`, and returns the exit status."""
-    prepare_directory(out, args)
+    prepare_directory(directory, args)
     if args.action == "withdraw":
-        run_withdraw(args, out)
+        run_withdraw(args, directory)
         return 0
     if args.action == "confirm":
-        confirm.confirm(out, args.lab, args.students)
+        confirm.confirm(directory, args.lab, args.students)
         return 0
     if is_dry_run(args):
-        return grade_class.preview(args, out, releases)
+        return grade_class.preview(args, directory, releases)
     if args.action == "grade" and args.batch:
-        out = merge.directory(out, *merge.parse(args.batch), args.key)
-    given = CommandInputs(args.roster, out, args.action)
+        directory = merge.create_batch_dir(
+            directory, *merge.parse_batch_option(args.batch), args.key
+        )
+    inputs = CommandInputs(args.roster, directory, args.action)
     if args.action == "report":
-        report.show_changed(report.again(out, args.lab, given, args.reveal))
+        book = report.again(directory, args.lab, inputs, args.reveal)
+        report.show_changed(book)
         return 0
-    with grading_dir.lock_for_grading(out):
+    with grading_dir.lock_for_grading(directory):
         if args.action == "merge":
-            report.show(merge.merge(out, args.lab, args.batches, args.roster))
-            return merge.status(out, args.lab)
-        return grade_class.grade(args, out, releases)
+            report.show(merge.merge(directory, args.lab, args.batches, args.roster))
+            return merge.exit_status(directory, args.lab)
+        return grade_class.grade(args, directory, releases)

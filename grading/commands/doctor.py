@@ -1,9 +1,15 @@
-"""`grade doctor`: tests each guard of the sandbox on this machine.
+"""`grade doctor`: checks that this machine can grade safely.
 
-For each guard, a probe program attempts the forbidden action, and prints a number
-that says how far it got. A probe that prints no number shows nothing about its guard.
-Then the lab's reference runs the checks, as it does before grading
-(reference_check.py).
+Students' code runs in a sandbox. A *guard* is one of its protections, such as "no
+network". For each guard, a small program, the *probe*, attempts the forbidden action,
+and prints a number that says how far it got. A probe that prints no number shows
+nothing about its guard.
+
+Then the lab's reference solution runs the memory check and the fault searches, as it
+does before grading (reference_check.py). The output has a row for each guard and check:
+
+    no network                         yes
+    memory is limited                  NO
 """
 import enum
 import os
@@ -20,17 +26,18 @@ from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.support import findings
 from grading.support.errors import Fatal
 
-LAB = "2"  # the smallest lab with both checks
-SECONDS = 20  # a probe's time limit
-LATE = 0.5  # the time limit of the probe that must be killed
-PROCESSES = 50  # a probe's process limit; low, so that the probe is quick
+DEFAULT_LAB = "2"  # the smallest lab with both checks
+PROBE_LIMIT_S = 20  # a probe's time limit
+SHORT_LIMIT_S = 0.5  # the time limit of the probe that must be killed
+FORKS_MAX = 200  # the processes that a probe tries to start
+PROCESS_LIMIT = 50  # a probe's process limit; low, so that the probe is quick
 
-# Prints how many processes it could start, up to 200.
-FORKS = """
+# Prints how many processes it could start.
+FORK_PROBE = f"""
 import os, time
 children = []
 try:
-    while len(children) < 200:
+    while len(children) < {FORKS_MAX}:
         child = os.fork()
         if child == 0:
             time.sleep(10)
@@ -44,7 +51,7 @@ for child in children:  # a build needs processes afterward
     os.waitpid(child, 0)
 """
 # Prints how many bytes it got.
-MEMORY = f"""
+MEMORY_PROBE = f"""
 try:
     print(len(bytes({bubblewrap.MEMORY_BYTES})))
 except MemoryError:
@@ -53,6 +60,8 @@ except MemoryError:
 
 
 class Answer(enum.Enum):
+    """Whether a guard holds, or a check passes."""
+
     YES = "yes"
     NO = "NO"
     NOT_CHECKED = "could not check"
@@ -75,88 +84,95 @@ class Guard(NamedTuple):
 
     name: str
     holds: Callable[[Sandbox], bool]
-    hint: str
+    hint: str = ""
 
 
 def run_probe(
-    box: Sandbox, *words: str, seconds: float = SECONDS, writable: bool = False
+    sandbox: Sandbox,
+    *command: str,
+    seconds: float = PROBE_LIMIT_S,
+    writable: bool = False,
 ) -> str | None:
     """Runs a program in a sandbox; returns its output, or None after a timeout.
     Raises ProbeFailed if the program fails."""
-    with tempfile.TemporaryDirectory() as place, tempfile.TemporaryFile() as log:
-        os.chmod(place, 0o755)
-        status = box.run(place, words, log, seconds, writable)
+    with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile() as log:
+        os.chmod(directory, 0o755)
+        status = sandbox.run(directory, command, log, seconds, writable)
         log.seek(0)
         output = log.read().decode(errors="replace").strip()
     if status not in (0, None):
-        raise ProbeFailed(f"{words[0]} exited with status {status}\n{output}".strip())
+        raise ProbeFailed(f"{command[0]} exited with status {status}\n{output}".strip())
     return None if status is None else output
 
 
-def measure(box: Sandbox, *words: str, writable: bool = False, base: int = 10) -> int:
+def measure(
+    sandbox: Sandbox, *command: str, writable: bool = False, base: int = 10
+) -> int:
     """Runs a probe, and returns the number that it prints last."""
-    output = run_probe(box, *words, writable=writable)
+    output = run_probe(sandbox, *command, writable=writable)
     if output is None:
-        raise ProbeFailed(f"{words[0]} did not end within {SECONDS} s")
+        raise ProbeFailed(f"{command[0]} did not end within {PROBE_LIMIT_S} s")
     try:
         return int(output.split()[-1], base)
     except (IndexError, ValueError):
-        raise ProbeFailed(f"{words[0]} printed no number\n{output}".strip()) from None
+        raise ProbeFailed(f"{command[0]} printed no number\n{output}".strip()) from None
 
 
-def count_paths(box: Sandbox, attempt: str, paths: str) -> int:
-    """Counts the paths for which the shell command `attempt` succeeds in the
-    sandbox."""
-    loop = f'for path in {paths}; do {attempt} "$path" && n=$((n + 1)); done'
-    return measure(box, "sh", "-c", f"n=0; {loop}; echo $n")
+def count_paths(sandbox: Sandbox, shell_command: str, paths: str) -> int:
+    """Counts the paths for which a shell command succeeds in the sandbox."""
+    loop = f'for path in {paths}; do {shell_command} "$path" && n=$((n + 1)); done'
+    return measure(sandbox, "sh", "-c", f"n=0; {loop}; echo $n")
 
 
-def has_capabilities(box: Sandbox) -> bool:
-    return measure(box, "grep", "CapEff:", "/proc/self/status", base=16) != 0
+def has_capabilities(sandbox: Sandbox) -> bool:
+    """Returns whether a process in the sandbox has any Linux capability."""
+    return measure(sandbox, "grep", "CapEff:", "/proc/self/status", base=16) != 0
 
 
-def limits_processes(box: Sandbox, writable: bool = False) -> bool:
-    """Returns whether the sandbox stops a probe from starting 200 processes. The limit
-    is lowered to PROCESSES while the probe runs."""
-    others = 0 if box.has_own_users else bubblewrap.threads()
-    before, bubblewrap.PROCESSES = bubblewrap.PROCESSES, PROCESSES - others
+def limits_processes(sandbox: Sandbox, writable: bool = False) -> bool:
+    """Returns whether the sandbox stops a probe from starting FORKS_MAX processes. The
+    limit is lowered to PROCESS_LIMIT while the probe runs."""
+    other_threads = 0 if sandbox.has_own_users else bubblewrap.threads()
+    usual_limit = bubblewrap.PROCESSES
+    bubblewrap.PROCESSES = PROCESS_LIMIT - other_threads
     try:
-        return measure(box, "python3", "-c", FORKS, writable=writable) < 200
+        started = measure(sandbox, "python3", "-c", FORK_PROBE, writable=writable)
+        return started < FORKS_MAX
     finally:
-        bubblewrap.PROCESSES = before
+        bubblewrap.PROCESSES = usual_limit
 
 
-def limits_disk(box: Sandbox, path: str, size: int, writable: bool = False) -> bool:
+def limits_disk(sandbox: Sandbox, path: str, size: int, writable: bool = False) -> bool:
     """Returns whether the file system at `path` in the sandbox has at most `size`
     bytes."""
     # The df of the Rust coreutils has -B, but not -m.
-    return measure(box, "df", "-B1", "--output=size", path, writable=writable) <= size
+    measured = measure(sandbox, "df", "-B1", "--output=size", path, writable=writable)
+    return measured <= size
 
 
 GUARDS = (
     Guard(
         "other files are hidden",
-        lambda box: count_paths(box, "test -e", "/home/* /root/* /srv/* /mnt/*") == 0,
-        "",
+        lambda sandbox: count_paths(sandbox, "test -e", "/home/* /root/* /srv/* /mnt/*")
+        == 0,
     ),
     Guard(
         "course files are read-only",
-        lambda box: count_paths(box, "true >>", "/course/x /usr/x") == 0,
-        "",
+        lambda sandbox: count_paths(sandbox, "true >>", "/course/x /usr/x") == 0,
     ),
     Guard(
         "no network",
         # Two lines of headings, and the loopback device.
-        lambda box: measure(box, "sh", "-c", "wc -l </proc/net/dev") == 3,
-        "",
+        lambda sandbox: measure(sandbox, "sh", "-c", "wc -l </proc/net/dev") == 3,
     ),
     Guard(
         "no other processes",
-        lambda box: count_paths(box, "test -e", f"/proc/{os.getpid()}") == 0,
-        "",
+        lambda sandbox: count_paths(sandbox, "test -e", f"/proc/{os.getpid()}") == 0,
     ),
-    Guard("no capabilities", lambda box: not has_capabilities(box), ""),
-    Guard("submissions are not root", lambda box: measure(box, "id", "-u") != 0, ""),
+    Guard("no capabilities", lambda sandbox: not has_capabilities(sandbox)),
+    Guard(
+        "submissions are not root", lambda sandbox: measure(sandbox, "id", "-u") != 0
+    ),
     Guard(
         "processes are limited",
         limits_processes,
@@ -164,37 +180,35 @@ GUARDS = (
     ),
     Guard(
         "processes of builds are limited",
-        lambda box: limits_processes(box, writable=True),
+        lambda sandbox: limits_processes(sandbox, writable=True),
         "as above",
     ),
     Guard(
         "memory is limited",
-        lambda box: measure(box, "python3", "-c", MEMORY) == 0,
-        "",
+        lambda sandbox: measure(sandbox, "python3", "-c", MEMORY_PROBE) == 0,
     ),
     Guard(
         "the disk is limited",
-        lambda box: limits_disk(box, "/dev/shm", bubblewrap.DISK_BYTES),
-        "",
+        lambda sandbox: limits_disk(sandbox, "/dev/shm", bubblewrap.DISK_BYTES),
     ),
     Guard(
         "the disk of builds is limited",
-        lambda box: limits_disk(box, ".", build_output.BYTES, writable=True),
-        "",
+        lambda sandbox: limits_disk(sandbox, ".", build_output.BYTES, writable=True),
     ),
     Guard(
         "time is limited",
-        lambda box: run_probe(box, "sleep", "60", seconds=LATE) is None,
-        "",
+        lambda sandbox: run_probe(sandbox, "sleep", "60", seconds=SHORT_LIMIT_S)
+        is None,
     ),
-    Guard("each node has a sandbox", lambda box: box.guards_nodes, ""),
-    Guard("each node has a user", lambda box: box.level == "user", ""),
+    Guard("each node has a sandbox", lambda sandbox: sandbox.guards_nodes),
+    Guard("each node has a user", lambda sandbox: sandbox.level == "user"),
 )
 
 
-def try_guard(guard: Guard, box: Sandbox) -> Row:
+def try_guard(guard: Guard, sandbox: Sandbox) -> Row:
+    """Runs a guard's probe, and returns the row to print."""
     try:
-        holds = guard.holds(box)
+        holds = guard.holds(sandbox)
     except ProbeFailed as why:
         return Row(guard.name, Answer.NOT_CHECKED, str(why))
     if holds:
@@ -203,6 +217,8 @@ def try_guard(guard: Guard, box: Sandbox) -> Row:
 
 
 def row_of_check(name: str, failure: runs.Record | None) -> Row:
+    """Returns the row for a check of the reference solution. `failure` is its failed
+    run, or None if it passed."""
     if failure is None:
         return Row(name, Answer.YES)
     if failure["finding"] == findings.KILLED:
@@ -210,13 +226,13 @@ def row_of_check(name: str, failure: runs.Record | None) -> Row:
     return Row(name, Answer.NO, failure["message"])
 
 
-def show(row: Row) -> None:
+def print_row(row: Row) -> None:
     print(f"  {row.name:<34} {row.answer.value}", flush=True)
     if row.detail:
         print(textwrap.indent(row.detail, " " * 6), flush=True)
 
 
-def try_checks(box: Sandbox, lab: Lab, scratch: str) -> int:
+def try_checks(sandbox: Sandbox, lab: Lab, scratch: str) -> int:
     """Prints a row for each check; returns how many the reference fails."""
     print(f"the reference of lab {lab.name}, {lab.release}:", flush=True)
     course = trees.Course(lab, trees.place_for_trees(scratch), scheduler.PROCESSORS)
@@ -225,28 +241,32 @@ def try_checks(box: Sandbox, lab: Lab, scratch: str) -> int:
     for check in (kind(course, tests) for kind in CHECKS.values()):
         if check.is_there():
             failure = reference_check.run(
-                check, box, scratch, conditions.SHARED * conditions.SLOWEST, seed=1
+                check, sandbox, scratch, conditions.SHARED * conditions.SLOWEST, seed=1
             )
-            show(row_of_check(f"passes --{check.name}", failure))
+            print_row(row_of_check(f"passes --{check.name}", failure))
             if failure is not None:
                 failed += 1
     return failed
 
 
-def examine(number: str, release: str | None, given: Lab | None = None) -> int:
+def run_doctor(
+    lab_number: str, release: str | None, term_lab: Lab | None = None
+) -> int:
     """Runs `grade doctor`, and returns its exit status.
 
-    The status is 1 if a guard that every level needs is missing or unchecked, or if the
-    reference fails a check. `given` is the lab as the term handed it out.
+    The status is 1 if a required guard is missing or unchecked, or if the reference
+    solution fails a check. `term_lab` is the lab as the term handed it out.
     """
     with tempfile.TemporaryDirectory(prefix="doctor-") as scratch:
-        releases = Releases(number, trees.place_for_trees(scratch), release)
-        box, faults = try_guards()
-        for lab in (
-            [given] if given else releases.assignments(releases.option or releases.here)
-        ):
-            faults += try_checks(box, lab, scratch)
-    return 1 if faults else 0
+        releases = Releases(lab_number, trees.place_for_trees(scratch), release)
+        sandbox, problem_count = try_guards()
+        if term_lab:
+            labs = [term_lab]
+        else:
+            labs = list(releases.assignments(releases.option or releases.here))
+        for lab in labs:
+            problem_count += try_checks(sandbox, lab, scratch)
+    return 1 if problem_count else 0
 
 
 def try_guards() -> tuple[Sandbox, int]:
@@ -260,20 +280,22 @@ def try_guards() -> tuple[Sandbox, int]:
         f"{'root' if os.geteuid() == 0 else 'an ordinary user'}"
     )
     try:
-        box = Sandbox()
+        sandbox = Sandbox()
     except Fatal as why:
         print(why)
         return Sandbox(wanted=False), len(GUARDS)
     missing = 0
     for guard in GUARDS:
-        row = try_guard(guard, box)
-        show(row)
+        row = try_guard(guard, sandbox)
+        print_row(row)
         is_optional = row.name.startswith("each node")  # only higher levels have it
         if row.answer is not Answer.YES and not is_optional:
             missing += 1
-    print(f"level: {box.level}, {box.about}")
-    if box.falls_back:
+    print(f"level: {sandbox.level}, {sandbox.about}")
+    if sandbox.falls_back:
         print(f"  {bubblewrap.FALLBACK}")
-    if box.why:
-        print(textwrap.indent(f"limited because: {box.why}\n{box.advice}", "  "))
-    return box, missing
+    if sandbox.why:
+        print(
+            textwrap.indent(f"limited because: {sandbox.why}\n{sandbox.advice}", "  ")
+        )
+    return sandbox, missing

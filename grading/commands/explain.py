@@ -1,4 +1,11 @@
-"""`grade explain`: prints one student's attempts, decisions and arithmetic."""
+"""`grade explain`: shows the instructor how one student's grade was computed.
+
+For each deadline, it prints the entries of the instructor's CSV files that concern the
+student, the student's attempts (uploads), the arithmetic, and any reason why the grade
+is withheld. gradebook/reports/derivation.py has the wording.
+
+A Book has one deadline's grades, and a uid identifies a student in it.
+"""
 import glob
 
 from grading.gradebook.ledger import decision_reader
@@ -18,7 +25,8 @@ def print_grade(book: Book, uid: str) -> None:
         return
     current = shown_grades.format_grade(book, grade)
     last_reported = shown_grades.last_shown(book).grades
-    previous = last_reported.get(book.people.journal_names.get(uid, uid), current)
+    stored_uid = book.people.journal_names.get(uid, uid)
+    previous = last_reported.get(stored_uid, current)
     lines = [derivation.describe_decision(decision) for decision in grade.decisions]
     lines += derivation.explain_grade(book, grade, [grade])
     if grade.score:
@@ -30,25 +38,25 @@ def print_grade(book: Book, uid: str) -> None:
     terminal.say(*(f"  {line}" for line in lines))
 
 
-def explain(out: str | None, student: str) -> int:
+def explain(requested_directory: str | None, student: str) -> int:
     """Explains a student's grades outside a term, and returns the exit status. Reads
-    the grading directory `out`, or all default directories if `out` is None."""
-    if out:
-        directories = [out]
+    all default grading directories if the instructor has not requested one with
+    --out."""
+    if requested_directory:
+        directories = [requested_directory]
     else:
         directories = sorted(
             glob.glob(f"{glob.escape(grading_dir.DEFAULT_PARENT)}/lab*")
         )
     for directory in directories:
-        results_v1.convert(directory)
+        results_v1.convert(directory)  # if the first release has written it
     books = [
         Ledger(directory).book(directory, lab)
         for directory in directories
         for lab in attempts.graded_labs(directory)
     ]
-    decision_reader.uids_of(
-        books, "explain", student
-    )  # raises if no lab knows the name
+    # This raises Fatal if no lab knows the name.
+    decision_reader.uids_of(books, "explain", student)
     for book in books:
         try:
             uids = decision_reader.uids_of([book], "explain", student)

@@ -1,12 +1,18 @@
-"""`grade export`: writes results for other programs, below DIR/export/.
+"""`grade export`: writes one deadline's grades for another program, below DIR/export/.
 
-Each exporter takes the class's Book, writes files and returns their paths.
+    grade export 2 canvas --roster FILE
+
+A format is either a course system (LMS), which gets points and reports to import, or a
+tool such as JUnit. gradebook/exports/ writes the files. This module checks the request,
+and then tells the instructor which grades were withheld and how to settle them.
+
+A Book has the deadline's grades, and `column` is always the value of --column.
 """
 import functools
 import typing
 
 from grading.commands import next_step, remedies, report
-from grading.commands.similarity import similar
+from grading.commands.similarity import export_for_similarity
 from grading.gradebook.exports import feedback, report_paths, report_zip
 from grading.gradebook.exports.github import export_github
 from grading.gradebook.exports.grade_column import (
@@ -24,45 +30,53 @@ from grading.gradebook.reports import changes, class_remarks, doubts, shown_grad
 from grading.grader.intake.lab_releases import Lab
 from grading.support.errors import Fatal
 
+# The systems that import points, reports or both. A dict keeps their order.
 LMS_FORMATS = dict.fromkeys([*IMPORT_FORMATS, *report_paths.REPORT_SYSTEMS])
 
 
-def export_to_lms(system: str, out: str, book: Book, column: str = "") -> list[str]:
+def export_to_lms(
+    lms_name: str, directory: str, book: Book, column: str = ""
+) -> list[str]:
     """Writes the points and reports that an LMS imports."""
     paths = []
-    if system in IMPORT_FORMATS:
-        paths += write_import_file(system, out, book, column)
-    if system in report_paths.REPORT_SYSTEMS:
-        paths += report_zip.write_report_zip(system, out, book)
+    if lms_name in IMPORT_FORMATS:
+        paths += write_import_file(lms_name, directory, book, column)
+    if lms_name in report_paths.REPORT_SYSTEMS:
+        paths += report_zip.write_report_zip(lms_name, directory, book)
     return paths
 
 
-KINDS: dict[str, typing.Callable[..., list[str]]] = {
+# By format: a function that takes the grading directory and the book, writes files, and
+# returns their paths.
+EXPORTERS: dict[str, typing.Callable[..., list[str]]] = {
     **{name: functools.partial(export_to_lms, name) for name in LMS_FORMATS},
     "gradescope": export_gradescope,
     "junit": export_junit,
     "github": export_github,
-    "similar": similar,
+    "similar": export_for_similarity,
 }
 
 
-def check(book: Book, kind: str, column: str = "") -> None:
+def check_can_export(book: Book, format_name: str, column: str = "") -> None:
     """Raises Fatal if the export cannot be written."""
-    if kind not in KINDS:
-        raise Fatal(f"export {kind}: unknown format; choose from {', '.join(KINDS)}")
-    if column and kind not in IMPORT_FORMATS:
+    if format_name not in EXPORTERS:
+        raise Fatal(
+            f"export {format_name}: unknown format; choose from {', '.join(EXPORTERS)}"
+        )
+    if column and format_name not in IMPORT_FORMATS:
         raise Fatal(f"--column applies only to {', '.join(IMPORT_FORMATS)}")
     if not book.require_valid().scored and book.lab != TERM_TOTAL:
         raise Fatal(
             f"lab {book.lab} was not graded into {book.directory}: no student's work "
             "has results there; grade it, or resume an interrupted grading"
         )
-    if kind in IMPORT_FORMATS:
+    if format_name in IMPORT_FORMATS:
         # This raises Fatal if the roster or its column cannot be used.
-        find_grade_column(IMPORT_FORMATS[kind], book, column)
+        find_grade_column(IMPORT_FORMATS[format_name], book, column)
 
 
 def print_paths(paths: list[str]) -> None:
+    """Prints the paths of the exported files; of many, only the first."""
     if len(paths) > 2:
         print(f"{paths[0]} and {len(paths) - 1} more")
         return
@@ -70,7 +84,7 @@ def print_paths(paths: list[str]) -> None:
         print(path)
 
 
-def without_upload_time(book: Book) -> list[str]:
+def names_without_upload_time(book: Book) -> list[str]:
     """Returns the students who are exported without a late penalty, only
     because their upload time is unknown."""
     if not book.rules.penalizes_lateness:
@@ -93,67 +107,68 @@ def withheld_lines(book: Book) -> list[str]:
     return lines
 
 
-def remarks(book: Book, kind: str) -> list[str]:
+def remarks_after_export(book: Book, format_name: str) -> list[str]:
     """Returns the remarks to print after an export, such as which students are left out
     or may be late."""
     lines = []
-    if kind in LMS_FORMATS:
-        with_attempt = [
+    if format_name in LMS_FORMATS:
+        awaiting_grading = [
             uid for uid, cell in book.lms_conflicts.items() if is_ungraded_attempt(cell)
         ]
-        facts = class_remarks.facts_about_students(book, with_attempt)
+        facts = class_remarks.facts_about_students(book, awaiting_grading)
         lines += shown_grades.take_new_facts(book.directory, "students", facts)
         lines += class_remarks.roster_warnings(book)
-    if kind not in IMPORT_FORMATS:  # lms_import.py lists these students itself
+    if format_name not in IMPORT_FORMATS:  # lms_import.py lists these students itself
         lines += withheld_lines(book)
     return lines + class_remarks.name_list(
-        "no upload time, exported as on time", without_upload_time(book)
+        "no upload time, exported as on time", names_without_upload_time(book)
     )
 
 
-def write(
-    book: Book, kind: str, column: str = "", given: Lab | None = None
+def write_export(
+    book: Book, format_name: str, column: str = "", term_lab: Lab | None = None
 ) -> list[str]:
-    """Writes an export of this kind, prints the outcome, and returns the files'
-    paths."""
-    if kind == "similar":
-        paths = similar(book.directory, book, given)
+    """Writes the files of one format, prints the outcome, and returns their paths."""
+    if format_name == "similar":
+        paths = export_for_similarity(book.directory, book, term_lab)
         print_paths(paths)
         return paths
-    if kind in LMS_FORMATS:
-        paths = export_to_lms(kind, book.directory, book, column)
+    if format_name in LMS_FORMATS:
+        paths = export_to_lms(format_name, book.directory, book, column)
     else:
-        paths = KINDS[kind](book.directory, book)
-    print_outcome(book, kind, column, paths)
+        paths = EXPORTERS[format_name](book.directory, book)
+    print_outcome(book, format_name, column, paths)
     return paths
 
 
-def print_outcome(book: Book, kind: str, column: str, paths: list[str]) -> None:
+def print_outcome(book: Book, format_name: str, column: str, paths: list[str]) -> None:
     """Prints the exported files, the remarks on the class, and the remedies."""
     print_paths(paths)
-    for line in remarks(book, kind):
+    for line in remarks_after_export(book, format_name):
         feedback.print_remark(line)
-    remedies.show(book, kind, column)
+    remedies.print_remedies(book, format_name, column)
 
 
 def export(
-    out: str,
+    directory: str,
     lab: str,
-    kind: str,
+    format_name: str,
     column: str = "",
-    given: Lab | None = None,
-    listed: CommandInputs = CommandInputs(),
+    term_lab: Lab | None = None,
+    inputs: CommandInputs = CommandInputs(),
     reveal: str | None = None,
-) -> next_step.Export:
-    """Runs `grade export`.
+) -> next_step.ExportOutcome:
+    """Runs `grade export`, which also rewrites the reports.
 
-    `column` is the roster's column for the points. `given` is the lab as the term
-    handed it out, and `listed` has the roster from the command line.
+    term_lab: the lab as the term handed it out; None outside a term.
+    inputs: has the roster from the command line.
+    reveal: what reports show of hidden tests; None keeps the setting.
     """
-    with grading_dir.lock_for_writing(out):
-        ledger = Ledger(out, listed)
-        book = ledger.book(out, lab)
-        check(book, kind, column)
-        paths = write(report.publish(ledger, book, reveal), kind, column, given)
-        changes.announce_deadline(book, kind)
-    return next_step.Export(book, paths)
+    with grading_dir.lock_for_writing(directory):
+        ledger = Ledger(directory, inputs)
+        book = ledger.book(directory, lab)
+        check_can_export(book, format_name, column)
+        report.publish(ledger, book, reveal)
+        paths = write_export(book, format_name, column, term_lab)
+        changes.announce_deadline(book, format_name)
+    return next_step.ExportOutcome(book, paths)

@@ -1,4 +1,17 @@
-"""Grades a class, or with --dry-run shows what would be graded."""
+"""`grade LAB SUBMISSION...`: tests a class's submissions, and writes the reports.
+
+Grading.grade() shows the steps. In short:
+
+1. Read the download from the course system (LMS), and record it in the journal.
+2. Build each release of the course that the submissions were written for. A release is
+   the version of the course from which a student's handout was generated.
+3. Run the tests in the sandbox, and then the checks: the memory check and the fault
+   searches.
+4. Store the results in the grading directory, and compute the grades (report.py).
+
+An attempt is one upload of a student. With --dry-run, preview() only shows what would
+be graded.
+"""
 import argparse
 import collections
 import dataclasses
@@ -6,21 +19,25 @@ import functools
 import os
 import tempfile
 import time
-import typing
 from pathlib import Path
 
-from grading.commands import merge, progress, receipt, regrade, report
-from grading.commands.receipt import label_of
+from grading.commands import download_record, merge, progress, regrade, report
+from grading.commands.download_record import label_of
+from grading.commands.selection import (
+    EarlierAttempt,
+    earlier_attempts,
+    hashes_with_test_overrides,
+    labels_needing_predecessor,
+    select_submissions,
+)
 from grading.formats import submission_names
-from grading.gradebook.ledger import decision_reader
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.lists import roster_file
 from grading.gradebook.records import grading_dir
 from grading.gradebook.records.attempts import identity_of, placeholder_result
 from grading.grader import recording
-from grading.grader.intake import dry_run as table
-from grading.grader.intake import intake
+from grading.grader.intake import dry_run, intake
 from grading.grader.intake.lab_releases import NO_RELEASE, Lab, Releases, commit_of
 from grading.grader.judging import conditions, judge, runs, scheduler, trees
 from grading.grader.judging.checker import CHECKS, Checker
@@ -33,81 +50,9 @@ from grading.support.text import clean, plural
 from handout.labs import OPEN
 
 
-def select_submissions(
-    option: str,
-    whom: str,
-    among: list[intake.Submission],
-    books: typing.Callable[[], list[Book]],
-) -> list[intake.Submission]:
-    """Returns the submissions in `among` that --memory, --search or --skip selects.
-
-    `whom` is the option's value. `books` returns the deadlines' grades, and is called
-    only if a name is a student's rather than a submission's.
-    """
-    if not whom:
-        raise Fatal(f"--{option} is empty: expected all, none or a list of names")
-    if whom in ("all", "none"):
-        return among if whom == "all" else []
-    names = set(whom.split(","))
-    students = sorted(names - {submission.name for submission in among})
-    deadlines = books() if students else []
-    labels = {
-        rated.attempt.label
-        for student in students
-        for grade in decision_reader.grades_of(deadlines, f"--{option}", student)
-        for rated in grade.attempts
-    }
-    return [
-        submission
-        for submission in among
-        if submission.name in names or label_of(submission) in labels
-    ]
-
-
-class EarlierAttempt(typing.NamedTuple):
-    """An attempt in a download that is not the student's latest."""
-
-    attempt: intake.Submission
-    next_label: str  # of the student's next attempt
-
-
-def earlier_attempts(
-    out: str, lab: str, submission: intake.Submission
-) -> list[EarlierAttempt]:
-    """Returns the student's earlier attempts in the download, newest first."""
-    attempts = []
-    while submission.has_earlier:
-        next_label = label_of(submission)
-        submission = submission.earlier()
-        regrade.keep_old_labels(out, lab, [submission])
-        attempts.append(EarlierAttempt(submission, next_label))
-    return attempts
-
-
-def undecided_attempts(book: Book) -> set[str]:
-    """Returns the labels of the attempts whose predecessor may still count: either the
-    attempt can earn no points, or the best attempt counts."""
-    return {
-        rated.attempt.label
-        for grade in book.grades.values()
-        for rated in grade.attempts
-        if rated.why_barred or book.rules.attempt == "best"
-    }
-
-
-def adjusted_attempts(book: Book) -> set[str]:
-    """Returns the hashes of the attempts whose authors have overrides of tests."""
-    return {
-        rated.attempt.result.hash
-        for grade in book.grades.values()
-        if any(line.kind == "override" and line.value.test for line in grade.decisions)
-        for rated in grade.attempts
-    }
-
-
-def known_ids(out: str, roster: str | None) -> list[str]:
+def known_ids(directory: str, roster: str | None) -> list[str]:
     """Returns the ids of all students in the stored rosters and in the new one."""
-    people = list(Ledger(out).enrollment.registry.people.values())
+    people = list(Ledger(directory).enrollment.registry.people.values())
     if roster:
         _, students = roster_file.parse_cached(roster, Path(roster).read_bytes())
         people += students
@@ -117,17 +62,18 @@ def known_ids(out: str, roster: str | None) -> list[str]:
 def refuse_worksheet_of_another_deadline(ledger: Ledger) -> None:
     """Raises Fatal if a deadline's first Moodle worksheet is another deadline's. The
     ledger itself compares a later worksheet with the first one."""
-    new = ledger.new_roster
-    if new is None or any(
-        roster.is_worksheet and roster is not new
-        for roster in ledger.enrollment.rosters_of(new.directory)
-    ):
+    new_roster = ledger.new_roster
+    if new_roster is None:
         return
-    places = set(ledger.enrollment.directories_of_assignment(new)) - {new.directory}
+    for roster in ledger.enrollment.rosters_of(new_roster.directory):
+        if roster.is_worksheet and roster is not new_roster:
+            return
+    other_directories = set(ledger.enrollment.directories_of_assignment(new_roster))
+    other_directories.discard(new_roster.directory)
     for deadline in ledger.deadlines:
-        if deadline.directory in places:
+        if deadline.directory in other_directories:
             raise Fatal(
-                f"{new.path} is the worksheet of lab {deadline.name}: pass this "
+                f"{new_roster.path} is the worksheet of lab {deadline.name}: pass this "
                 "deadline's own; if it is right, grade without --roster, and then pass "
                 "it to `grading/grade report`"
             )
@@ -136,105 +82,121 @@ def refuse_worksheet_of_another_deadline(ledger: Ledger) -> None:
 class Grading:
     """One invocation of the grader.
 
-    A term passes `releases`, and a correction also passes `submissions`. A dry run
-    passes `scratch`, a temporary directory that is used for builds instead of `out`.
+    releases: finds the release that grades each submission. A term passes its own.
+    submissions: what to grade instead of a download; a term's correction passes them.
+    scratch: a temporary directory for the builds of a dry run.
     """
 
     def __init__(
         self,
         args: argparse.Namespace,
-        out: str,
+        directory: str,
         releases: Releases | None = None,
         submissions: list[intake.Submission] | None = None,
         scratch: str = "",
     ) -> None:
-        self.args, self.out = args, out
-        self.in_term = releases is not None
-        self.tree_cache = trees.place_for_trees(scratch or out)
+        self.args = args
+        self.directory = directory
+        self.tree_cache = trees.place_for_trees(scratch or directory)
         # The whole class's directory. A batch is graded in a directory below it.
-        class_dir = os.path.dirname(out) if args.batch and not scratch else out
-        self.class_dir = class_dir
-        stored_options = grading_dir.read_options(class_dir)
+        self.class_dir = directory
+        if args.batch and not scratch:
+            self.class_dir = os.path.dirname(directory)
+
+        stored_options = grading_dir.read_options(self.class_dir)
+        # The release that grades everyone; None: that of each student's handout.
         self.release = args.release or stored_options.get(f"release {args.lab}")
         if self.release == "manifest":
             self.release = None
         self.releases = releases or Releases(
             args.lab, self.tree_cache, self.release, args.form
         )
-        self.parts = self.parts_in(
+        self.parts = self.parse_parts(
             args.parts or stored_options.get(f"parts {args.lab}", "all")
         )
-        self.given = CommandInputs(args.roster, out, "grade")
-        submission_names.describe(args.names, known_ids(class_dir, args.roster))
+
+        self.inputs = CommandInputs(args.roster, directory, "grade")
+        submission_names.describe(args.names, known_ids(self.class_dir, args.roster))
         self.submissions = submissions or intake.collect(
             args.submissions, self.releases.choose
         )
-        regrade.check_lab(self.releases.here, self.submissions)
-        regrade.keep_old_labels(class_dir, self.releases.here.number, self.submissions)
+        lab = (
+            self.releases.here
+        )  # in the installed course, or as the term handed it out
+        regrade.refuse_wrong_lab(lab, self.submissions)
+        regrade.restore_legacy_hashes(self.class_dir, lab.number, self.submissions)
         # Cached, since finding earlier attempts unpacks them.
-        self._history = functools.cache(
-            functools.partial(earlier_attempts, class_dir, self.releases.here.number)
+        self._earlier_attempts = functools.cache(
+            functools.partial(earlier_attempts, self.class_dir, lab.number)
         )
         if not submissions:  # a correction has no download
-            self.warn_of_unreadable_download()
-            all_attempts = self.with_earlier(self.submissions)
-            download = receipt.of_download(
-                self.releases.here.number, args.submissions, all_attempts
-            )
-            self.given = self.given._replace(download=download)
-        # For each check, the hashes of the selected submissions, so that
-        # identical submissions get the same points.
-        self.checked = {
-            name: {
-                submission.hash
-                for submission in self.selected_by(name, getattr(args, name))
-            }
-            for name in CHECKS
-            if getattr(args, name) != "none"
+            self.describe_download()
+
+        # For each check, the hashes of the selected submissions, so that identical
+        # submissions get the same points.
+        self.hashes_by_check = {
+            check: self.hashes_selected_for(check)
+            for check in CHECKS
+            if getattr(args, check) != "none"
         }
-        self.skipped = self.selected_by("skip", args.skip or "none")
-        if args.batch:
-            batch, batch_count = merge.parse(args.batch)
-            self.submissions = self.submissions[batch - 1 :: batch_count]
-        self.submissions = [
-            submission
-            for submission in self.submissions
-            if submission not in self.skipped
-        ]
+        self.drop_unselected()
         for submission in self.submissions:
             if not submission.lab:  # it could not be read
-                submission.lab = self.releases.here
-        self.courses: dict[str, trees.Course] = {}
-        self._tests: dict[str, list[runs.Test] | Fatal] = {}
-        self.adjusted: set[str] = set()  # see adjusted_attempts()
+                submission.lab = lab
+        self.courses: dict[str, trees.Course] = {}  # by the lab's version
+        self._tests: dict[str, list[runs.Test] | Fatal] = {}  # by the lab's version
+        self.overridden_hashes: set[str] = set()  # see hashes_with_test_overrides()
 
-    def selected_by(self, option: str, whom: str) -> list[intake.Submission]:
-        """Returns the submissions that an option with the value `whom` selects."""
+    def describe_download(self) -> None:
+        """Adds the download, with all of its attempts, to the command's inputs."""
+        self.warn_of_unreadable_download()
+        download = download_record.describe_download(
+            self.releases.here.number,
+            self.args.submissions,
+            self.with_earlier(self.submissions),
+        )
+        self.inputs = self.inputs._replace(download=download)
 
-        def books() -> list[Book]:
-            return [
-                self.book_of_class(
-                    [placeholder_result(identity_of(s)) for s in self.submissions]
-                )
-            ]
+    def hashes_selected_for(self, check: str) -> set[str]:
+        """Returns the hashes of the submissions that --memory or --search selects."""
+        selected = self.selected_by(check, getattr(self.args, check))
+        return {submission.hash for submission in selected}
 
-        return select_submissions(option, whom, self.submissions, books)
+    def drop_unselected(self) -> None:
+        """Drops the submissions that --skip names, and those of other batches."""
+        skipped = self.selected_by("skip", self.args.skip or "none")
+        if self.args.batch:
+            batch, batch_count = merge.parse_batch_option(self.args.batch)
+            self.submissions = self.submissions[batch - 1 :: batch_count]
+        self.submissions = [
+            submission for submission in self.submissions if submission not in skipped
+        ]
+
+    def selected_by(self, option: str, selection: str) -> list[intake.Submission]:
+        """Returns the submissions that an option with the value `selection` selects."""
+
+        def load_books() -> list[Book]:
+            identities = map(identity_of, self.submissions)
+            return [self.book_of_class(list(map(placeholder_result, identities)))]
+
+        return select_submissions(option, selection, self.submissions, load_books)
 
     def book_of_class(self, pending: list[results.Result]) -> Book:
         """Returns the class's grades, with the ungraded attempts `pending`. A batch's
         directory lacks the instructor's files, so they are read in the class's
         directory."""
-        ledger = Ledger(self.class_dir, self.given._replace(directory=self.class_dir))
+        ledger = Ledger(self.class_dir, self.inputs._replace(directory=self.class_dir))
         return ledger.compute_book(self.class_dir, self.releases.here.number, pending)
 
     def warn_of_unreadable_download(self) -> None:
+        """Warns if the whole download was taken for one unreadable submission."""
         if len(self.submissions) == 1 and self.submissions[0].rejected:
             terminal.say(
                 f"{self.args.submissions[0]} was read as one student's "
                 "work; if it should hold a class, download it again"
             )
 
-    def parts_in(self, option: str) -> list[str]:
+    def parse_parts(self, option: str) -> list[str]:
         """Parses --parts; an empty list means all parts."""
         known = [*self.releases.here.parts, *self.releases.here.others]
         parts = [] if option == "all" else option.split(",")
@@ -246,39 +208,41 @@ class Grading:
                 )
         return parts
 
-    def keep_options(self) -> None:
+    def save_options(self) -> None:
         """Saves the options, so that regrading one student uses them too."""
         args, release = self.args, self.args.release
         if release not in (None, "manifest", "checkout", HERE):
             release = commit_of(release, trusted=True)  # a branch may move
         grading_dir.save_options(
-            self.out,
+            self.directory,
             reveal=args.reveal,
             **{f"release {args.lab}": release, f"parts {args.lab}": args.parts},
         )
 
-    def say_class(self, box: Sandbox) -> None:
+    def print_headline(self, sandbox: Sandbox) -> None:
         """Prints the number of submissions. Warns if the sandbox falls back, or if the
         class mixes the guided and open forms."""
         count, lab = len(self.submissions), self.releases.here.number
         headline = f"{plural(count, 'submission')} of lab {lab}"
-        if not box.works:
-            headline += f", {box.about}"
+        if not sandbox.works:
+            headline += f", {sandbox.about}"
         print(headline, flush=True)
-        if box.falls_back:
+        if sandbox.falls_back:
             terminal.say(f"{FALLBACK}; `grading/grade doctor` says why")
-        open_count = sum(s.lab.form == OPEN for s in self.submissions)
-        if open_count and any(
-            not s.lab.form and not s.rejected for s in self.submissions
-        ):
+        open_count = sum(submission.lab.form == OPEN for submission in self.submissions)
+        has_guided = any(
+            not submission.lab.form and not submission.rejected
+            for submission in self.submissions
+        )
+        if open_count and has_guided:
             print(
                 f"warning: the class mixes both variants; {open_count} of {count} "
                 f"are graded as {lab}-{OPEN}"
             )
 
-    def say_releases(self) -> None:
+    def print_releases(self) -> None:
         """Says which release grades, if that is not this checkout."""
-        here = self.releases.here
+        default_lab = self.releases.here
         if self.release and not self.args.release:
             terminal.say(
                 f"--release {self.release} is kept from an earlier "
@@ -290,13 +254,13 @@ class Grading:
                 continue
             if submission.substitute == INSTALLED:
                 counts[submission.release_why] += 1
-            elif submission.lab.root != here.root:
+            elif submission.lab.root != default_lab.root:
                 counts[
                     f"graded with release {submission.lab.release}; to use this "
                     "checkout's tests and code instead, use --release checkout"
                 ] += 1
-        for what, count in counts.items():
-            terminal.say(f"{count} of {len(self.submissions)}: {what}")
+        for message, count in counts.items():
+            terminal.say(f"{count} of {len(self.submissions)}: {message}")
 
     def course(self, lab: Lab) -> trees.Course:
         """Returns the trees of the lab's release, which are created once for each
@@ -321,6 +285,7 @@ class Grading:
         return tests
 
     def list_tests(self, lab: Lab) -> list[runs.Test]:
+        """Builds a release, and returns the graded tests of the selected parts."""
         tests = runs.list_tests(self.course(lab))
         if self.parts:
             tests = [test for test in tests if test.part in self.parts]
@@ -349,70 +314,83 @@ class Grading:
     def checker(self, stored_runs: runs.Runs) -> Checker:
         """Returns the checker, after building the checks' trees while the machine is
         idle."""
-        place = os.path.join(self.out, "work")
-        checker = Checker(stored_runs, place, self.checked, self.adjusted)
+        work_dir = os.path.join(self.directory, "work")
+        checker = Checker(
+            stored_runs, work_dir, self.hashes_by_check, self.overridden_hashes
+        )
         for submission in self.submissions:
             if submission.rejected is None:
                 lab = submission.lab
                 checker.prepare(self.course(lab), self.tests(lab), submission.hash)
         return checker
 
-    def check_levels(self, box: Sandbox) -> None:
+    def check_sandbox_levels(self, sandbox: Sandbox) -> None:
         """Raises Fatal if a submission's release cannot be isolated as --require
         demands."""
         for submission in self.submissions:
-            level = runs.level_for(box, self.course(submission.lab))
-            if not reaches(level, box.least):
+            level = runs.level_for(sandbox, self.course(submission.lab))
+            if not reaches(level, sandbox.least):
                 raise Fatal(
-                    f"--require {box.least}: {clean(submission.student)} is "
+                    f"--require {sandbox.least}: {clean(submission.student)} is "
                     f"graded with release {submission.lab.release[:7]}, "
                     f'whose highest sandbox level is "{level}"'
                 )
 
     def earlier_of(self, submissions: list[intake.Submission]) -> list[EarlierAttempt]:
         """Returns the earlier attempts that the download has for these submissions."""
-        return [pair for latest in submissions for pair in self._history(latest)]
+        return [
+            pair for latest in submissions for pair in self._earlier_attempts(latest)
+        ]
 
     def with_earlier(self, latest: list[intake.Submission]) -> list[intake.Submission]:
         """Returns the submissions, followed by their earlier attempts."""
         return latest + [pair.attempt for pair in self.earlier_of(latest)]
 
-    def begin(self, out: str) -> None:
-        """Records the download and the roster in `out`. From now on, the download's
-        attempts count as waiting to be graded. A batch's directory records only the
-        batch's own attempts."""
-        given = self.given._replace(directory=out)
-        if given.download and out != self.class_dir:
-            own = {
-                label_of(s): identity_of(s) for s in self.with_earlier(self.submissions)
+    def record_download(self, directory: str) -> None:
+        """Records the download and the roster in a grading directory. From now on, the
+        download's attempts count as waiting to be graded. A batch's directory records
+        only the batch's own attempts."""
+        inputs = self.inputs._replace(directory=directory)
+        if inputs.download and directory != self.class_dir:
+            own_attempts = {
+                label_of(submission): identity_of(submission)
+                for submission in self.with_earlier(self.submissions)
             }
-            share = dataclasses.replace(given.download, attempts=own)
-            given = given._replace(download=share)
-        with grading_dir.lock_for_writing(out):
-            ledger = Ledger(out, given)
+            batch_download = dataclasses.replace(inputs.download, attempts=own_attempts)
+            inputs = inputs._replace(download=batch_download)
+        with grading_dir.lock_for_writing(directory):
+            ledger = Ledger(directory, inputs)
             refuse_worksheet_of_another_deadline(ledger)
-            report.keep(ledger)
+            report.keep(ledger)  # saves both
 
     def book_before_build(self) -> Book:
         """Returns the grades as if the submissions had no tests. Also validates
         the instructor's files, as far as possible before a build."""
-        here = self.releases.here
+        default_lab = self.releases.here
         graded = [judge.Graded(submission, []) for submission in self.submissions]
-        book = report.check(Ledger(self.out, self.given), self.out, here, graded)
+        book = report.check(
+            Ledger(self.directory, self.inputs), self.directory, default_lab, graded
+        )
         if not self.args.batch:
             return book
-        return self.book_of_class([recording.of_graded(here, one) for one in graded])
+        return self.book_of_class(
+            [recording.of_graded(default_lab, attempt) for attempt in graded]
+        )
 
-    def add_earlier(self) -> None:
+    def add_earlier_attempts(self) -> None:
         """Adds to the submissions those earlier attempts in the download that may
         count."""
         earlier = self.earlier_of(self.submissions)
         while True:  # ends: each round shortens `earlier`, or is the last
             book = self.book_before_build()
-            undecided = undecided_attempts(book)
-            self.adjusted = adjusted_attempts(book)
+            needing_predecessor = labels_needing_predecessor(book)
+            self.overridden_hashes = hashes_with_test_overrides(book)
             waiting = {attempt.label for attempt in book.waiting}
-            added = [pair.attempt for pair in earlier if pair.next_label in undecided]
+            added = [
+                pair.attempt
+                for pair in earlier
+                if pair.next_label in needing_predecessor
+            ]
             if not added:
                 added = [
                     attempt for attempt, _ in earlier if label_of(attempt) in waiting
@@ -421,49 +399,75 @@ class Grading:
                 return
             earlier = [pair for pair in earlier if pair.attempt not in added]
             self.submissions = self.submissions + added
-            for name, hashes in self.checked.items():
+            for name, hashes in self.hashes_by_check.items():
                 if getattr(self.args, name) == "all":
                     hashes.update(attempt.hash for attempt in added)
 
-    def grade(self) -> int:
-        """Grades the submissions and writes the reports. Returns 1 if a submission
-        could not be read or its evidence is incomplete, or else 0."""
-        here, out = self.releases.here, self.out
+    def refuse_if_no_release(self) -> None:
+        """Raises Fatal if the release is unavailable for every submission of the
+        class."""
         release_errors = [
-            s.rejected
-            for s in self.submissions
-            if s.rejected and NO_RELEASE in s.rejected
+            submission.rejected
+            for submission in self.submissions
+            if submission.rejected and NO_RELEASE in submission.rejected
         ]
         if len(release_errors) == len(self.submissions) and not self.args.batch:
             raise Fatal(f"no submission can be graded: {release_errors[0]}")
-        self.add_earlier()
-        terminal.say(regrade.warning_about_other_lab(out, here.number))
-        box = Sandbox(not self.args.no_sandbox, self.args.require)
-        self.say_class(box)
-        self.say_releases()
-        self.begin(out)
+
+    def grade(self) -> int:
+        """Grades the submissions and writes the reports. Returns 1 if a submission
+        could not be read or some of its results are missing, or else 0."""
+        lab, directory = self.releases.here, self.directory
+        self.refuse_if_no_release()
+        self.add_earlier_attempts()
+        terminal.say(regrade.warning_about_other_lab(directory, lab.number))
+        sandbox = Sandbox(not self.args.no_sandbox, self.args.require)
+        self.print_headline(sandbox)
+        self.print_releases()
+        self.record_download(directory)
         self.build_courses()
-        self.check_levels(box)
-        with grading_dir.lock_for_writing(out):
-            with_tests = [judge.Graded(s, self.tests(s.lab)) for s in self.submissions]
-            report.check(Ledger(out), out, here, with_tests)
-            key = conditions.read_key(out, self.args.key)
-        self.keep_options()
+        self.check_sandbox_levels(sandbox)
+        with grading_dir.lock_for_writing(directory):
+            # Now that the tests are known, the instructor's files can be fully checked.
+            with_tests = [
+                judge.Graded(submission, self.tests(submission.lab))
+                for submission in self.submissions
+            ]
+            report.check(Ledger(directory), directory, lab, with_tests)
+            key = conditions.read_key(directory, self.args.key)
+        self.save_options()
+        book, graded = self.run_tests(sandbox, key)
+        report.show(book, graded)
+        if not self.args.dry_run:
+            print(f"{directory}/index.html")
+        for attempt in graded:
+            if regrade.lacks_verdict(recording.of_graded(lab, attempt)):
+                return 1
+        return 0
+
+    def run_tests(
+        self, sandbox: Sandbox, key: bytes
+    ) -> tuple[Book, list[judge.Graded]]:
+        """Tests the submissions, and returns the class's grades and the new results.
+
+        The finished results are stored even if the grading is interrupted. `key` is the
+        secret from which the tests' seeds are derived.
+        """
         first_lab = self.submissions[0].lab
-        factor = conditions.time_factor(
-            out, self.course(first_lab), self.tests(first_lab)[0]
+        time_factor = conditions.time_factor(
+            self.directory, self.course(first_lab), self.tests(first_lab)[0]
         )
-        display = progress.Progress(factor, bool(self.checked))
-        stored_runs = runs.Runs(out, key, box, factor)
+        display = progress.Progress(time_factor, bool(self.hashes_by_check))
+        stored_runs = runs.Runs(self.directory, key, sandbox, time_factor)
         bench = judge.Bench(
-            out,
+            self.directory,
             stored_runs,
-            box,
+            sandbox,
             self.course,
             self.tests,
             self.checker(stored_runs),
             self.args.jobs,
-            display.look,
+            display.update,
         )
         begun, processor_before = time.monotonic(), scheduler.Load.seconds()
         graded: list[judge.Graded] = []
@@ -471,56 +475,57 @@ class Grading:
         try:
             for attempt in finished:
                 attempt.checks = [
-                    name
-                    for name, hashes in self.checked.items()
+                    check
+                    for check, hashes in self.hashes_by_check.items()
                     if attempt.submission.hash in hashes
                 ]
                 graded.append(attempt)
-                display.count(
+                display.print_graded(
                     len(graded), len(self.submissions), attempt.submission.student
                 )
         finally:
             finished.close()  # stops the running tests
             effort = report.Effort(
-                machine=factor,
+                machine=time_factor,
                 seconds=time.monotonic() - begun,
                 processor=scheduler.Load.seconds() - processor_before,
             )
             if graded:
-                book = report.write(out, here, graded, effort)
-        report.show(book, graded)
-        if not self.args.dry_run:
-            print(f"{out}/index.html")
-        return int(
-            any(regrade.is_unjudged(recording.of_graded(here, g)) for g in graded)
-        )
+                book = report.write(self.directory, self.releases.here, graded, effort)
+        return book, graded
 
 
-def grade(args: argparse.Namespace, out: str, releases: Releases | None = None) -> int:
+def grade(
+    args: argparse.Namespace, directory: str, releases: Releases | None = None
+) -> int:
     """Records the download, grades its submissions, and returns the exit status."""
-    grading = Grading(args, out, releases)
+    grading = Grading(args, directory, releases)
     if args.batch:
         # The class's directory must know of the download if another batch never starts.
-        grading.begin(grading.class_dir)
-        merge.expect(out, [submission.name for submission in grading.submissions])
+        grading.record_download(grading.class_dir)
+        merge.record_expected(
+            directory, [submission.name for submission in grading.submissions]
+        )
     elif not grading.submissions:
         print("the download is recorded; --skip leaves nothing to grade")
     if grading.submissions:
         return grading.grade()
-    grading.begin(out)
+    grading.record_download(directory)
     return 0
 
 
 def preview(
-    args: argparse.Namespace, out: str, releases: Releases | None = None
+    args: argparse.Namespace, directory: str, releases: Releases | None = None
 ) -> int:
     """Prints what would be graded, and writes nothing."""
     with tempfile.TemporaryDirectory() as scratch:
-        grading = Grading(args, out, releases, scratch=scratch)
-        here, submissions = grading.releases.here, grading.submissions
-        remarks, errors = report.people(out, here, submissions, grading.given)
-        print(table.dry_run_table(grading.submissions))
-        grading.say_releases()
+        grading = Grading(args, directory, releases, scratch=scratch)
+        default_lab, submissions = grading.releases.here, grading.submissions
+        remarks, errors = report.people(
+            directory, default_lab, submissions, grading.inputs
+        )
+        print(dry_run.dry_run_table(grading.submissions))
+        grading.print_releases()
     if not args.batch:
         terminal.say(remarks)
     if errors:

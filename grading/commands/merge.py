@@ -1,12 +1,15 @@
-"""Splits a class into batches for separate grading, and merges the results.
+"""Splits a class into batches, so that several machines can grade it, and merges them.
 
     grade LAB SUBMISSION... --batch 2/8   grades into DIR/part-2-of-8
     grade merge LAB                       merges all batches into DIR
 
-Each batch has an ordinary grading directory, and can resume after a crash.
-All batches draw their seeds from DIR/key, so merging them gives the same
-result as grading the class at once. Each batch records its whole download in DIR as
-waiting, so the students of a batch that never starts have no final grade.
+DIR is the class's grading directory. Each batch has an ordinary grading directory below
+it, and can resume after a crash. All batches derive the tests' random seeds from
+DIR/key, so merging them gives the same result as grading the class at once.
+
+Each batch also records the whole download in DIR's journal, its log of events. If a
+batch never starts, its students therefore count as "not graded yet", and not as having
+handed in nothing.
 """
 import glob
 import json
@@ -28,32 +31,34 @@ from grading.results.results import Result
 from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
-EXPECTED = "submissions.json"  # the names of a batch's submissions
-BATCHES = "part-*-of-*"  # the directories of batches
-BATCH = re.compile(r"(\d+)/(\d+)")
+EXPECTED_FILE = "submissions.json"  # the names of a batch's submissions
+BATCH_DIR_GLOB = "part-*-of-*"  # the directories of batches
+BATCH_OPTION = re.compile(r"(\d+)/(\d+)")
 BATCHES_MAX = 1000
 
 
-def parse(text: str) -> tuple[int, int]:
+def parse_batch_option(text: str) -> tuple[int, int]:
     """Parses the value of --batch, K/N, and returns K and N."""
-    match = BATCH.fullmatch(text)
+    match = BATCH_OPTION.fullmatch(text)
     batch, batch_count = map(int, match.groups()) if match else (0, 0)
     if not 1 <= batch <= batch_count <= BATCHES_MAX:
         raise Fatal(f"--batch {text}: expected K/N, such as 1/8 to 8/8")
     return batch, batch_count
 
 
-def directory(out: str, batch: int, of: int, key_file: str | None = None) -> str:
-    """Creates the directory of batch `batch` of `of`, with the key that all batches
-    share, and returns its path."""
-    os.makedirs(out, exist_ok=True)
-    batch_dir = os.path.join(out, f"part-{batch}-of-{of}")
+def create_batch_dir(
+    directory: str, batch: int, batch_count: int, key_file: str | None = None
+) -> str:
+    """Creates a batch's directory, with the key that all batches share, and returns its
+    path."""
+    os.makedirs(directory, exist_ok=True)
+    batch_dir = os.path.join(directory, f"part-{batch}-of-{batch_count}")
     os.makedirs(batch_dir, exist_ok=True)
-    conditions.share_key(out, batch_dir, key_file)
+    conditions.share_key(directory, batch_dir, key_file)
     return batch_dir
 
 
-def copy_new(source: str, target: str) -> None:
+def copy_missing_files(source: str, target: str) -> None:
     """Copies the files that the target lacks, each atomically."""
     for base, _, names in os.walk(source):
         target_dir = os.path.join(target, os.path.relpath(base, source))
@@ -65,55 +70,58 @@ def copy_new(source: str, target: str) -> None:
                 os.rename(path + ".tmp", path)
 
 
-def expect(out: str, names: list[str]) -> None:
+def record_expected(directory: str, names: list[str]) -> None:
     """Records a batch's submissions, so that merge notices missing ones."""
-    write_whole(os.path.join(out, EXPECTED), json.dumps(names).encode())
+    write_whole(os.path.join(directory, EXPECTED_FILE), json.dumps(names).encode())
 
 
-def all_batches(out: str) -> list[str]:
-    """Returns the batches in `out`, which must form one complete split."""
-    directories = glob.glob(os.path.join(glob.escape(out), BATCHES))
-    numbers = [
-        tuple(map(int, re.findall(r"\d+", os.path.basename(path))))
-        for path in directories
-    ]
-    counts = sorted({count for _, count in numbers})
-    if not directories:
-        raise Fatal(f"there is no batch in {out}: grade with --batch first")
-    if len(counts) > 1:
+def all_batches(directory: str) -> list[str]:
+    """Returns the batches' directories, which must form one complete split."""
+    batch_dirs = glob.glob(os.path.join(glob.escape(directory), BATCH_DIR_GLOB))
+    if not batch_dirs:
+        raise Fatal(f"there is no batch in {directory}: grade with --batch first")
+    batches, batch_counts = set(), set()
+    for path in batch_dirs:
+        batch, batch_count = map(int, re.findall(r"\d+", os.path.basename(path)))
+        batches.add(batch)
+        batch_counts.add(batch_count)
+    if len(batch_counts) > 1:
+        splits = " and ".join(map(str, sorted(batch_counts)))
         raise Fatal(
-            f"{out} has results of splits into "
-            f"{' and '.join(map(str, counts))} batches: delete one "
+            f"{directory} has results of splits into {splits} batches: delete one "
             "split, or name the batches to merge"
         )
-    lacking = sorted(set(range(1, counts[0] + 1)) - {batch for batch, _ in numbers})
-    if lacking:
-        raise Fatal(f"{out}: batch {lacking[0]} of {counts[0]} was not graded")
-    return sorted(directories)
+    batch_count = batch_counts.pop()
+    missing = set(range(1, batch_count + 1)) - batches
+    if missing:
+        raise Fatal(
+            f"{directory}: batch {min(missing)} of {batch_count} was not graded"
+        )
+    return sorted(batch_dirs)
 
 
 def results_of_batch(batch_dir: str, lab: str) -> dict[str, results.Result]:
     """Returns a batch's results by name; raises Fatal if the batch is unfinished."""
     attempts = results.load_brief(batch_dir, lab)
-    expected = os.path.join(batch_dir, EXPECTED)
-    if not os.path.exists(expected):
+    expected_path = os.path.join(batch_dir, EXPECTED_FILE)
+    if not os.path.exists(expected_path):
         raise Fatal(f"{batch_dir} was not written by --batch")
-    with open(expected, encoding="utf-8") as file:
-        lacking = sorted(set(json.load(file)) - set(attempts))
-    if lacking:
+    with open(expected_path, encoding="utf-8") as file:
+        missing = sorted(set(json.load(file)) - set(attempts))
+    if missing:
         raise Fatal(
-            f"the batch in {batch_dir} has not graded {first(lacking)}: "
+            f"the batch in {batch_dir} has not graded {first(missing)}: "
             "run it again to finish it"
         )
     return attempts
 
 
-def status(out: str, lab: str) -> int:
+def exit_status(directory: str, lab: str) -> int:
     """Returns 1 if an attempt is still waiting or could not be judged, or else 0."""
-    book = Ledger(out).book(out, lab)
+    book = Ledger(directory).book(directory, lab)
     if any(grade.doubt == NOT_GRADED_YET for grade in book.grades.values()):
         return 1
-    return int(any(regrade.is_unjudged(result) for result, _ in book.scored))
+    return int(any(regrade.lacks_verdict(result) for result, _ in book.scored))
 
 
 def downloads_of(
@@ -122,61 +130,68 @@ def downloads_of(
     """Returns each download that the batches received, oldest first, with the attempts
     of all batches. If their journals record none, returns one download made up of the
     merged results."""
-    entries = [
-        entry
+    events = [
+        event
         for batch_dir in batch_dirs
-        for entry in Journal(batch_dir).valid_events(DownloadReceived)
+        for event in Journal(batch_dir).valid_events(DownloadReceived)
     ]
+    # The batches' records of one download have the same labels of attempts.
     by_labels: dict[tuple[str, ...], DownloadReceived] = {}
-    for entry in sorted(entries, key=lambda entry: entry.seen):
-        if entry.lab == lab and entry.number:
-            other = by_labels.pop(tuple(entry.labels), entry)
-            entry.attempts = other.attempts | entry.attempts
-            by_labels[tuple(entry.labels)] = entry
+    for event in sorted(events, key=lambda event: event.seen):
+        if event.lab == lab and event.number:
+            same_download = by_labels.pop(tuple(event.labels), event)
+            event.attempts = same_download.attempts | event.attempts
+            by_labels[tuple(event.labels)] = event
     if by_labels or not merged:
         return list(by_labels.values())
-    seen = max(result.seen.last for result in merged)
-    return [DownloadReceived(lab, sorted({result.label for result in merged}), seen)]
+    last_seen = max(result.seen.last for result in merged)
+    return [
+        DownloadReceived(lab, sorted({result.label for result in merged}), last_seen)
+    ]
 
 
 def ledger_with_downloads(
-    out: str, downloads: list[DownloadReceived], roster: str | None
+    directory: str, downloads: list[DownloadReceived], roster: str | None
 ) -> Ledger:
     """Returns a ledger that has received the batches' downloads, except withdrawn ones.
     The roster belongs to the newest download."""
-    journal = Journal(out)
+    journal = Journal(directory)
     valid = [
         download
         for download in downloads
         if journal.number_for(download) not in journal.withdrawn_downloads()
     ]
-    ledger = Ledger(
-        out, CommandInputs(roster, out, "grade", valid.pop() if valid else None)
-    )
+    newest = valid.pop() if valid else None
+    ledger = Ledger(directory, CommandInputs(roster, directory, "grade", newest))
     for download in valid:
         if journal.number_for(download) not in journal.downloads(download.lab):
-            ledger.journals[out].add_download(download, download.seen)
+            ledger.journals[directory].add_download(download, download.seen)
     return ledger
 
 
-def merge(out: str, lab: str, batch_dirs: list[str], roster: str | None = None) -> Book:
-    """Merges the batches' results into `out`, and writes all reports."""
-    batch_dirs = batch_dirs or all_batches(out)
+def merge(
+    directory: str, lab: str, batch_dirs: list[str], roster: str | None = None
+) -> Book:
+    """Merges the batches' results into the class's directory, and writes all reports.
+    Without `batch_dirs`, it merges all batches that are in that directory."""
+    batch_dirs = batch_dirs or all_batches(directory)
     merged = [
         result
         for batch_dir in batch_dirs
         for result in results_of_batch(batch_dir, lab).values()
     ]
-    with grading_dir.lock_for_writing(out):
+    with grading_dir.lock_for_writing(directory):
         ledger = ledger_with_downloads(
-            out, downloads_of(lab, batch_dirs, merged), roster
+            directory, downloads_of(lab, batch_dirs, merged), roster
         )
-        # Stop before any change if a line in the instructor's files is wrong.
-        ledger.book(out, lab, merged).require_valid()
-        report.keep(ledger)
+        # Stop before any change if an entry in the instructor's files is wrong.
+        ledger.book(directory, lab, merged).require_valid()
+        report.keep(ledger)  # saves the downloads and the roster
         for batch_dir in batch_dirs:
-            copy_new(os.path.join(batch_dir, "runs"), os.path.join(out, "runs"))
-            grading_dir.save_options(out, **grading_dir.read_options(batch_dir))
+            copy_missing_files(
+                os.path.join(batch_dir, "runs"), os.path.join(directory, "runs")
+            )
+            grading_dir.save_options(directory, **grading_dir.read_options(batch_dir))
         for result in merged:
-            regrade.keep(out, result)
-        return report.again(out, lab)
+            regrade.store_result(directory, result)
+        return report.again(directory, lab)  # writes the reports

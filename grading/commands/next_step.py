@@ -1,4 +1,12 @@
-"""Prints the line that ends a command: what the instructor does next."""
+"""Prints the last line of a command, which tells the instructor what to do next.
+
+The usual order is to grade, to export the points, and to import them into the course
+system (LMS), such as Canvas. So grading ends with a line like this:
+
+    next: grading/grade export 2 canvas --roster FILE
+
+A grade is *withheld* from exports until the instructor has settled a doubt about it.
+"""
 import os
 import shlex
 import typing
@@ -17,119 +25,123 @@ from grading.support.text import plural
 UNKNOWN_LMS = "FORMAT"  # a placeholder in the printed command
 
 
-class Export(typing.NamedTuple):
+class ExportOutcome(typing.NamedTuple):
     """The outcome of exporting one deadline, or the total."""
 
     book: Book
     paths: list[str]  # of the files that were written
 
 
-def lms_of(directories: list[str]) -> str:
+def detect_lms(directories: list[str]) -> str:
     """Returns the name of the LMS that the directories were exported to, or else of the
     LMS that wrote their rosters, or else UNKNOWN_LMS."""
     for directory in directories:
         for name in IMPORT_FORMATS:
             if os.path.exists(lms_import.import_file_path(name, directory)):
                 return name
-    for roster in filter(
-        Path.exists, (Path(directory, ROSTER_COPY) for directory in directories)
-    ):
+    for directory in directories:
+        roster = Path(directory, ROSTER_COPY)
+        if not roster.exists():
+            continue
         table, _ = roster_file.parse_cached(str(roster), roster.read_bytes())
-        for name, system in IMPORT_FORMATS.items():
-            if system.accepts_roster(table):
+        for name, import_format in IMPORT_FORMATS.items():
+            if import_format.accepts_roster(table):
                 return name
     return UNKNOWN_LMS
 
 
-def needs_export(out: str, lms: str) -> bool:
+def needs_export(directory: str, lms_name: str) -> bool:
     """Returns whether the directory's import file is missing, or has old grades."""
-    path = lms_import.import_file_path(lms, out)
-    outdated = changes.outdated_exports(shown_grades.load(out))
+    path = lms_import.import_file_path(lms_name, directory)
+    outdated = changes.outdated_exports(shown_grades.load(directory))
     return not os.path.exists(path) or os.path.basename(path) in outdated
 
 
-def export_command(lab: str, lms: str) -> str:
-    return f"{COMMAND} export {lab} {lms} --roster FILE"
+def export_command(lab: str, lms_name: str) -> str:
+    """Returns the command that exports a deadline, for the instructor to type."""
+    return f"{COMMAND} export {lab} {lms_name} --roster FILE"
 
 
-def after_report(out: str, lab: str, deadline: Deadline | None = None) -> None:
+def after_report(directory: str, lab: str, deadline: Deadline | None = None) -> None:
     """Prints the next step after a command has written a directory's reports. Outside a
     term, it prints nothing unless the LMS is known."""
-    grades = shown_grades.load(out).grades
-    lms = lms_of([out, str(deadline.term.directory)] if deadline else [out])
-    if not grades or (lms == UNKNOWN_LMS and not deadline):
+    grades = shown_grades.load(directory).grades
+    directories = [directory]
+    if deadline:
+        directories.append(str(deadline.term.directory))
+    lms_name = detect_lms(directories)
+    if not grades or (lms_name == UNKNOWN_LMS and not deadline):
         return
-    command = export_command(deadline.name if deadline else lab, lms)
+    command = export_command(deadline.name if deadline else lab, lms_name)
     if not deadline:
-        command += f" --out {shlex.quote(out)}"
+        command += f" --out {shlex.quote(directory)}"
     if withheld := changes.uids_in_doubt(grades):
         print(f"next, to settle {plural(len(withheld), 'withheld grade')}: {command}")
-    elif needs_export(out, lms):
+    elif needs_export(directory, lms_name):
         print(f"next: {command}")
     else:
         print(f"the exported points are up to date; for changed reports: {command}")
 
 
 def has_unsettled_grades(book: Book) -> bool:
-    """Returns whether a grade was typed into the LMS, or a listed student's grade is
+    """Returns whether a grade was typed into the LMS, or an enrolled student's grade is
     withheld."""
-    current = [
+    enrolled_grades = [
         book.grades[uid] for uid in book.grades.keys() & book.people.enrolled_uids
     ]
-    return bool(book.lms_conflicts) or any(grade.doubt for grade in current)
+    return bool(book.lms_conflicts) or any(grade.doubt for grade in enrolled_grades)
 
 
-def upload_steps(lms: str, top: str, exports: list[Export]) -> list[str]:
+def upload_steps(
+    lms_name: str, base_dir: str, exports: list[ExportOutcome]
+) -> list[str]:
     """Returns the instructor's steps for uploading the exported files to the LMS."""
     imports, zips = [], []
     for book, paths in exports:
-        names = [os.path.relpath(path, top) for path in paths]
+        names = [os.path.relpath(path, base_dir) for path in paths]
         zips += [name for name in names if name.endswith(".zip")]
         if book.exported_uids:
             imports += [name for name in names if name.endswith(".csv")]
     steps = []
     if imports:
-        advice = (
-            f" ({IMPORT_FORMATS[lms].advice})" if IMPORT_FORMATS[lms].advice else ""
-        )
-        steps.append(f"import {', '.join(imports)}{advice}")
+        step = f"import {', '.join(imports)}"
+        if advice := IMPORT_FORMATS[lms_name].advice:
+            step += f" ({advice})"
+        steps.append(step)
     if zips:
         steps.append(f"when late work ends, upload and delete {', '.join(zips)}")
     return steps
 
 
-def after_export(lms: str, top: str, exports: list[Export]) -> None:
-    """Prints the next steps after an export to an LMS, with paths relative to `top`.
-    Prints nothing for other formats."""
-    if lms not in (*IMPORT_FORMATS, *report_paths.REPORT_SYSTEMS):
+def after_export(lms_name: str, base_dir: str, exports: list[ExportOutcome]) -> None:
+    """Prints the next steps after an export to an LMS, with paths relative to
+    `base_dir`. Prints nothing for other formats."""
+    if lms_name not in (*IMPORT_FORMATS, *report_paths.REPORT_SYSTEMS):
         return
-    steps = upload_steps(lms, top, exports)
+    steps = upload_steps(lms_name, base_dir, exports)
     if any(has_unsettled_grades(export.book) for export in exports):
         steps.append("settle the withheld grades")
     for book, paths in exports:
-        if not paths and lms in IMPORT_FORMATS and needs_export(book.directory, lms):
-            command = export_command(book.name, lms)
+        was_skipped = not paths and lms_name in IMPORT_FORMATS
+        if was_skipped and needs_export(book.directory, lms_name):
+            command = export_command(book.name, lms_name)
             steps.append(f"with a fresh worksheet, run {command}")
     feedback.print_remark(
         f"next: {'; '.join(steps)}" if steps else "there is nothing to import"
     )
 
 
-def after_table(deadlines: list[Deadline], graded: typing.Container[str]) -> None:
-    """Prints the next step after `term table`. `graded` has the names of the graded
-    deadlines."""
-    lms = lms_of(
-        [
-            *(deadline.directory for deadline in deadlines),
-            str(deadlines[0].term.directory),
-        ]
-    )
+def after_table(deadlines: list[Deadline], graded_names: typing.Container[str]) -> None:
+    """Prints the next step after `term table`. `graded_names` has the names of the
+    graded deadlines."""
+    directories = [deadline.directory for deadline in deadlines]
+    lms_name = detect_lms([*directories, str(deadlines[0].term.directory)])
     for deadline in deadlines:
-        if deadline.name in graded and needs_export(deadline.directory, lms):
+        if deadline.name in graded_names and needs_export(deadline.directory, lms_name):
             after_report(deadline.directory, deadline.lab_number, deadline)
             return
     for deadline in deadlines:
-        if deadline.name not in graded:
+        if deadline.name not in graded_names:
             print(f"next: {COMMAND} {deadline.name} SUBMISSIONS --roster FILE")
             return
-    print(f"next, for the total: {COMMAND} term export {lms} --roster FILE")
+    print(f"next, for the total: {COMMAND} term export {lms_name} --roster FILE")

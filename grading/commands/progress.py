@@ -1,135 +1,162 @@
-"""Shows the progress of grading, the estimated time left, and the slowest submission.
+"""Shows the instructor how far a grading is, and estimates the time left.
 
-On a terminal, one line is updated in place. In a log, a line is added every minute.
+    410 of 900 tests, about 12 min left; ann: 3 tests left, longest 41 s
+
+On a terminal, this line is updated in place. In a log, a line is added every minute.
+
+A Work (judge.py) is the state of one submission's grading. This module reads its
+`tests`, their `outcomes` so far, the runs that are `going`, and the number of tests
+that were `known` from an earlier grading.
 """
 import sys
 import time
-from typing import Sequence
+from typing import NamedTuple, Sequence
 
 from grading.formats.file_tree import first
 from grading.grader.judging.judge import Work
 from grading.support import terminal
 from grading.support.text import clean, plural
 
+ERASE_REST_OF_LINE = "\x1b[K"
 TERMINAL_INTERVAL_S = 1  # between two updates on a terminal
 LOG_INTERVAL_S = 60  # between two lines when the output is not a terminal
 SLOW_S = 20  # a run this long is expected to time out
 LIMIT_S = 60  # the longest time limit; the machine's factor scales both
 # The first seconds go into builds, so an estimate waits for this fraction of
 # the work, or for this many submissions' worth of it.
-WARM_UP_FRACTION, WARM_UP_SUBMISSIONS = 0.2, 8
+WARM_UP_FRACTION = 0.2
+WARM_UP_SUBMISSIONS = 8
+
+
+class ActiveRun(NamedTuple):
+    """A run of a test that has not ended yet."""
+
+    work: Work
+    seconds: float  # since its start
+    is_first: bool  # it does not repeat a failed run
+
+
+def active_runs(works: Sequence[Work], now: float) -> list[ActiveRun]:
+    """Returns the runs that are in progress."""
+    runs = []
+    for work in works:
+        # Other threads change `going`, so it is copied.
+        for (_title, _repetition, attempt), watch in list(work.going.items()):
+            runs.append(ActiveRun(work, now - watch.begun, attempt == "graded"))
+    return runs
+
+
+def tests_left(work: Work) -> int:
+    return len(work.tests) - len(work.outcomes)
+
+
+def describe_activity(works: Sequence[Work], now: float) -> str:
+    """Returns a phrase about what the grading is waiting for, or ""."""
+    if runs := active_runs(works, now):
+        longest = max(runs, key=lambda run: run.seconds)
+        remaining = plural(tests_left(longest.work), "test")
+        return f"{longest.work.name}: {remaining} left, longest {longest.seconds:.0f} s"
+    unfinished = [work for work in works if not work.done]
+    if in_checks := [work.name for work in unfinished if tests_left(work) == 0]:
+        return f"simulations of {first(in_checks)}"
+    if unfinished:
+        return f"building {first([work.name for work in unfinished])}"
+    return ""
 
 
 class Progress:
     """Displays the progress of one grading.
 
-    `factor` scales the time limits. `checked` says whether the checks of sim_checks.py
-    follow the tests; they take about as long as all tests.
+    time_factor: how much this machine stretches the tests' time limits.
+    has_checks: the memory check or the fault searches follow the tests. They take about
+    as long as all tests.
     """
 
-    def __init__(self, factor: float, checked: bool) -> None:
-        self.factor = factor
-        self.weight = 0.5 if checked else 1  # the tests' share of a submission's time
+    def __init__(self, time_factor: float, has_checks: bool) -> None:
+        self.time_factor = time_factor
+        self.test_share = 0.5 if has_checks else 1  # of a submission's time
         self.begun = self.last_printed = time.monotonic()
         self.is_terminal = sys.stdout.isatty()
 
-    def look(self, works: Sequence[Work], tests: Sequence[int]) -> None:
-        """Updates the display, if enough time has passed. `works` are the submissions
-        that have started, and `tests` has each submission's number of tests."""
+    def update(self, works: Sequence[Work], test_counts: Sequence[int]) -> None:
+        """Updates the display, if enough time has passed.
+
+        works: the submissions that have started.
+        test_counts: each submission's number of tests, whether or not it has started.
+        """
         now = time.monotonic()
-        if now - self.last_printed < (
-            TERMINAL_INTERVAL_S if self.is_terminal else LOG_INTERVAL_S
-        ):
+        interval_s = TERMINAL_INTERVAL_S if self.is_terminal else LOG_INTERVAL_S
+        if now - self.last_printed < interval_s:
             return
         self.last_printed = now
-        text = self.line(works, tests, now)
+        text = self.line(works, test_counts, now)
         if self.is_terminal:
             width = terminal.columns() - 1
-            print(f"\r{text[:width]}\x1b[K", end="", flush=True)
+            print(f"\r{text[:width]}{ERASE_REST_OF_LINE}", end="", flush=True)
         else:
             terminal.say(text)
 
-    def count(self, done: int, of: int, student: str) -> None:
+    def print_graded(self, done: int, total: int, student: str) -> None:
         """Prints that one more submission is graded. For a large class, a terminal
         keeps only the last such line."""
-        text = f"{done:>4} of {of}  {clean(student)}"
-        end = "" if terminal.is_too_long(of) and done < of else "\n"
-        print(("\r\x1b[K" if self.is_terminal else "") + text, end=end, flush=True)
+        text = f"{done:>4} of {total}  {clean(student)}"
+        if self.is_terminal:
+            text = f"\r{ERASE_REST_OF_LINE}{text}"
+        is_temporary = terminal.is_too_long(total) and done < total
+        print(text, end="" if is_temporary else "\n", flush=True)
 
-    def line(self, works: Sequence[Work], tests: Sequence[int], now: float) -> str:
+    def line(
+        self, works: Sequence[Work], test_counts: Sequence[int], now: float
+    ) -> str:
         """Returns the text of the progress line."""
         done = sum(len(work.tests if work.done else work.outcomes) for work in works)
-        text = f"{done} of {sum(tests)} tests"
-        if (left_s := self._seconds_left(works, len(tests), now)) is not None:
-            text += f", about {max(1, round(left_s / 60))} min left"
-        waits = [
-            (now - watch.begun, work)
-            for work in works
-            for watch in list(work.going.values())
-        ]
-        if waits:
-            longest, work = max(waits, key=lambda wait: wait[0])
-            tests_left = len(work.tests) - len(work.outcomes)
-            return (
-                f"{text}; {work.name}: {plural(tests_left, 'test')} "
-                f"left, longest {longest:.0f} s"
-            )
-        busy = [work for work in works if not work.done]
-        if checked := [w.name for w in busy if len(w.outcomes) == len(w.tests)]:
-            return f"{text}; simulations of {first(checked)}"
-        if busy:
-            return f"{text}; building {first([work.name for work in busy])}"
+        text = f"{done} of {sum(test_counts)} tests"
+        seconds_left = self._seconds_left(works, len(test_counts), now)
+        if seconds_left is not None:
+            text += f", about {max(1, round(seconds_left / 60))} min left"
+        if activity := describe_activity(works, now):
+            text += f"; {activity}"
         return text
 
-    def _share(self, work: Work, outcomes: int) -> float:
-        """Returns the fraction of a submission's work that this many outcomes make
-        up."""
-        return self.weight * outcomes / len(work.tests)
+    def _fraction_done(self, work: Work) -> float:
+        """Returns the fraction of a submission's grading that is done."""
+        if work.done:
+            return 1
+        return self.test_share * len(work.outcomes) / len(work.tests)
+
+    def _fraction_instant(self, work: Work) -> float:
+        """Returns the fraction of a submission's grading that took no time, because the
+        code does not compile or was graded before."""
+        if work.done and work.known >= len(work.outcomes):
+            return 1
+        return self.test_share * work.known / len(work.tests)
 
     def _seconds_left(
-        self, works: Sequence[Work], count: int, now: float
+        self, works: Sequence[Work], submission_count: int, now: float
     ) -> float | None:
-        """Estimates the seconds left for `count` submissions. Returns None if too
-        little work is done for an estimate."""
-        done = sum(
-            1 if work.done else self._share(work, len(work.outcomes)) for work in works
-        )
-        # Work that does not compile, or was graded before, takes no time.
-        instant = sum(
-            1
-            if work.done and work.known >= len(work.outcomes)
-            else self._share(work, work.known)
-            for work in works
-        )
-        if done - instant <= min(
-            WARM_UP_FRACTION * (count - instant), WARM_UP_SUBMISSIONS
-        ):
+        """Estimates the seconds left. Returns None if too little work is done."""
+        # These amounts are in units of one submission.
+        done = sum(map(self._fraction_done, works))
+        instant = sum(map(self._fraction_instant, works))
+        timed = done - instant
+        warm_up = WARM_UP_FRACTION * (submission_count - instant)
+        if timed <= min(warm_up, WARM_UP_SUBMISSIONS):
             return None
-        return max(
-            [
-                (now - self.begun) * (count - done) / (done - instant),
-                # The average says nothing about a submission that loops forever.
-                self.factor
-                * sum(
-                    work.loop_s * (len(work.tests) - len(work.outcomes))
-                    for work in works
-                    if work.greedy and not work.done
-                ),
-                *(
-                    self._run_left(attempt, now - watch.begun)
-                    for work in works
-                    for (_title, _repetition, attempt), watch in list(
-                        work.going.items()
-                    )
-                ),
-            ]
+        at_average_speed = (now - self.begun) * (submission_count - done) / timed
+        # The average says nothing about a submission that loops forever ("greedy").
+        for_endless_loops = self.time_factor * sum(
+            work.loop_s * tests_left(work)
+            for work in works
+            if work.greedy and not work.done
         )
+        for_slow_runs = map(self._seconds_left_of_run, active_runs(works, now))
+        return max(at_average_speed, for_endless_loops, *for_slow_runs)
 
-    def _run_left(self, attempt: str, seconds: float) -> float:
-        """Estimates the time left for a run that has lasted `seconds`,
-        including its repetition after a timeout."""
-        limit = LIMIT_S * self.factor
-        if seconds < SLOW_S * self.factor:
+    def _seconds_left_of_run(self, run: ActiveRun) -> float:
+        """Estimates the time left for a run that seems to hang, including its
+        repetition after the timeout. Returns 0 for other runs."""
+        if run.seconds < SLOW_S * self.time_factor:
             return 0
-        repetition = limit if attempt == "graded" else 0
-        return max(0, limit - seconds) + repetition
+        limit_s = LIMIT_S * self.time_factor
+        repetition_s = limit_s if run.is_first else 0
+        return max(0, limit_s - run.seconds) + repetition_s

@@ -1,4 +1,14 @@
-"""Stores graded attempts without losing earlier results, and detects a wrong lab."""
+"""Protects a grading directory's results when the instructor grades into it again.
+
+Grading again can go wrong in three ways, and this module guards against each:
+
+- The instructor names the wrong lab, which would give every student 0 points.
+- The machine fails, for example with a full disk. The incomplete new result must not
+  replace a complete old one.
+- An upload that an earlier release has stored is taken for a new attempt.
+
+An attempt is one upload of a student, and a Result has its test results.
+"""
 import dataclasses
 import os
 from collections.abc import Iterable
@@ -12,7 +22,7 @@ from grading.results.results import Result
 from grading.support.errors import Fatal
 
 
-def check_lab(lab: Lab, submissions: list[Submission]) -> None:
+def refuse_wrong_lab(lab: Lab, submissions: list[Submission]) -> None:
     """Raises Fatal if the submissions have only files of another lab. Otherwise, a
     wrong lab number would give every student 0."""
     if any(submission.files for submission in submissions):
@@ -20,31 +30,32 @@ def check_lab(lab: Lab, submissions: list[Submission]) -> None:
     other_labs = {name for submission in submissions for name in submission.others}
     if not other_labs:
         return
-    number = max(other_labs).removeprefix("lab").partition("-")[0]
+    lab_directory = max(other_labs)  # such as "lab3-paxos"
+    number = lab_directory.removeprefix("lab").partition("-")[0]
     raise Fatal(
         f"no submission has a file of {lab.folder}/: they belong "
         f"to lab {number} (grading/grade {number} ...)"
     )
 
 
-def warning_about_other_lab(out: str, lab: str) -> str:
+def warning_about_other_lab(directory: str, lab: str) -> str:
     """Returns a warning if this directory has another lab's reports, or else ""."""
-    reported = results.summary(out).get("lab", lab)
-    if reported == lab:
+    reported_lab = results.summary(directory).get("lab", lab)
+    if reported_lab == lab:
         return ""
     return (
-        f"the reports of lab {lab} replace those of lab {reported} in {out}: "
-        f'"grading/grade report {reported} --out {out}" restores them; another '
-        "--out keeps both"
+        f"the reports of lab {lab} replace those of lab {reported_lab} in {directory}: "
+        f'"grading/grade report {reported_lab} --out {directory}" restores them; '
+        "another --out keeps both"
     )
 
 
 # --- storing attempts --------------------------------------------------------
 
 
-def is_unjudged(result: Result) -> bool:
-    """Returns whether the attempt could not be read, or its evidence is not
-    complete."""
+def lacks_verdict(result: Result) -> bool:
+    """Returns whether the attempt could not be read, or some of its tests or checks
+    have no result."""
     return result.rejected is not None or bool(evidence.gaps(result))
 
 
@@ -55,10 +66,10 @@ def is_same_grading(old: Result, new: Result) -> bool:
     return set(new.checks) <= set(old.checks) and not new.hidden_log
 
 
-def why_not_judged_again(old: Result, new: Result) -> str:
-    """Returns why this machine failed to judge an attempt that was judged before.
-    Returns "" if the new result may replace the old one."""
-    if is_unjudged(old):
+def why_keep_old_result(old: Result, new: Result) -> str:
+    """Returns the failure of the machine that makes a new result worse than the stored
+    one. Returns "" if the new result may replace the old one."""
+    if lacks_verdict(old):
         return ""
     if new.rejected is not None:
         return new.rejected
@@ -76,33 +87,33 @@ def why_not_judged_again(old: Result, new: Result) -> str:
     return reasons[0] if reasons else ""
 
 
-def keep(out: str, new: Result) -> None:
-    """Stores an attempt. If this machine could not judge it, its earlier
-    results are kept."""
-    path = results.file_of(out, new)
+def store_result(directory: str, new: Result) -> None:
+    """Stores an attempt's new result. If a failure of the machine has spoiled it, the
+    stored result stays, with a note."""
+    path = results.file_of(directory, new)
     old = results.load_one(path) if os.path.exists(path) else None
-    if old is not None and (reason := why_not_judged_again(old, new)):
+    if old is not None and (reason := why_keep_old_result(old, new)):
         note = f"not graded again: {reason}"
         if note not in old.notes:
             old.notes.append(note)
         new = dataclasses.replace(old, seen=new.seen)
-    results.save(out, results.renewed(old, new))
+    results.save(directory, results.renewed(old, new))
 
 
-def keep_old_labels(out: str, lab: str, submissions: Iterable[Submission]) -> None:
+def restore_legacy_hashes(
+    directory: str, lab: str, submissions: Iterable[Submission]
+) -> None:
     """Gives an unreadable upload the hash that an earlier release has stored for it, so
     that it does not become a second attempt. Those releases gave all unreadable uploads
     the same hash."""
     unreadable = [submission for submission in submissions if not submission.files]
     if not unreadable:
         return
-    stored = map(results.from_json, results_v1.read(out))
-    labels = {result.label for result in stored}
-    if results.are_in(out):  # a dry run must not convert format version 1
-        labels |= {result.label for result in results.each_of(out, lab)}
+    stored = map(results.from_json, results_v1.read(directory))
+    stored_labels = {result.label for result in stored}
+    if results.are_in(directory):  # a dry run must not convert format version 1
+        stored_labels |= {result.label for result in results.each_of(directory, lab)}
     for submission in unreadable:
-        if (
-            placeholder_result(identity_of(submission) | {"hash": NO_FILES}).label
-            in labels
-        ):
+        legacy_identity = identity_of(submission) | {"hash": NO_FILES}
+        if placeholder_result(legacy_identity).label in stored_labels:
             submission.hash = NO_FILES

@@ -1,8 +1,17 @@
-"""Prints what settles each withheld grade, as rows and commands to paste.
+"""Tells the instructor how to settle each withheld grade, after an export.
 
-A row has the columns, delimiter and form of the file that it is for. A word in
-capitals, such as DATE, stands for a value that the grader cannot know. The files'
-readers refuse a row that still has such a word.
+The gradebook withholds a grade while it has a *doubt* about it. A *remedy* ends the
+doubt: it is a row to paste into one of the instructor's CSV files, or a command to run.
+For example, if Ann's upload could not be read:
+
+    to give 0 points, add to DIR/overrides.csv:
+        ann,set,0,,the submission could not be read
+
+A row has the columns and delimiter of the file that it is for. A word in capitals, such
+as DATE, stands for a value that the grader cannot know. The files' readers refuse a row
+that still has such a word.
+
+`lms_maximum` is always the lab's maximum in the course system (LMS), if that is known.
 """
 import csv
 import io
@@ -25,17 +34,17 @@ from grading.gradebook.scoring.grades import Doubt, Grade
 from grading.support import terminal
 from grading.support.text import clean
 
-LATE = "late.csv"
+LATE_FILE = "late.csv"
 # The columns of each file, if it has to be created.
-COLUMNS = {
+DEFAULT_COLUMNS = {
     point_files.OVERRIDES_FILE: point_files.OVERRIDE_COLUMNS,
-    LATE: late_file.COLUMNS,
+    LATE_FILE: late_file.COLUMNS,
     WHO_FILE: ["submission", "student"],
 }
 # A column by which each file's header is found.
 KEY_COLUMN = {
     point_files.OVERRIDES_FILE: "reason",
-    LATE: "rule",
+    LATE_FILE: "rule",
     WHO_FILE: "submission",
 }
 # The doubts that a total of 0 settles, and the reason that the student then sees.
@@ -49,16 +58,16 @@ EXTENSION_DOUBTS = (
     doubts.EXTENSION_IMPLIED,
     doubts.EXTENSION_UNKNOWN,
 )
-AS_IN_LMS = "as in the LMS"
-EXCUSED_IN_LMS = "EX"
+AS_IN_LMS = "as in the LMS"  # the reason in an override that adopts the LMS's grade
+EXCUSED_IN_LMS = "EX"  # Canvas's cell for an excused student
 DECIMALS = 4  # of scaled points; enough to scale them back to the LMS's value
 
 
-class Row(NamedTuple):
-    """A row that settles a doubt."""
+class CsvRow(NamedTuple):
+    """A row for one of the instructor's files that settles a doubt."""
 
     purpose: str  # such as "to give 0 points"
-    file: str
+    file: str  # such as "overrides.csv"
     cells: dict[str, str]  # by column
     is_for_one_member: bool = False  # of a team
 
@@ -74,12 +83,14 @@ class Remedy(NamedTuple):
 
 
 def has_teammates(book: Book, grade: Grade) -> bool:
+    """Returns whether the student shares an upload, or is in a team on the roster."""
     if grade.counted and len(grade.counted.attempt.members) > 1:
         return True
     return len(book.people.with_teammates([grade.person])) > 1
 
 
-def name_in_row(book: Book, grade: Grade) -> str:
+def name_of_student(book: Book, grade: Grade) -> str:
+    """Returns a name that means only this student, even if a namesake enrolls later."""
     return book.name_for(grade.person, is_lasting=True)
 
 
@@ -87,99 +98,118 @@ def name_of_work(book: Book, grade: Grade) -> str:
     """Returns a name that makes an override apply to the student's whole team."""
     if grade.counted and has_teammates(book, grade):
         return grade.counted.attempt.label
-    return name_in_row(book, grade)
+    return name_of_student(book, grade)
 
 
-def set_row(purpose: str, who: str, amount: str, reason: str, test: str = "") -> Row:
+def set_points_row(
+    purpose: str, who: str, amount: str, reason: str, test: str = ""
+) -> CsvRow:
     """Returns a row of overrides.csv that sets the points of `test`, or the total."""
     cells = {"who": who, "action": "set", "points": amount}
-    return Row(
+    return CsvRow(
         purpose, point_files.OVERRIDES_FILE, cells | {"test": test, "reason": reason}
     )
 
 
-def lms_row(book: Book, grade: Grade, amount: str, source: str) -> Row:
-    """Returns the row that sets one student's total to a grade in the LMS."""
+def adopt_lms_grade_row(book: Book, grade: Grade, amount: str, source: str) -> CsvRow:
+    """Returns the row that sets one student's total to a grade in the LMS. `source`
+    describes that grade, such as "the 30 in the LMS"."""
     is_member = has_teammates(book, grade)
     name = book.people.display_name(grade.person)
     whom = f"only {name}" if is_member else name
     purpose = f"to give {whom} {source}"
-    row = set_row(purpose, name_in_row(book, grade), amount, AS_IN_LMS)
+    row = set_points_row(purpose, name_of_student(book, grade), amount, AS_IN_LMS)
     return row._replace(is_for_one_member=is_member)
 
 
-def typed_grade_rows(book: Book, grade: Grade, maximum: float | None) -> Iterator[Row]:
-    """Yields the row that adopts a grade that was typed into the LMS, if there is one.
-    `maximum` is the maximum of the LMS's column."""
+def typed_grade_rows(
+    book: Book, grade: Grade, lms_maximum: float | None
+) -> Iterator[CsvRow]:
+    """Yields the row that adopts a grade that was typed into the LMS, if there is
+    one."""
     cell = book.lms_conflicts.get(grade.person.uid, "")
     if cell == EXCUSED_IN_LMS:
-        row = lms_row(book, grade, "", "the excuse in the LMS")
+        row = adopt_lms_grade_row(book, grade, "", "the excuse in the LMS")
         yield row._replace(cells=row.cells | {"action": "excuse"})
     typed = parse_number(cell)
     if typed is None:
         return
-    lab_maximum = grade.score.maximum if grade.score else book.scored[0][1].maximum
-    total = typed * lab_maximum / maximum if maximum else typed
+    score = grade.score
+    if score is None:  # any other student's score has the lab's maximum
+        _, score = book.scored[0]
+    lab_maximum = score.maximum
+    total = typed * lab_maximum / lms_maximum if lms_maximum else typed
     if total <= lab_maximum:
         amount = f"{round(total, DECIMALS):.10g}"
-        yield lms_row(book, grade, amount, f"the {cell} in the LMS")
+        yield adopt_lms_grade_row(book, grade, amount, f"the {cell} in the LMS")
 
 
 def rows_for_doubt(
-    book: Book, grade: Grade, doubt: Doubt, maximum: float | None
-) -> Iterator[Row]:
+    book: Book, grade: Grade, doubt: Doubt, lms_maximum: float | None
+) -> Iterator[CsvRow]:
     """Yields the rows that can settle a doubt, if there are any."""
-    student, work = name_in_row(book, grade), name_of_work(book, grade)
+    student_name, work_name = name_of_student(book, grade), name_of_work(book, grade)
     if doubt.text in REASONS_FOR_ZERO:
-        yield set_row("to give 0 points", work, "0", REASONS_FOR_ZERO[doubt.text])
+        yield set_points_row(
+            "to give 0 points", work_name, "0", REASONS_FOR_ZERO[doubt.text]
+        )
     elif doubt.text == doubts.LOCKED and doubt.evidence != (doubts.ALL_LOCKED,):
-        amount = f"GRADE of {points.format_number(maximum)}" if maximum else "POINTS"
-        yield lms_row(book, grade, amount, "the grade in Moodle's gradebook")
+        amount = (
+            f"GRADE of {points.format_number(lms_maximum)}" if lms_maximum else "POINTS"
+        )
+        yield adopt_lms_grade_row(
+            book, grade, amount, "the grade in Moodle's gradebook"
+        )
     elif doubt.text in EXTENSION_DOUBTS:
-        cells = {"rule": "due", "value": "DATE", "student": student}
-        yield Row("to enter an extension", LATE, cells)
+        cells = {"rule": "due", "value": "DATE", "student": student_name}
+        yield CsvRow("to enter an extension", LATE_FILE, cells)
     elif doubt.text == doubts.ORDER_UNKNOWN:
         for rated in grade.attempts:
             cells = {"rule": "attempt", "value": rated.attempt.label}
-            yield Row("to pick one attempt", LATE, cells | {"student": student})
+            yield CsvRow(
+                "to pick one attempt", LATE_FILE, cells | {"student": student_name}
+            )
 
 
-def part_rows(book: Book, grade: Grade) -> Iterator[Row]:
+def incomplete_part_rows(book: Book, grade: Grade) -> Iterator[CsvRow]:
     """Yields a row for each part that lacks a test's result."""
     if grade.score is None or grade.score.total is not None or not grade.doubts:
         return
     purpose = "if grading again does not help"
     for part in dict.fromkeys(gap.part for gap in grade.score.gaps):
-        work = name_of_work(book, grade)
-        yield set_row(purpose, work, "POINTS", "graded by hand", f"part {part}")
+        work_name = name_of_work(book, grade)
+        yield set_points_row(
+            purpose, work_name, "POINTS", "graded by hand", f"part {part}"
+        )
 
 
-def all_rows(book: Book, maximum: float | None) -> Iterator[Row]:
-    """Yields the rows for all unmatched submissions and all grades. `maximum` is the
-    maximum of the LMS's column."""
+def all_rows(book: Book, lms_maximum: float | None) -> Iterator[CsvRow]:
+    """Yields the rows for all submissions without a known author, and for all
+    grades."""
     for result in book.unmatched:
         cells = {"submission": result.name, "student": "STUDENT", "who": "STUDENT"}
-        yield Row("to name an author", WHO_FILE, cells)
+        yield CsvRow("to name an author", WHO_FILE, cells)
     for grade in book.grades.values():
         for doubt in grade.doubts:
-            yield from rows_for_doubt(book, grade, doubt, maximum)
-        yield from part_rows(book, grade)
-        yield from typed_grade_rows(book, grade, maximum)
+            yield from rows_for_doubt(book, grade, doubt, lms_maximum)
+        yield from incomplete_part_rows(book, grade)
+        yield from typed_grade_rows(book, grade, lms_maximum)
 
 
 # --- writing rows ------------------------------------------------------------
 
 
 def csv_line(cells: list[str], delimiter: str) -> str:
+    """Formats cells as one line of a CSV file."""
     text = io.StringIO()
     csv.writer(text, delimiter=delimiter, lineterminator="").writerow(cells)
     return text.getvalue()
 
 
-def as_line(row: Row, path: str) -> str:
+def format_row(row: CsvRow, path: str) -> str:
     """Formats a row like the other rows of its file."""
     titles, delimiter = spreadsheet.layout(path, KEY_COLUMN[row.file])
-    columns = titles if titles else COLUMNS[row.file]
+    columns = titles if titles else DEFAULT_COLUMNS[row.file]
     cells = row.cells
     if row.file == point_files.OVERRIDES_FILE:
         if delimiter == ";":  # there, a spreadsheet program reads 9.125 as 9125
@@ -189,21 +219,22 @@ def as_line(row: Row, path: str) -> str:
     return csv_line([cells.get(column, "") for column in columns], delimiter)
 
 
-def row_remedies(book: Book, maximum: float | None) -> Iterator[Remedy]:
+def row_remedies(book: Book, lms_maximum: float | None) -> Iterator[Remedy]:
     """Yields a remedy for each row. If the row's file does not exist yet, a remedy that
     creates the file comes first."""
-    for row in all_rows(book, maximum):
+    for row in all_rows(book, lms_maximum):
         path = f"{book.directory}/{row.file}"
         if not os.path.exists(path):
-            header = ",".join(COLUMNS[row.file])
+            header = ",".join(DEFAULT_COLUMNS[row.file])
             yield Remedy(f"create {path} with this first line", header)
-        yield Remedy(f"{row.purpose}, add to {path}", as_line(row, path))
+        yield Remedy(f"{row.purpose}, add to {path}", format_row(row, path))
 
 
 # --- commands ----------------------------------------------------------------
 
 
 def confirm_command(book: Book, student: str) -> str:
+    """Returns the `grade confirm` command for a student, quoted for the shell."""
     words = ["confirm", book.name, student]
     if not book.deadline:
         words += ["--out", book.directory]
@@ -213,7 +244,7 @@ def confirm_command(book: Book, student: str) -> str:
 def confirm_remedies(book: Book) -> Iterator[Remedy]:
     """Yields a command for each doubt that `confirm` settles. If students share a
     doubt, the command names only the first of them."""
-    settled: set[str] = set()
+    settled: set[str] = set()  # the causes that the commands so far would settle
     for grade in book.grades.values():
         causes: set[str] = set()
         for doubt in grade.confirmable_doubts:
@@ -227,17 +258,17 @@ def confirm_remedies(book: Book) -> Iterator[Remedy]:
 # --- printing ----------------------------------------------------------------
 
 
-def lms_maximum(book: Book, kind: str, column: str) -> float | None:
+def find_lms_maximum(book: Book, format_name: str, column: str) -> float | None:
     """Returns the maximum of the lab's column in the LMS, or None if it is unknown."""
-    if kind not in IMPORT_FORMATS:
+    if format_name not in IMPORT_FORMATS:
         return None
-    sheet = find_grade_column(IMPORT_FORMATS[kind], book, column)
+    sheet = find_grade_column(IMPORT_FORMATS[format_name], book, column)
     return next(filter(None, map(sheet.maximum, sheet.rows)), None)
 
 
-def show_confirmable_doubts(book: Book) -> None:
-    """Prints the doubts that the `confirm` commands of show() would settle. An export
-    that writes a file has named them already."""
+def print_confirmable_doubts(book: Book) -> None:
+    """Prints the doubts that the `confirm` commands of print_remedies() would settle.
+    An export that writes a file has named them already."""
     names_by_doubt: dict[str, list[str]] = {}
     for grade in book.grades.values():
         for doubt in grade.confirmable_doubts:
@@ -249,10 +280,10 @@ def show_confirmable_doubts(book: Book) -> None:
         )
 
 
-def show(book: Book, kind: str, column: str) -> None:
-    """Prints the remedies after an export with this `kind` and `column`. The lines to
-    paste are never wrapped."""
-    rows = row_remedies(book, lms_maximum(book, kind, column))
+def print_remedies(book: Book, format_name: str, column: str) -> None:
+    """Prints the remedies after an export in this format, with this value of --column.
+    The lines to paste are never wrapped."""
+    rows = row_remedies(book, find_lms_maximum(book, format_name, column))
     remedies = list(dict.fromkeys([*rows, *confirm_remedies(book)]))
     printed = remedies
     if terminal.is_too_long(len(remedies)):

@@ -1,7 +1,16 @@
-"""`grade replay`: repeats a run as it was graded, and shows its output."""
+"""`grade replay`: repeats one run of a test on a student's code, and shows its output.
+
+    grade replay ann 'a restarted primary'
+
+An instructor uses it to look into a disputed failure. The run gets the same files,
+tests, seed and time limits as the graded one. All of these come from the grading
+directory, whose results.json has a summary of each submission and a record of each run.
+A Record is such a JSON object.
+"""
 import glob
 import os
 import shutil
+from typing import NamedTuple
 
 from grading.formats import submission_names
 from grading.gradebook.ledger import decision_reader
@@ -20,87 +29,107 @@ from grading.support.errors import Fatal
 from grading.support.storage import read_json
 from grading.support.text import clean
 
+FIRST_RELEASE = "09d3807"  # its records name no release
 
-def submissions_of(out: str, results: Record, who: str) -> list[str]:
+
+class GradedRun(NamedTuple):
+    """A run of a test, as results.json has it."""
+
+    summary: Record  # of the submission
+    run: Record
+
+
+class Match(NamedTuple):
+    """What a grading directory has of a requested replay."""
+
+    has_work: bool  # of the student
+    has_test: bool  # a run of the test on that work
+
+
+def submissions_of(directory: str, results: Record, student: str) -> list[str]:
     """Returns the submissions that count for a student or team; raises Fatal if the
     name is unknown."""
-    if who in results["submissions"]:
-        return [who]
-    book = Ledger(out).book(out, str(results["lab"]))
-    grades = decision_reader.grades_of([book], "replay", who)
+    if student in results["submissions"]:
+        return [student]
+    book = Ledger(directory).book(directory, str(results["lab"]))
+    grades = decision_reader.grades_of([book], "replay", student)
     names = {grade.result.name for grade in grades if grade.result}
     return sorted(names & results["submissions"].keys())
 
 
-def find(out: str, who: str, title: str) -> tuple[Record, Record]:
+def find_run(directory: str, student: str, title: str) -> GradedRun:
     """Returns the record of a student's submission, and a run of the test whose name
     contains `title`. Prefers a failed run. Raises Fatal unless `title` selects exactly
     one test."""
-    results = read_json(os.path.join(out, "results.json"))
+    results = read_json(os.path.join(directory, "results.json"))
     if results is None:
-        raise Fatal(f"there is no {out}/results.json: nothing was graded there")
-    submissions = submissions_of(out, results, who)
+        raise Fatal(f"there is no {directory}/results.json: nothing was graded there")
+    submissions = submissions_of(directory, results, student)
     if not submissions:
-        raise Fatal(f"{who} has no graded work in {out}")
-    who = submissions[0]
+        raise Fatal(f"{student} has no graded work in {directory}")
+    student = submissions[0]
     runs = [
         run
         for run in results["runs"]
-        if run["submission"] == who and run["attempt"] in ("graded", *CHECKS)
+        if run["submission"] == student and run["attempt"] in ("graded", *CHECKS)
     ]
     if not runs:
-        raise Fatal(f"no test of {who} was run: see {out}/pages/{who}.html")
-    rows = [run for run in runs if title.casefold() in run["test"].casefold()]
-    names = sorted({run["test"] for run in rows})
-    if not names:
         raise Fatal(
-            f'no test of {who} has "{title}" in its name'
+            f"no test of {student} was run: see {directory}/pages/{student}.html"
+        )
+    matching_runs = [run for run in runs if title.casefold() in run["test"].casefold()]
+    titles = sorted({run["test"] for run in matching_runs})
+    if not titles:
+        raise Fatal(
+            f'no test of {student} has "{title}" in its name'
             + did_you_mean(title, (run["test"].partition(": ")[2] for run in runs))
         )
-    if title in names:
-        names = [title]
-    if len(names) != 1:
+    if title in titles:
+        titles = [title]
+    if len(titles) != 1:
         raise Fatal(
-            f'{len(names)} tests of {who} have "{title}" in their '
-            "names" + "".join(f"\n    {name}" for name in names)
+            f'{len(titles)} tests of {student} have "{title}" in their '
+            "names" + "".join(f"\n    {full_title}" for full_title in titles)
         )
-    rows = [run for run in rows if run["test"] == names[0]]
-    # The rows include the checks' runs, so a failure in a check alone is found too.
-    row = next((run for run in rows if run["verdict"] != "pass"), rows[0])
-    summary: Record = results["submissions"][who]
-    return {**summary, "name": who, "lab": results["lab"]}, row
+    matching_runs = [run for run in matching_runs if run["test"] == titles[0]]
+    # These include the checks' runs, so a failure in a check alone is found too.
+    chosen_run = next(
+        (run for run in matching_runs if run["verdict"] != "pass"), matching_runs[0]
+    )
+    summary: Record = results["submissions"][student]
+    return GradedRun({**summary, "name": student, "lab": results["lab"]}, chosen_run)
 
 
-def has_work_and_test(out: str, who: str, title: str) -> tuple[bool, bool]:
+def has_work_and_test(directory: str, student: str, title: str) -> Match:
     """Returns whether the directory has the student's work, and a run of this test on
     it."""
-    results = read_json(f"{out}/results.json")
+    results = read_json(f"{directory}/results.json")
     if results is None:
-        return False, False
-    names = submissions_of(out, results, who)
+        return Match(has_work=False, has_test=False)
+    names = submissions_of(directory, results, student)
     tests = {run["test"] for run in results["runs"] if run["submission"] in names}
-    return bool(names), any(title in test for test in tests)
+    return Match(has_work=bool(names), has_test=any(title in test for test in tests))
 
 
-def default_folder(who: str, title: str, below: str = "") -> str:
-    """Returns the grading directory under `below` that has the student's work. If
+def find_grading_dir(student: str, title: str, parent: str = "") -> str:
+    """Returns the grading directory under `parent` that has the student's work. If
     several have it, the test's title decides. Raises Fatal unless one remains."""
-    below = below or grading_dir.DEFAULT_PARENT
+    parent = parent or grading_dir.DEFAULT_PARENT
     candidates, with_test = [], []
     not_found = Fatal(
-        f'no grading directory below {below} has work of "{who}": name another '
+        f'no grading directory below {parent} has work of "{student}": name another '
         "directory with --out"
     )
-    for out in sorted(glob.glob(os.path.join(below, "lab*"))):
+    for directory in sorted(glob.glob(os.path.join(parent, "lab*"))):
         try:
-            has_work, has_test = has_work_and_test(out, who, title)
+            has_work, has_test = has_work_and_test(directory, student, title)
         except Fatal as error:
             not_found = error
             continue
         if has_work:
-            candidates.append(out)
+            candidates.append(directory)
         if has_test:
-            with_test.append(out)
+            with_test.append(directory)
     if with_test:
         candidates = with_test
     if len(candidates) == 1:
@@ -108,22 +137,21 @@ def default_folder(who: str, title: str, below: str = "") -> str:
     if not candidates:
         raise not_found
     raise Fatal(
-        f"{who} was graded in {len(candidates)} directories below "
-        f"{below}: name one with --out"
+        f"{student} was graded in {len(candidates)} directories below "
+        f"{parent}: name one with --out"
         + "".join(f"\n    {path}" for path in candidates)
     )
 
 
-def lab_of(summary: Record, row: Record, releases: Releases) -> Lab:
+def lab_of(summary: Record, graded_run: Record, releases: Releases) -> Lab:
     """Returns the lab in the release that graded this run."""
     for lab in releases.assignments(releases.here):
-        if row["version"] == lab.version:
+        if graded_run["version"] == lab.version:
             return lab
-    # A record that names no release is from the first release.
-    name = str(summary.get("release") or row.get("release") or "09d3807")
+    name = str(summary.get("release") or graded_run.get("release") or FIRST_RELEASE)
     earlier = releases.lab(name.split()[0], trusted=True)
     for lab in releases.assignments(earlier) if earlier else ():
-        if row["version"] in (lab.version, lab.released_version):
+        if graded_run["version"] in (lab.version, lab.released_version):
             return lab
     raise Fatal(
         "the lab or its tests have changed since this run: grade the "
@@ -131,19 +159,19 @@ def lab_of(summary: Record, row: Record, releases: Releases) -> Lab:
     )
 
 
-def files_of(
-    out: str, who: str, summary: Record, row: Record, lab: Lab
+def graded_files(
+    directory: str, student: str, summary: Record, graded_run: Record, lab: Lab
 ) -> dict[str, bytes]:
     """Returns the files that were graded. Earlier releases stored only the submission's
     path, so in that case the files are read from there again."""
-    for path in glob.glob(
-        glob.escape(f"{out}/students/lab{summary['lab']}/{who}") + "*.json"
-    ):
-        if (stored := load_one(path)).hash == row["hash"] and stored.files:
+    prefix = f"{directory}/students/lab{summary['lab']}/{student}"
+    for path in glob.glob(glob.escape(prefix) + "*.json"):
+        stored = load_one(path)
+        if stored.hash == graded_run["hash"] and stored.files:
             return stored.files
     submission_names.describe(summary.get("names", ""))
-    submission = Submission(who, summary["path"], lab)
-    if submission.hash != row["hash"]:
+    submission = Submission(student, summary["path"], lab)
+    if submission.hash != graded_run["hash"]:
         if not os.path.exists(summary["path"]):
             raise Fatal(
                 f"there is no {summary['path']} here: run the command "
@@ -154,65 +182,86 @@ def files_of(
 
 
 def replay(
-    out: str, who: str, title: str, box: Sandbox, jobs: int, given: Lab | None = None
+    directory: str,
+    student: str,
+    title: str,
+    sandbox: Sandbox,
+    jobs: int,
+    term_lab: Lab | None = None,
 ) -> int:
     """Repeats a student's run of a test, and returns 0 if it ends as it did when it was
-    graded. `given` is the lab as the term handed it out, if there is a term."""
-    summary, row = find(out, who, title)
-    tree_cache = trees.place_for_trees(out)
-    lab = given or lab_of(summary, row, Releases(str(summary["lab"]), tree_cache))
-    files = files_of(out, summary.get("name", who), summary, row, lab)
+    graded. `term_lab` is the lab as the term handed it out, if there is a term."""
+    summary, graded_run = find_run(directory, student, title)
+    tree_cache = trees.place_for_trees(directory)
+    lab = term_lab or lab_of(
+        summary, graded_run, Releases(str(summary["lab"]), tree_cache)
+    )
+    files = graded_files(
+        directory, summary.get("name", student), summary, graded_run, lab
+    )
     course = trees.Course(lab, tree_cache, jobs)
-    test = next(t for t in list_tests(course) if t.title == row["test"])
-    work = os.path.join(out, "work")
-    if row.get("attempt") in CHECKS:
-        check = CHECKS[row["attempt"]](course, [test])
-        with sim_checks.Tree(check, box, work, files, row["machine_factor"]) as built:
-            return print_verdict(row, check_again(check, built, row))
-    tree = trees.new_folder(work, "replay")
+    test = next(
+        candidate
+        for candidate in list_tests(course)
+        if candidate.title == graded_run["test"]
+    )
+    work_dir = os.path.join(directory, "work")
+    if graded_run.get("attempt") in CHECKS:  # the memory check, or a fault search
+        check = CHECKS[graded_run["attempt"]](course, [test])
+        with sim_checks.Tree(
+            check, sandbox, work_dir, files, graded_run["machine_factor"]
+        ) as check_tree:
+            return print_verdict(
+                graded_run, replay_check(check, check_tree, graded_run)
+            )
+    tree = trees.new_folder(work_dir, "replay")
     try:
         programs = [] if test.hidden else [test.program]
-        build = trees.build(course, files, tree, programs, box)
+        build = trees.build(course, files, tree, programs, sandbox)
         failed = build.finding != findings.PASSED
         if test.hidden and not failed:
-            failed = bool(trees.add_hidden(course, tree, [test.program], box))
+            failed = bool(trees.add_hidden(course, tree, [test.program], sandbox))
         if failed:
             print(clean(build.log))
-            raise Fatal(f"{who}: the submission could not be built")
+            raise Fatal(f"{student}: the submission could not be built")
         new_run = run_once(
-            box,
+            sandbox,
             course,
             tree,
             test,
-            row["repetition"],
-            row["seed"],
-            row["machine_factor"],
+            graded_run["repetition"],
+            graded_run["seed"],
+            graded_run["machine_factor"],
         )
     finally:
         shutil.rmtree(tree, ignore_errors=True)
-    return print_verdict(row, new_run)
+    return print_verdict(graded_run, new_run)
 
 
-def check_again(check: sim_checks.Check, tree: sim_checks.Tree, row: Record) -> Record:
+def replay_check(
+    check: sim_checks.Check, tree: sim_checks.Tree, graded_run: Record
+) -> Record:
     """Repeats a run of the memory check or a search, and returns the new run's record.
 
-    The row's field `world` names the simulated test. Earlier releases stored that field
-    only for searches; without it, the test's simulated twin is run.
+    The record's field "world" names the simulated test. Earlier releases stored that
+    field only for searches; without it, the simulated version of the graded test is
+    run.
     """
-    probe = next(
-        probe
-        for probe in check.probes()
-        if (probe.test.title == row["world"] if "world" in row else probe.twin)
-    )
-    new_run = check.judge(tree, probe, row["seed"])
+    if "world" in graded_run:
+        title = graded_run["world"]
+        probe = next(probe for probe in check.probes() if probe.test.title == title)
+    else:
+        probe = next(probe for probe in check.probes() if probe.twin)
+    new_run = check.judge(tree, probe, graded_run["seed"])
     has_passed = new_run["finding"] == findings.PASSED
     block = "\n".join(filter(None, [new_run["message"], new_run["block"]]))
     return new_run | {"verdict": "pass" if has_passed else "fail", "block": block}
 
 
-def print_verdict(row: Record, new_run: Record) -> int:
+def print_verdict(graded_run: Record, new_run: Record) -> int:
     """Prints the replay's verdict; returns 0 if it matches the graded one."""
-    word = "passed" if new_run["verdict"] == "pass" else new_run["verdict"]
-    print(clean(new_run["block"]) or f"{row['test']}: {word}")
-    print(f"graded: {row['verdict']}; now: {new_run['verdict']}; seed {row['seed']}")
-    return 0 if new_run["verdict"] == row["verdict"] else 1
+    old_verdict, new_verdict = graded_run["verdict"], new_run["verdict"]
+    outcome = "passed" if new_verdict == "pass" else new_verdict
+    print(clean(new_run["block"]) or f"{graded_run['test']}: {outcome}")
+    print(f"graded: {old_verdict}; now: {new_verdict}; seed {graded_run['seed']}")
+    return 0 if new_verdict == old_verdict else 1

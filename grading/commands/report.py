@@ -134,7 +134,7 @@ def write(out: str, lab: Lab, graded: typing.Iterable[judge.Graded],
     with grading_dir.lock_for_writing(out):
         results_v1.convert(out)
         for one in graded:
-            regrade.keep(out, dataclasses.replace(
+            regrade.store_result(out, dataclasses.replace(
                 recording.of_graded(lab, one), graded=now,
                 machine=about.machine, seconds=about.seconds,
                 processor=about.processor))

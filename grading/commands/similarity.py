@@ -1,4 +1,4 @@
-"""Exports students' code for the similarity checkers JPlag and Dolos.
+"""`grade export LAB similar`: writes students' code for the checkers JPlag and Dolos.
 
     export/similar/students/NAME/...   a directory for each student
                    base/...            the same files as they were handed out
@@ -22,7 +22,7 @@ from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
 
-def files_of(result: Result, lab: Lab) -> dict[str, bytes]:
+def graded_files(result: Result, lab: Lab) -> dict[str, bytes]:
     """Returns the files that were graded. Earlier releases stored only the submission's
     path, so in that case the files are read from there again."""
     stored = complete(result).files
@@ -39,33 +39,36 @@ def files_of(result: Result, lab: Lab) -> dict[str, bytes]:
 
 
 def write_files(directory: str, files: dict[str, bytes]) -> None:
-    for path, data in files.items():
-        write_whole(os.path.join(directory, path), data)
+    """Writes files into a directory; `files` maps relative paths to contents."""
+    for path, contents in files.items():
+        write_whole(os.path.join(directory, path), contents)
 
 
 def lab_of(result: Result, releases: Releases) -> Lab:
     """Returns the lab as the student got it, or else as it is installed."""
     release = result.release.split()[0]
-    return releases.lab(release, True) or releases.here
+    return releases.lab(release, trusted=True) or releases.here
 
 
-def similar(out: str, book: Book, given: Lab | None = None) -> list[str]:
-    """Writes DIR/export/similar/, and returns a list with its path. `given` is the lab
-    as the term handed it out, if there is a term."""
-    directory = os.path.join(out, "export", "similar")
-    workbench.remove(directory)
-    releases = Releases(book.lab, place_for_trees(out))
+def export_for_similarity(
+    directory: str, book: Book, term_lab: Lab | None = None
+) -> list[str]:
+    """Writes DIR/export/similar/, and returns a list with its path. `term_lab` is the
+    lab as the term handed it out, if there is a term."""
+    export_dir = os.path.join(directory, "export", "similar")
+    workbench.remove(export_dir)
+    releases = Releases(book.lab, place_for_trees(directory))
     table = io.StringIO()
     writer = csv.writer(table, lineterminator="\n")
     writer.writerow(["filename", "full_name", "created_at", "label", "ignored"])
-    base: dict[str, bytes] = {}
+    starter_files: dict[str, bytes] = {}
     for result in table_columns.distinct_submissions(book.scored):
-        if not result.taken:
+        if not result.taken:  # it has no file of the lab
             continue
-        lab = given or lab_of(result, releases)
-        files = files_of(result, lab)
-        base |= lab.owned
-        write_files(os.path.join(directory, "students", result.name), files)
+        lab = term_lab or lab_of(result, releases)
+        files = graded_files(result, lab)
+        starter_files |= lab.owned  # the files that students edit, as handed out
+        write_files(os.path.join(export_dir, "students", result.name), files)
         for path in sorted(files):
             writer.writerow(
                 [
@@ -78,8 +81,8 @@ def similar(out: str, book: Book, given: Lab | None = None) -> list[str]:
             )
     writer.writerows(
         [f"base/{path}", "", "", os.path.basename(path), "true"]
-        for path in sorted(base)
+        for path in sorted(starter_files)
     )
-    write_files(os.path.join(directory, "base"), base)
-    write_whole(os.path.join(directory, "info.csv"), table.getvalue().encode())
-    return [directory]
+    write_files(os.path.join(export_dir, "base"), starter_files)
+    write_whole(os.path.join(export_dir, "info.csv"), table.getvalue().encode())
+    return [export_dir]

@@ -1,4 +1,13 @@
-"""Declares the grader's commands, options and help, and parses a command line."""
+"""Declares the commands and options of grading/grade, and parses a command line.
+
+    grade LAB SUBMISSION...   GRADE: grading itself has no command word
+    grade COMMAND ...         COMMANDS, such as report and export
+    grade term COMMAND ...    TERM_COMMANDS, such as new and handout
+
+The first half of the file is data: each option is declared once, and the commands list
+the options that they take. The second half builds argparse's parsers and the help from
+that data. Start reading there at arguments().
+"""
 import argparse
 import difflib
 import os
@@ -27,15 +36,17 @@ class Argument:
     def is_option(self) -> bool:
         return self.names[0].startswith("-")
 
-    def but(self, **settings: Any) -> "Argument":
+    def with_settings(self, **settings: Any) -> "Argument":
         """Returns a copy of the argument with some settings replaced."""
         return Argument(*self.names, **{**self.settings, **settings})
 
 
 class Command(NamedTuple):
+    """A command's help and arguments."""
+
     summary: str  # one line, for the list of commands
     arguments: tuple[Argument, ...]
-    details: str = ""
+    details: str = ""  # the text below the options in its help
 
     @property
     def operands(self) -> list[Argument]:
@@ -168,7 +179,7 @@ LAB = Argument(
     "an assignment such as 3-raft, or a number for all assignments of that lab",
 )
 STUDENT = Argument("student", metavar="STUDENT", help="a student's name or id")
-GRADED = (LAB, OUT, TERM)  # the arguments that name a grading directory
+DIRECTORY_ARGUMENTS = (LAB, OUT, TERM)  # the arguments that name a grading directory
 
 GRADE = Command(
     "Grades submissions of a lab, with the same test harness that students use.",
@@ -182,10 +193,10 @@ GRADE = Command(
             "Brightspace, Classroom 50), packed or unpacked; a directory of "
             "submissions; or one student's directory, zip or tar file",
         ),
-        DRY_RUN.but(help="list what would be graded, and write nothing"),
+        DRY_RUN.with_settings(help="list what would be graded, and write nothing"),
         *(OUT, TERM, RELEASE, PARTS, REVEAL, KEY, NAMES, ROSTER, BATCH, REQUIRE, SKIP),
-        MEMORY.but(default=os.environ.get("GRADE_MEMORY") or "all"),
-        SEARCH.but(default=os.environ.get("GRADE_SEARCH") or "all"),
+        MEMORY.with_settings(default=os.environ.get("GRADE_MEMORY") or "all"),
+        SEARCH.with_settings(default=os.environ.get("GRADE_SEARCH") or "all"),
         NO_SANDBOX,
         JOBS,
     ),
@@ -228,7 +239,7 @@ GRADE = Command(
 COMMANDS = {
     "report": Command(
         "Regenerates the reports, after you edit a CSV file.",
-        (*GRADED, REVEAL, ROSTER),
+        (*DIRECTORY_ARGUMENTS, REVEAL, ROSTER),
     ),
     "explain": Command(
         "Shows how a student's grade was computed.",
@@ -245,9 +256,9 @@ COMMANDS = {
     "export": Command(
         "Writes the results for other programs, into DIR/export.",
         (
-            *GRADED,
+            *DIRECTORY_ARGUMENTS,
             Argument(
-                "what",
+                "format",
                 metavar="WHAT",
                 help="the format. canvas, moodle, brightspace, blackboard and ilias "
                 "write points and reports to import into that LMS, and need its "
@@ -261,7 +272,7 @@ COMMANDS = {
     "confirm": Command(
         "Confirms that your decisions about a student still apply.",
         (
-            *GRADED,
+            *DIRECTORY_ARGUMENTS,
             Argument(
                 "students",
                 metavar="STUDENT",
@@ -278,7 +289,7 @@ COMMANDS = {
     "withdraw": Command(
         "Undoes the grading of a wrong download.",
         (
-            *GRADED,
+            *DIRECTORY_ARGUMENTS,
             Argument(
                 "download",
                 metavar="DOWNLOAD",
@@ -286,7 +297,7 @@ COMMANDS = {
                 help="the download's number, path or file name. Omit DOWNLOAD to list "
                 "the downloads with their numbers",
             ),
-            DRY_RUN.but(help="show what would change, and change nothing"),
+            DRY_RUN.with_settings(help="show what would change, and change nothing"),
         ),
         "Submissions that were only in this download no longer count, and neither does "
         "the roster that you passed with it.",
@@ -294,7 +305,7 @@ COMMANDS = {
     "merge": Command(
         "Joins the batches that were graded with --batch.",
         (
-            *GRADED,
+            *DIRECTORY_ARGUMENTS,
             Argument(
                 "batches",
                 metavar="BATCH_DIR",
@@ -307,7 +318,7 @@ COMMANDS = {
     "questions": Command(
         "Prepares an oral check of a graded class, in DIR/questions.",
         (
-            *GRADED,
+            *DIRECTORY_ARGUMENTS,
             Argument(
                 "--round",
                 metavar="N",
@@ -316,7 +327,7 @@ COMMANDS = {
                 help="choose different questions for round N, and write them to "
                 "DIR/questions-N",
             ),
-            COLUMN.but(
+            COLUMN.with_settings(
                 help="the column of manual.csv that gets the points (default: the "
                 'column with "oral" in its name)'
             ),
@@ -330,13 +341,13 @@ COMMANDS = {
     "doctor": Command(
         "Checks that this machine can grade.",
         (
-            LAB.but(
+            LAB.with_settings(
                 nargs="?",
                 default="",
                 help="the lab to try (default: 2; in a term, the first deadline)",
             ),
-            RELEASE.but(
-                help="check with the reference solution of this version or " "commit"
+            RELEASE.with_settings(
+                help="check with the reference solution of this version or commit"
             ),
             TERM,
         ),
@@ -380,7 +391,7 @@ TERM_COMMANDS = {
         "Updates the handout and grades after you change tests or points.",
         (
             ASSIGNMENT,
-            DRY_RUN.but(
+            DRY_RUN.with_settings(
                 help="show whose points would change, without changing any grade or "
                 "handout. With --upgrade, also show which tests and texts would "
                 "change"
@@ -401,31 +412,42 @@ TERM_COMMANDS = {
                 metavar="WHAT",
                 help="canvas, moodle, brightspace or blackboard",
             ),
-            COLUMN.but(help='the column for the total (default: "Lab total")'),
+            COLUMN.with_settings(
+                help='the column for the total (default: "Lab total")'
+            ),
             *(ROSTER, TERM),
         ),
     ),
     "gradescope": Command(
         "Writes a deadline's autograder for Gradescope.",
-        (ASSIGNMENT.but(help="a deadline of course.toml, such as 2 or 1-a"), TERM),
+        (
+            ASSIGNMENT.with_settings(
+                help="a deadline of course.toml, such as 2 or 1-a"
+            ),
+            TERM,
+        ),
     ),
     "site": Command(
         "Writes the course's web site, with the schedule and handouts.", (TERM,)
     ),
 }
 # Each command of a term accepts these, so that a script may always pass them.
-FOR_ANY_TERM = (TERM, REQUIRE, NO_SANDBOX, JOBS)
+COMMON_TERM_OPTIONS = (TERM, REQUIRE, NO_SANDBOX, JOBS)
 
 
 # --- parsing -----------------------------------------------------------------
 
 
 class Formatter(argparse.RawDescriptionHelpFormatter):
+    """Formats the help with a fixed width, and keeps the line breaks of its texts."""
+
     def __init__(self, prog: str) -> None:
         super().__init__(prog, width=WIDTH, max_help_position=22)
 
 
 class Parser(argparse.ArgumentParser):
+    """A parser that raises Fatal for a wrong command line, instead of exiting."""
+
     def error(self, message: str) -> NoReturn:
         raise Fatal(f"{message} (see {self.prog} --help)")
 
@@ -434,45 +456,53 @@ class Parser(argparse.ArgumentParser):
 
 
 class ShowVersion(argparse.Action):
+    """The action of --version."""
+
     def __call__(self, parser: argparse.ArgumentParser, *_: Any, **__: Any) -> None:
         print(os.path.basename(COMMAND), version.current())
         parser.exit()
 
 
 class ShowFullHelp(argparse.Action):
+    """The action of --full-help."""
+
     def __call__(self, parser: argparse.ArgumentParser, *_: Any, **__: Any) -> None:
         print("\n".join([parser.format_help(), *helps_of_commands()]), end="")
         parser.exit()
 
 
-def synopsis(prog: str, command: Command) -> str:
+def usage_line(prog: str, command: Command) -> str:
     """Returns a command's usage line."""
-    forms = {None: "{}", "?": "[{}]", "+": "{}...", "*": "[{}...]"}
+    form_by_nargs = {None: "{}", "?": "[{}]", "+": "{}...", "*": "[{}...]"}
     operands = [
-        forms[argument.settings.get("nargs")].format(argument.settings["metavar"])
+        form_by_nargs[argument.settings.get("nargs")].format(
+            argument.settings["metavar"]
+        )
         for argument in command.operands
     ]
     return " ".join([prog, *operands, "[OPTION...]"])
 
 
-def parser_of(prog: str, command: Command, *hidden: Argument) -> Parser:
+def build_parser(prog: str, command: Command, *hidden: Argument) -> Parser:
     """Builds a command's parser. `hidden` are further arguments, which come first and
     are not shown in the help."""
     parser = Parser(
         prog=prog,
-        usage=synopsis(prog, command),
+        usage=usage_line(prog, command),
         description=command.summary,
         epilog=textwrap.dedent(command.details).strip(),
         formatter_class=Formatter,
     )
     for argument in hidden:
-        parser.add(argument.but(help=argparse.SUPPRESS))
+        parser.add(argument.with_settings(help=argparse.SUPPRESS))
     for argument in command.arguments:
         parser.add(argument)
     return parser
 
 
-def listing(prog: str, summaries: dict[str, str]) -> str:
+def command_listing(prog: str, summaries: dict[str, str]) -> str:
+    """Formats the list of commands for the help. `summaries` is by the command's
+    name."""
     rows = "".join(f"  {name:<11} {text}\n" for name, text in summaries.items())
     return f"commands:\n{rows}\n`{prog} COMMAND --help` explains each command."
 
@@ -484,9 +514,11 @@ def summaries_of(commands: dict[str, Command]) -> dict[str, str]:
 def main_parser() -> Parser:
     """Builds the parser for grading. Grading has no command word, so its help also
     lists the commands."""
-    parser = parser_of(COMMAND, GRADE)
+    parser = build_parser(COMMAND, GRADE)
     parser.usage = f"{parser.usage}\n       {COMMAND} COMMAND ..."
-    commands = listing(COMMAND, {**summaries_of(COMMANDS), "term": TERM_SUMMARY})
+    commands = command_listing(
+        COMMAND, {**summaries_of(COMMANDS), "term": TERM_SUMMARY}
+    )
     parser.description = f"{GRADE.summary}\n\n{commands}"
     for name, action, text in (
         ("--full-help", ShowFullHelp, "show the help of all commands and exit"),
@@ -499,23 +531,25 @@ def main_parser() -> Parser:
 
 
 def term_help() -> str:
+    """Returns the help of `grade term`."""
     prog = f"{COMMAND} term"
     return (
         f"usage: {prog} COMMAND ...\n\n{TERM_SUMMARY}\n"
         "docs/teach/term.md describes terms.\n\n"
-        f"{listing(prog, summaries_of(TERM_COMMANDS))}\n"
+        f"{command_listing(prog, summaries_of(TERM_COMMANDS))}\n"
     )
 
 
 def helps_of_commands() -> Iterator[str]:
+    """Yields the help of each command, for --full-help."""
     for name, command in COMMANDS.items():
-        yield parser_of(f"{COMMAND} {name}", command).format_help()
+        yield build_parser(f"{COMMAND} {name}", command).format_help()
     yield term_help()
     for name, command in TERM_COMMANDS.items():
-        yield parser_of(f"{COMMAND} term {name}", command).format_help()
+        yield build_parser(f"{COMMAND} term {name}", command).format_help()
 
 
-def term_command_in(words: list[str]) -> str:
+def find_term_command(words: list[str]) -> str:
     """Returns the command's name from the words after `term`. Options may precede the
     name, so all commands' options are parsed to find it."""
     parser = Parser(prog=f"{COMMAND} term", add_help=False)
@@ -542,15 +576,17 @@ def term_command_in(words: list[str]) -> str:
 
 
 def parse_term(words: list[str]) -> argparse.Namespace:
-    """Parses the words after `term`. The result has the command's name in `what`, and
-    its operands in `words`."""
-    name = term_command_in(words)
+    """Parses the words after `term`. The result has the command's name in
+    `term_command`, and the values of its operands in `operands`."""
+    name = find_term_command(words)
     command = TERM_COMMANDS[name]
-    hidden = [Argument("what")]
-    hidden += [option for option in FOR_ANY_TERM if option not in command.arguments]
-    parser = parser_of(f"{COMMAND} term {name}", command, *hidden)
+    hidden = [Argument("term_command")]
+    hidden += [
+        option for option in COMMON_TERM_OPTIONS if option not in command.arguments
+    ]
+    parser = build_parser(f"{COMMAND} term {name}", command, *hidden)
     args = parser.parse_intermixed_args(words)
-    args.words = [getattr(args, operand.names[0]) for operand in command.operands]
+    args.operands = [getattr(args, operand.names[0]) for operand in command.operands]
     return args
 
 
@@ -576,14 +612,18 @@ def parse_command(words: list[str]) -> tuple[str, argparse.Namespace]:
     if action not in COMMANDS:
         refuse_misspelled(action)
         return "grade", main_parser().parse_args(words)
-    parser = parser_of(f"{COMMAND} {action}", COMMANDS[action])
+    parser = build_parser(f"{COMMAND} {action}", COMMANDS[action])
     if action == "withdraw":  # its optional operand may follow an option
         return action, parser.parse_intermixed_args(rest)
     return action, parser.parse_args(rest)
 
 
 def arguments(words: list[str]) -> argparse.Namespace:
-    """Parses a command line. Exits after it has printed a help or the version."""
+    """Parses a command line, or exits after printing a help or the version.
+
+    Besides the options, the result has the command's name in `action`. If the LAB
+    operand is "3-raft", then `name` is "3-raft", `lab` is "3" and `form` is "raft".
+    """
     action, args = parse_command(words)
     args.action, args.name = action, getattr(args, "lab", "")
     args.lab, args.form = assignments.split(args.name)

@@ -1,7 +1,13 @@
-"""`grade withdraw`: undoes a wrong download, and the roster that came with it.
+"""`grade withdraw`: undoes the grading of a wrong download, and of its roster.
 
-The command appends one line to the journal. Results and runs stay, so grading the
-download again is quick.
+    grade withdraw 2               lists the downloads, with their numbers
+    grade withdraw 2 wrong.zip     withdraws one, by its name or number
+
+A download is the archive of submissions from the course system (LMS). Once it is
+withdrawn, the attempts (uploads) that only it contained no longer count.
+
+The command only appends an event to the journal, the grading directory's log. Test
+results stay, so grading the download again is quick.
 """
 import contextlib
 import dataclasses
@@ -24,7 +30,7 @@ from grading.support.errors import Fatal
 from grading.support.text import plural
 
 # results.json says which lab the reports belong to, so it is deleted last.
-REPORTS = ("index.html", "gradebook.csv", "results.json")
+REPORT_FILES = ("index.html", "gradebook.csv", "results.json")
 UNRECORDED = (
     "downloads that an earlier release graded are not listed: grade such a "
     "download again, and then withdraw it"
@@ -33,31 +39,34 @@ UNRECORDED = (
 
 def paths_of(journal: Journal, number: int) -> list[str]:
     """Returns all paths under which a download was graded."""
-    entries = [
-        entry
-        for entry in journal.all_events(DownloadReceived)
-        if entry.number == number
+    events = [
+        event
+        for event in journal.all_events(DownloadReceived)
+        if event.number == number
     ]
-    return list(dict.fromkeys(path for entry in entries for path in entry.paths))
+    return list(dict.fromkeys(path for event in events for path in event.paths))
 
 
-def describe(journal: Journal, download: DownloadReceived) -> str:
+def describe_download(journal: Journal, download: DownloadReceived) -> str:
     """Returns a download's line in the list of downloads."""
     term = term_settings.find_term(journal.directory)
-    graded = datetime.datetime.fromtimestamp(download.seen, term.zone if term else None)
-    facts = f"graded {graded:%F %R}, {plural(len(download.labels), 'attempt')}"
+    graded_at = datetime.datetime.fromtimestamp(
+        download.seen, term.zone if term else None
+    )
+    facts = f"graded {graded_at:%F %R}, {plural(len(download.labels), 'attempt')}"
     if download.number in journal.withdrawn_downloads():
         facts += ", withdrawn"
     paths = paths_of(journal, download.number)
     return f"download {download.number} ({facts}): {first(paths)}"
 
 
-def show_list(out: str, lab: str) -> None:
-    journal = Journal(out)
+def print_downloads(directory: str, lab: str) -> None:
+    """Prints a line for each download of the lab that the journal records."""
+    journal = Journal(directory)
     recorded = journal.downloads(lab).values()
-    terminal.say(*(describe(journal, download) for download in recorded))
+    terminal.say(*(describe_download(journal, download) for download in recorded))
     if not recorded:
-        terminal.say(f"no download of lab {lab} is recorded in {out}", UNRECORDED)
+        terminal.say(f"no download of lab {lab} is recorded in {directory}", UNRECORDED)
 
 
 def has_name(paths: list[str], name: str) -> bool:
@@ -89,22 +98,34 @@ def find_download(journal: Journal, lab: str, name: str) -> DownloadReceived:
         problem = (
             f'no download "{name}" is recorded in {journal.directory}; {UNRECORDED}'
         )
-    listed = [describe(journal, download) for download in matches or recorded.values()]
-    raise Fatal("\n    ".join([problem, *listed]))
+    descriptions = [
+        describe_download(journal, download)
+        for download in matches or recorded.values()
+    ]
+    raise Fatal("\n    ".join([problem, *descriptions]))
 
 
 def print_effects(
     before: ReceivedAttempts, book: Book, download: DownloadReceived, verb: str
 ) -> None:
-    """Prints which attempts and rosters the withdrawal removes, and which remain."""
-    gone = book.received_attempts.withdrawn_labels
-    leaving = [
-        attempt for attempt in before.graded + before.waiting if attempt.label in gone
+    """Prints which attempts and rosters the withdrawal removes, and which remain.
+
+    before: the attempts before the withdrawal.
+    book: the grades after it.
+    verb: "withdrew" or "would withdraw".
+    """
+    withdrawn_labels = book.received_attempts.withdrawn_labels
+    withdrawn_attempts = [
+        attempt
+        for attempt in before.graded + before.waiting
+        if attempt.label in withdrawn_labels
     ]
-    lines = [describe(before.journal, download)]
-    lines.append(f"{verb} {plural(len(leaving), 'attempt')}")
-    lines += [f"  {attempt.label} ({attempt.student})" for attempt in leaving]
-    if kept := set(download.labels) - gone:
+    lines = [describe_download(before.journal, download)]
+    lines.append(f"{verb} {plural(len(withdrawn_attempts), 'attempt')}")
+    lines += [
+        f"  {attempt.label} ({attempt.student})" for attempt in withdrawn_attempts
+    ]
+    if kept := set(download.labels) - withdrawn_labels:
         lines.append(
             f"kept, since other downloads have them: {plural(len(kept), 'attempt')}"
         )
@@ -115,7 +136,11 @@ def print_effects(
         lines.append(
             f"the roster is now {current_roster.path}; `report --roster` replaces it"
         )
-    if any(not before.arrivals_of[attempt.label][0].number for attempt in leaving):
+    # Earlier releases did not number their downloads.
+    first_arrivals = [
+        before.arrivals_of[attempt.label][0] for attempt in withdrawn_attempts
+    ]
+    if any(not arrival.number for arrival in first_arrivals):
         lines.append(
             "an earlier release graded some of these attempts: if a right "
             "download had one of them, too, grade that download again"
@@ -123,33 +148,44 @@ def print_effects(
     terminal.say(*dict.fromkeys(lines))
 
 
+def announce_no_grades(book: Book) -> None:
+    """Announces that every student's grade is gone, and forgets the shown grades."""
+    directory = book.directory
+    cause = {shown_grades.DOUBT_KEY: "the only download was withdrawn"}
+    no_grades = {
+        uid: shown_grades.ShownGrade(shown.name, shown_grades.NO_GRADE, facts=cause)
+        for uid, shown in shown_grades.load(directory).grades.items()
+    }
+    prefix = f"lab {book.name}: " if book.deadline else ""
+    changes.announce(directory, no_grades, prefix)
+    state = shown_grades.load(directory)
+    shown_grades.save(directory, dataclasses.replace(state, grades={}))
+
+
 def remove_reports(book: Book) -> None:
     """Removes the reports of a lab that has no attempts left, so that it is ungraded
     again. New reports would give every student 0 for handing in nothing."""
-    out, lab = book.directory, book.lab
-    if results.summary(out).get("lab", lab) == lab:
-        cause = {"open": "the only download was withdrawn"}
-        no_grades = {
-            uid: shown_grades.ShownGrade(shown.name, shown_grades.NO_GRADE, facts=cause)
-            for uid, shown in shown_grades.load(out).grades.items()
-        }
-        changes.announce(out, no_grades, f"lab {book.name}: " if book.deadline else "")
-        shown_grades.save(out, dataclasses.replace(shown_grades.load(out), grades={}))
-        report.remove_others(f"{out}/pages", set())
-        for name in REPORTS:
+    directory, lab = book.directory, book.lab
+    reported_lab = results.summary(directory).get("lab", lab)
+    if reported_lab == lab:
+        announce_no_grades(book)
+        report.remove_others(f"{directory}/pages", set())  # removes all pages
+        for name in REPORT_FILES:
             with contextlib.suppress(FileNotFoundError):
-                os.remove(f"{out}/{name}")
-    terminal.say(f"no graded attempt of lab {lab} is left in {out}")
+                os.remove(f"{directory}/{name}")
+    terminal.say(f"no graded attempt of lab {lab} is left in {directory}")
 
 
-def withdraw(out: str, lab: str, name: str, is_dry_run: bool) -> None:
+def withdraw(directory: str, lab: str, name: str, is_dry_run: bool) -> None:
     """Withdraws a download, rewrites the reports and announces the changes."""
-    with grading_dir.lock_for_grading(out), grading_dir.lock_for_writing(out):
-        before = attempts.load(out, lab)
+    with grading_dir.lock_for_grading(directory), grading_dir.lock_for_writing(
+        directory
+    ):
+        before = attempts.load(directory, lab)
         download = find_download(before.journal, lab, name)
-        ledger = Ledger(out)
-        ledger.withdraw(out, download.number)
-        book = ledger.book(out, lab)
+        ledger = Ledger(directory)
+        ledger.withdraw(directory, download.number)
+        book = ledger.book(directory, lab)
         if book.errors and book.received_attempts.graded:
             problem = (
                 f"download {download.number} was not withdrawn; first correct or "

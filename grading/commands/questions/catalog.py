@@ -1,10 +1,15 @@
-"""Reads the questions, and the failing runs that answer them.
+"""Reads the questions for oral checks, and the recorded runs that answer them.
 
-    grading/staff/questions/TABLE.toml          what is asked about its bugs
-                            runs/TABLE-ID.json  what a run with the bug showed
+Each question is about a *seeded bug*: a small, known fault that the staff can plant in
+the reference solution. It asks the student what would go wrong with that bug. The
+answer is a recorded run of a simulated test, the *scenario*, that the bug makes fail.
+
+    grading/staff/questions/TABLE.toml          the questions about a table's bugs
+                            runs/TABLE-ID.json  the recorded run for one bug
 
 TABLE is the name of a table of seeded bugs: lab2, lab2-open, raft.
-grading/staff/questions/README.md describes both kinds of files.
+grading/staff/questions/README.md describes both kinds of files, whose keys are the
+field names of the classes below.
 """
 import dataclasses
 import json
@@ -16,50 +21,50 @@ from grading.support import libraries
 from grading.support.errors import Fatal
 from handout import assignments, labs, leaks, owned
 
-PLACE = Path(labs.TOP, leaks.QUESTIONS)
+QUESTIONS_DIR = Path(labs.TOP, leaks.QUESTIONS)
 
 
-class Row(NamedTuple):
+class DiagramRow(NamedTuple):
     """A line of a run's diagram, as `trace --rows` prints it. See
     grading/harness/trace/excerpt.h."""
 
-    ms: float
-    kind: str
+    ms: float  # simulated time
+    kind: str  # such as "call", "request", "reply" or "log"
     source: str = ""  # the caller, or the node that logs
-    target: str = ""
-    text: str = ""
+    target: str = ""  # the node that is called
+    text: str = ""  # the request, or the logged line
     reply: str = ""
     lost: str = ""  # "request" or "reply"
-    fault: bool = False
+    fault: bool = False  # the row shows an injected fault
     times: int = 1  # the number of equal calls that the row stands for
 
 
 @dataclasses.dataclass
-class Run:
+class RecordedRun:
     """A seeded bug, and the recording of a run in which it causes a failure."""
 
     bug: str  # its title
-    rule: str
-    part: str
+    rule: str  # the rule of the assignment that it breaks
+    part: str  # of the lab
     file: str  # of the question's function; "" if it has none
     change: list[str]  # the bug, as lines of a diff
-    faults: list[str]
+    faults: list[str]  # the injected faults that expose the bug
     seen: list[str]  # the scenario's failure message
-    rows: list[Row]
+    rows: list[DiagramRow]
 
 
 @dataclasses.dataclass
 class Question:
     """A question about a seeded bug, as its table declares it."""
 
-    table: str
-    id: str  # the seeded bug's
-    scenario: str
+    table: str  # such as "lab2"
+    id: str  # of the seeded bug
+    scenario: str  # the simulated test that fails with the bug
     suppose: str  # completes the sentence "Suppose that ..."
     why: str  # the answer
     show: list[str]  # the methods and the logs in the diagram
     hide: list[str]  # fields of messages that the diagram leaves out
-    function: str = ""
+    function: str = ""  # the C function that the question is about
     # Maps an assignment to a rule from its text, written as "SECTION: sentence". That
     # assignment's sheets ask about the rule instead of the function.
     rule: dict[str, str] = dataclasses.field(default_factory=dict)
@@ -75,14 +80,15 @@ class Question:
 
     @property
     def path(self) -> Path:
-        return PLACE / "runs" / f"{self.name}.json"
+        """The file with the question's recorded run."""
+        return QUESTIONS_DIR / "runs" / f"{self.name}.json"
 
 
-class Asked(NamedTuple):
-    """A question as one assignment asks it."""
+class AskedQuestion(NamedTuple):
+    """A question with its recorded run, in the form in which one assignment asks it."""
 
     question: Question
-    run: Run
+    run: RecordedRun
     rule: str = ""  # if set, the sheet quotes this rule and shows no function
 
 
@@ -93,16 +99,21 @@ def assignment_of(table: str) -> str:
 
 
 def table_names() -> list[str]:
-    return sorted(path.stem for path in PLACE.glob("*.toml"))
+    """Returns the names of the tables that have questions."""
+    return sorted(path.stem for path in QUESTIONS_DIR.glob("*.toml"))
 
 
 def read_table(name: str) -> list[Question]:
-    path = PLACE / f"{name}.toml"
+    """Returns a table's questions. Raises Fatal if its file is damaged."""
+    path = QUESTIONS_DIR / f"{name}.toml"
     toml = libraries.load("tomllib" if sys.version_info >= (3, 11) else "tomli", name)
     try:
         entries = toml.loads(path.read_text("utf-8"))
         defaults = {"show": entries.pop("show"), "hide": entries.pop("hide", [])}
-        return [Question(name, id_, **defaults | own) for id_, own in entries.items()]
+        return [
+            Question(name, bug_id, **defaults | fields)
+            for bug_id, fields in entries.items()
+        ]
     except (ValueError, TypeError, KeyError) as error:
         raise Fatal(f"{path} is damaged ({error!r})") from None
 
@@ -111,12 +122,14 @@ def all_questions() -> list[Question]:
     return [question for name in table_names() for question in read_table(name)]
 
 
-def read_run(question: Question) -> Run:
+def read_run(question: Question) -> RecordedRun:
+    """Returns a question's recorded run. Raises Fatal if its file is missing or
+    damaged."""
     try:
         stored = json.loads(question.path.read_bytes())
-        del stored["mark"]
-        stored["rows"] = [Row(**row) for row in stored["rows"]]
-        return Run(**stored)
+        del stored["mark"]  # it only serves to detect a leak of the answers
+        stored["rows"] = [DiagramRow(**row) for row in stored["rows"]]
+        return RecordedRun(**stored)
     except (OSError, ValueError, TypeError, KeyError) as error:
         raise Fatal(
             f"{question.path} is missing or damaged ({error!r}): restore it, or "
@@ -124,14 +137,16 @@ def read_run(question: Question) -> Run:
         ) from None
 
 
-def stored_form(run: Run) -> bytes:
+def encode_run(run: RecordedRun) -> bytes:
     """Returns the contents of a run's JSON file. Each row takes one line, and omits the
     fields that have their default values."""
 
-    def line(row: Row) -> str:
-        defaults = Row._field_defaults
+    def line(row: DiagramRow) -> str:
+        defaults = DiagramRow._field_defaults
         fields = row._asdict().items()
-        return json.dumps({k: v for k, v in fields if v != defaults.get(k)})
+        return json.dumps(
+            {name: value for name, value in fields if value != defaults.get(name)}
+        )
 
     head: dict[str, Any] = {"mark": leaks.SHEET_MARK, **vars(run)}
     del head["rows"]
@@ -140,26 +155,28 @@ def stored_form(run: Run) -> bytes:
     return f'{text},\n "rows": [\n  {rows}\n ]\n}}\n'.encode()
 
 
-def as_asked_in(assignment: str, question: Question) -> Asked | None:
-    """Returns the question as this assignment asks it, or None if the assignment does
-    not ask it. An open form also asks the guided form's questions about the functions
-    that both forms share."""
+def as_asked_in(assignment: str, question: Question) -> AskedQuestion | None:
+    """Returns the question as this assignment asks it, or None if it does not ask it.
+
+    In the open form of a lab, students design the protocol themselves. That form also
+    asks the guided form's questions about the functions that both forms share.
+    """
     if assignment in question.rule:
-        return Asked(question, read_run(question), question.rule[assignment])
+        return AskedQuestion(question, read_run(question), question.rule[assignment])
     if not question.function:
         return None
     if assignment == question.assignment:
-        return Asked(question, read_run(question))
+        return AskedQuestion(question, read_run(question))
     number, form = assignments.NAMES[assignment]
     if form != labs.OPEN or question.assignment != number:
         return None
     run = read_run(question)
     if owned.matches(run.file, labs.LABS[int(number)].logs[form].absent):
         return None
-    return Asked(question, run)
+    return AskedQuestion(question, run)
 
 
-def of_assignment(assignment: str) -> list[Asked]:
+def questions_for(assignment: str) -> list[AskedQuestion]:
     """Returns all questions of an assignment, such as 3-raft."""
     candidates = (as_asked_in(assignment, question) for question in all_questions())
     return [asked for asked in candidates if asked]

@@ -1,10 +1,15 @@
 """`grade questions`: writes the sheets of an oral check for a graded deadline.
 
+In an oral check, an assistant asks each student three questions about the student's own
+code. The command writes a sheet for the student, and a copy with the answers:
+
     DIR/questions/index.html            who has which questions
                   students.html         all students' copies, to print
                   staff.html            all copies with the answers
                   students/NAME.html    the same, one by one
                   staff/NAME.html
+
+DIR is the grading directory, and a Book has its grades. Start reading at run().
 """
 import collections
 import functools
@@ -15,9 +20,9 @@ from pathlib import Path
 from urllib.parse import quote
 
 from grading.commands.questions import catalog, draw, sheets
-from grading.commands.questions.catalog import Asked
-from grading.commands.questions.sheets import Column, Sheet
-from grading.commands.questions.work import Handout, State, Work
+from grading.commands.questions.catalog import AskedQuestion
+from grading.commands.questions.sheets import ManualColumn, Sheet
+from grading.commands.questions.work import CodeState, StarterCode, StudentCode
 from grading.commands.term import editions
 from grading.commands.term import grades as term_grades
 from grading.gradebook.ledger.book import Book
@@ -36,11 +41,11 @@ from grading.support.text import plural
 from handout import assignments, labs
 
 ROUNDS_MAX = 9
-GENERATED = ("index.html", "students.html", "staff.html", "students", "staff")
-SHORTFALLS = {
-    State.UNWRITTEN: "too little written code for a full sheet",
-    State.NOT_FOUND: "asked without code, since functions are missing or renamed",
-    State.NOT_ASSIGNED: "asked about code that an earlier handout did not ask for",
+GENERATED_FILES = ("index.html", "students.html", "staff.html", "students", "staff")
+REMARK_BY_STATE = {
+    CodeState.UNWRITTEN: "too little written code for a full sheet",
+    CodeState.NOT_FOUND: "asked without code, since functions are missing or renamed",
+    CodeState.NOT_ASSIGNED: "asked about code that an earlier handout did not ask for",
 }
 
 
@@ -54,16 +59,19 @@ def assignment_of(result: Result) -> str:
     written = [*result.taken, *result.missing]
     if any(path.startswith(f"{folder}/{labs.OPEN}/") for path in written):
         return f"{result.lab}-{labs.OPEN}"
-    forms = filter(None, map(assignments.of_part, result.parts))
-    return f"{result.lab}-{next(forms, '')}".rstrip("-")
+    for part in result.parts:
+        if form := assignments.of_part(part):
+            return f"{result.lab}-{form}"
+    return result.lab
 
 
 @functools.cache
-def questions_of(assignment: str) -> list[Asked]:
-    return catalog.of_assignment(assignment) if assignment in assignments.NAMES else []
+def questions_of(assignment: str) -> list[AskedQuestion]:
+    """Returns an assignment's questions; [] if there is no such assignment."""
+    return catalog.questions_for(assignment) if assignment in assignments.NAMES else []
 
 
-def pool_of(result: Result) -> list[Asked]:
+def question_pool(result: Result) -> list[AskedQuestion]:
     """Returns the questions about the graded parts; raises Fatal if there are none."""
     assignment = assignment_of(result)
     questions = questions_of(assignment)
@@ -79,56 +87,67 @@ def pool_of(result: Result) -> list[Asked]:
 
 
 @functools.cache
-def handout_in(root: str, assignment: str) -> Handout:
-    number, form = assignments.NAMES[assignment]
-    return Handout(Lab(number, root, form=form))
+def load_starter_code(root: str, assignment: str) -> StarterCode:
+    """Returns an assignment's starter code, from the course's sources at `root`."""
+    lab_number, form = assignments.NAMES[assignment]
+    return StarterCode(Lab(lab_number, root, form=form))
 
 
 @functools.cache
-def root_of(release: str, number: str, out: str) -> str:
+def release_root(release: str, lab_number: str, directory: str) -> str:
     """Returns the directory with a release's sources. Falls back to the installed
     sources if the release is unavailable."""
-    releases = Releases(number, trees.place_for_trees(out))
-    return (releases.lab(release.partition(" ")[0], trusted=True) or releases.here).root
+    releases = Releases(lab_number, trees.place_for_trees(directory))
+    commit, _, _details = release.partition(" ")
+    lab = releases.lab(commit, trusted=True) or releases.here
+    return lab.root
 
 
-def handout_of(book: Book, result: Result) -> Handout:
+def starter_code_of(book: Book, result: Result) -> StarterCode:
     """Returns the handout that a submission was graded against."""
     deadline = book.deadline
     if deadline and (edition := editions.latest(deadline.term, deadline.lab.name)):
         root = editions.sources(deadline.term, edition.course)
     else:
-        root = root_of(result.release, result.lab, book.directory)
-    return handout_in(root, assignment_of(result))
+        root = release_root(result.release, result.lab, book.directory)
+    return load_starter_code(root, assignment_of(result))
 
 
-def sheets_of(book: Book, team: list[Grade], key: bytes, number: int) -> list[Sheet]:
-    """Returns a sheet for each student in `team`, who all share one submission.
-    `number` is the round."""
+def sheets_of(
+    book: Book, team: list[Grade], key: bytes, round_number: int
+) -> list[Sheet]:
+    """Returns a sheet for each student in `team`, who all share one submission."""
     result = team[0].result
     assert result is not None
-    pool, local = pool_of(result), book.people.journal_names
-    work = Work(result, handout_of(book, result))
+    pool = question_pool(result)
+    # The uids as the journal stores them, so that the draw stays the same.
+    stored_uids = book.people.journal_names
+    student_code = StudentCode(result, starter_code_of(book, result))
     people = {
-        local.get(grade.person.uid, grade.person.uid): grade.person for grade in team
+        stored_uids.get(grade.person.uid, grade.person.uid): grade.person
+        for grade in team
     }
-    drawn = draw.Draw(key, pool, work.state).of_round([*people], number)
+    drawn = draw.QuestionDraw(key, pool, student_code.state).draw_round(
+        [*people], round_number
+    )
     names = [person.name for person in people.values()]
     team_sheets = []
-    for position, (who, questions) in enumerate(drawn.items(), 1):
-        person = people[who]
-        stamp = draw.digest(
-            key, who, result.hash, *(q.question.name for q in questions)
+    for position, (uid, questions) in enumerate(drawn.items(), 1):
+        person = people[uid]
+        stamp = draw.keyed_hash(
+            key, uid, result.hash, *(asked.question.name for asked in questions)
         )
         team_sheets.append(
             Sheet(
-                file=result.name if len(team) == 1 else f"{result.name}@{position}",
+                file_name=result.name
+                if len(team) == 1
+                else f"{result.name}@{position}",
                 student=f"{person.name} ({person.id})" if person.id else person.name,
                 team="; ".join(sorted(names)) if len(team) > 1 else "",
                 title=result.title,
                 stamp=stamp[:4],
-                items=list(map(work.item, questions)),
-                row=book.name_for(person),
+                items=list(map(student_code.item, questions)),
+                manual_csv_name=book.name_for(person),
             )
         )
     return team_sheets
@@ -156,24 +175,28 @@ def why_no_sheet(grade: Grade) -> str:
     return ""
 
 
-def column_of(book: Book, wanted: str) -> Column | None:
-    """Returns the manual item that gets the points: by default, the only one with
-    "oral" in its name."""
-    if wanted and wanted not in book.manual_maximums:
+def find_manual_column(book: Book, requested_name: str) -> ManualColumn | None:
+    """Returns the column of manual.csv that gets the points: by default, the only one
+    with "oral" in its name. Returns None if there is no such column, or several."""
+    if requested_name and requested_name not in book.manual_maximums:
         raise Fatal(
-            f'--column: lab {book.name} has no manual item "{wanted}"'
-            + nearest_hint(wanted, book.manual_maximums)
+            f'--column: lab {book.name} has no manual item "{requested_name}"'
+            + nearest_hint(requested_name, book.manual_maximums)
         )
     names = (
-        [wanted]
-        if wanted
-        else [n for n in book.manual_maximums if "oral" in n.casefold()]
+        [requested_name]
+        if requested_name
+        else [item for item in book.manual_maximums if "oral" in item.casefold()]
     )
-    return Column(names[0], book.manual_maximums[names[0]]) if len(names) == 1 else None
+    return (
+        ManualColumn(names[0], book.manual_maximums[names[0]])
+        if len(names) == 1
+        else None
+    )
 
 
-def where_points_go(book: Book, column: Column | None, most: int) -> str:
-    """Returns advice on where to enter the points. `most` is a sheet's maximum."""
+def where_points_go(book: Book, column: ManualColumn | None, sheet_maximum: int) -> str:
+    """Returns advice on where to enter the points."""
     path = f"{book.directory}/manual.csv"
     if column:
         return f'enter the points in {path}, column "{column.name}"'
@@ -184,10 +207,11 @@ def where_points_go(book: Book, column: Column | None, most: int) -> str:
         )
     if book.deadline:
         return (
-            f"to give points, add manual = {{ oral = {most} }} to "
+            f"to give points, add manual = {{ oral = {sheet_maximum} }} to "
             f"[{book.deadline.key}] in {book.deadline.term.path}"
         )
-    return f"to give points, write {path} with the titles student,oral ({most}),comment"
+    titles = f"student,oral ({sheet_maximum}),comment"
+    return f"to give points, write {path} with the titles {titles}"
 
 
 def remarks_on(book: Book, all_sheets: list[Sheet]) -> list[str]:
@@ -197,19 +221,21 @@ def remarks_on(book: Book, all_sheets: list[Sheet]) -> list[str]:
     for grade in book.grades.values():
         if why := why_no_sheet(grade):
             students_by_cause[f"no sheet, since {why}"].append(grade.person.name)
-    for state, cause in SHORTFALLS.items():
+    for state, cause in REMARK_BY_STATE.items():
         students_by_cause[cause] = [
             sheet.student for sheet in all_sheets if sheet.count(state)
         ]
     remarks = [
         f"{cause}: {'; '.join(who)}" for cause, who in students_by_cause.items() if who
     ]
-    if (fewest := min(len(sheet.items) for sheet in all_sheets)) < draw.COUNT:
+    if (
+        fewest := min(len(sheet.items) for sheet in all_sheets)
+    ) < draw.QUESTIONS_PER_SHEET:
         remarks.append(f"these parts have only {plural(fewest, 'question')}")
     return remarks
 
 
-def index(title: str, all_sheets: list[Sheet], remarks: list[str]) -> bytes:
+def render_index(title: str, all_sheets: list[Sheet], remarks: list[str]) -> bytes:
     """Renders index.html, which lists each student's sheet."""
     body = [
         markup.page_header(["Oral check"], title),
@@ -220,19 +246,19 @@ def index(title: str, all_sheets: list[Sheet], remarks: list[str]) -> bytes:
         "<th>on written code</th><th></th></tr>",
     ]
     for sheet in all_sheets:
-        link = f"{quote(sheet.file, errors='surrogateescape')}.html"
+        link = f"{quote(sheet.file_name, errors='surrogateescape')}.html"
         bugs = ", ".join(item.asked.question.id for item in sheet.items)
         body.append(
             f"<tr><td>{markup.escaped_name(sheet.student)}</td><td>{sheet.stamp}</td>"
-            f"<td>{bugs}</td><td>{sheet.count(State.WRITTEN)} of {len(sheet.items)}"
+            f"<td>{bugs}</td><td>{sheet.count(CodeState.WRITTEN)} of {len(sheet.items)}"
             f'</td><td><a href="students/{link}">questions</a>, '
             f'<a href="staff/{link}">answers</a></td></tr>'
         )
-    return sheets.document(title, [*body, "</table>"])
+    return sheets.render_document(title, [*body, "</table>"])
 
 
-def pages(
-    title: str, all_sheets: list[Sheet], column: Column | None
+def render_sheets(
+    title: str, all_sheets: list[Sheet], column: ManualColumn | None
 ) -> dict[str, bytes]:
     """Returns the students' and the staff's pages, by path."""
     copies = {
@@ -241,70 +267,79 @@ def pages(
     }
     files = {}
     for audience, bodies in copies.items():
-        files[f"{audience}.html"] = sheets.document(title, bodies)
+        files[f"{audience}.html"] = sheets.render_document(title, bodies)
         for sheet, body in zip(all_sheets, bodies):
-            files[f"{audience}/{sheet.file}.html"] = sheets.document(title, [body])
+            files[f"{audience}/{sheet.file_name}.html"] = sheets.render_document(
+                title, [body]
+            )
     return files
 
 
-def replace_sheets(place: Path, files: dict[str, bytes]) -> None:
+def replace_sheets(sheets_dir: Path, files: dict[str, bytes]) -> None:
     """Replaces all sheets at once, so that the two copies are never of different
     draws. Keeps the instructor's own files. The caller holds the lock."""
-    new, old = (place.with_name(f".{place.name}.{word}") for word in ("new", "old"))
-    if old.exists() and not place.exists():  # killed between the renames below
-        old.rename(place)
-    for leftover in new, old:
+    new_dir, old_dir = (
+        sheets_dir.with_name(f".{sheets_dir.name}.{word}") for word in ("new", "old")
+    )
+    # An earlier command may have been killed between the two renames below.
+    if old_dir.exists() and not sheets_dir.exists():
+        old_dir.rename(sheets_dir)
+    for leftover in new_dir, old_dir:
         workbench.remove(str(leftover))
 
-    def generated(directory: str, _names: list[str]) -> tuple[str, ...]:
-        return GENERATED if Path(directory) == place else ()
+    def generated(parent: str, _names: list[str]) -> tuple[str, ...]:
+        return GENERATED_FILES if Path(parent) == sheets_dir else ()
 
-    if place.exists():
-        shutil.copytree(place, new, symlinks=True, ignore=generated)
-    workbench.lay(files, str(new))
-    if place.exists():
-        place.rename(old)
-    new.rename(place)
-    workbench.remove(str(old))
+    if sheets_dir.exists():
+        shutil.copytree(sheets_dir, new_dir, symlinks=True, ignore=generated)
+    workbench.lay(files, str(new_dir))
+    if sheets_dir.exists():
+        sheets_dir.rename(old_dir)
+    new_dir.rename(sheets_dir)
+    workbench.remove(str(old_dir))
 
 
-def directory_of(term: Term | None, args: Namespace) -> tuple[str, str]:
+def find_grading_dir(term: Term | None, args: Namespace) -> tuple[str, str]:
     """Returns the grading directory, and the number of its lab."""
     if term:
         deadline = term_grades.deadline_of(term, args)
-        out, number = deadline.directory, deadline.lab_number
+        directory, lab_number = deadline.directory, deadline.lab_number
     else:
-        number = Lab(args.lab).number
-        out = args.out or grading_dir.default_for(number)
-        results_v1.convert(out)
-    if not os.path.isdir(out) or number not in attempts.graded_labs(out):
-        raise Fatal(f"lab {args.name} was not graded into {out}: grade it first")
-    return out, number
+        lab_number = Lab(args.lab).number
+        directory = args.out or grading_dir.default_for(lab_number)
+        results_v1.convert(directory)
+    if not os.path.isdir(directory) or lab_number not in attempts.graded_labs(
+        directory
+    ):
+        raise Fatal(f"lab {args.name} was not graded into {directory}: grade it first")
+    return directory, lab_number
 
 
 def run(term: Term | None, args: Namespace) -> int:
     """Writes the sheets. Returns 1 if a submission could not be read, or else 0."""
     if not 1 <= args.round <= ROUNDS_MAX:
         raise Fatal(f"--round {args.round}: expected a number from 1 to {ROUNDS_MAX}")
-    out, number = directory_of(term, args)
-    place = Path(out, "questions" if args.round == 1 else f"questions-{args.round}")
-    with grading_dir.lock_for_writing(out):
-        book = Ledger(out).book(out, number).require_valid()
-        column = column_of(book, args.column)
-        key = conditions.read_key(out, None)
+    directory, lab_number = find_grading_dir(term, args)
+    sheets_dir = Path(
+        directory, "questions" if args.round == 1 else f"questions-{args.round}"
+    )
+    with grading_dir.lock_for_writing(directory):
+        book = Ledger(directory).book(directory, lab_number).require_valid()
+        column = find_manual_column(book, args.column)
+        key = conditions.read_key(directory, None)
         all_sheets = [
             sheet
             for team in teams_of(book)
             for sheet in sheets_of(book, team, key, args.round)
         ]
         if not all_sheets:
-            raise Fatal(f"{out} has no submission that could be read")
-        all_sheets.sort(key=lambda sheet: (sheet.student.casefold(), sheet.file))
+            raise Fatal(f"{directory} has no submission that could be read")
+        all_sheets.sort(key=lambda sheet: (sheet.student.casefold(), sheet.file_name))
         title, remarks = f"Lab {book.name}", remarks_on(book, all_sheets)
-        overview = {"index.html": index(title, all_sheets, remarks)}
-        replace_sheets(place, pages(title, all_sheets, column) | overview)
-    terminal.say(*remarks, where_points_go(book, column, all_sheets[0].most))
-    print(f"{plural(len(all_sheets), 'sheet')}: {place}/index.html")
+        overview = {"index.html": render_index(title, all_sheets, remarks)}
+        replace_sheets(sheets_dir, render_sheets(title, all_sheets, column) | overview)
+    terminal.say(*remarks, where_points_go(book, column, all_sheets[0].maximum))
+    print(f"{plural(len(all_sheets), 'sheet')}: {sheets_dir}/index.html")
     unread = [
         grade.result
         for grade in book.grades.values()

@@ -1,12 +1,15 @@
-"""Draws a run as a sequence diagram in HTML, for printing.
+"""Draws a recorded run as a sequence diagram in HTML, for the answers of an oral check.
 
-Each node has a lane, which is a vertical line. The diagram is a table with one row
-for each event, and each row draws its own slice of the lanes. Unlike a single image,
-a table lets long text wrap, and lets a page break between any two rows.
+Each node (a client or server) has a lane, which is a vertical line. Time goes down, and
+a message is an arrow from one lane to another.
+
+The diagram is a table with one row for each event, and each row draws its own slice of
+the lanes in SVG. Unlike a single image, a table lets long text wrap, and lets a page
+break between any two rows.
 """
 import string
 
-from grading.commands.questions.catalog import Row
+from grading.commands.questions.catalog import DiagramRow
 from grading.gradebook.reports.markup import escaped
 
 # Sizes, in pixels.
@@ -22,7 +25,7 @@ LEGEND = (
 )
 
 
-def lanes_of(rows: list[Row]) -> dict[str, int]:
+def lane_positions(rows: list[DiagramRow]) -> dict[str, int]:
     """Returns the x coordinate of each node's lane, with clients left of servers.
 
     A node is a server if it receives a call or logs a line, or if its name differs from
@@ -40,19 +43,21 @@ def lanes_of(rows: list[Row]) -> dict[str, int]:
     return {node: width // 2 + index * width for index, node in enumerate(ordered)}
 
 
-def arrow(begin: int, end: int, y: int, style: str, is_lost: bool = False) -> str:
+def arrow(
+    start_x: int, end_x: int, y: int, css_class: str, is_lost: bool = False
+) -> str:
     """Returns the SVG of a message's arrow, which ends in a cross if the message is
     lost."""
-    direction = 1 if end > begin else -1
+    direction = 1 if end_x > start_x else -1
     if is_lost:
-        end -= 2 * TIP_LENGTH * direction
-        tip = f'<path d="M{end - 3} {y - 3}l6 6m0 -6l-6 6"/>'
+        end_x -= 2 * TIP_LENGTH * direction
+        tip = f'<path d="M{end_x - 3} {y - 3}l6 6m0 -6l-6 6"/>'
     else:
-        tip = f'<path class="tip" d="M{end} {y}l{-TIP_LENGTH * direction} -3v6z"/>'
-    return f'<path class="{style}" d="M{begin} {y}H{end}"/>{tip}'
+        tip = f'<path class="tip" d="M{end_x} {y}l{-TIP_LENGTH * direction} -3v6z"/>'
+    return f'<path class="{css_class}" d="M{start_x} {y}H{end_x}"/>{tip}'
 
 
-def bend_of(caller: int, server: int, lanes: dict[str, int]) -> int:
+def waiting_position(caller: int, server: int, lanes: dict[str, int]) -> int:
     """Returns the x coordinate at which a delayed message waits: halfway from the
     caller's lane to the next lane toward the server."""
     toward_server = [x for x in lanes.values() if (x - caller) * (server - caller) > 0]
@@ -60,7 +65,7 @@ def bend_of(caller: int, server: int, lanes: dict[str, int]) -> int:
     return (caller + neighbor) // 2
 
 
-def row_drawing(row: Row, lanes: dict[str, int]) -> str:
+def row_drawing(row: DiagramRow, lanes: dict[str, int]) -> str:
     """Returns the SVG that a row draws across the lanes."""
     middle = ROW_HEIGHT // 2
     if row.kind == "log":
@@ -68,11 +73,14 @@ def row_drawing(row: Row, lanes: dict[str, int]) -> str:
     if not row.target:
         return ""
     caller, server = lanes[row.source], lanes[row.target]
-    bend = bend_of(caller, server, lanes)
+    waiting_x = waiting_position(caller, server, lanes)
+    # A delayed message takes two rows: its departure, and its arrival.
     if row.kind == "departure":
-        return f'<path d="M{caller} {middle}H{bend}v6"/>'
+        return f'<path d="M{caller} {middle}H{waiting_x}v6"/>'
     if row.kind == "arrival":
-        return f'<path d="M{bend} {middle}v-6"/>' + arrow(bend, server, middle, "")
+        return f'<path d="M{waiting_x} {middle}v-6"/>' + arrow(
+            waiting_x, server, middle, ""
+        )
     if row.kind == "request":
         return arrow(caller, server, middle, "", row.lost == "request")
     if row.kind == "reply":
@@ -82,7 +90,7 @@ def row_drawing(row: Row, lanes: dict[str, int]) -> str:
     return request + arrow(server, caller, middle + 4, "back", row.lost == "reply")
 
 
-def row_text(row: Row) -> str:
+def row_text(row: DiagramRow) -> str:
     """Returns the HTML text beside a row."""
     text = escaped(row.text)
     reply = f'<span class="reply">→ {escaped(row.reply)}</span>'
@@ -101,9 +109,9 @@ def row_text(row: Row) -> str:
     return label
 
 
-def table(rows: list[Row]) -> str:
+def render_diagram(rows: list[DiagramRow]) -> str:
     """Renders a run as a table with one row for each event."""
-    lanes = lanes_of(rows)
+    lanes = lane_positions(rows)
     node_names = "".join(
         f'<text x="{x}" y="13">{escaped(node)}</text>' for node, x in lanes.items()
     )

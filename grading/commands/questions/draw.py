@@ -1,30 +1,32 @@
-"""Chooses each student's questions.
+"""Chooses each student's questions for an oral check.
 
-The draw depends only on the directory's secret key, the people, the available
-questions, and the code that is written. So it can be repeated, but students cannot
-predict it.
+The choice looks random, but depends only on the grading directory's secret key, the
+students, the available questions, and the code that they have written. So it can be
+repeated, but students cannot predict it.
+
+If the instructor holds a second check, that is another *round*, with other questions.
 """
 import collections
 import hmac
 from collections.abc import Callable
 
-from grading.commands.questions.catalog import Asked
-from grading.commands.questions.work import State
+from grading.commands.questions.catalog import AskedQuestion
+from grading.commands.questions.work import CodeState
 
-COUNT = 3  # questions on a sheet
+QUESTIONS_PER_SHEET = 3  # questions on a sheet
 
 
-def digest(key: bytes, *words: str) -> str:
+def keyed_hash(key: bytes, *words: str) -> str:
     """Returns a hash of the words that cannot be computed without the key."""
     text = "\0".join(("oral check", *words))
     return hmac.new(key, text.encode(errors="replace"), "sha256").hexdigest()
 
 
-def are_alike(one: Asked, other: Asked) -> bool:
+def are_alike(one: AskedQuestion, other: AskedQuestion) -> bool:
     """Returns whether two questions show the same function or rule, or have the same
     run."""
 
-    def subject(asked: Asked) -> str:
+    def subject(asked: AskedQuestion) -> str:
         return asked.rule or f"{asked.run.file} {asked.question.function}"
 
     if subject(one) == subject(other):
@@ -32,43 +34,57 @@ def are_alike(one: Asked, other: Asked) -> bool:
     return one.question.scenario == other.question.scenario
 
 
-class Draw:
-    """Draws the sheets of one team, or of one student."""
+class QuestionDraw:
+    """Draws the questions for the members of one team, or for one student.
 
-    def __init__(self, key: bytes, pool: list[Asked], state: Callable[[Asked], State]):
-        self.key, self.pool = key, pool
+    pool: the questions to choose from.
+    state: says whether the team has written the code that a question is about.
+    """
+
+    def __init__(
+        self,
+        key: bytes,
+        pool: list[AskedQuestion],
+        state: Callable[[AskedQuestion], CodeState],
+    ):
+        self.key = key
+        self.pool = pool
         self.states = {asked.question.name: state(asked) for asked in pool}
         # How often each question was drawn for the team, and for each member.
-        self.of_team: collections.Counter[str] = collections.Counter()
-        self.of_person: collections.Counter[tuple[str, str]] = collections.Counter()
+        self.team_counts: collections.Counter[str] = collections.Counter()
+        self.person_counts: collections.Counter[tuple[str, str]] = collections.Counter()
 
-    def next_sheet(self, person: str) -> list[Asked]:
+    def next_sheet(self, person: str) -> list[AskedQuestion]:
         """Draws a student's next sheet. It prefers questions about code that the
         student has written, and avoids the student's earlier questions and then those
         of teammates."""
-        chosen: list[Asked] = []
+        chosen: list[AskedQuestion] = []
 
-        def rank(asked: Asked) -> tuple[object, ...]:
+        def rank(asked: AskedQuestion) -> tuple[object, ...]:
+            """Returns a sort key; the question with the lowest one is drawn."""
             name = asked.question.name
             return (
                 self.states[name],
-                self.of_person[person, name],
-                self.of_team[name],
+                self.person_counts[person, name],
+                self.team_counts[name],
                 sum(are_alike(asked, other) for other in chosen),
-                digest(self.key, person, name),
+                keyed_hash(self.key, person, name),  # breaks ties unpredictably
             )
 
-        for _ in range(min(COUNT, len(self.pool))):
-            chosen.append(min((q for q in self.pool if q not in chosen), key=rank))
+        for _ in range(min(QUESTIONS_PER_SHEET, len(self.pool))):
+            remaining = [asked for asked in self.pool if asked not in chosen]
+            chosen.append(min(remaining, key=rank))
         for asked in chosen:
-            self.of_team[asked.question.name] += 1
-            self.of_person[person, asked.question.name] += 1
+            self.team_counts[asked.question.name] += 1
+            self.person_counts[person, asked.question.name] += 1
         return chosen
 
-    def of_round(self, people: list[str], number: int) -> dict[str, list[Asked]]:
-        """Returns each member's sheet for the round `number`, counted from 1. The
-        earlier rounds are drawn first, so that this round avoids their questions."""
+    def draw_round(
+        self, people: list[str], round_number: int
+    ) -> dict[str, list[AskedQuestion]]:
+        """Returns each member's questions for a round, counted from 1. The earlier
+        rounds are drawn first, so that this round avoids their questions."""
         sheets = {}
-        for _ in range(number):
+        for _ in range(round_number):
             sheets = {person: self.next_sheet(person) for person in sorted(people)}
         return sheets

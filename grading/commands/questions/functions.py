@@ -1,4 +1,8 @@
-"""Finds functions in C source, which need not compile."""
+"""Finds the functions in C source, so that a question sheet can print them.
+
+A student's code need not compile, so this is not a parser. It blanks out comments and
+literals, and matches braces: an outermost block after "name(...)" is a function.
+"""
 import itertools
 import re
 from collections.abc import Callable, Iterator, Mapping
@@ -12,9 +16,9 @@ NOT_CODE = re.compile(
     r"|^[ \t]*#(?:\\\n|[^\n])*",
     re.DOTALL | re.MULTILINE,
 )
-CALL = re.compile(r"\b([A-Za-z_]\w*)\s*\(")
-NAME = re.compile(r"(?<!\.)(?<!->)\b[A-Za-z_]\w*")  # not a struct's field
-WORD = re.compile(r"\b[A-Za-z_]\w*|[<>=+*/%&|^!?]")
+NAME_BEFORE_PARENTHESIS = re.compile(r"\b([A-Za-z_]\w*)\s*\(")
+IDENTIFIER = re.compile(r"(?<!\.)(?<!->)\b[A-Za-z_]\w*")  # not a struct's field
+TOKEN = re.compile(r"\b[A-Za-z_]\w*|[<>=+*/%&|^!?]")
 DELIMITER = re.compile(r"[{};]")
 
 
@@ -24,8 +28,8 @@ class Function(NamedTuple):
     name: str
     path: str
     line: int  # where `text` begins in the file, counted from 1
-    text: str
-    names: tuple[str, ...]  # the identifiers in its body, in their order
+    text: str  # the source code of the whole definition
+    identifiers: tuple[str, ...]  # those in its body, in their order
 
     @property
     def lines(self) -> list[str]:
@@ -34,12 +38,20 @@ class Function(NamedTuple):
     @property
     def words(self) -> set[str]:
         """Its identifiers, keywords and operators, without comments and literals."""
-        return set(WORD.findall(blank_non_code(self.text)))
+        return set(TOKEN.findall(blank_non_code(self.text)))
 
     def is_visible_in(self, path: str) -> bool:
         """Returns whether code in the file `path` can call this function."""
         is_private = self.path.endswith(".c") and self.text.startswith("static")
         return self.path == path or not is_private
+
+
+class Block(NamedTuple):
+    """An outermost pair of braces, as offsets in the source."""
+
+    begin: int  # where the declaration before the block starts
+    body: int  # the opening brace
+    end: int  # just after the closing brace
 
 
 def blank_non_code(source: str) -> str:
@@ -48,9 +60,8 @@ def blank_non_code(source: str) -> str:
     return NOT_CODE.sub(lambda match: re.sub(r"[^\n]", " ", match[0]), source)
 
 
-def outer_blocks(code: str) -> Iterator[tuple[int, int, int]]:
-    """Yields three offsets for each outermost block: the start of its declaration, the
-    start of its body, and its end.
+def outer_blocks(code: str) -> Iterator[Block]:
+    """Yields each outermost block.
 
     A closing brace in column 0 after an indented line ends the block at any depth, so
     that a missing brace does not hide the later functions.
@@ -64,14 +75,12 @@ def outer_blocks(code: str) -> Iterator[tuple[int, int, int]]:
         elif depth == 0:
             begin = delimiter.end()
         elif delimiter[0] == "}":
-            depth = (
-                0 if is_unindented_closer(code, body, delimiter.start()) else depth - 1
-            )
-            if depth == 0:
-                yield begin, body, delimiter.end()
-                begin = delimiter.end()
+            depth -= 1
+            if depth == 0 or is_unindented_closer(code, body, delimiter.start()):
+                yield Block(begin, body, delimiter.end())
+                depth, begin = 0, delimiter.end()
     if depth:  # the last block is never closed
-        yield begin, body, len(code)
+        yield Block(begin, body, len(code))
 
 
 def is_unindented_closer(code: str, body: int, brace: int) -> bool:
@@ -89,26 +98,31 @@ def declared_name(head: str) -> str:
     if "=" in head or not head.rstrip().endswith(")"):
         return ""
     # A name such as __attribute__ is not the function's.
-    names = (name for name in CALL.findall(head) if not name.startswith("__"))
+    names = (
+        name
+        for name in NAME_BEFORE_PARENTHESIS.findall(head)
+        if not name.startswith("__")
+    )
     return next(names, "")
 
 
 def defined_in(path: str, source: str) -> Iterator[Function]:
     """Yields the functions that a source file defines, in their order."""
+    # Remove a byte order mark, and convert Windows and Mac line ends.
     source = re.sub(r"\r\n?", "\n", source.removeprefix("\ufeff"))
     code = blank_non_code(source)
-    line, counted = 1, 0  # `line` is the line number at the offset `counted`
+    line, counted_to = 1, 0  # `line` is the line number at the offset `counted_to`
     for begin, body, end in outer_blocks(code):
         head = code[begin:body]
         if name := declared_name(head):
             start = body - len(head.lstrip())
-            line += code.count("\n", counted, start)
-            counted = start
-            names = tuple(dict.fromkeys(NAME.findall(code, body, end)))
-            yield Function(name, path, line, source[start:end], names)
+            line += code.count("\n", counted_to, start)
+            counted_to = start
+            identifiers = tuple(dict.fromkeys(IDENTIFIER.findall(code, body, end)))
+            yield Function(name, path, line, source[start:end], identifiers)
 
 
-class Program:
+class FunctionIndex:
     """An index of the functions in a set of C files."""
 
     def __init__(self, files: Mapping[str, str]) -> None:
@@ -136,7 +150,7 @@ class Program:
         reached = {first.name: first}
         queue = [first]
         for function in queue:  # ends: each function is appended once
-            for name in function.names:
+            for name in function.identifiers:
                 helper = self.find(name, function.path)
                 if name in reached or helper is None:
                     continue

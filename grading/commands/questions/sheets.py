@@ -1,4 +1,12 @@
-"""Writes a sheet as HTML: the student's copy, and the assistant's."""
+"""Renders the sheet for a student's oral check as HTML, in two copies.
+
+The student's copy has the questions, each with the student's own code. A question
+supposes a bug, and asks where it would be, which fault would expose it, and what a
+client would see.
+
+The assistant's copy adds the answers, the points for each, and the diagram of a run in
+which the bug causes a failure.
+"""
 import dataclasses
 import itertools
 import re
@@ -6,9 +14,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from grading.commands.questions import diagram
-from grading.commands.questions.catalog import Asked
+from grading.commands.questions.catalog import AskedQuestion
 from grading.commands.questions.functions import Function
-from grading.commands.questions.work import Item, State
+from grading.commands.questions.work import CodeState, SheetItem
 from grading.gradebook.reports import markup
 from grading.gradebook.reports.markup import escaped
 from grading.support.text import plural
@@ -16,52 +24,58 @@ from handout import leaks
 
 STYLE = Path(__file__).with_suffix(".css").read_text("utf-8")
 LINES_MAX = 100  # of code, for one question
-COLUMNS_MAX = 160
+COLUMNS_MAX = 160  # characters in a line of code
 CHANGE_MAX = 14  # lines of a seeded bug
-OMITTED_MAX = 12  # names of functions
+OMITTED_MAX = 12  # names of the functions that did not fit
 # The points for a question's three answers.
-PLACE_POINTS, FAULT_POINTS, EFFECT_POINTS = 1, 2, 2
+PLACE_POINTS = 1  # where in the code the bug would be
+FAULT_POINTS = 2  # which fault would expose it
+EFFECT_POINTS = 2  # what a client would see
 QUESTION_POINTS = PLACE_POINTS + FAULT_POINTS + EFFECT_POINTS
 
 
-class Column(NamedTuple):
-    """The item of manual.csv that gets the points."""
+class ManualColumn(NamedTuple):
+    """The column of manual.csv in which the assistant enters the points."""
 
     name: str
-    most: float  # the item's maximum points
+    maximum: float  # points
 
 
 @dataclasses.dataclass
 class Sheet:
     """One student's questions, from which both copies are rendered."""
 
-    file: str  # without a directory and a suffix
-    student: str
+    file_name: str  # without a directory and a suffix
+    student: str  # the name and id
     team: str  # all authors; "" if the student is the only one
     title: str  # "Lab 2: ..."
-    stamp: str  # the same on both copies of one draw
-    items: list[Item]
-    row: str  # the name in the student's own row of manual.csv
+    stamp: str  # a short code that shows which two copies belong together
+    items: list[SheetItem]
+    manual_csv_name: str  # the name in the student's own row of manual.csv
 
     @property
-    def most(self) -> int:
+    def maximum(self) -> int:
         """The maximum points for the sheet."""
         return QUESTION_POINTS * len(self.items)
 
-    def count(self, state: State) -> int:
+    def count(self, state: CodeState) -> int:
+        """Returns the number of questions whose code is in this state."""
         return sum(item.state is state for item in self.items)
 
 
-def prose(text: str) -> str:
+def escape_prose(text: str) -> str:
     """Escapes the staff's text, in which backquotes mark code."""
     return re.sub(r"`([^`]*)`", r"<code>\1</code>", escaped(text))
 
 
-def document(title: str, body: list[str]) -> bytes:
+def render_document(title: str, body: list[str]) -> bytes:
+    """Renders a whole page. Its title has a mark by which a leaked sheet is
+    detected."""
     return markup.render_page(f"{title} ({leaks.SHEET_MARK})", body, STYLE)
 
 
-def heading(sheet: Sheet, copy: str) -> str:
+def sheet_header(sheet: Sheet, copy: str) -> str:
+    """Renders the top of a sheet. `copy` says whose copy it is."""
     team = f"team: {sheet.team}" if sheet.team else ""
     stamp = f"Sheet {sheet.stamp}, {copy} ({leaks.SHEET_MARK})"
     return markup.page_header([sheet.title], sheet.student, [stamp, team])
@@ -70,15 +84,15 @@ def heading(sheet: Sheet, copy: str) -> str:
 # --- The student's copy ------------------------------------------------------
 
 
-def listing(function: Function) -> str:
+def function_listing(function: Function) -> str:
     """Renders a function with line numbers, cut to LINES_MAX and COLUMNS_MAX."""
     lines = []
     for number, line in enumerate(function.lines[:LINES_MAX], function.line):
         text = line if len(line) <= COLUMNS_MAX else line[:COLUMNS_MAX] + "…"
         lines.append(f'<span class="number">{number:4} </span>{escaped(text)}')
-    if (more := len(function.lines) - LINES_MAX) > 0:
+    if (omitted_count := len(function.lines) - LINES_MAX) > 0:
         lines.append(
-            f'<span class="number">     and {plural(more, "line")} more</span>'
+            f'<span class="number">     and {plural(omitted_count, "line")} more</span>'
         )
     return "<pre>{}</pre>".format("\n".join(lines))
 
@@ -93,12 +107,13 @@ def functions_that_fit(code: list[Function]) -> list[Function]:
     return printed
 
 
-def listings(code: list[Function]) -> str:
+def code_listings(code: list[Function]) -> str:
     """Renders the functions that fit, by file, and names the others."""
     printed = functions_that_fit(code)
     names = [f"{function.name:.60}" for function in code if function not in printed]
     text = "".join(
-        f'<p class="small file">{escaped(path)}</p>{"".join(map(listing, group))}'
+        f'<p class="small file">{escaped(path)}</p>'
+        + "".join(map(function_listing, group))
         for path, group in itertools.groupby(printed, lambda function: function.path)
     )
     if not names:
@@ -110,18 +125,18 @@ def listings(code: list[Function]) -> str:
     )
 
 
-def subject(item: Item) -> str:
+def subject(item: SheetItem) -> str:
     """Returns the HTML that says which rule or function the question is about."""
     if item.asked.rule:
         section, _, sentence = item.asked.rule.partition(": ")
         return (
             f"<p>Section {escaped(section)} of the assignment says:</p>"
-            f"<blockquote>{prose(sentence)}</blockquote>"
+            f"<blockquote>{escape_prose(sentence)}</blockquote>"
         )
     name = f"<code>{escaped(item.asked.question.function)}</code>"
     if item.code:
         return f"<p>This question is about your {name} and what it calls.</p>"
-    if item.state is State.UNWRITTEN:
+    if item.state is CodeState.UNWRITTEN:
         return (
             f"<p>This question is about {name} in {escaped(item.asked.run.file)}, "
             "as the assignment describes it.</p>"
@@ -133,15 +148,16 @@ def subject(item: Item) -> str:
     )
 
 
-def supposition(item: Item) -> str:
-    text = prose(item.asked.question.suppose)
+def supposition(item: SheetItem) -> str:
+    """Renders the sentence that describes the bug: "Suppose that ..."."""
+    text = escape_prose(item.asked.question.suppose)
     return f'<p class="suppose"><b>Suppose that</b> {text}.</p>'
 
 
-def prompts(item: Item) -> list[str]:
+def prompts(item: SheetItem) -> list[str]:
     """Returns the three things that a question asks of the student."""
     first = "Which lines of your code would that change?"
-    if item.state is State.UNWRITTEN:
+    if item.state is CodeState.UNWRITTEN:
         first = "You have not written this code. How would it prevent that?"
     elif item.asked.rule:
         first = "Where does your design keep this rule, and what would change there?"
@@ -153,13 +169,14 @@ def prompts(item: Item) -> list[str]:
 
 
 def student_copy(sheet: Sheet) -> str:
-    parts = [heading(sheet, "student's copy")]
+    """Renders the student's copy of a sheet."""
+    parts = [sheet_header(sheet, "student's copy")]
     for number, item in enumerate(sheet.items, 1):
         asks = "".join(f"<li>{prompt}</li>" for prompt in prompts(item))
         parts.append(
             f'<section class="question"><h2>Question {number}</h2>'
             f'<div class="ask">{subject(item)}{supposition(item)}<ol>{asks}</ol></div>'
-            f'{listings(item.code) if item.code else ""}<div class="room"></div>'
+            f'{code_listings(item.code) if item.code else ""}<div class="room"></div>'
             "</section>"
         )
     return '<div class="sheet">{}</div>'.format("\n".join(parts))
@@ -168,14 +185,14 @@ def student_copy(sheet: Sheet) -> str:
 # --- The assistant's copy ----------------------------------------------------
 
 
-def rubric(item: Item) -> str:
+def rubric(item: SheetItem) -> str:
     """Renders the table of expected answers and their points."""
     run = item.asked.run
     faults = "; and then ".join(run.faults)
     place = "points at the code, or explains why the design has no such place"
-    if item.state is State.UNWRITTEN:
+    if item.state is CodeState.UNWRITTEN:
         place = "<b>not written</b>: says how the code would prevent that"
-    wanted = [
+    expected_answers = [
         (PLACE_POINTS, place),
         (
             FAULT_POINTS,
@@ -189,12 +206,12 @@ def rubric(item: Item) -> str:
     rows = "".join(
         f'<tr><td>{letter}.</td><td>{text}</td><td class="n">'
         f'<span class="box"></span> of {points}</td></tr>'
-        for letter, (points, text) in zip("abc", wanted)
+        for letter, (points, text) in zip("abc", expected_answers)
     )
     return f'<table class="rubric">{rows}</table>'
 
 
-def origin(asked: Asked) -> str:
+def bug_description(asked: AskedQuestion) -> str:
     """Returns the HTML that names the seeded bug, with its diff if that is short."""
     question, run = asked.question, asked.run
     text = (
@@ -207,25 +224,29 @@ def origin(asked: Asked) -> str:
     return "{}<pre>{}</pre>".format(text, escaped("\n".join(run.change)))
 
 
-def answer(number: int, item: Item) -> str:
-    code = f"<h3>The student's code</h3>{listings(item.code)}" if item.code else ""
+def answer_section(number: int, item: SheetItem) -> str:
+    """Renders one question of the assistant's copy, with its answer."""
+    code = f"<h3>The student's code</h3>{code_listings(item.code)}" if item.code else ""
     return (
         f'<section class="question answer"><h2>Question {number}</h2>'
         f"{subject(item)}{supposition(item)}"
-        f"<p><b>Answer.</b> {prose(item.asked.question.why)}</p>{rubric(item)}"
+        f"<p><b>Answer.</b> {escape_prose(item.asked.question.why)}</p>{rubric(item)}"
         f"{code}<h3>A run that goes wrong</h3>"
-        f"{diagram.table(item.asked.run.rows)}{origin(item.asked)}</section>"
+        f"{diagram.render_diagram(item.asked.run.rows)}"
+        f"{bug_description(item.asked)}</section>"
     )
 
 
-def sum_instructions(sheet: Sheet, column: Column | None) -> str:
+def sum_instructions(sheet: Sheet, column: ManualColumn | None) -> str:
     """Returns the HTML that tells the assistant how to enter the sum in manual.csv."""
     box = '<span class="box"></span>'
-    text = f"<p><b>Sum:</b> {box} of {sheet.most}."
-    if column and column.most != sheet.most:
-        text += f" Times {column.most:g}/{sheet.most}: {box} of {column.most:g}."
+    text = f"<p><b>Sum:</b> {box} of {sheet.maximum}."
+    if column and column.maximum != sheet.maximum:
+        text += (
+            f" Times {column.maximum:g}/{sheet.maximum}: {box} of {column.maximum:g}."
+        )
     where = f", column <code>{escaped(column.name)}</code>" if column else ""
-    row = markup.escaped_name(sheet.row)
+    row = markup.escaped_name(sheet.manual_csv_name)
     text += f" Enter it in manual.csv: row <code>{row}</code>{where}."
     if sheet.team:
         text += " Each teammate needs a row: a member without one gets these points."
@@ -234,7 +255,7 @@ def sum_instructions(sheet: Sheet, column: Column | None) -> str:
 
 def unwritten_warning(sheet: Sheet) -> str:
     """Returns a warning if some questions are about unwritten code, or else ""."""
-    unwritten = sheet.count(State.UNWRITTEN)
+    unwritten = sheet.count(CodeState.UNWRITTEN)
     if unwritten == 0:
         return ""
     return (
@@ -244,9 +265,10 @@ def unwritten_warning(sheet: Sheet) -> str:
     )
 
 
-def staff_copy(sheet: Sheet, column: Column | None) -> str:
+def staff_copy(sheet: Sheet, column: ManualColumn | None) -> str:
+    """Renders the assistant's copy of a sheet."""
     parts = [
-        heading(sheet, "assistant's copy, with the answers"),
+        sheet_header(sheet, "assistant's copy, with the answers"),
         unwritten_warning(sheet),
         "<p>For each supposition, ask (a) where in the code, (b) after which fault, "
         "and (c) with what effect. The run is one example: accept any other that the "
@@ -256,6 +278,6 @@ def staff_copy(sheet: Sheet, column: Column | None) -> str:
         "it.</p>",
         f'<p class="small">{diagram.LEGEND}</p>',
         sum_instructions(sheet, column),
-        *(answer(number, item) for number, item in enumerate(sheet.items, 1)),
+        *(answer_section(number, item) for number, item in enumerate(sheet.items, 1)),
     ]
     return '<div class="sheet">{}</div>'.format("\n".join(parts))

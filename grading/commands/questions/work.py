@@ -1,10 +1,16 @@
-"""Finds the code that a student has written, by comparing it with the handout."""
+"""Finds the code that a student has written, by comparing it with the handout.
+
+An oral check should ask about the student's own code. The handout has a *stub* for each
+function that students must write. A function counts as written if it has a word that
+its stub lacks. For example, `return ballot > a->promised;` is written, but a stub that
+only got a `return false;` is not.
+"""
 import enum
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from grading.commands.questions.catalog import Asked
-from grading.commands.questions.functions import Function, Program
+from grading.commands.questions.catalog import AskedQuestion
+from grading.commands.questions.functions import Function, FunctionIndex
 from grading.grader.intake.lab_releases import Lab
 from grading.results import results
 from grading.results.results import Result
@@ -14,7 +20,7 @@ from handout import regions
 FILLER = frozenset(("return", "void", "true", "false", "NULL"))
 
 
-class State(enum.IntEnum):
+class CodeState(enum.IntEnum):
     """What a submission has of the code that a question is about. The draw prefers
     the states in this order."""
 
@@ -24,36 +30,37 @@ class State(enum.IntEnum):
     NOT_ASSIGNED = enum.auto()  # the student's handout did not ask for the file
 
 
-class Item(NamedTuple):
+class SheetItem(NamedTuple):
     """A question, with the student's code that it is about."""
 
-    asked: Asked
-    state: State
+    asked: AskedQuestion
+    state: CodeState
     code: list[Function]  # the function, and then its helpers; may be empty
 
 
-def program_of(files: Mapping[str, bytes]) -> Program:
-    return Program({path: text.decode() for path, text in files.items()})
+def index_functions(files: Mapping[str, bytes]) -> FunctionIndex:
+    """Returns an index of the functions in these files, which are given by path."""
+    return FunctionIndex({path: text.decode() for path, text in files.items()})
 
 
-def adds_to(function: Function, given: Function | None) -> bool:
-    """Returns whether `function` has a word that the handout's version, `given`, lacks.
+def adds_to(function: Function, handout_version: Function | None) -> bool:
+    """Returns whether `function` has a word that the handout's version lacks.
 
     Reformatting a stub or deleting from it adds nothing. A function that the handout
-    does not have (`given` is None) always counts as added.
+    does not have (`handout_version` is None) always counts as added.
     """
-    if given is None:
+    if handout_version is None:
         return True
-    new_words = function.words - given.words - FILLER
+    new_words = function.words - handout_version.words - FILLER
     return bool(new_words)
 
 
-class Handout:
-    """The files that students write, as they were handed out."""
+class StarterCode:
+    """The files that students edit, as they were handed out."""
 
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
-        self.program = program_of(lab.owned)
+        self.functions = index_functions(lab.owned)
         # Maps each part to the functions that students write for it. A part without
         # stubs of its own extends the previous part's functions, so it gets those.
         self.stubs: dict[str, list[Function]] = {}
@@ -76,22 +83,22 @@ class Handout:
             )
             for path, pieces in lab.pieces.items()
         }
-        without_part = {function.text for function in Program(others_solved)}
-        solution = {function.text for function in program_of(lab.solved)}
+        without_part = {function.text for function in FunctionIndex(others_solved)}
+        solution = {function.text for function in index_functions(lab.solved)}
         unsolved = without_part - solution
-        return [function for function in self.program if function.text in unsolved]
+        return [function for function in self.functions if function.text in unsolved]
 
 
-class Work:
+class StudentCode:
     """A student's code, compared with the handout."""
 
-    def __init__(self, result: Result, handout: Handout) -> None:
+    def __init__(self, result: Result, handout: StarterCode) -> None:
         self.handout = handout
         self.assigned_paths = {*result.taken, *result.missing}
         # A file that the student did not submit counts as it was handed out.
         owned = handout.lab.owned
         missing = {path: owned.get(path, b"").decode() for path in result.missing}
-        self.program = Program(missing | results.complete(result).code)
+        self.functions = FunctionIndex(missing | results.complete(result).code)
         self.share_by_part = {part: self._share_written(part) for part in handout.stubs}
 
     def find(self, name: str, path: str) -> Function | None:
@@ -101,18 +108,18 @@ class Work:
         The student may have moved the function to another file. But if the handout
         already has a function of this name in that file, it is a different function.
         """
-        function = self.program.find(name, path)
+        function = self.functions.find(name, path)
         if function is None or function.path == path:
             return function
-        given = self.handout.program.find(name, function.path)
-        if given and given.path == function.path:
+        handout_version = self.handout.functions.find(name, function.path)
+        if handout_version and handout_version.path == function.path:
             return None
         return function
 
     def is_written(self, function: Function) -> bool:
         """Returns whether the student has added code to this function."""
-        given = self.handout.program.find(function.name, function.path)
-        return adds_to(function, given)
+        handout_version = self.handout.functions.find(function.name, function.path)
+        return adds_to(function, handout_version)
 
     def _share_written(self, part: str) -> float:
         """Returns the fraction of a part's stubs that the student has filled in,
@@ -125,28 +132,32 @@ class Work:
         ]
         return sum(is_done) / len(is_done) if is_done else 1
 
-    def state(self, asked: Asked) -> State:
+    def state(self, asked: AskedQuestion) -> CodeState:
         """Returns how much the student has written of the code that a question is
         about."""
         share = self.share_by_part.get(asked.run.part, 0)
         if asked.rule:
             # Any function of the part may keep the rule, so the whole part decides.
-            return State.WRITTEN if share >= 0.5 else State.UNWRITTEN
+            return CodeState.WRITTEN if share >= 0.5 else CodeState.UNWRITTEN
         if share == 0:
             # The part is untouched, so any code in the function is an earlier part's.
-            return State.UNWRITTEN
+            return CodeState.UNWRITTEN
         function = self.find(asked.question.function, asked.run.file)
         if function:
-            return State.WRITTEN if self.is_written(function) else State.UNWRITTEN
+            return (
+                CodeState.WRITTEN if self.is_written(function) else CodeState.UNWRITTEN
+            )
         if asked.run.file in self.assigned_paths:
-            return State.NOT_FOUND
-        return State.NOT_ASSIGNED
+            return CodeState.NOT_FOUND
+        return CodeState.NOT_ASSIGNED
 
-    def item(self, asked: Asked) -> Item:
+    def item(self, asked: AskedQuestion) -> SheetItem:
         """Returns the question with the code to print beside it. A question gets no
         code if it is about a rule, or about a function that is unwritten or missing."""
         state = self.state(asked)
         function = self.find(asked.question.function, asked.run.file)
-        if asked.rule or state is not State.WRITTEN or function is None:
-            return Item(asked, state, [])
-        return Item(asked, state, self.program.with_helpers(function, self.is_written))
+        if asked.rule or state is not CodeState.WRITTEN or function is None:
+            return SheetItem(asked, state, [])
+        return SheetItem(
+            asked, state, self.functions.with_helpers(function, self.is_written)
+        )

@@ -392,12 +392,12 @@ ACTIONS: dict[str, Callable[..., int]] = {
 
 def run(args: Namespace) -> int:
     """Runs a `grade term` command, and returns its exit status."""
-    if args.what == "new":
+    if args.term_command == "new":
         return new(args.directory, getattr(args, "from"))
     term = term_of(args)
     assert term is not None
-    action = ACTIONS[args.what]
+    action = ACTIONS[args.term_command]
     if action in (handout, correct):
         with locked(term, args.assignment):
-            return action(term, args, *args.words)
-    return action(term, args, *args.words)
+            return action(term, args, *args.operands)
+    return action(term, args, *args.operands)

@@ -8,7 +8,7 @@ import dataclasses
 import os
 from collections.abc import Collection, Iterator
 
-from grading.commands import grade_class
+from grading.commands import grade_class, selection
 from grading.commands.term import editions, publish
 from grading.commands.term.editions import Edition
 from grading.gradebook.ledger import term_ledger
@@ -219,7 +219,7 @@ def chosen(
     return {
         check: {
             submission.name
-            for submission in grade_class.select_submissions(check, whom, stored, books)
+            for submission in selection.select_submissions(check, whom, stored, books)
         }
         for check, whom in whom_by_check.items()
     }

@@ -122,7 +122,7 @@ def deadline_of(term: Term, args: Namespace) -> Deadline:
                 "the recorded handout set it"
             )
     if args.action == "replay":
-        out = args.out or replay.default_folder(
+        out = args.out or replay.find_grading_dir(
             args.student, args.test, f"{term.directory}/grades"
         )
         return term.deadline(Path(out).resolve().name.removeprefix("lab"))
@@ -168,7 +168,7 @@ def in_term(term: Term, args: Namespace) -> int:
     if args.action == "export":
         exported = dispatch.run_export(deadline.directory, args, lab)
         update_after(deadline)
-        next_step.after_export(args.what, f"{deadline.directory}/export", [exported])
+        next_step.after_export(args.format, f"{deadline.directory}/export", [exported])
         return 0
     status = dispatch.run(args, editions.Pinned(lab, replaced))
     if dispatch.writes_reports(args):
@@ -185,7 +185,7 @@ def examine(term: Term, args: Namespace) -> int:
     handed_out = editions.history(term, lab.name)
     edition = handed_out[-1] if handed_out else editions.draft(term, lab)
     given = editions.lab_of(term, edition)
-    return doctor.examine(given.number, None, given)
+    return doctor.run_doctor(given.number, None, given)
 
 
 def explain_all(term: Term, student: str) -> int:
@@ -285,7 +285,7 @@ def refuse_worksheet_of_a_lab(ledger: Ledger) -> None:
         )
 
 
-def export_deadline(book: Book, system: str) -> next_step.Export:
+def export_deadline(book: Book, system: str) -> next_step.ExportOutcome:
     """Exports one deadline for `term export`.
 
     That command gets no fresh Moodle worksheet for the deadline, so it has two limits.
@@ -298,23 +298,25 @@ def export_deadline(book: Book, system: str) -> next_step.Export:
         has_worksheet
         and lms_import.build_import_file(system, book.directory, book).is_roster_old
     ):
-        remedies.show_confirmable_doubts(book)
-        remedies.show(book, system, "")
+        remedies.print_confirmable_doubts(book)
+        remedies.print_remedies(book, system, "")
         changes.announce_deadline(book)
-        return next_step.Export(book, [])
+        return next_step.ExportOutcome(book, [])
     if has_worksheet and report_paths.is_moodle_group_work(book):
         paths = lms_import.write_import_file(system, book.directory, book)
         command = next_step.export_command(book.name, system)
         feedback.print_remark(f"the groups' reports need a fresh worksheet: {command}")
         export.print_outcome(book, system, "", paths)
         changes.announce_deadline(book, os.path.basename(paths[0]))
-        return next_step.Export(book, paths)
-    paths = export.write(book, system)
+        return next_step.ExportOutcome(book, paths)
+    paths = export.write_export(book, system)
     changes.announce_deadline(book, system)
-    return next_step.Export(book, paths)
+    return next_step.ExportOutcome(book, paths)
 
 
-def export_total(term_table: TermTable, system: str, column: str) -> next_step.Export:
+def export_total(
+    term_table: TermTable, system: str, column: str
+) -> next_step.ExportOutcome:
     """Writes the LMS's import file for the term's total, and prints its path."""
     totals = term_table.as_book()
     paths = lms_import.write_import_file(
@@ -325,7 +327,7 @@ def export_total(term_table: TermTable, system: str, column: str) -> next_step.E
         *term_reports.source_lines(term_table), weights.warning(term_table.term)
     )
     term_reports.publish(term_table, system)
-    return next_step.Export(totals, paths)
+    return next_step.ExportOutcome(totals, paths)
 
 
 def export_all(term: Term, args: Namespace, system: str) -> int:
@@ -336,10 +338,10 @@ def export_all(term: Term, args: Namespace, system: str) -> int:
         term_table = validated_table(term, args.roster)
         refuse_worksheet_of_a_lab(term_table.ledger)
         for book in term_table.books.values():
-            export.check(book, system)
+            export.check_can_export(book, system)
         obstacle = why_no_total(term_table, system, args.roster)
         if not obstacle:
-            export.check(term_table.as_book(), system, args.column)
+            export.check_can_export(term_table.as_book(), system, args.column)
         publish(term_table)
         exports = [export_deadline(book, system) for book in term_table.books.values()]
         if obstacle:

@@ -57,10 +57,10 @@ def solving(assignment, *parts):
 
 
 def ids_by_state(assignment, code):
-    handout = command.handout_in(lab_releases.TOP, assignment)
-    own = work.Work(results.Result("ann", code=code, taken=[*code]), handout)
+    handout = command.load_starter_code(lab_releases.TOP, assignment)
+    own = work.StudentCode(results.Result("ann", code=code, taken=[*code]), handout)
     found = collections.defaultdict(set)
-    for asked in catalog.of_assignment(assignment):
+    for asked in catalog.questions_for(assignment):
         found[own.state(asked).name].add(asked.question.id)
     return found
 
@@ -115,7 +115,7 @@ def test_each_assignment_gets_both_copies(out, assignment):
     own, staff = page(out, "students/ann"), page(out, "staff/ann")
     assert own.count("Suppose that") == staff.count('<table class="run">') == 3
     assert has_answer(staff) and not has_answer(own) and "<svg" not in own
-    known = {asked.question.id for asked in catalog.of_assignment(assignment)}
+    known = {asked.question.id for asked in catalog.questions_for(assignment)}
     assert set(bugs_on(out, "ann")) <= known
     assert re.search(r"Sheet \w{4}", own)[0] in staff
 
@@ -164,8 +164,8 @@ def test_files_that_a_release_lacks_are_not_asked_about(out):
 
 def test_long_code_is_cut():
     source = "void f()\n{\n" + f"    g(); {'x' * 999}\n" * 999 + "}\nvoid g() {}"
-    program = functions.Program({"a.c": source})
-    text = sheets.listings(program.with_helpers(program.find("f", ""), bool))
+    program = functions.FunctionIndex({"a.c": source})
+    text = sheets.code_listings(program.with_helpers(program.find("f", ""), bool))
     assert len(text) < 30_000 and "902 lines more" in text and "files): g" in text
 
 
@@ -182,7 +182,7 @@ def test_long_code_is_cut():
     ],
 )
 def test_a_function_is_found_in_any_layout(source):
-    function = functions.Program({"a.c": source}).find("f", "a.c")
+    function = functions.FunctionIndex({"a.c": source}).find("f", "a.c")
     assert "return 1" in function.text and "g()" not in function.text
     assert function.lines[0] in source.splitlines()[function.line - 1]
 
@@ -190,7 +190,7 @@ def test_a_function_is_found_in_any_layout(source):
 def test_helpers_are_shown_and_given_code_is_not():
     source = "int a() { b(x->d, e); }\nint b() { a(); c(); }\nint c() {}\nint d() {}"
     other = "int b() { d(); }\nstatic int e() {}"
-    program = functions.Program({"a.c": source, "b.c": other})
+    program = functions.FunctionIndex({"a.c": source, "b.c": other})
     shown = program.with_helpers(program.find("a", ""), lambda f: f.name != "c")
     assert [(each.path, each.name) for each in shown] == [("a.c", "a"), ("a.c", "b")]
 
@@ -200,7 +200,7 @@ def test_helpers_are_shown_and_given_code_is_not():
 
 @pytest.mark.parametrize("assignment", ASKED)
 def test_the_written_questions_are_those_of_the_solved_parts(assignment):
-    parts, questions = lab_of(assignment).parts, catalog.of_assignment(assignment)
+    parts, questions = lab_of(assignment).parts, catalog.questions_for(assignment)
     for solved in (parts[:count] for count in range(len(parts) + 1)):
         if solved == ["5a", "5b"]:  # 5c has no function of its own
             continue
@@ -220,7 +220,7 @@ def test_the_written_questions_are_those_of_the_solved_parts(assignment):
 )
 def test_code_decides_what_is_written_and_comments_do_not(body, state):
     code, path = solving("2", "2a"), "lab2-pbservice/views.c"
-    text = functions.Program(code).find("views_tick", path).text
+    text = functions.FunctionIndex(code).find("views_tick", path).text
     code[path] = code[path].replace(text, f"{text.partition('{')[0]}{{\n{body}\n}}")
     found = ids_by_state("2", code)
     assert {"V1", "V5", "V8"} <= found[state] and "V3" in found["WRITTEN"]
@@ -303,10 +303,12 @@ def test_the_draw_repeats_and_ignores_other_students(out):
 
 
 def test_the_draw_depends_on_the_key_and_reaches_every_question():
-    pool = catalog.of_assignment("2")
+    pool = catalog.questions_for("2")
 
     def drawn(key, person):
-        sheet = draw.Draw(key, pool, lambda _: work.State.WRITTEN).next_sheet(person)
+        sheet = draw.QuestionDraw(
+            key, pool, lambda _: work.CodeState.WRITTEN
+        ).next_sheet(person)
         assert not any(draw.are_alike(sheet[i - 1], sheet[i]) for i in range(3))
         return [asked.question.name for asked in sheet]
 
@@ -414,7 +416,7 @@ def test_bad_input_is_refused(out, capsys, words, cause):
 def test_a_damaged_run_is_named(scratch):
     question = catalog.all_questions()[0]
     write(f"{scratch}/runs", question.path.name, "{}")
-    with mock.patch.object(catalog, "PLACE", Path(scratch)):
+    with mock.patch.object(catalog, "QUESTIONS_DIR", Path(scratch)):
         with pytest.raises(Fatal, match=f"{question.name}.json is missing or damaged"):
             catalog.read_run(question)
 

@@ -188,7 +188,7 @@ class StoredTerm(contextlib.ExitStack):
             ),
             *(
                 (grade_class.Grading, name, nothing)
-                for name in ("course", "check_levels", "checker")
+                for name in ("course", "check_sandbox_levels", "checker")
             ),
             (
                 grade_class,

@@ -64,7 +64,7 @@ def sent(
     if roster:
         write(place, "roster.csv", roster)
     with contextlib.redirect_stderr(io.StringIO()) as said:
-        path = export.KINDS[kind](place, just_downloaded(place, found), column)[0]
+        path = export.EXPORTERS[kind](place, just_downloaded(place, found), column)[0]
     with open(path, "rb") as file:
         data = file.read()
     return (
@@ -142,7 +142,7 @@ def test_entered(place):
 def test_column(place):
     two = CANVAS.replace("Lab 12", "lab-02 again")
     write(place, "roster.csv", two)
-    said = error_of(export.KINDS["canvas"], place, a_book(place))
+    said = error_of(export.EXPORTERS["canvas"], place, a_book(place))
     assert (
         '"Lab 2: store (77)" or "lab-02 again (78)": name' in said
     ), "canvas: of two columns, one has to be named"
@@ -152,7 +152,7 @@ def test_column(place):
             "lab-02 again (78)",
             {"101": "9", "102": "9"},
         ), f"canvas: --column {column}"
-    said = error_of(export.KINDS["canvas"], place, a_book(place), "7")
+    said = error_of(export.EXPORTERS["canvas"], place, a_book(place), "7")
     assert (
         'no such column; its columns are "Lab 2: store (77)' in said
     ), "canvas: without such a column, the others are named"
@@ -161,7 +161,7 @@ def test_column(place):
         readers.canvas(text)[0] == "Lab 2: store (77)"
     ), "canvas: a column that the importer ignores is not chosen"
     write(place, "roster.csv", CANVAS.replace("2: store", "2 Current Points"))
-    said = error_of(export.KINDS["canvas"], place, a_book(place))
+    said = error_of(export.EXPORTERS["canvas"], place, a_book(place))
     assert (
         'Canvas ignores "Lab 2 Current Points (77)"' in said
     ), "canvas: an assignment that looks like a total is refused"
@@ -290,7 +290,7 @@ def test_a_typed_grade_beside_blackboards_status_stays(place):
 
 def test_an_ungraded_attempt_in_blackboard_is_not_missing_work(place, capsys):
     write(place, "roster.csv", f"{BLACKBOARD}Doe,Jane,jdoe,\nRoe,Max,m,Needs Grading\n")
-    export.write(a_book(place, CLASS[:1]), "blackboard")
+    export.write_export(a_book(place, CLASS[:1]), "blackboard")
     messages = capsys.readouterr().err
     assert "grade a new download: Max Roe" in messages
     assert "give them 0" not in messages and "handed in nothing" not in messages
@@ -306,7 +306,7 @@ def test_a_zero_waits_for_a_submission_that_matches_no_student(place):
 
 def reports_of(place: str, kind: str, found: list[results.Result]) -> tuple[bytes, str]:
     with contextlib.redirect_stderr(io.StringIO()) as said:
-        path = export.KINDS[kind](place, just_downloaded(place, found))[-1]
+        path = export.EXPORTERS[kind](place, just_downloaded(place, found))[-1]
     with open(path, "rb") as file:
         return file.read(), said.getvalue()
 

@@ -928,7 +928,7 @@ def test_commands_take_the_names_that_files_take(course, name):
     assert course.exported() == {"Ann": "10"}
     course.run("1-a", course.download(files))
     out = f"{course.term.top}/grades/lab1-a"
-    assert replay.default_folder(name, "one", os.path.dirname(out)) == out
+    assert replay.find_grading_dir(name, "one", os.path.dirname(out)) == out
     names = replay.submissions_of(out, read_json(f"{out}/results.json"), name)
     assert names == ["birchbob_2"]
     options = types.SimpleNamespace(memory=name, search=None)

@@ -51,7 +51,7 @@ class Course:
         if with_roster:
             given = CommandInputs(self.download, self.place, "export")
         with contextlib.redirect_stderr(io.StringIO()) as output:
-            export.export(self.place, "2", "canvas", listed=given)
+            export.export(self.place, "2", "canvas", inputs=given)
         self.output = output.getvalue()
         _, _, *rows = csv.reader(io.StringIO(read(self.place, "export/canvas.csv")))
         return {name: points for name, *_, points in rows}

@@ -274,7 +274,7 @@ def test_similar(place):
     handed_in = intake.Submission("ann", f"{place}/ann", lab)
     result = recording.of_graded(lab, judge.Graded(handed_in, []))
     whole = Ledger(place).compute_book(place, "1", [result])
-    top = similarity.similar(place, whole)[0]
+    top = similarity.export_for_similarity(place, whole)[0]
     rows = rows_of(f"{top}/info.csv")
     with open(f"{top}/students/ann/{path}", encoding="utf-8") as file:
         assert (
@@ -293,13 +293,13 @@ def test_similar(place):
 
 def test_batches(place):
     for text in ("0/2", "3/2", "1", "x/y", "1/0", "1/9999"):
-        said = error_of(merge.parse, text)
+        said = error_of(merge.parse_batch_option, text)
         assert "--batch" in said, f"batches: {text} is refused"
-    places = [merge.directory(place, k, 2) for k in (1, 2)]
+    places = [merge.create_batch_dir(place, k, 2) for k in (1, 2)]
     keys = {open(f"{p}/key", "rb").read() for p in (place, *places)}
     assert len(keys) == 1, "all batches share one key"
     for at, graded in zip(places, (CLASS[:2], CLASS[2:])):
-        merge.expect(at, [r.name for r in graded])
+        merge.record_expected(at, [r.name for r in graded])
         for result in graded:
             results.save(at, result)
         write(f"{at}/runs/ab", f"{graded[0].name}.json", "{}")
@@ -315,14 +315,14 @@ def test_batches(place):
         all(r.student in text for r in CLASS)
         and len(os.listdir(f"{place}/runs/ab")) == 2
     ), "merged batches cover the whole class"
-    before = merge.status(place, "2")
+    before = merge.exit_status(place, "2")
     results.save(
         place,
         a_result(
             "eva", "Eva Müller", word="infrastructure", uploaded=CLASS[1].uploaded
         ),
     )
-    assert (before, merge.status(place, "2")) == (
+    assert (before, merge.exit_status(place, "2")) == (
         0,
         1,
     ), "a blank cell makes the exit status 1"

@@ -9,7 +9,7 @@ from unittest import mock
 
 import pytest
 
-from grading.commands import grade_class, receipt, regrade, report
+from grading.commands import download_record, grade_class, regrade, report
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.records import attempts
 from grading.gradebook.reports import class_remarks, gradebook_csv
@@ -98,7 +98,8 @@ def test_the_course_system_orders_attempts(out, older, newer, step):
 
 def receive(out, *submissions):
     Ledger(
-        out, CommandInputs(download=receipt.of_download("1", [], submissions))
+        out,
+        CommandInputs(download=download_record.describe_download("1", [], submissions)),
     ).save()
 
 
@@ -108,10 +109,10 @@ def test_lab():
         handed("ann", "a", files={}, others={"lab2-pbservice"}),
         handed("bob", "b", files={}),
     ]
-    said = error_of(regrade.check_lab, lab, wrong)
+    said = error_of(regrade.refuse_wrong_lab, lab, wrong)
     assert "belong to lab 2" in said, "another lab's class is refused"
-    regrade.check_lab(lab, [*wrong, handed("cy", "c")])
-    regrade.check_lab(lab, wrong[1:])
+    regrade.refuse_wrong_lab(lab, [*wrong, handed("cy", "c")])
+    regrade.refuse_wrong_lab(lab, wrong[1:])
 
 
 def test_waiting(out):
@@ -278,9 +279,9 @@ def interrupt(term, download: str, where: object, step: str) -> None:
     "where, step",
     [
         (grade_class.Grading, "build_courses"),
-        (grade_class.Grading, "keep_options"),
+        (grade_class.Grading, "save_options"),
         (stored_term.Bench, "grade"),
-        (regrade, "keep"),
+        (regrade, "store_result"),
     ],
 )
 def test_a_resubmission_waits_wherever_grading_stops(term, where, step):

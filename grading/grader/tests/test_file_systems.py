@@ -62,7 +62,9 @@ def test_batches_that_start_at_once_agree_on_a_key(out, monkeypatch):
     monkeypatch.setattr(os, "fsync", fsync_together)
     with ThreadPoolExecutor(BATCHES) as pool:
         numbers = range(1, BATCHES + 1)
-        places = list(pool.map(lambda k: merge.directory(out, k, BATCHES), numbers))
+        places = list(
+            pool.map(lambda k: merge.create_batch_dir(out, k, BATCHES), numbers)
+        )
     assert len(keys_in(out, *places)) == 1
     assert not list(Path(out).rglob("*.tmp"))
     assert {path.stat().st_mode & 0o077 for path in Path(out).rglob("key")} == {0}
@@ -71,19 +73,19 @@ def test_batches_that_start_at_once_agree_on_a_key(out, monkeypatch):
 def test_the_key_of_a_batch_that_was_killed_holds(out):
     os.mkdir(out)
     conditions.first_key(out, b"k" * 32)
-    assert keys_in(merge.directory(out, 2, 2), out) == {b"k" * 32}
+    assert keys_in(merge.create_batch_dir(out, 2, 2), out) == {b"k" * 32}
 
 
 def test_batches_share_the_key_that_they_are_given(out):
     workbench.lay({"given": b"k" * 32}, out)
-    places = [merge.directory(out, k, 2, f"{out}/given") for k in (1, 2)]
+    places = [merge.create_batch_dir(out, k, 2, f"{out}/given") for k in (1, 2)]
     assert keys_in(out, *places) == {b"k" * 32}
 
 
 @pytest.mark.parametrize("path", ["key", "part-1-of-2/key"])
 def test_an_existing_key_is_kept(out, path):
     workbench.lay({path: b"k" * 32}, out)
-    places = [merge.directory(out, k, 2) for k in (1, 2)]
+    places = [merge.create_batch_dir(out, k, 2) for k in (1, 2)]
     assert keys_in(out, *places) == {b"k" * 32}
 
 

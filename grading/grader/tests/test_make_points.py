@@ -321,7 +321,7 @@ def test_findings_of_the_build_are_charged(by_the_grader):
 def test_make_test_and_the_autograder_agree(name, standin, tmp_path):
     printed = run_tests(standin, tmp_path, SUBMISSIONS[name], "-a", *PROGRAMS[:2])
     rows = record.rows(f"{tmp_path}/rows")
-    done = [autograde.run_of(row, "", TABLE) for row in rows]
+    done = [autograde.to_run_record(row, "", TABLE) for row in rows]
     forgery = autograde.symbol_check.parse((tmp_path / "forgery").read_text())
     listed = runs.list_all(str(tmp_path), PROGRAMS[:2])
     for part in PARTS:

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from grading.commands.questions import catalog
-from grading.commands.questions.catalog import Question, Row
+from grading.commands.questions.catalog import DiagramRow, Question
 from grading.staff.bugs import tables
 from grading.support import record, suites, workbench
 from grading.support.errors import Fatal
@@ -24,7 +24,7 @@ class Outcome(NamedTuple):
     passed: bool
     message: str
     events: list[Event]
-    rows: list[Row]  # of its diagram
+    rows: list[DiagramRow]  # of its diagram
 
     @property
     def is_whole(self) -> bool:
@@ -58,7 +58,9 @@ class Bench:
         self.program = f"{out}/tests/{lab.folder}/{SUITE}_cluster_test-sim"
         self.nodes = f"{out}/sim/{lab.build['program']}.so"
 
-        source = catalog.PLACE / "scenarios" / f"{table.removesuffix('-open')}.c"
+        source = (
+            catalog.QUESTIONS_DIR / "scenarios" / f"{table.removesuffix('-open')}.c"
+        )
         as_test = f"{lab.folder}/tests/{SUITE}_cluster_test.c"
         workbench.lay({as_test: source.read_bytes()}, tree)
         self._make(self.program, f"{suites.OUT}/bin/sim", f"{suites.OUT}/bin/trace")
@@ -106,10 +108,10 @@ class Bench:
         lines = self._run(f"{suites.OUT}/bin/trace", run, *options)
         return list(map(json.loads, SCRATCH.sub("", lines).splitlines()))
 
-    def _diagram(self, run: str, question: Question) -> list[Row]:
+    def _diagram(self, run: str, question: Question) -> list[DiagramRow]:
         show = [word for what in question.show for word in ("--show", what)]
         hide = [word for field in question.hide for word in ("--hide", field)]
-        return [Row(**row) for row in self._traced(run, "--rows", *show, *hide)]
+        return [DiagramRow(**row) for row in self._traced(run, "--rows", *show, *hide)]
 
     def replay(
         self,

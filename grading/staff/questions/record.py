@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 from grading.commands.questions import catalog, work
-from grading.commands.questions.catalog import Question, Run
+from grading.commands.questions.catalog import Question, RecordedRun
 from grading.grader.intake.lab_releases import Lab
 from grading.staff.bugs import matching, tables
 from grading.staff.questions import faults
@@ -69,8 +69,8 @@ def file_of(question: Question, lab: Lab) -> str:
     if not question.function:
         return ""
     near = bug_of(question).changes[0].path
-    function = work.program_of(lab.owned).find(question.function, near)
-    solved = work.program_of(lab.solved).find(question.function, near)
+    function = work.index_functions(lab.owned).find(question.function, near)
+    solved = work.index_functions(lab.solved).find(question.function, near)
     if function is None or solved is None or not work.adds_to(solved, function):
         raise Unfit(f"students do not write a function {question.function}")
     return function.path
@@ -84,14 +84,14 @@ def change_of(bug: tables.Bug) -> list[str]:
     return lines
 
 
-def about_bug(question: Question) -> Run:
+def about_bug(question: Question) -> RecordedRun:
     """Returns what needs no run."""
     bug, lab = bug_of(question), lab_of(question.assignment)
     file, part = file_of(question, lab), part_of(bug, lab)
-    return Run(bug.title, bug.rule, part, file, change_of(bug), [], [], [])
+    return RecordedRun(bug.title, bug.rule, part, file, change_of(bug), [], [], [])
 
 
-def computed(bench: Bench, question: Question) -> Run:
+def computed(bench: Bench, question: Question) -> RecordedRun:
     run = about_bug(question)
     bench.plant(bug_of(question))
     for scenario in sorted(bench.scenarios):
@@ -114,9 +114,11 @@ def computed(bench: Bench, question: Question) -> Run:
     return run
 
 
-def differences(stored: Run, now: Run) -> list[str]:
+def differences(stored: RecordedRun, now: RecordedRun) -> list[str]:
     """The diagram may differ: any change of a timeout moves its rows."""
-    names = [field.name for field in dataclasses.fields(Run) if field.name != "rows"]
+    names = [
+        field.name for field in dataclasses.fields(RecordedRun) if field.name != "rows"
+    ]
     return [
         f"{name} was {getattr(stored, name)!r}, and is {getattr(now, name)!r}"
         for name in names
@@ -129,7 +131,7 @@ def treat(bench: Bench, question: Question, writes: bool) -> bool:
     try:
         run = computed(bench, question)
         if writes:
-            write_changed(str(question.path), catalog.stored_form(run))
+            write_changed(str(question.path), catalog.encode_run(run))
         elif changed := differences(catalog.read_run(question), run):
             raise Unfit(f"out of date (make questions-record): {'; '.join(changed)}")
     except Unfit as why:

@@ -35,7 +35,7 @@ def section_of(assignment, number):
 
 @pytest.mark.parametrize("assignment", ASKED)
 def test_each_assignment_has_eight_questions(assignment):
-    parts = collections.Counter(q.run.part for q in catalog.of_assignment(assignment))
+    parts = collections.Counter(q.run.part for q in catalog.questions_for(assignment))
     assert parts.total() >= 8
     counts = ", ".join(
         f"{part}: {parts[part]}"
@@ -47,7 +47,9 @@ def test_each_assignment_has_eight_questions(assignment):
 
 
 def test_each_stored_run_is_of_todays_bug():
-    assert {*catalog.PLACE.glob("runs/*")} == {question.path for question in QUESTIONS}
+    assert {*catalog.QUESTIONS_DIR.glob("runs/*")} == {
+        question.path for question in QUESTIONS
+    }
     for question in QUESTIONS:
         run = catalog.read_run(question)
         assert 1 <= len(run.faults) <= 2 and any(row.fault for row in run.rows)
@@ -73,9 +75,9 @@ def test_an_open_form_is_not_told_the_guided_design(assignment):
         for path in guided.owned.keys() - own.owned.keys()
         for function in functions.defined_in(path, guided.owned[path].decode())
     }
-    for asked in catalog.of_assignment(assignment):
+    for asked in catalog.questions_for(assignment):
         assert asked.rule or asked.run.file in own.owned
-        item = work.Item(asked, work.State.WRITTEN, [])
+        item = work.SheetItem(asked, work.CodeState.WRITTEN, [])
         shown = sheets.subject(item) + sheets.supposition(item)
         assert not names & {*re.findall(r"\w+_\w+", shown)}
 
@@ -145,14 +147,14 @@ def whole_tree():
 
 def plantings():
     """Each is a file's name and content, as a maintainer might copy it."""
-    asked = catalog.of_assignment("2")[0]
-    item = work.Item(asked, work.State.NOT_FOUND, [])
+    asked = catalog.questions_for("2")[0]
+    item = work.SheetItem(asked, work.CodeState.NOT_FOUND, [])
     sheet = sheets.Sheet("a", "Ann", "", "Lab 2", "3fa2", [item], "")
     return {
         "answer.html": f"<article>{asked.question.why}</article>".encode(),
         "question.html": asked.question.suppose.upper().encode(),
-        "student.html": sheets.document("Lab 2", [sheets.student_copy(sheet)]),
-        "staff.html": sheets.document("Lab 2", [sheets.staff_copy(sheet, None)]),
+        "student.html": sheets.render_document("Lab 2", [sheets.student_copy(sheet)]),
+        "staff.html": sheets.render_document("Lab 2", [sheets.staff_copy(sheet, None)]),
         "run.json": asked.question.path.read_bytes(),
         "printed.pdf": f"%PDF-1.4\n/Title (Lab 2 \\({leaks.SHEET_MARK}\\))".encode(),
     }
@@ -168,7 +170,7 @@ def test_each_question_and_answer_is_recognized():
 def test_each_diagram_can_be_drawn():
     for question in QUESTIONS:
         run = catalog.read_run(question)
-        assert diagram.table(run.rows).count("<tr") == len(run.rows) + 1
+        assert diagram.render_diagram(run.rows).count("<tr") == len(run.rows) + 1
 
 
 @pytest.mark.slow
@@ -190,5 +192,5 @@ def test_what_is_planted_in_the_site_is_found(scratch):
 
 def test_a_delayed_message_waits_on_no_lane() -> None:
     lanes = {"s1": 35, "s2": 105, "s3": 175}
-    assert diagram.bend_of(35, 175, lanes) == 70
-    assert diagram.bend_of(175, 35, lanes) == 140
+    assert diagram.waiting_position(35, 175, lanes) == 70
+    assert diagram.waiting_position(175, 35, lanes) == 140

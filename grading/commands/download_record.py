@@ -1,4 +1,13 @@
-"""Describes a download for the journal, since the file itself is not kept."""
+"""Describes a download of submissions for the journal, since the file is not kept.
+
+The journal is the grading directory's log of events. When the instructor grades a zip
+from the course system (LMS), the journal records which attempts were in it, when it was
+saved, and any upload times that it reveals. The gradebook later computes lateness from
+this record.
+
+An attempt is one upload. Its label is the submission's name and a hash of its files,
+such as ann@3fa2c1.
+"""
 import datetime
 import functools
 import os
@@ -18,17 +27,19 @@ ZIP_DURATION_MAX = datetime.timedelta(minutes=20)
 
 
 def label_of(submission: Submission) -> str:
-    """Returns the name of a submission's attempt, such as ann@3fa2c1."""
+    """Returns the label of a submission's attempt, such as ann@3fa2c1."""
     return attempts.placeholder_result(attempts.identity_of(submission)).label
 
 
 def archive_of(submission: Submission) -> Path | None:
     """Returns the downloaded archive that contains a submission, or None."""
-    parents = Path(submission.path.split(JOIN)[0]).parents
+    # A submission may consist of several files. Each has a path like all.zip/ann.zip.
+    first_path = submission.path.split(JOIN)[0]
+    parents = Path(first_path).parents
     return next((parent for parent in parents if os.path.isfile(parent)), None)
 
 
-def file_dates(archive: Path) -> dict[str, datetime.datetime]:
+def moodle_upload_times(archive: Path) -> dict[str, datetime.datetime]:
     """Returns the upload times in Moodle's zip, by the submission's id.
 
     An upload's time is the date of its newest file, in the server's time zone. Earlier
@@ -51,19 +62,20 @@ def file_dates(archive: Path) -> dict[str, datetime.datetime]:
     return dates
 
 
-def of_download(
+def describe_download(
     lab: str, paths: list[str], submissions: list[Submission]
 ) -> DownloadReceived:
-    """Returns the journal's entry for a download. `paths` are the files and directories
+    """Returns the journal's event for a download. `paths` are the files and directories
     that the command line names."""
     by_label = {label_of(submission): submission for submission in submissions}
-    download = DownloadReceived(lab, sorted(by_label), submissions[0].seen[0])
+    graded_at = submissions[0].seen[0]  # the same for all submissions of a download
+    download = DownloadReceived(lab, sorted(by_label), graded_at)
     download.paths = [os.path.realpath(path) for path in paths]
-    cached_file_dates = functools.cache(file_dates)
+    upload_times_in = functools.cache(moodle_upload_times)
     for label, submission in by_label.items():
         download.attempts[label] = attempts.identity_of(submission)
         if archive := archive_of(submission):
             download.saved[label] = os.path.getmtime(archive)
-            if date := cached_file_dates(archive).get(submission.id):
+            if date := upload_times_in(archive).get(submission.id):
                 download.file_dates[label] = date.isoformat()
     return download
