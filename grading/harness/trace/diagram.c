@@ -330,14 +330,16 @@ void diagram_put(const struct page *p, int number, const struct view *v)
     put_names(p, v);
     int width = width_of(v);
     fprintf(p->out,
-            "<svg width=%d height=%d viewBox=\"0 0 %d %d\" role=img "
+            "<svg width=%d height=%d viewBox=\"0 0 %d %d\" role=group "
             "aria-label=\"space-time diagram\">\n",
             width, view_height(v) + 8, width, view_height(v) + 8);
     put_lanes(p, v);
     for (size_t row = 0; row < v->count; row++)
         put_row(p, number, v, row);
+    // A screen reader reads the rows, whose text says what the arrows show.
+    fputs("<g aria-hidden=true>", p->out);
     put_arrows(p, v);
-    fputs("</svg>\n", p->out);
+    fputs("</g></svg>\n", p->out);
 }
 
 void diagram_put_legend(FILE *out)
@@ -373,7 +375,9 @@ void diagram_put_legend(FILE *out)
           "<div class=symbols>",
           out);
     for (size_t i = 0; i < sizeof entries / sizeof *entries; i++)
-        fprintf(out, "<span><svg width=30 height=14>%s</svg>%s</span>",
-                entries[i][0], entries[i][1]);
+        fprintf(
+            out,
+            "<span><svg width=30 height=14 aria-hidden=true>%s</svg>%s</span>",
+            entries[i][0], entries[i][1]);
     fputs("</div>\n", out);
 }

@@ -69,11 +69,11 @@ static void put_view(const struct page *p, int number)
 static void put_both(const struct page *p, const struct page *beside)
 {
     fprintf(p->out,
-            "<section class=\"view v%d\"><div class=pair><div>"
+            "<section class=\"view v%d\"><div class=pair><div tabindex=0>"
             "<h2>this run</h2>",
             VIEWS);
     diagram_put(p, VIEWS, &p->views[VIEW_CALLS]);
-    fputs("</div><div><h2>the nearest run that passes</h2>", p->out);
+    fputs("</div><div tabindex=0><h2>the nearest run that passes</h2>", p->out);
     diagram_put(beside, VIEWS, &beside->views[VIEW_CALLS]);
     fputs("</div></div></section>\n", p->out);
 }
@@ -301,8 +301,9 @@ static void put_bar(const struct page *p, const struct page *beside)
           "<select id=method aria-label=method><option value=\"\">all methods"
           "</option></select>"
           "<input type=search id=text placeholder=filter aria-label=filter>"
-          "<span class=\"dim keys\">keys: n next, p previous, m other end, "
-          "f failure, / filter</span></div>\n",
+          "<label class=\"dim keys\"><input type=checkbox id=letters checked>"
+          "keys: n next, p previous, m other end, f failure, / filter</label>"
+          "</div>\n",
           p->out);
 }
 
@@ -311,11 +312,13 @@ static void put_page(const struct page *p, const struct page *beside,
 {
     page_put_header(p, folder, TEXT_OF(page_css));
     put_bar(p, beside);
-    fputs("<main><aside>", p->out);
+    fputs("<main><aside tabindex=0 aria-label=details>", p->out);
     page_put_explanation(p);
     fputs("<div id=panel></div>", p->out);
     diagram_put_legend(p->out);
-    fputs("</aside><div id=views>\n", p->out);
+    fputs("</aside><div id=spoken role=status></div>"
+          "<div tabindex=0 role=region aria-label=events id=views>\n",
+          p->out);
     put_view(p, 0);
     put_data(p);
     put_script(p, TEXT_OF(page_js));

@@ -54,7 +54,7 @@ static void put_argument(FILE *out, const char *folder)
     char *html = scene_read_file(folder, "log/history.html");
     if (html[0] != '\0') {
         fputs("<details><summary>why the history is not linearizable"
-              "</summary><iframe sandbox title=argument srcdoc=\"",
+              "</summary><iframe sandbox title=\"the history\" srcdoc=\"",
               out);
         words_xml(out, html);
         fputs("\"></iframe></details>\n", out);
@@ -134,7 +134,9 @@ static void put_paragraphs(FILE *out, const char *text)
         const char *end = strstr(at, "\n\n");
         char *paragraph =
             end != NULL ? xasprintf("%.*s", (int)(end - at), at) : xstrdup(at);
-        fputs(at == text || end == NULL ? "<pre class=wraps>" : "<pre>", out);
+        fputs(at == text || end == NULL ? "<pre class=wraps>"
+                                        : "<pre tabindex=0>",
+              out);
         put_lines(out, paragraph);
         fputs("</pre>", out);
         free(paragraph);

@@ -48,7 +48,8 @@ function addBoxes(parent, legend, nodes, old, field, boxOf) {
             const cell = add(row, "td", box?.label ?? "", box?.style);
             if (!box) continue;
             cell.title = box.text;
-            cell.onclick = () => { caption.textContent = box.text; };
+            cell.tabIndex = 0;
+            cell.onfocus = () => { caption.textContent = box.text; };
             cell.classList.toggle("changed", earlier.find((b) => b.column === column)?.text !== box.text);
         }
     });
@@ -106,6 +107,7 @@ function addStates(e) {
     add(box, "button", showsAllFields ? "fewer fields" : "all fields").onclick = () => {
         showsAllFields = !showsAllFields;
         show(e);
+        panel.querySelector(".states button").focus(); // show() has replaced the button
     };
     add(box, "span", " marked: changed since the previous time in this view", "dim legend");
 }
@@ -145,7 +147,7 @@ function drawBands() {
             lane.role = role;
         }
     }
-    const layer = draw(svg, "g", { class: "roles" });
+    const layer = draw(svg, "g", { class: "roles", "aria-hidden": true });
     const LETTER = 6, REPEAT = 320; // pixels
     const room = lanes.length > 1 ? Math.min(...lanes.map((l) => Math.abs(l.x - lanes[0].x) || Infinity)) : Infinity;
     for (const { x, bands } of lanes)

@@ -365,6 +365,21 @@ def test_select_read_add_a_fault_and_go_back(browser, address, out):
 
 
 @pytest.mark.browser
+def test_shortcuts_can_be_turned_off_and_leave_enter_to_controls(browser):
+    browser.get(show(2, WORLD).as_uri())
+    views, selected = browser.find_element("id", "views"), "return selected"
+    first = browser.execute_script(selected)
+    views.send_keys("n")
+    second = browser.execute_script(selected)
+    assert second > first and " ms: " in text_of(browser, "[role=status]")
+    browser.find_element("id", "letters").send_keys(" ")
+    views.send_keys("n")
+    assert browser.execute_script(selected) == second
+    browser.find_element("css selector", "header summary").send_keys("\n")
+    assert browser.find_elements("css selector", "header details[open]")
+
+
+@pytest.mark.browser
 def test_two_raft_leaders_and_their_logs(browser):
     browser.get(show("3-raft", "the leader is cut off").as_uri())
     select(browser, "replies to c2")
