@@ -118,7 +118,8 @@ def render_diagram(rows: list[DiagramRow]) -> str:
     lane_lines = "".join(f'<span style="left:{x}px"></span>' for x in lanes.values())
     size = f'width="{WIDTH}" height="{ROW_HEIGHT}"'
     parts = [
-        '<div class="diagram"><table class="run"><thead><tr><th class="n">ms</th>'
+        '<div class="diagram" tabindex=0>'
+        '<table class="run"><thead><tr><th class="n">ms</th>'
         f'<th class="lanes"><svg {size}>{node_names}</svg></th><th></th></tr></thead>'
     ]
     for row in rows:

@@ -94,7 +94,7 @@ def function_listing(function: Function) -> str:
         lines.append(
             f'<span class="number">     and {plural(omitted_count, "line")} more</span>'
         )
-    return "<pre>{}</pre>".format("\n".join(lines))
+    return "<pre tabindex=0>{}</pre>".format("\n".join(lines))
 
 
 def functions_that_fit(code: list[Function]) -> list[Function]:
@@ -221,7 +221,7 @@ def bug_description(asked: AskedQuestion) -> str:
     )
     if len(run.change) > CHANGE_MAX:
         return text
-    return "{}<pre>{}</pre>".format(text, escaped("\n".join(run.change)))
+    return "{}<pre tabindex=0>{}</pre>".format(text, escaped("\n".join(run.change)))
 
 
 def answer_section(number: int, item: SheetItem) -> str:

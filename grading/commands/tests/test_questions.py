@@ -103,7 +103,7 @@ def has_answer(text):
 def test_the_assistant_sees_the_students_code(out):
     hand_in(out, "ann")
     ask(out)
-    listings = re.findall("(?s)<pre>.*?</pre>", page(out, "students/ann"))
+    listings = re.findall("(?s)<pre .*?</pre>", page(out, "students/ann"))
     assert listings and all(code in page(out, "staff/ann") for code in listings)
 
 
@@ -124,7 +124,7 @@ def test_an_open_form_is_asked_by_its_rules(out):
     hand_in(out, "ann", "2-open", parts=["2b"])
     ask(out)
     own = page(out, "students/ann")
-    assert own.count("Where does your design keep") == 3 and "<pre>" not in own
+    assert own.count("Where does your design keep") == 3 and "<pre" not in own
 
 
 def test_questions_are_about_the_graded_parts(out):

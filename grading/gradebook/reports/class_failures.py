@@ -67,7 +67,7 @@ def pass_rate_table(rates: list[PassRate]) -> str:
     """Renders a sortable table of tests and their pass rates."""
     return (
         '<table class="sortable"><thead><tr><th>test</th><th class="wide">where</th>'
-        '<th class="wide"></th><th class="n">passed</th></tr></thead>'
+        '<th class="wide">share</th><th class="n">passed</th></tr></thead>'
         f'<tbody>{"".join(map(pass_rate_row, rates))}</tbody></table>'
     )
 

@@ -133,6 +133,11 @@ def test_pages_share_a_look_fit_the_screen_and_keep_text_as_text(browser, visit,
         "document.querySelectorAll('details').forEach(e => e.open = true);"
         "return document.documentElement.scrollWidth > innerWidth"
     )
+    assert not browser.execute_script(
+        "return [...document.querySelectorAll('pre, div')].filter(e =>"
+        " getComputedStyle(e).overflowX == 'auto' && e.scrollWidth > e.clientWidth"
+        " && !e.hasAttribute('tabindex') && !e.querySelector('a')).length"
+    ), "a keyboard cannot scroll a box"
     assert "<u>x</u>" in texts(browser, "body")[0] and not texts(browser, "u")
     header = browser.find_element("tag name", "header")
     assert header.value_of_css_property("background-color") == "rgba(15, 61, 62, 1)"

@@ -4,7 +4,7 @@
 // Material opens its menus with labels of hidden checkboxes, which Tab skips.
 const NAMES = { __drawer: "Menu", __search: "Search" };
 for (const label of document.querySelectorAll("label.md-header__button[for=__drawer], " +
-    "label.md-header__button[for=__search], label.md-nav__link, .md-nav--primary label.md-nav__title")) {
+    "label.md-header__button[for=__search], label.md-nav__link, .md-nav .md-nav label.md-nav__title")) {
     const checkbox = label.control;
     // A label may not have a role, so a child of the label is the button.
     const button = document.createElement("span");
@@ -25,8 +25,16 @@ for (const label of document.querySelectorAll("label.md-header__button[for=__dra
     });
 }
 
+// In the drawer, an open submenu covers its parent, and would hide the focus.
+const drawer = document.getElementById("__drawer");
+const menu = document.querySelector(".md-nav--primary");
+menu.addEventListener("focusin", ({ target }) => {
+    if (!drawer.checked) return;
+    for (const checkbox of menu.querySelectorAll(".md-nav__toggle:checked"))
+        if (!checkbox.parentNode.contains(target)) checkbox.click();
+});
+
 document.addEventListener("keydown", (key) => {
-    const drawer = document.getElementById("__drawer");
     if (key.key === "Escape" && drawer.checked) {
         drawer.click();
         document.querySelector("[for=__drawer] .toggle").focus();
