@@ -29,7 +29,7 @@ from grading.gradebook.ledger.teams import Teams
 from grading.gradebook.lists import team_names
 from grading.gradebook.lists.people_index import PeopleIndex
 from grading.gradebook.records.attempts import ReceivedAttempts
-from grading.gradebook.scoring.overrides import did_you_mean
+from grading.gradebook.scoring.spelling import did_you_mean
 from grading.results.results import Result
 
 
@@ -72,9 +72,9 @@ class Attribution:
     def _check_who(self, submissions: set[str]) -> None:
         """Adds a remark for each entry of who.csv that names no submission."""
         for submission, line_number in self.who.first_line.items():
-            is_old_id = (
-                self.people.find_exact(submission) in self.who.authors[submission]
-            )
+            # An entry may instead pair a student's old id with the new one.
+            student = self.people.find_exact(submission)
+            is_old_id = student in self.who.authors[submission]
             if submission not in submissions and not is_old_id:
                 self.people.add_remark(
                     f"{self.who.path}:{line_number}: "

@@ -27,7 +27,7 @@ from grading.gradebook.records.field_types import check_fields
 from grading.gradebook.records.journal import Journal
 from grading.gradebook.scoring.grades import Attempt, Decision, Facts
 from grading.gradebook.scoring.old_form_doubts import bonus_id
-from grading.gradebook.scoring.overrides import normalize
+from grading.gradebook.scoring.spelling import normalize
 
 SEPARATOR = "\t"  # between the content, student and number in an entry's key
 # Finds the amount of each bonus in a text such as "one 6, +2, -50%".

@@ -23,7 +23,8 @@ from grading.gradebook.ledger.student_names import NameResolver
 from grading.gradebook.records import first_release
 from grading.gradebook.scoring import overrides
 from grading.gradebook.scoring.grades import Attempt, Decision, Grade, ManualEntry
-from grading.gradebook.scoring.overrides import Override, normalize
+from grading.gradebook.scoring.overrides import Override
+from grading.gradebook.scoring.spelling import normalize
 from grading.results.results import Outcome, Result
 from grading.support.errors import Fatal
 

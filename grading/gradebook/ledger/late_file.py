@@ -171,9 +171,8 @@ class LateFileParser:
         zone = self.rules.zone
         time = datetimes.moment(text, zone, self.day_first)
         # If a time of day can be appended to the text, the text has none.
-        is_bare_date = (
-            datetimes.moment(f"{text} 23:59", zone, day_first=True) is not None
-        )
+        with_time_of_day = datetimes.moment(f"{text} 23:59", zone, day_first=True)
+        is_bare_date = with_time_of_day is not None
         if time is not None and not is_bare_date and time.year in PLAUSIBLE_YEARS:
             return time
         example = "" if is_bare_date else self.both_readings(text)

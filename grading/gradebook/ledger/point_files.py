@@ -31,7 +31,8 @@ import re
 from grading.formats import spreadsheet
 from grading.gradebook.ledger import old_overrides
 from grading.gradebook.scoring.grades import ManualEntry
-from grading.gradebook.scoring.overrides import EXCUSED, Override, normalize
+from grading.gradebook.scoring.overrides import EXCUSED, Override
+from grading.gradebook.scoring.spelling import normalize
 from grading.gradebook.settings.term_settings import Deadline
 from grading.gradebook.settings.toml_table import nearest_hint
 from grading.support.errors import Fatal

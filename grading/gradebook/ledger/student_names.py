@@ -17,9 +17,8 @@ import re
 from grading.formats.file_tree import stem_of
 from grading.formats.people import Person, spellings
 from grading.gradebook.ledger.deadline_people import DeadlinePeople
-from grading.gradebook.scoring import overrides
 from grading.gradebook.scoring.grades import Attempt
-from grading.gradebook.scoring.overrides import did_you_mean, normalize
+from grading.gradebook.scoring.spelling import did_you_mean, find_by_name, normalize
 from grading.results.results import Result
 from grading.support.errors import Fatal
 
@@ -102,7 +101,7 @@ class NameResolver:
         similar: dict[Attempt, None] = {}  # used as an ordered set
         for word in normalize(text), *spellings(text):
             similar |= dict.fromkeys(self._by_spelling.get(word, ()))
-        exact = overrides.find_by_name(
+        exact = find_by_name(
             text, list(similar), lambda attempt: names_of_student(attempt.result)
         )
         return exact if exact else list(similar)

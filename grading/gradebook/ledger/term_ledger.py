@@ -244,11 +244,10 @@ class Ledger:
             return
         directory = new.directory if old.directory == new.directory else self.term_dir
         old_path = f"{directory}/{ROSTER_COPY}"
-        if (
-            not os.path.exists(old_path)
-            or not Ledger(self.term_dir)._has_enrolled_work()
-        ):
+        if not os.path.exists(old_path):
             return
+        if not Ledger(self.term_dir)._has_enrolled_work():
+            return  # the old roster may have been the wrong one
         remedy = "if the new roster is right, delete the old one"
         if new.is_worksheet:
             remedy = "if it is another section's, grade that section's download with it"

@@ -211,9 +211,8 @@ class UploadMatcher:
             time = self.parser.parse(row.time)
             for result in self._results_for_row(roster, uid):
                 if time and result.label in file_times:
-                    differences[result.label] = (
-                        file_times[result.label] - time.timestamp()
-                    )
+                    difference = file_times[result.label] - time.timestamp()
+                    differences[result.label] = difference
         margin = zone_difference(list(differences.values())) + PRECISION_S
         for label, file_time in file_times.items():
             self.times.not_before[label] = file_time - margin

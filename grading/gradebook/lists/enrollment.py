@@ -27,7 +27,8 @@ from grading.gradebook.lists.roster_file import RosterFile
 from grading.gradebook.records.events import FROM_COPY, RosterReceived
 from grading.gradebook.records.journal import Journal
 
-# A worksheet that lacks more of an earlier roster's students may show one section.
+# If a worksheet lacks up to this share of an earlier roster's students, they have
+# dropped the course. If it lacks more, it probably shows only one section.
 DROPPED_SHARE_MAX = 0.2
 
 
@@ -46,6 +47,7 @@ class Enrollment:
         self._all_rosters: list[RosterFile] = []
 
         # _replay() computes the following fields.
+
         # Oldest first, without the worksheets of a wrong Moodle assignment.
         self.rosters: list[RosterFile] = []
         # By directory: the rosters that no later one has replaced, oldest first.
@@ -104,14 +106,14 @@ class Enrollment:
         """Finds the rosters that are in force, and the current students."""
         self.rosters_in_force = {}
         # Those who were in a roster that the term's roster has replaced.
-        self._former_uids = set(
-            map(self.registry.current_uid, self.registry.legacy_uids)
-        )
+        legacy_uids = self.registry.legacy_uids
+        self._former_uids = {self.registry.current_uid(uid) for uid in legacy_uids}
         for roster in self.rosters:
             if roster.is_worksheet:
                 self.rosters_in_force.setdefault(roster.directory, []).append(roster)
             else:
                 self._put_in_force(roster)
+            # The first roster is also the term's.
             self.rosters_in_force.setdefault(self.term_dir, [roster])
         in_any_roster = uids_in(itertools.chain(*self.rosters_in_force.values()))
         self.enrolled_uids = in_any_roster - self._former_uids
@@ -119,18 +121,23 @@ class Enrollment:
         self.enrolled_uids -= dropped_by_worksheets(self.rosters)
 
     def _put_in_force(self, roster: RosterFile) -> None:
-        """Puts a roster in force. A roster that is passed for the term also replaces
-        those of the deadlines, except worksheets."""
+        """Makes a roster the only one that is in force for its directory."""
         if roster.directory == self.term_dir:
             self._former_uids |= uids_in(self.rosters_in_force.get(self.term_dir, []))
-        if roster.directory == self.term_dir and roster.event.command != FROM_COPY:
-            self._former_uids |= uids_in(self.rosters[: self.rosters.index(roster)])
-            self.rosters_in_force = {
-                directory: rosters
-                for directory, rosters in self.rosters_in_force.items()
-                if rosters[-1].is_worksheet
-            }
+            if roster.event.command != FROM_COPY:
+                self._retire_rosters_before(roster)
         self.rosters_in_force[roster.directory] = [roster]
+
+    def _retire_rosters_before(self, roster: RosterFile) -> None:
+        """Lets a roster that was passed for the term replace those of the deadlines
+        too. Worksheets stay in force, since they have the upload times."""
+        earlier_rosters = self.rosters[: self.rosters.index(roster)]
+        self._former_uids |= uids_in(earlier_rosters)
+        self.rosters_in_force = {
+            directory: rosters
+            for directory, rosters in self.rosters_in_force.items()
+            if rosters[-1].is_worksheet
+        }
 
     # --- newcomers ---
 
@@ -160,17 +167,18 @@ class Enrollment:
     def _pair_newcomers(
         self, old_uids: list[str], new_uids: list[str], share_classmates: bool
     ) -> None:
-        """Notes which of the old students each new one may be. People without common
-        classmates are in different sections, unless they have the same name."""
-        everyone = self.registry.people
-        vanished = PeopleIndex(
-            [everyone[uid] for uid in old_uids if not everyone[uid].is_anonymous]
-        )
-        for person in (everyone[uid] for uid in new_uids):
-            namesakes = vanished.with_any_word(person.names)
-            candidates = vanished.by_uid.values() if share_classmates else namesakes
+        """Records which of the old students each new one may be. If the two groups have
+        no classmate in common, they are different sections, and only namesakes
+        count."""
+        old_students = [self.registry.people[uid] for uid in old_uids]
+        with_names = [person for person in old_students if not person.is_anonymous]
+        index = PeopleIndex(with_names)
+        for uid in new_uids:
+            newcomer = self.registry.people[uid]
+            namesakes = index.with_any_word(newcomer.names)
+            candidates = with_names if share_classmates else namesakes
             for other in candidates:
-                self._note_predecessor(person, other)
+                self._note_predecessor(newcomer, other)
 
     def _note_predecessor(self, newcomer: Person, other: Person) -> None:
         """Records `other` as a predecessor, if the two may be one student. If no roster
@@ -205,7 +213,8 @@ class Enrollment:
         matches = self.registry.index.find(text, [text])
         if len(matches) == 1:
             return matches[0]
-        return self.registry.with_number(text.rpartition("_")[2])
+        _name, _, number = text.rpartition("_")
+        return self.registry.with_number(number)
 
     # --- lookups ---
 
@@ -259,6 +268,7 @@ def dropped_by_worksheets(rosters: list[RosterFile]) -> set[str]:
         last_roster |= dict.fromkeys(roster.rows, roster)
         if not roster.is_worksheet:
             continue
+        # Compare each student with the classmates in that student's last roster.
         dropped_before = set(dropped)
         for earlier in set(last_roster.values()):
             missing = missing_from(roster, earlier, dropped_before)
@@ -270,7 +280,7 @@ def missing_from(
     worksheet: RosterFile, earlier: RosterFile, dropped: set[str]
 ) -> set[str]:
     """Returns the students of an earlier roster whom a worksheet lacks. Returns an
-    empty set unless the worksheet is a newer list of the same class or section."""
+    empty set unless the worksheet is a newer roster of the same class or section."""
     students = earlier.rows.keys() - dropped
     missing = students - worksheet.rows.keys()
     is_newer = worksheet.event.saved_ns >= earlier.event.saved_ns

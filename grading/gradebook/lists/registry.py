@@ -122,6 +122,7 @@ class PersonRegistry:
     def merge_people(self, person: Person, other: Person) -> None:
         """Merges two records of one person. The older record with a name keeps its
         uid."""
+        # A lower `row` means that the record was created earlier.
         kept, removed = sorted(
             [person, other], key=lambda record: (record.is_anonymous, record.row)
         )
@@ -143,21 +144,24 @@ class PersonRegistry:
             return matched
         match_rows(rows, matched, self._by_key_and_name)
         match_rows(rows, matched, self._by_key)
+        # Whether this roster uses the same kind of ids as the earlier ones.
         shares_ids = any(
             row.keys & matched[row.row].keys for row in rows if row.row in matched
         )
         match_rows(rows, matched, lambda row: self._by_name_alone(row, shares_ids))
         return matched
 
+    # --- a row's candidates, for match_rows() ---
+
     def _by_signature(self, row: Person) -> list[Person]:
-        """Returns the person of an identical earlier row, in a roster; or an empty
-        list."""
+        """Returns the person of an identical earlier row, if there is one."""
         uid = self._uid_by_signature.get(signature(row))
         if row.is_anonymous:
             uid = self._uid_by_signature.get(f"#{row.number}", uid)
         return [self.people[self.current_uid(uid)]] if uid else []
 
     def _by_key_and_name(self, row: Person) -> list[Person]:
+        """Returns the people who share both an id and a name with the row."""
         return [person for person in self._by_key(row) if person.names & row.names]
 
     def _by_key(self, row: Person) -> list[Person]:
@@ -184,6 +188,8 @@ class PersonRegistry:
         if shares_ids and row.keys:
             return [person for person in namesakes if not person.keys]
         return namesakes
+
+    # --- updating people ---
 
     def _absorb_row(self, row: Person, person: Person | None) -> Person:
         """Adds a row's ids and names to its person, and returns the person. Creates a
@@ -242,7 +248,7 @@ class PersonRegistry:
                 id=people.first_of(keys),
                 keys=ids,
                 names=people.spellings(name),
-                uid=f"?{name} {min(ids, default=submission)}",
+                uid=f"?{name} {min(ids, default=submission)}",  # "?" marks a stranger
             )
         self.strangers.add(person)
         return person
@@ -272,9 +278,9 @@ def match_rows(
     claims = collections.Counter(
         person.uid for candidates in candidates_by_row.values() for person in candidates
     )
-    for index, candidates in candidates_by_row.items():
+    for row_number, candidates in candidates_by_row.items():
         if len(candidates) == 1 and claims[candidates[0].uid] == 1:
-            matched[index] = candidates[0]
+            matched[row_number] = candidates[0]
 
 
 def add_ids(person: Person, source: Person) -> None:
@@ -297,8 +303,8 @@ def is_same_stranger(person: Person, name: str, ids: set[str], has_work: bool) -
     has_work: the stranger already has a submission for this deadline.
     """
     shares_id = bool(person.keys & ids)
-    if not has_work:
+    if not has_work:  # the name is enough, unless both have ids that differ
         return shares_id or not ids or not person.keys
-    if not ids:
+    if not ids:  # the name may itself be an id, such as a login
         return people.key_of(name) in person.keys
     return shares_id and bool(person.names & people.spellings(name))

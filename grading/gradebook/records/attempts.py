@@ -68,9 +68,8 @@ def later_uploads(identity: JsonObject, by_time: dict[str, list[Result]]) -> lis
 def is_after(time: str, other: str) -> bool:
     """Returns whether `time` is later than `other`; False if either is unreadable. Both
     are in Gradescope's format, which includes the zone."""
-    first, second = (
-        datetimes.moment(text, datetime.timezone.utc) for text in (time, other)
-    )
+    first = datetimes.moment(time, datetime.timezone.utc)
+    second = datetimes.moment(other, datetime.timezone.utc)
     return first is not None and second is not None and first > second
 
 
@@ -138,8 +137,10 @@ class ReceivedAttempts:
         in_withdrawn: set[str] = set()
         in_valid: set[str] = set()
         for number, download in self.journal.downloads(lab).items():
-            labels = in_withdrawn if number in withdrawn else in_valid
-            labels.update(download.labels)
+            if number in withdrawn:
+                in_withdrawn.update(download.labels)
+            else:
+                in_valid.update(download.labels)
         # The first release gave the same attempts other labels; withdraw those too.
         stored = (in_withdrawn - in_valid) & by_label.keys()
         in_withdrawn |= {first_release.label_of(by_label[label]) for label in stored}
@@ -191,8 +192,10 @@ class ReceivedAttempts:
             arrival.attempts[label] for arrival in arrivals if label in arrival.attempts
         ]
         for identity in identities:
-            result.was_unmarked |= result.late is False and identity["late"] is True
-            result.history = list(dict.fromkeys(result.history + identity["history"]))
+            if result.late is False and identity["late"] is True:
+                result.was_unmarked = True  # the downloads disagree about lateness
+            all_times = result.history + identity["history"]
+            result.history = list(dict.fromkeys(all_times))  # without repetitions
             result.late, result.path = identity["late"], identity["path"]
         return result
 

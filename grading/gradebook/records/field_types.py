@@ -29,15 +29,18 @@ def has_type(value: Any, expected: Any) -> bool:
     if expected in (str, bool, types.NoneType):
         return isinstance(value, expected)
     if expected in (int, float):
-        return isinstance(value, (int, float)) and abs(value) < math.inf  # not NaN
+        is_number = isinstance(value, (int, float))
+        return is_number and abs(value) < math.inf  # also False for NaN
     container, arguments = typing.get_origin(expected), typing.get_args(expected)
     if container in (types.UnionType, typing.Union):
         return any(has_type(value, choice) for choice in arguments)
     if container is dict:
-        return isinstance(value, dict) and all_have_type(value.values(), arguments[1])
+        _key_type, value_type = arguments
+        return isinstance(value, dict) and all_have_type(value.values(), value_type)
     is_variable_tuple = arguments[-1:] == (Ellipsis,)  # tuple[str, ...]
     if container is list or is_variable_tuple:
-        return isinstance(value, (list, tuple)) and all_have_type(value, arguments[0])
+        item_type = arguments[0]
+        return isinstance(value, (list, tuple)) and all_have_type(value, item_type)
     return True  # Any, or a type that its reader checks
 
 

@@ -1,8 +1,8 @@
 """Finds the grades that an old version last showed to the instructor.
 
-reports/changes.py announces each grade that differs from the one that was last shown,
-which it reads from DIR/shown.json. Old directories lack that file. Their grades are
-only in DIR/results.json, which has a *summary* of each submission:
+The reports announce each grade that differs from the one that was last shown, which
+they read from DIR/shown.json. Old directories lack that file. Their grades are only in
+DIR/results.json, which has a *summary* of each submission:
 
     {"submissions": {"ann": {"keys": ["901"], "points": 17, "date": "2026-10-12"}}}
 
@@ -22,6 +22,7 @@ class Summaries:
         self.by_name: dict[str, JsonObject] = {}
         with contextlib.suppress(ValueError):  # a damaged file is rewritten soon
             self.by_name = results.summary(directory).get("submissions", {})
+        # The names of each author's submissions, by the author's ids.
         self.names_by_key = collections.defaultdict(list)
         for name, summary in self.by_name.items():
             for key in summary.get("keys", ()):

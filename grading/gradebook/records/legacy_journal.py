@@ -97,16 +97,11 @@ class Converter:
         """Converts downloads.json. A download gets an event for each time at which the
         grader read it."""
         for download in stored["downloads"]:
-            lab, labels, number = (
-                download["lab"],
-                download["labels"],
-                download["number"],
-            )
+            lab, labels = download["lab"], download["labels"]
+            number, paths = download["number"], download["paths"]
             self.state.downloads.append(number)
             self.events += [
-                DownloadReceived(
-                    lab, labels, seen, number, download["paths"], time=seen
-                )
+                DownloadReceived(lab, labels, seen, number, paths, time=seen)
                 for seen in sorted(set(download["seen"]))
             ]
             if download["is_withdrawn"]:

@@ -10,6 +10,7 @@ doubt is resolved.
     adjustments.py        applies the penalty and overrides.py to points.py's score
     doubt_finder.py       finds doubts, with *_doubts.py and outdated.py
     doubts.py             the doubts' messages
+    spelling.py           compares the instructor's spelling with known names
 
 ledger/ reads the inputs from files. This package touches no file, as
 test_pure_scoring.py checks.

@@ -14,7 +14,7 @@ import itertools
 from os.path import basename
 
 from grading.gradebook.scoring.grades import DeadlineInputs, Decision, Doubt, Grade
-from grading.gradebook.scoring.overrides import normalize
+from grading.gradebook.scoring.spelling import normalize
 
 LOST_SIGN_TEXT = (
     "{row} sets the total to {points}, but was +{points}; a spreadsheet program may "

@@ -7,16 +7,11 @@ An *override* is an entry of overrides.csv, with which the instructor changes po
 
 ledger/point_files.py parses the file. apply_override() checks an override against an
 attempt's tests, and adds it to an AppliedOverrides. points.py then computes the score.
-
-The functions that compare the instructor's spelling with known names are here too.
 """
 import dataclasses
-import difflib
-import functools
-import re
 import typing
-import unicodedata
 
+from grading.gradebook.scoring.spelling import did_you_mean, find_by_name, normalize
 from grading.results import renamed_tests
 from grading.results.results import Result, Test
 from grading.support import shares
@@ -28,7 +23,7 @@ EXCUSED = "excused"  # the Override.sign of an excuse
 class Override(typing.NamedTuple):
     """A row of overrides.csv. Late penalties and manual comments take this form too."""
 
-    location: str  # "DIR/overrides.csv:2"
+    location: str  # such as "DIR/overrides.csv:2"
     student: str = ""  # the `who` cell: a student, a team, a submission or "*"
     test: str = ""  # a test, or a part such as "part II"; "" means the total
     sign: str = ""  # "" sets the points; "+" and "-" adjust them; or EXCUSED
@@ -36,8 +31,8 @@ class Override(typing.NamedTuple):
     is_percent: bool = False  # `amount` is a percentage of the student's total
     reason: str = ""
     by: str = ""  # who made the decision
-    date: str = ""
-    out_of: float = 0  # if not 0, `amount` is on a scale with this maximum
+    date: str = ""  # when it was made, as the instructor wrote it
+    out_of: float = 0  # the 100 in "45 of 100"; otherwise 0
     is_old_form: bool = False  # see ledger/old_overrides.py
 
     @property
@@ -66,45 +61,6 @@ class AppliedOverrides:
     parts: dict[str, Override] = dataclasses.field(default_factory=dict)  # by part
     manual: dict[str, float] = dataclasses.field(default_factory=dict)  # by item
     manual_differs: bool = False  # teammates have different points for a manual item
-
-
-@functools.lru_cache(maxsize=4096)
-def normalize(text: str) -> str:
-    """Returns the text in a normal form, for comparing names. The form ignores what
-    people and spreadsheet programs tend to change: case, spaces, curly quotes, and the
-    apostrophe that escapes a formula."""
-    text = unicodedata.normalize("NFKC", text).casefold()
-    text = text.replace("\u2019", "'").replace("\u2018", "'")
-    text = re.sub(r"^'(?=[=+\-@])", "", text)
-    return " ".join(text.split())
-
-
-Candidate = typing.TypeVar("Candidate")
-
-
-def find_by_name(
-    text: str,
-    candidates: list[Candidate],
-    names_of: typing.Callable[[Candidate], list[str]],
-) -> list[Candidate]:
-    """Returns the candidates that have `text` as one of their names. If no name matches
-    exactly, compares the names after normalize()."""
-    exact = [candidate for candidate in candidates if text in names_of(candidate)]
-    if exact:
-        return exact
-    return [
-        candidate
-        for candidate in candidates
-        if normalize(text) in map(normalize, names_of(candidate))
-    ]
-
-
-def did_you_mean(text: str, names: typing.Iterable[str]) -> str:
-    """Returns a hint for the end of an error message, '; did you mean "NAME"?', or ""
-    if no name is similar to `text`."""
-    by_plain = {normalize(name): name for name in names if name}
-    similar = difflib.get_close_matches(normalize(text), by_plain, 1)
-    return f'; did you mean "{by_plain[similar[0]]}"?' if similar else ""
 
 
 def names_of_test(test: Test) -> list[str]:
@@ -137,9 +93,8 @@ def fit_to_maximum(override: Override, scope: str, maximum: float) -> Override:
     scope: "test", "part" or "lab", for the error message.
     """
     if override.out_of:
-        return override._replace(
-            amount=override.amount * maximum / override.out_of, out_of=0
-        )
+        scaled = override.amount * maximum / override.out_of
+        return override._replace(amount=scaled, out_of=0)
     if override.is_old_form and override.sign:
         return override  # the old form allows an adjustment of any size
     limit = 100 if override.is_percent else maximum
@@ -164,9 +119,8 @@ def apply_override(
     parts_by_title = {normalize(f"part {part}"): part for part in result.parts}
     part = parts_by_title.get(normalize(override.test))
     if part is not None:
-        maximum = shares.total(
-            test.points for test in result.tests if test.part == part
-        )
+        tests = [test for test in result.tests if test.part == part]
+        maximum = shares.total(test.points for test in tests)
         applied.parts[part] = fit_to_maximum(override, "part", maximum)
     elif override.test:
         test = find_test(override, result.tests)

@@ -36,6 +36,7 @@ FORMAT = 2
 # What students see of hidden tests. The first value is the default.
 REVEAL_CHOICES = ("names", "points", "all")
 WEEKS_MAX = 53
+REQUIRED_KEYS = ("format", "name", "zone")
 DEADLINE_KEYS = ("due", "weight", "column", "manual")
 LAB_KEYS = (
     "points",
@@ -111,6 +112,7 @@ class Term:
 
     @property
     def path(self) -> Path:
+        """The path of course.toml."""
         return self.directory / FILE
 
     def lab(self, name: str) -> Assignment:
@@ -140,6 +142,7 @@ class Term:
         return None
 
     def deadlines_of(self, lab: Assignment) -> list[Deadline]:
+        """Returns an assignment's deadlines, earliest first."""
         return [deadline for deadline in self.deadlines if deadline.lab is lab]
 
 
@@ -237,9 +240,10 @@ def read(directory: Path) -> Term:
             f"this release reads formats 1 to {FORMAT}; a "
             "higher format needs a newer release of the course",
         )
-    table.check_keys("format", "name", "zone", "start", "late", "lab", "week")
-    for key in sorted({"format", "name", "zone"} - table.values.keys()):
-        table.refuse(key, "is missing")
+    table.check_keys(*REQUIRED_KEYS, "start", "late", "lab", "week")
+    for key in REQUIRED_KEYS:
+        if key not in table.values:
+            table.refuse(key, "is missing")
     zone_name = table.text("zone")
     try:
         zone = datetimes.zone_of(zone_name)
@@ -254,6 +258,7 @@ def read(directory: Path) -> Term:
     )
     add_late_rules(term, table.table("late").check_keys(*SETTINGS))
     labs = table.table("lab").check_keys(*allowed_assignments(directory))
+    # A lab's guided form would reveal the design that its open form asks for.
     for name, reason in assignments.given_away(list(labs.values)).items():
         labs.refuse(name, reason)
     for name in labs.values:
