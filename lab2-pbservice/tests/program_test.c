@@ -13,16 +13,20 @@ enum {
 };
 
 // Starts a view service, a primary s1 and a backup s2 in directory c; they end
-// with the script. `view` waits for a line of the status. $o: common options.
+// with the script. `view` waits for a line of the status, and `await lacks` for
+// its absence. $o: common options.
 static const char cluster[] =
     "o=\"--cluster c --tick $PERCENT\"\n"
     "trap 'kill $pids 2>/dev/null; wait' EXIT\n"
-    "view() { n=0\n"
-    "  until lab2 status $o >status 2>&1; grep -q \"$1\" status; do\n"
+    "has() { grep -q \"$1\" status; }\n"
+    "lacks() { ! has \"$1\"; }\n"
+    "view() { await has \"$1\"; }\n"
+    "await() { n=0\n"
+    "  until lab2 status $o >status 2>&1; \"$@\"; do\n"
     "  grep -h 'not implemented' log-* >&2 && exit 1\n"
     "  n=$((n + 1))\n"
     "  [ $n -lt $((4 * PERCENT)) ] || { cat status >&2\n"
-    "    echo \"this status does not have '$1'\" >&2; exit 1; }\n"
+    "    echo \"expected a status that $1 '$2'\" >&2; exit 1; }\n"
     "  sleep 0.05; done; }\n"
     "pbd() { lab2 pbd $o --name $1 >log-$1 2>&1 & pids=\"$pids $!\"; }\n"
     "mkdir c\n"
@@ -83,7 +87,8 @@ START_TEST(the_backup_takes_over)
            "kill -KILL $s1\n"
            "view 'primary s2, backup -$'\n"
            "lab2 kv $o get king\n"
-           "lab2 status $o | sed 's/ .*//'\n",
+           "await lacks '^s1 '\n"
+           "sed 's/ .*//' status\n",
            0, "be or not\nviews\ns2\n");
 }
 END_TEST
