@@ -48,7 +48,7 @@ static void start_master(struct cluster *c, const char *app, unsigned split,
                   "master --app %s --out files/out --split %u --reduces %u "
                   "%s %s",
                   app, split, reduces, inputs[0], inputs[1]);
-    cluster_describe(c, describe_master);
+    cluster_describe(c, lab1_describe_master);
 }
 
 // All tasks of a job of word count in one process.

@@ -12,6 +12,6 @@ enum {
 extern const struct cluster_lab lab1;
 
 // For cluster_describe: how far the master has got with its job.
-void describe_master(struct cluster *c, FILE *out);
+void lab1_describe_master(struct cluster *c, FILE *out);
 
 #endif

@@ -43,7 +43,7 @@ static void print_master(struct cluster *c, const char *name, FILE *out)
     rpc_answer_release(&answer);
 }
 
-void describe_master(struct cluster *c, FILE *out)
+void lab1_describe_master(struct cluster *c, FILE *out)
 {
     cluster_describe_role(c, "master", print_master, out);
 }

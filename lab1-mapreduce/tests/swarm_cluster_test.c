@@ -89,7 +89,7 @@ static uint32_t start_job(struct cluster *c, const char *app, int most_maps)
                   "master --app %s --out files/out --split 240 --reduces %d "
                   "%s %s",
                   app, reduces, inputs[0], inputs[1]);
-    cluster_describe(c, describe_master);
+    cluster_describe(c, lab1_describe_master);
     int count = WORKERS - swarm_draw(c, "missing workers", 0, WORKERS - 1);
     // Until the swarm slows their calls, the workers must not finish the job.
     cluster_inject(c, &(struct cluster_rule){.at = "master",

@@ -53,4 +53,6 @@ void figure3_take_snapshot(unsigned i, size_t bytes);
 // Checks the server's read; if it has none, it may begin one.
 void figure3_read(unsigned i, bool may_begin);
 
+#include "common/compat/raft_tests.h" // IWYU pragma: export
+
 #endif
