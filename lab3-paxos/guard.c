@@ -1,296 +1,277 @@
 // guard.c - see guard.h.
-//
-// The locks are those of disk.h, where one process uses a directory at a time.
-// The directory .guard has the records, so servers enter one after the other.
-// Each running server keeps an empty directory .guard-KEY open.
 #include "lab3-paxos/guard.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/program/program.h"
-#include "common/rpc/node.h"
 #include "common/runtime/alloc.h"
-#include "common/runtime/clock.h"
-#include "common/runtime/disk.h"
 #include "common/runtime/err.h"
 #include "common/runtime/log.h"
 #include "common/runtime/process.h"
-#include "common/runtime/random.h"
 #include "lab3-paxos/engine.h"
-
-enum {
-    TURN_MS = 60 * 1000, // for other servers to finish entering
-    LOOK_MS = 5,
-    TEXT_SIZE = 384, // bytes: 16 names, and a few options
-};
+#include "lab3-paxos/guard/records.h"
+#include "lab3-paxos/guard/survey.h"
+// STAFF BEGIN raft
+#include "lab3-paxos/raft/guard_disk.h"
+// STAFF END
 
 struct guard {
     struct disk *lock;
 };
 
-// A server that has started. It is stored as it is, under its key.
-struct record {
-    char key[DISK_NAME_MAX]; // made of its name and group
-    char name[NODE_NAME_MAX + 1];
-    char group[TEXT_SIZE];
-    char peers[TEXT_SIZE];
-    char setup[TEXT_SIZE]; // all that must be the same at its peers
-};
-
-// What the records say about a server that wants to start.
+// One attempt to start a server.
 struct entry {
-    const char *path; // of the records
-    struct disk *records;
-    struct record me;
+    const struct guard_spec *spec;
+    struct records records;
+    struct applicant me;
     struct disk *lock;   // this server's
-    int err;             // the first error of reading or deleting a record
-    bool cluster_runs;   // some server runs
-    bool group_runs;     // one of this group does
-    bool group_ran;      // one of this group has started
-    bool ran;            // this server has, or its group with another setup
-    struct record rival; // a running peer with another setup; name "": none
+    struct survey group; // renewed whenever the records change
 };
 
-// --- Records ---------------------------------------------------------------
+// --- Forgetting ------------------------------------------------------------
 
-static void describe(struct record *r, const char *name,
-                     const struct guard_spec *spec)
+static void forget_service(struct records *r)
 {
-    const char *log = "";
-    // STAFF BEGIN raft
-    if (spec->log->disk != NULL)
-        log = " --log raft";
-    // STAFF END
-    snprintf(r->key, sizeof r->key, "%s.%016" PRIx64, name,
-             random_hash(spec->group, strlen(spec->group)));
-    snprintf(r->name, sizeof r->name, "%s", name);
-    snprintf(r->group, sizeof r->group, "%s", spec->group);
-    snprintf(r->peers, sizeof r->peers, "%s", spec->log->peers);
-    snprintf(r->setup, sizeof r->setup, "`%s%s%s%s` among %s", spec->group,
-             spec->options != NULL ? " " : "",
-             spec->options != NULL ? spec->options : "", log, spec->log->peers);
+    for (size_t i = r->count; i-- > 0;)
+        if (r->all[i].is_part)
+            records_remove(r, i);
+    records_remove_uses(r);
 }
 
-static bool read_record(struct entry *e, const char *key, struct record *out)
+// A server may abandon its disk if the group has no data and no other state.
+static bool has_ended(const struct entry *e)
 {
-    struct buf bytes;
-    buf_init(&bytes, sizeof *out);
-    int err = disk_get(e->records, key, &bytes);
-    if (err == ERR_OK && bytes.size != sizeof *out)
-        err = ERR_PROTO;
-    if (err == ERR_OK) {
-        memcpy(out, bytes.data, sizeof *out);
-        out->name[NODE_NAME_MAX] = out->group[TEXT_SIZE - 1] = '\0';
-        out->peers[TEXT_SIZE - 1] = out->setup[TEXT_SIZE - 1] = '\0';
-    } else if (e->err == ERR_OK) {
-        e->err = err;
+    const struct survey *g = &e->group;
+    if (g->own_has_log && !g->may_have_data &&
+        strcmp(g->own->disk, e->me.record.disk) != 0)
+        return g->running == 0 && g->logs == 1;
+    return !survey_lives(g);
+}
+
+static void start_afresh_if_safe(struct entry *e)
+{
+    if (!has_ended(e))
+        return;
+    if (!e->me.record.is_part)
+        survey_forget_members(&e->records, &e->me);
+    else if (!survey_other_part_lives(&e->records, &e->me))
+        forget_service(&e->records);
+    else if (!e->group.may_have_data)
+        survey_forget_members(&e->records, &e->me);
+    e->group = survey_group(&e->records, &e->me);
+}
+
+// A stopped group without data takes the options of the next server. A member
+// that had other peers or another engine has never voted in the new group.
+static void change_options_if_safe(struct entry *e)
+{
+    if (e->group.other == NULL || e->group.may_have_data)
+        return;
+    const struct record *me = &e->me.record;
+    for (size_t i = e->records.count; i-- > 0;) {
+        struct record *member = &e->records.all[i];
+        if (!survey_is_member(&e->me, member))
+            continue;
+        if (member->has_disk != me->has_disk ||
+            strcmp(member->peers, me->peers) != 0) {
+            records_remove(&e->records, i);
+        } else {
+            memcpy(member->setup, me->setup, sizeof me->setup);
+            records_put(&e->records, member);
+        }
     }
-    buf_release(&bytes);
-    return err == ERR_OK;
+    e->group = survey_group(&e->records, &e->me);
 }
 
-static int take_lock(const struct entry *e, const char *key, struct disk **out)
-{
-    char *path = xasprintf("%s-%s", e->path, key);
-    int err = disk_open(path, out);
-    free(path);
-    return err;
-}
+// --- The decision: each function returns NULL, or a refusal (owned) ----------
 
-// In doubt, a server counts as running.
-static bool is_running(const struct entry *e, const char *key)
+static char *explain_error(const struct records *r)
 {
-    struct disk *lock = NULL;
-    int err = take_lock(e, key, &lock);
-    disk_close(lock);
-    return err != ERR_OK;
-}
-
-// Could one of the two servers count the other's vote?
-static bool are_peers(const struct record *a, const struct record *b)
-{
-    return node_rank(a->name, b->peers) >= 0 ||
-           node_rank(b->name, a->peers) >= 0;
-}
-
-static bool are_of_one_group(const struct record *a, const struct record *b)
-{
-    return are_peers(a, b) && strcmp(a->group, b->group) == 0;
-}
-
-static void survey(void *entry, const char *key)
-{
-    struct entry *e = entry;
-    struct record other;
-    if (!read_record(e, key, &other))
-        return;
-    bool runs = strcmp(key, e->me.key) != 0 && is_running(e, key);
-    bool differs = strcmp(other.setup, e->me.setup) != 0;
-    e->cluster_runs |= runs;
-    if (runs && differs && are_peers(&other, &e->me))
-        e->rival = other;
-    if (!are_of_one_group(&other, &e->me))
-        return;
-    e->group_ran = true;
-    e->group_runs |= runs;
-    e->ran |= differs || strcmp(other.name, e->me.name) == 0;
-}
-
-// Deletes the records of this server's group, or all if no server runs.
-static void forget(void *entry, const char *key)
-{
-    struct entry *e = entry;
-    struct record other;
-    if (e->err == ERR_OK && read_record(e, key, &other) &&
-        (!e->cluster_runs || are_of_one_group(&other, &e->me)))
-        e->err = disk_remove(e->records, key);
-}
-
-// --- The decision ----------------------------------------------------------
-
-static char *explain_error(const char *path, int err)
-{
-    if (err == ERR_OK)
+    if (r->err == ERR_OK)
         return NULL;
-    return xasprintf("cannot use the directory %s: %s", path, err_text(err));
+    return xasprintf("cannot use the directory %s: %s", r->path,
+                     err_text(r->err));
 }
 
-static char *explain_restart(const struct entry *e)
+// Adds how to start afresh to `start`, which it frees.
+static char *advise_afresh(const struct entry *e, char *start)
 {
-    if (e->group_runs)
-        return xasprintf("%s has run before and has lost its state, so it must "
-                         "not vote; leave it down, or stop all servers to "
-                         "start afresh",
-                         e->me.name);
-    return xasprintf("the group of %s has stopped and has lost its state, on "
-                     "which other servers may rely; stop all servers to start "
-                     "afresh",
-                     e->me.name);
+    bool has_disks = false;
+    for (size_t i = 0; i < e->records.count; i++)
+        has_disks |= e->records.all[i].has_disk;
+    char *why = has_disks
+                    ? xasprintf("%s stop all servers, and delete their disks "
+                                "and %s, to start afresh",
+                                start, e->records.path)
+                    : xasprintf("%s stop all servers to start afresh", start);
+    free(start);
+    return why;
+}
+
+static char *explain_lost_group(const struct entry *e)
+{
+    return advise_afresh(e, xasprintf("the group of %s has stopped and has "
+                                      "lost its state, on which other servers "
+                                      "may rely;",
+                                      e->me.record.name));
+}
+
+static char *check_rival(const struct entry *e)
+{
+    const struct record *rival = e->group.rival;
+    if (rival == NULL)
+        return NULL;
+    return xasprintf("%s runs as %s, but %s would run as %s; peers need the "
+                     "same options",
+                     rival->name, rival->setup, e->me.record.name,
+                     e->me.record.setup);
+}
+
+static char *check_options(const struct entry *e)
+{
+    const struct record *other = e->group.other;
+    if (other == NULL)
+        return NULL;
+    if (!other->has_disk && !survey_lives(&e->group))
+        return explain_lost_group(e);
+    return advise_afresh(
+        e, xasprintf("%s has run as %s, but %s would run as %s; give it the "
+                     "same options, or",
+                     other->name, other->setup, e->me.record.name,
+                     e->me.record.setup));
+}
+
+static char *check_restart(const struct entry *e)
+{
+    if (e->group.own == NULL)
+        return NULL;
+    if (!survey_lives(&e->group))
+        return explain_lost_group(e);
+    return advise_afresh(e, xasprintf("%s has run before and has lost its "
+                                      "state, so it must not vote; leave it "
+                                      "down, or",
+                                      e->me.record.name));
 }
 
 // STAFF BEGIN raft
-static const char LABEL[] = "group";
-
-static void note_file(void *found, const char *name)
-{
-    *(bool *)found = true;
-}
-
-static bool has_files(const char *path)
-{
-    struct disk *d = NULL;
-    bool found = false;
-    if (disk_open(path, &d) == ERR_OK) // else check_disk reports the error
-        disk_list(d, note_file, &found);
-    disk_close(d);
-    return found;
-}
-
-// A disk of version 7.0 or earlier has no label, and gets none: a mistyped
-// option would then lock its owner out.
-static char *check_label(const struct entry *e, struct disk *d,
-                         const char *path)
-{
-    struct buf label;
-    buf_init(&label, TEXT_SIZE);
-    int err = disk_get(d, LABEL, &label);
-    char *why = err == ERR_NOT_FOUND ? NULL : explain_error(path, err);
-    if (err == ERR_OK &&
-        !slice_equal(buf_slice(&label), slice_text(e->me.group)))
-        why = xasprintf("--disk %s belongs to `%.*s`, not to `%s`", path,
-                        (int)label.size, (const char *)label.data, e->me.group);
-    buf_release(&label);
-    return why;
-}
-
 // With `ran_before`, Raft itself keeps an empty server from voting (rejoin.h).
-static char *check_disk(const struct entry *e, const struct engine_spec *log)
+static char *check_empty_disk(const struct entry *e)
 {
-    struct disk *d = NULL;
-    bool is_empty = !has_files(log->disk);
-    int err = disk_open(log->disk, &d);
-    char *why;
-    if (err != ERR_OK)
-        why = explain_error(log->disk, err);
-    else if (!is_empty)
-        why = check_label(e, d, log->disk);
-    else if (e->ran && !log->ran_before)
-        why = xasprintf("%s has run before, but --disk %s is empty; give it "
-                        "its disk, or add --start again if that was lost",
-                        e->me.name, log->disk);
-    else
-        why = explain_error(log->disk,
-                            disk_put(d, LABEL, slice_text(e->me.group)));
-    disk_close(d);
-    return why;
+    const struct survey *g = &e->group;
+    const char *name = e->me.record.name;
+    const char *disk = e->spec->log->disk;
+    if (e->spec->log->ran_before || (g->own == NULL && !g->is_inherited))
+        return NULL;
+    if (g->own == NULL)
+        return xasprintf("the group of %s has run before, but --disk %s is "
+                         "empty; give it its disk, or add --start again if it "
+                         "has none",
+                         name, disk);
+    if (g->own_has_log && g->own->origin != ORIGIN_UNKNOWN)
+        return xasprintf("%s has run before, but --disk %s is empty; give it "
+                         "its disk, %s",
+                         name, disk, g->own->disk);
+    if (survey_keeps_quorum(g))
+        return xasprintf("%s has run before, but --disk %s is empty; give it "
+                         "its disk, or add --start again if that was lost",
+                         name, disk);
+    return advise_afresh(
+        e, xasprintf("%s has run before, but --disk %s is empty, and its group "
+                     "has too few disks left to recover; give it its disk, or",
+                     name, disk));
+}
+
+static char *check_log(const struct entry *e)
+{
+    const struct record *own = e->group.own;
+    const char *name = e->me.record.name;
+    const char *disk = e->spec->log->disk;
+    const struct record *founder = e->group.founder;
+    if (own == NULL && founder != NULL)
+        return xasprintf("--disk %s has an older log, but %s has begun a new "
+                         "one; to keep the older log, stop %s, delete its new "
+                         "disk %s, and start %s first",
+                         disk, founder->name, founder->name, founder->disk,
+                         name);
+    if (own == NULL)
+        return guard_disk_check_options(e->spec);
+    if (own->disk[0] != '\0' && guard_disk_supersedes(own->disk, disk))
+        return xasprintf("--disk %s is not the disk that %s used last, and may "
+                         "lack writes; give it its disk, %s",
+                         disk, name, own->disk);
+    return NULL;
+}
+
+static char *check_disk(const struct entry *e)
+{
+    char *why = e->me.brings_log ? check_log(e) : check_empty_disk(e);
+    return why != NULL ? why : guard_disk_label(e->spec);
 }
 // STAFF END
 
-static bool starts_afresh(const struct entry *e, struct node *n,
-                          const struct guard_spec *spec)
+static char *judge(struct entry *e)
 {
+    const char *name = e->me.record.name;
+    if (e->records.err != ERR_OK)
+        return explain_error(&e->records);
+    e->records.err = records_lock(&e->records, &e->me.record, &e->lock);
+    if (e->records.err == ERR_BUSY)
+        return xasprintf("cannot serve: %s is running already", name);
+    char *why = NULL;
     // STAFF BEGIN raft
-    if (spec->log->disk != NULL && has_files(spec->log->disk))
-        return false;
+    if (e->me.record.has_disk)
+        why = guard_disk_check_owner(name, e->spec, &e->me.brings_log);
     // STAFF END
-    if (!e->cluster_runs)
-        return true;
-    if (!e->group_ran || e->group_runs)
-        return false;
-    return spec->is_relied_on == NULL || !spec->is_relied_on(n, spec->arg);
-}
-
-// Returns NULL, or why the server is refused (owned).
-static char *judge(struct entry *e, struct node *n,
-                   const struct guard_spec *spec)
-{
-    int err = take_lock(e, e->me.key, &e->lock);
-    if (err == ERR_BUSY)
-        return xasprintf("cannot serve: %s is running already", e->me.name);
-    if (err == ERR_OK)
-        err = disk_list(e->records, survey, e);
-    if (e->rival.name[0] != '\0')
-        return xasprintf("%s runs as %s, but %s would run as %s; peers need "
-                         "the same options",
-                         e->rival.name, e->rival.setup, e->me.name,
-                         e->me.setup);
-    if (err == ERR_OK && starts_afresh(e, n, spec)) {
-        err = disk_list(e->records, forget, e);
-        e->ran = false;
-    }
-    if (err != ERR_OK || e->err != ERR_OK)
-        return explain_error(e->path, err != ERR_OK ? err : e->err);
+    e->group = survey_group(&e->records, &e->me);
+    if (why == NULL)
+        why = check_rival(e);
+    if (why != NULL)
+        return why;
+    start_afresh_if_safe(e);
+    change_options_if_safe(e);
+    why = explain_error(&e->records);
+    if (why == NULL)
+        why = check_options(e);
     // STAFF BEGIN raft
-    if (spec->log->disk != NULL)
-        return check_disk(e, spec->log);
+    if (why == NULL && e->me.record.has_disk)
+        return check_disk(e);
     // STAFF END
-    return e->ran ? explain_restart(e) : NULL;
+    return why != NULL ? why : check_restart(e);
 }
 
 // --- Entering and leaving --------------------------------------------------
 
-static int await_turn(struct entry *e)
+static enum origin origin_of(const struct entry *e)
 {
-    int64_t deadline_ms = clock_now_ms() + TURN_MS;
-    int err = disk_open(e->path, &e->records);
-    while (err == ERR_BUSY && clock_now_ms() < deadline_ms &&
-           process_interrupted() == 0) {
-        clock_sleep_ms(LOOK_MS);
-        err = disk_open(e->path, &e->records);
-    }
-    return err;
+    const struct record *own = e->group.own;
+    if (own != NULL && own->origin != ORIGIN_UNKNOWN)
+        return (enum origin)own->origin;
+    if (own != NULL || e->me.brings_log)
+        return ORIGIN_INHERITED;
+    // STAFF BEGIN raft
+    if (e->me.record.has_disk && e->spec->log->ran_before)
+        return ORIGIN_REJOINED;
+    // STAFF END
+    return ORIGIN_FOUNDER;
 }
 
-static int admit(struct entry *e, struct guard **out)
+static char *admit(struct entry *e)
 {
-    const struct guard g = {e->lock};
-    int err = disk_put(e->records, e->me.key, slice_of(&e->me, sizeof e->me));
-    if (err == ERR_OK)
-        *out = xmemdup(&g, sizeof g);
-    return err;
+    struct record *me = &e->me.record;
+    me->origin = (unsigned char)origin_of(e);
+    // STAFF BEGIN raft
+    // This server's log must not count as that of the disk's last user.
+    for (size_t i = 0; i < e->records.count && me->has_disk; i++) {
+        struct record *last = &e->records.all[i];
+        if (last != e->group.own && strcmp(last->disk, me->disk) == 0) {
+            last->disk[0] = '\0';
+            records_put(&e->records, last);
+        }
+    }
+    // STAFF END
+    records_put(&e->records, me);
+    return explain_error(&e->records);
 }
 
 // Takes `why`, and returns the exit status.
@@ -309,20 +290,18 @@ int guard_enter(const struct program *p, struct node *n,
                 const struct guard_spec *spec, struct guard **out)
 {
     *out = NULL;
-    char *path = node_shared_path(n, ".guard");
-    if (path == NULL)
+    struct entry e = {.spec = spec};
+    if (!records_open(&e.records, n))
         return 0;
-    struct entry e = {.path = path};
-    describe(&e.me, node_name(n), spec);
-    char *why = explain_error(path, await_turn(&e));
+    record_init(&e.me.record, node_name(n), spec);
+    char *why = judge(&e);
     if (why == NULL)
-        why = judge(&e, n, spec);
+        why = admit(&e);
     if (why == NULL)
-        why = explain_error(path, admit(&e, out));
-    if (why != NULL) // first, so that the next server does not find it held
+        *out = xmemdup(&(struct guard){e.lock}, sizeof **out);
+    else // first, so that the next server does not find it held
         disk_close(e.lock);
-    disk_close(e.records);
-    free(path);
+    records_close(&e.records);
     return why == NULL ? 0 : refuse(p, n, why);
 }
 

@@ -6,13 +6,22 @@
 // heard of s1. So each server records its start in the cluster's directory
 // before it serves, and holds a lock there until its process ends.
 //
-//  - A server that has lost its state is refused while its group lives: while
-//    one of its servers runs, even paused, or other groups rely on its data.
-//  - A server is refused if its options differ from those of a running peer.
-//  - When no server runs, all records are deleted: the cluster starts afresh.
+// A group *lives* while one of its servers runs, even paused.
 // STAFF BEGIN raft
-//    A server that brings a disk with data continues the old cluster instead.
-//  - A new disk is labeled with its group, and refused in any other group.
+// It also lives while one of its recorded disks has a log.
+// STAFF END
+// It *may have data* once a quorum of its servers has started.
+//
+//  - A server that has lost its state is refused while its group lives.
+//  - A server is refused if its options differ from those of a running peer, or
+//    from those of its group, if that lives and may have data.
+//  - A group that does not live starts afresh, unless it may have data on which
+//    a living group relies.
+// STAFF BEGIN raft
+//  - A disk is refused if it belongs to another server or group, or if its
+//    server has moved on to another disk.
+//  - Empty disks and logs from before the records never form a group, unless
+//    the empty ones come with `--start again`.
 // STAFF END
 //
 // This guards against an operator's mistakes. Under the test harness, which
@@ -32,10 +41,9 @@ struct guard_spec {
     const char *group;   // the command that names it: "shardkvd --gid 1"
     const char *options; // others that its servers must share; may be NULL
     const struct engine_spec *log;
-    // Called if the whole group has stopped, but other servers run. Might they
-    // rely on the group's data? NULL: they never do.
-    bool (*is_relied_on)(struct node *n, const void *arg);
-    const void *arg;
+    // The group is one of several that form a service, and rely on each other.
+    // It has no data before guard_use, and no other group has its `group`.
+    bool is_part;
 };
 
 // Call this before the server at `n` starts; all arguments are borrowed for the
@@ -46,5 +54,14 @@ int guard_enter(const struct program *p, struct node *n,
 
 // Call this after the server has stopped. NULL is fine.
 void guard_leave(struct guard *g);
+
+// --- For groups with `is_part`; any node and any thread may call these -------
+
+// Call this before `group` can get data. Returns ERR_OK, or an error of disk.h.
+int guard_use(struct node *n, const char *group);
+
+// Whether `group` can never have a quorum again, because too many of its
+// servers have lost their state, and it cannot start afresh. In doubt: false.
+bool guard_has_lost_quorum(struct node *n, const char *group);
 
 #endif

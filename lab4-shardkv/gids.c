@@ -75,7 +75,10 @@ Shard__MasterAnswer *gids_apply(struct master *m,
         if (replaced != NULL)
             return refuse(m, op, explain_replaced(replaced));
     }
-    if (op->stopped_gid != 0) // replayed from a disk
-        return refuse(m, op, xstrdup("its servers had stopped"));
+    if (op->stopped_gid != 0)
+        return refuse(m, op,
+                      xasprintf("the servers of gid %" PRIu64 " have stopped, "
+                                "and lost their log; they need a new gid",
+                                op->stopped_gid));
     return master_apply(m, op);
 }

@@ -10,13 +10,14 @@ static void serve(Shard__Master_Service *service,
     Shard__MasterOperation op = *request;
     op.kind = kind;
     op.checks_gids = kind == SHARD__MASTER_KIND__JOIN;
-    op.stopped_gid = 0;
+    op.stopped_gid = members_find_stopped(rpc_call_node(call), &op);
     op.base.n_unknown_fields = 0;
     Shard__MasterAnswer *answer =
         s->serve(s->owner, &op, rpc_call_deadline_ms(call));
     if (answer == NULL)
         return;
-    reply(answer, call);
+    if (members_record(&s->members, rpc_call_node(call), answer->config))
+        reply(answer, call);
     shard__master_answer__free_unpacked(answer, NULL);
 }
 

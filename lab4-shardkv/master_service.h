@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "lab4-shardkv/api.pb-c.h"
+#include "lab4-shardkv/members.h"
 
 struct master_service {
     Shard__Master_Service service; // first: serve this one
@@ -17,6 +18,7 @@ struct master_service {
                                   const Shard__MasterOperation *operation,
                                   int64_t deadline_ms);
     void *owner;
+    struct members_cache members;
 };
 
 void master_service_init(

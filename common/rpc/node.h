@@ -78,6 +78,7 @@ typedef void node_watcher(void *arg, const char *to,
 void node_watch(struct node *n, node_watcher *watch, void *arg);
 
 const char *node_name(const struct node *n);
+bool node_is_whole_process(const struct node *n); // as given to node_open
 
 // The path of the socket where `name` is called, and of this node's own. Owned.
 char *node_peer_path(const struct node *n, const char *name);

@@ -66,6 +66,7 @@ void rpc_server_stop(struct rpc_server *s);
 
 // For handlers; `call` is the closure's data. Borrowed for the handler's time.
 const char *rpc_call_source(const void *call); // the caller's node name
+struct node *rpc_call_node(const void *call);  // the node that serves it
 // The caller's deadline on this node's clock; later than the true one by the
 // time that the request waited to be read.
 int64_t rpc_call_deadline_ms(const void *call);

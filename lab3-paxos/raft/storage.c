@@ -12,6 +12,7 @@
 #include "common/runtime/journal.h"
 #include "common/runtime/log.h"
 #include "common/runtime/postmortem.h"
+#include "common/runtime/random.h"
 #include "lab3-paxos/raft/durable.h"
 #include "lab3-paxos/raft/snapshot.h"
 #include "lab3-paxos/raft/state.h"
@@ -187,6 +188,45 @@ bool storage_was_empty(const struct storage *s)
 uint64_t storage_bytes(const struct storage *s)
 {
     return journal_size(s->journal);
+}
+
+char *storage_owner(const char *name, const char *peers)
+{
+    return xasprintf("%s (of %s)", name, peers);
+}
+
+static int summarize_record(void *summary, struct slice bytes)
+{
+    struct storage_summary *s = summary;
+    Raft__Record *record = raft__record__unpack(NULL, bytes.size, bytes.data);
+    if (record == NULL)
+        return ERR_PROTO;
+    const Raft__SavedVote *vote = record->vote;
+    if (vote != NULL) {
+        s->has_log = true;
+        s->rejoins = vote->new_disk != 0;
+        if (s->owner == NULL && vote->owner[0] != '\0')
+            s->owner = xstrdup(vote->owner);
+    }
+    raft__record__free_unpacked(record, NULL);
+    return ERR_OK;
+}
+
+int storage_summarize(struct disk *d, struct storage_summary *out)
+{
+    *out = (struct storage_summary){0};
+    struct buf file;
+    buf_init(&file, SIZE_MAX / 2);
+    int err = disk_get(d, JOURNAL, &file);
+    if (err == ERR_OK) {
+        size_t end;
+        out->hash = random_hash(file.data, file.size);
+        if (journal_read(buf_slice(&file), summarize_record, out, &end) !=
+            ERR_OK)
+            out->has_log = true; // storage_open reports the damage
+    }
+    buf_release(&file);
+    return err == ERR_NOT_FOUND ? ERR_OK : err;
 }
 
 // --- Writing ---------------------------------------------------------------

@@ -21,6 +21,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct disk;
 struct raft;
 struct storage;
 
@@ -50,5 +51,18 @@ int storage_write(struct storage *s);
 void storage_end(struct storage *s, struct raft *r);
 
 uint64_t storage_bytes(const struct storage *s); // on the disk
+
+// The `owner` for storage_open. Owned.
+char *storage_owner(const char *name, const char *peers);
+
+// A disk that no server has open, as the guard sees it (guard_disk.h).
+struct storage_summary {
+    bool has_log;  // the opposite of storage_was_empty; also a damaged log
+    bool rejoins;  // its server has not voted with it yet (rejoin.h)
+    char *owner;   // owned; NULL: not recorded
+    uint64_t hash; // of the log
+};
+// Changes nothing on the disk. Returns ERR_OK, or an error of disk.h.
+int storage_summarize(struct disk *d, struct storage_summary *out);
 
 #endif

@@ -24,12 +24,8 @@
 #include "lab4-shardkv/commands/options.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/master_clerk.h"
+#include "lab4-shardkv/members.h"
 #include "lab4-shardkv/shardkvd.h"
-
-enum {
-    HISTORY_MS =
-        5000, // to read all configurations; other starts wait meanwhile
-};
 
 // --- lab4 shardkvd, lab4 kv ------------------------------------------------
 
@@ -65,28 +61,6 @@ static int read_group(const struct options *o, uint64_t *gid)
                          : program_complain(&lab4_program, EXIT_USAGE, wrong);
 }
 
-// A group that has never joined has no data to lose. True also if the masters
-// do not answer.
-static bool may_have_joined(struct node *node, const void *shardkvd_spec)
-{
-    const struct shardkvd_spec *spec = shardkvd_spec;
-    struct master_clerk *masters = master_clerk_start(
-        node, &(struct master_clerk_spec){spec->masters, spec->tick_ms});
-    int64_t deadline_ms = clock_now_ms() + HISTORY_MS;
-    bool joined = false;
-    bool exists = true;
-    // Ends: after the newest configuration, or at the deadline.
-    for (uint64_t number = 1; exists && !joined; number++) {
-        Shard__Config *config =
-            master_clerk_query(masters, number, deadline_ms);
-        joined = config == NULL || config_group(config, spec->gid) != NULL;
-        exists = config != NULL && config->number == number;
-        config_free(config);
-    }
-    master_clerk_stop(masters);
-    return joined;
-}
-
 int command_shardkvd(const struct arguments *arguments)
 {
     const struct options *o = options_of(arguments);
@@ -119,11 +93,9 @@ int command_shardkvd(const struct arguments *arguments)
                                        .log_bytes = (size_t)o->log_bytes,
                                        // STAFF END
                                        .batch = (size_t)o->batch};
-    char *group = xasprintf("shardkvd --gid %" PRIu64, gid);
-    const struct guard_spec member = {.group = group,
-                                      .log = &log,
-                                      .is_relied_on = may_have_joined,
-                                      .arg = &spec};
+    char *group = members_group_name(gid);
+    const struct guard_spec member = {
+        .group = group, .log = &log, .is_part = true};
     struct shardkvd *kvd = NULL;
     struct guard *guard;
     status = guard_enter(&lab4_program, node, &member, &guard);

@@ -20,18 +20,13 @@
 #include "lab4-shardkv/commands/status.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/masterd.h"
+#include "lab4-shardkv/members.h"
 
 enum {
     STATUS_TICKS = 10,
 };
 
 // --- lab4 masterd ----------------------------------------------------------
-
-// Any running group may have adopted a configuration.
-static bool is_relied_on(struct node *node, const void *unused)
-{
-    return true;
-}
 
 int command_masterd(const struct arguments *arguments)
 {
@@ -53,10 +48,10 @@ int command_masterd(const struct arguments *arguments)
     if (status != 0)
         return status;
     char *shards = xasprintf("--shards %" PRIu64, o->shards);
-    const struct guard_spec member = {.group = "masterd",
+    const struct guard_spec member = {.group = MEMBERS_MASTERS,
                                       .options = shards,
                                       .log = &spec,
-                                      .is_relied_on = is_relied_on};
+                                      .is_part = true};
     struct masterd *masterd = NULL;
     struct guard *guard;
     status = guard_enter(&lab4_program, node, &member, &guard);

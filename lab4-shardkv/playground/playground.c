@@ -16,6 +16,7 @@
 #include "common/runtime/random.h"
 #include "common/runtime/thread.h"
 // STAFF BEGIN
+#include "lab3-paxos/raft/guard_disk.h"
 #include "lab3-paxos/raft/raft_engine.h"
 // STAFF END
 #include "lab4-shardkv/clerk.h"
@@ -50,6 +51,9 @@ struct playground {
     struct process *children[TABLE_SERVERS_MAX]; // in the order of the table
     struct client clients[PLAYGROUND_CLIENTS_MAX];
     atomic_bool ending;
+    // STAFF BEGIN
+    bool restarts; // the group that is being started has run before
+    // STAFF END
 };
 
 // --- Its children ----------------------------------------------------------
@@ -65,6 +69,20 @@ static char *names_of(char letter, size_t count)
     }
     return names;
 }
+
+// STAFF BEGIN
+// Whether an earlier playground has left a log of one of these servers.
+static bool ran_before(const struct options *o, char letter, size_t count)
+{
+    bool ran = false;
+    for (size_t i = 1; i <= count && o->disk != NULL && !ran; i++) {
+        char *disk = xasprintf("%s/%c%zu", o->disk, letter, i);
+        ran = guard_disk_has_log(disk);
+        free(disk);
+    }
+    return ran;
+}
+// STAFF END
 
 // Starts a server; `words` are its command, up to NULL.
 static int start_child(struct playground *p, const char *name, size_t group,
@@ -82,7 +100,9 @@ static int start_child(struct playground *p, const char *name, size_t group,
     char *disk = xasprintf(
         "%s/%s", p->options->disk != NULL ? p->options->disk : "", name);
     if (strcmp(p->options->log, "raft") == 0) {
-        const char *const raft[] = {"--log", "raft", "--disk", disk};
+        const char *start = p->restarts ? "again" : "first";
+        const char *const raft[] = {"--log", "raft",    "--disk",
+                                    disk,    "--start", start};
         memcpy(&argv[count], raft, sizeof raft);
     }
     // STAFF END
@@ -107,6 +127,9 @@ static int start_group(struct playground *p, size_t group)
     const char *const master[] = {"masterd", "--shards", shards, NULL};
     const char *const server[] = {"shardkvd", "--gid", gid,
                                   "--peers",  peers,   NULL};
+    // STAFF BEGIN
+    p->restarts = ran_before(p->options, letter, count);
+    // STAFF END
     int err = ERR_OK;
     for (size_t i = 1; i <= count && err == ERR_OK; i++) {
         char *name = xasprintf("%c%zu", letter, i);

@@ -50,6 +50,49 @@ START_TEST(a_restarted_group_is_refused)
 }
 END_TEST
 
+START_TEST(a_stopped_group_cannot_join_again)
+{
+    expect(
+        "start m1 masterd\n"
+        "start b1 shardkvd --peers b1 --gid 2\n"
+        "start a1 shardkvd --peers a1 --gid 1\n"
+        "admin join 1=a1; lab4 kv $o put king lear || exit\n"
+        "admin join 2=b1; admin leave 1\n"
+        "until lab4 status $o | grep -q 'safe to stop'; do sleep 0.05; done\n"
+        "crash $!\n"
+        "lab4 admin $o join 1=a1 2>&1 | grep -o 'lab4: .*'\n"
+        "start a1 shardkvd --peers a1 --gid 3\n"
+        "admin join 3=a1; admin leave 2; lab4 kv $o get king\n",
+        "lab4: refused: the servers of gid 1 have stopped, and lost their "
+        "log; they need a new gid\n"
+        "lear\n");
+}
+END_TEST
+
+START_TEST(a_group_without_data_may_restart)
+{
+    expect("start a1 shardkvd --peers a1 --gid 1; a1=$!\n"
+           "start m1 masterd; admin query; crash $!\n"
+           "start m1 masterd --shards 3\n"
+           "crash $a1; admin join 1=a1\n"
+           "start a1 shardkvd --peers a1,a2,a3 --gid 1; crash $!\n"
+           "start a1 shardkvd --peers a1 --gid 1\n"
+           "lab4 kv $o put king lear && lab4 kv $o get king\n",
+           "lear\n");
+}
+END_TEST
+
+// Such servers would take over the shards that move to the group.
+START_TEST(other_servers_cannot_take_a_gid)
+{
+    expect("start a1 shardkvd --peers a1 --gid 1\n"
+           "refused b1 shardkvd --peers b1 --gid 1\n",
+           "lab4: a1 runs as `shardkvd --gid 1` among a1, but b1 would run as "
+           "`shardkvd --gid 1` among b1\n"
+           "1\n");
+}
+END_TEST
+
 START_TEST(a_restarted_master_is_refused)
 {
     expect(
@@ -97,6 +140,48 @@ START_TEST(a_wrong_disk_is_refused)
 }
 END_TEST
 
+// Without m3, the Join must be on the disk of m1.
+START_TEST(a_disk_may_move_but_not_return)
+{
+    expect("raft='masterd --log raft'; o=\"$o --masters m1,m2,m3\"\n"
+           "for m in m2 m1; do start $m $raft --disk disk-$m; done\n"
+           "admin query; crash $!\n"
+           "cp -R disk-m1 copy; start m1 $raft --disk copy; crash $!\n"
+           "mv copy moved; start m1 $raft --disk moved; admin join 1=a1\n"
+           "crash $!\n"
+           "refused m1 $raft --disk disk-m1\n",
+           "lab4: --disk disk-m1 is not the disk that m1 used last, and may "
+           "lack writes\n"
+           "1\n");
+}
+END_TEST
+
+START_TEST(a_disk_remembers_its_shards)
+{
+    expect("start m1 masterd --log raft --disk d --shards 3\n"
+           "admin join 1=a1; crash $!; rm -r c/sock\n"
+           "refused m1 masterd --log raft --disk d\n",
+           "lab4: --disk d was written with `--shards 3`, not with `--shards "
+           "10`\n"
+           "1\n");
+}
+END_TEST
+
+// The playground deletes the guard's records as it ends.
+START_TEST(the_playground_survives_a_lost_disk)
+{
+    expect("o=\"--cluster c --tick $PERCENT\"\n"
+           "play() { lab4 cluster $o --groups 1 --log raft --disk disks >&2 &\n"
+           "  pids=$!\n"
+           "  for a in a1 a2 a3; do until [ -S c/sock/$a/s ]; do\n"
+           "    kill -0 $! || exit; sleep 0.05; done; done; }\n"
+           "play; lab4 kv $o put king lear || exit\n"
+           "kill $pids; wait; rm -r disks/a1\n"
+           "play; lab4 kv $o get king\n",
+           "lear\n");
+}
+END_TEST
+
 START_TEST(a_disk_keeps_its_group_alive)
 {
     expect("raft='shardkvd --gid 1 --peers a1,a2,a3 --log raft'\n"
@@ -115,20 +200,32 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"4b", "a restarted group is refused", a_restarted_group_is_refused,
          LIMIT_S},
+        {"4b", "a stopped group cannot join again",
+         a_stopped_group_cannot_join_again, LIMIT_S},
+        {"4b", "a group without data may restart",
+         a_group_without_data_may_restart, LIMIT_S},
+        {"4b", "other servers cannot take a gid",
+         other_servers_cannot_take_a_gid, LIMIT_S},
         {"4a", "a restarted master is refused", a_restarted_master_is_refused,
          LIMIT_S},
         {"4b", "a peer with another gid is refused",
          a_peer_with_another_gid_is_refused, LIMIT_S},
         // STAFF BEGIN
+        {"4a", "a disk may move, but not return",
+         a_disk_may_move_but_not_return, LIMIT_S},
+        {"4a", "a disk remembers its shards", a_disk_remembers_its_shards,
+         LIMIT_S},
         {"4b", "a wrong disk is refused", a_wrong_disk_is_refused, LIMIT_S},
+        {"4b", "the playground survives a lost disk",
+         the_playground_survives_a_lost_disk, LIMIT_S},
         {"4b", "a disk keeps its group alive", a_disk_keeps_its_group_alive,
          LIMIT_S},
         // STAFF END
     };
     size_t count = sizeof tests / sizeof tests[0];
     // STAFF BEGIN
-    if (form_is_open()) // the last test needs the guided server
-        count--;
+    if (form_is_open()) // the last three tests need the guided server
+        count -= 3;
     // STAFF END
     return unit_main(argc, argv, "lab4 restart", tests, count);
 }

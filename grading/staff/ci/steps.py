@@ -203,9 +203,10 @@ SLOW = [
             Step(f"samples-{lab}", 250, f"{SAMPLES} LAB={lab}", tests=True)
             for lab in OTHER_SAMPLES
         ),
+        # They include every order of starts, and the lab tests of earlier releases.
         Step(
             "long tests of the tools",
-            900,
+            1100,
             "env 'PYTEST_ADDOPTS=-m long' make test-tools FULL=1",
             tests=True,
         ),
