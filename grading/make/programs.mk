@@ -20,6 +20,14 @@ $(call ask,LAB_SERVER='$(LAB_SERVER)' $(CHOOSE) lab '$(COMMANDS)')
 
 # Without copies and scratch files. `sources` is a $(wildcard) that skips those too.
 LAB_FILES := $(shell grading/make/sources built $(BUILD))
+# The files of `make adopt` replace prebuilt objects (lab.mk). But `make points`, and each
+# make that it starts, builds what the grader builds.
+ifneq ($(filter points,$(COMMANDS)),)
+export AS_GRADED := 1
+endif
+ADOPTED   := $(if $(wildcard ADOPTED),$(wildcard $(shell grading/make/sources adopted)))
+REPLACING := $(if $(AS_GRADED),,$(ADOPTED))
+LAB_FILES += $(filter-out $(LAB_FILES),$(REPLACING))
 sources = $(filter common/% grading/% $(LAB_FILES),$(wildcard $(1)))
 
 # A mistake in another lab does not stop the work on LAB.

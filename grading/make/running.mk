@@ -118,6 +118,11 @@ findings: $(FORGERY)
 # Before the build, whose errors it may explain.
 unbuilt:
 	@grading/make/sources say unbuilt
+ifneq ($(ADOPTED),)
+	@echo $(call quote,$(if $(AS_GRADED),$(USES_STAFF),$(USES_OWN)))
+endif
+USES_OWN   := using your adopted code; `make adopt FROM=staff` switches back
+USES_STAFF := using the staff's code; to repeat a failure, first type `make adopt FROM=staff`
 
 # What the grading script links with a submission.
 graded: $(RUN) $(BIN)/$(PROGRAM.$(LAB_FOLDER))

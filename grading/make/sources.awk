@@ -19,6 +19,7 @@ BEGIN {
     CODE = "\\.(c|h|inc|def|proto)$"
     NAME = "[A-Za-z_][A-Za-z0-9_]*"
     read_manifest()
+    read_adopted()
 }
 
 {
@@ -46,6 +47,11 @@ function read_manifest(    line, word) {
             tops[top_of(word[3])]
         }
     }
+}
+
+function read_adopted(    line, word) {
+    while ((getline line <"ADOPTED") > 0)
+        if (split(line, word, " ") == 3 && word[1] == "file") adopted[word[3]]
 }
 
 function top_of(path) { sub(/\/.*/, "", path); return path }
@@ -101,10 +107,12 @@ function sort_by_name(path,    top) {
     top = top_of(path)
     if (!handout)
         set(path, is_plain(path) && type[path] == "f" ? "given" : "other")
-    else if (path in given || path in tops || path ~ /^(MANIFEST|build|\.git)$/)
+    else if (path in given || path in tops || path ~ /^(MANIFEST|ADOPTED|build|\.git)$/)
         set(path, "given")
     else if (!(top in tops))
         set(path, "other", "it is not in " home)
+    else if (path in adopted && top != top_of(home))
+        set(path, "other", "it is adopted, and grading uses the staff's code")
     else if (type[path] == "d" || path ~ /\/\./)
         set(path, "other", "it is hidden, or in a tool's directory")
     else if (is_in_copy(path))

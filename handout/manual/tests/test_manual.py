@@ -225,7 +225,7 @@ def test_students_get_only_cut_and_released_labs():
         ("1", "adopt"),
         ("3", "adopt"),
         ("3-raft", "adopt regressions"),
-        ("4-open", "adopt"),
+        ("4-open", ""),
     ),
 )
 def test_a_handouts_help_lists_only_what_works_there(name, absent, scratch):
