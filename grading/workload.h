@@ -30,6 +30,11 @@ void kv_begin_put(struct cluster *c, const char *client, const char *key,
 void kv_begin_append(struct cluster *c, const char *client, const char *key,
                      const char *value);
 
+// Begins an operation whose session and number the test has chosen. `direct` is
+// a clerk of the role "direct", which sends it once.
+void kv_begin_as(struct cluster *c, const char *direct, const Kv__Operation *op,
+                 int ticks);
+
 // As kv_begin, and a clerk that gives up reports whether the operation may have
 // run. After kv_end, kv_did_not_run is its claim that the operation did not run
 // and will not run.
@@ -107,6 +112,32 @@ void kv_expect_sessions(struct cluster *c, const char *direct, const char *key);
 // answer.
 void kv_retry_beyond(struct cluster *c, const char *direct, const char *key,
                      size_t bytes);
+
+// --- Requests that their client has given up -------------------------------
+
+// In these two, `direct` sends the requests of one session in an order in which
+// a network may deliver them. Then `reader` checks the keys, which must be new.
+//
+// The client gives up an Append, which arrives between the retries of its next
+// one. That one runs at most once, and each of its answers must be correct.
+void kv_abandon_append(struct cluster *c, const char *direct,
+                       const char *reader, const char *key);
+// The client appends to `key`, and gets it and `missing`. Then a duplicate of
+// the Append arrives. The Gets must have changed neither a key nor the session.
+void kv_get_between_duplicates(struct cluster *c, const char *direct,
+                               const char *reader, const char *key,
+                               const char *missing);
+
+// `direct` appends "2" to the value "1" of `key`, and the test's faults keep
+// `server` from completing that. Returns whether the server answers anyway.
+// An answer at the deadline usually comes too late for a client that runs. So
+// the client is paused meanwhile, and then finds whatever the server has sent.
+bool kv_append_until_deadline(struct cluster *c, const char *direct,
+                              const char *server, const char *key);
+// If it has answered: `reader` checks that the Append has run after OK, and has
+// not run after a refusal. Anything else is a wrong answer.
+void kv_expect_true_answer(struct cluster *c, const char *direct,
+                           const char *reader, const char *key);
 
 // --- Many at once ----------------------------------------------------------
 
@@ -205,6 +236,13 @@ struct swarm_work load_as_work(struct load *l); // borrows `l`
 #define kv_retry_beyond(...) CLUSTER_AT(kv_retry_beyond(__VA_ARGS__))
 #define kv_fill_sessions(...) CLUSTER_AT(kv_fill_sessions(__VA_ARGS__))
 #define kv_expect_sessions(...) CLUSTER_AT(kv_expect_sessions(__VA_ARGS__))
+#define kv_abandon_append(...) CLUSTER_AT(kv_abandon_append(__VA_ARGS__))
+#define kv_get_between_duplicates(...)                                         \
+    CLUSTER_AT(kv_get_between_duplicates(__VA_ARGS__))
+#define kv_append_until_deadline(...)                                          \
+    CLUSTER_AT(kv_append_until_deadline(__VA_ARGS__))
+#define kv_expect_true_answer(...)                                             \
+    CLUSTER_AT(kv_expect_true_answer(__VA_ARGS__))
 #define kv_append_after_outage(...)                                            \
     CLUSTER_AT(kv_append_after_outage(__VA_ARGS__))
 #define kv_expect_waiting(...) CLUSTER_AT(kv_expect_waiting(__VA_ARGS__))

@@ -190,22 +190,28 @@ enum {
     CLOSED = 2,    // the first ones
 };
 
+void kv_begin_as(struct cluster *c, const char *direct, const Kv__Operation *op,
+                 int ticks)
+{
+    static const struct rpc_method method = {&kv__clerk__descriptor, "Run"};
+    Kv__ClerkRequest request = KV__CLERK_REQUEST__INIT;
+    request.operation = (Kv__Operation *)op;
+    request.timeout_ms = (uint32_t)(cluster_tick_ms() * ticks);
+    client_begin(c, direct, &method, &request.base);
+}
+
 // One try of the only operation of a session, or of its Close. True: it is
 // answered OK. The ids differ in their high bits alone.
 static bool try_as(struct cluster *c, const char *direct, size_t session,
                    Kv__Kind kind, const char *key)
 {
-    static const struct rpc_method method = {&kv__clerk__descriptor, "Run"};
     Kv__Operation op = KV__OPERATION__INIT;
     op.kind = kind;
     op.key = (ProtobufCBinaryData){strlen(key), (uint8_t *)key};
     op.value = (ProtobufCBinaryData){kind == KV__KIND__APPEND, (uint8_t *)"x"};
     op.client = (uint64_t)session << 57 | 1;
     op.sequence = kind == KV__KIND__APPEND;
-    Kv__ClerkRequest request = KV__CLERK_REQUEST__INIT;
-    request.operation = &op;
-    request.timeout_ms = (uint32_t)(cluster_tick_ms() * 4 * LATE);
-    client_begin(c, direct, &method, &request.base);
+    kv_begin_as(c, direct, &op, 4 * LATE);
     client_describe(c, direct, "%s of %s in session %zu of %d",
                     kind == KV__KIND__APPEND ? "Append" : "Close", key,
                     session + 1, SESSIONS);
