@@ -405,6 +405,45 @@ static void lost_and_late_reports_are_harmless(struct cluster *c)
     expect_done(c);
 }
 
+// w1 is held before a commit. The report of that task will be `ticks` late, so
+// w1 repeats it. Then w1 works until it is about to commit `next_file`.
+static void report_twice(struct cluster *c, int ticks, const char *next_file)
+{
+    static const char method[] = "Master.ReportTask";
+    unsigned hold = cluster_last_fault(c);
+    uint64_t before = cluster_sent(c, "w1", "master", method).calls;
+    cluster_inject(c, &(struct cluster_rule){.at = "master",
+                                             .method = method,
+                                             .late_percent = 100,
+                                             .late_ticks = ticks});
+    cluster_hold_at(c, "w1", CRASH_BEFORE_COMMIT, next_file, 1);
+    cluster_undo(c, hold);
+    eventually(c, cluster_sent(c, "w1", "master", method).calls > before, SOON,
+               "w1 reports a task");
+    wait_ticks(c, 1); // until the master has received the report
+    cluster_clear(c);
+    await_held(c, "w1");
+}
+
+// Late reports of reduce 0 and then of map 2 arrive while reduce 2, the last
+// task, has not committed its part.
+static void a_late_report_finishes_no_other_task(struct cluster *c)
+{
+    begin_job(c);
+    cluster_flags(c, FAULT_FAST_LOSS);
+    cluster_hold_at(c, "w1", CRASH_BEFORE_COMMIT, "map-00002", 1);
+    start_workers(c, "w1");
+    await_held(c, "w1");
+    report_twice(c, 2 * A_WHILE, "part-00000");
+    report_twice(c, A_WHILE, "part-00002");
+    wait_ticks(c, 2 * A_WHILE);
+    if (status(c).phase == MR__STATUS_REPLY__PHASE__DONE)
+        cluster_kill(c, "w1"); // so the output shows what is missing
+    else
+        cluster_release(c, "w1");
+    expect_done(c);
+}
+
 // Leaves one map task, which w1 has. On a very slow machine, w2 gets that task
 // too and is held as well, so w2 must not be needed for any other map task.
 static void hold_the_last_map(struct cluster *c)
@@ -974,7 +1013,12 @@ static const struct cluster_test tests[] = {
          "A report may come twice, or late, and changes nothing then.",
          .marks = "lose-request Master.ReportTask;lose-reply "
                   "Master.ReportTask;late Master.ReportTask"),
-    TEST("II", "2.9", 1, GRADED_SAFETY, "a job that cannot be done fails",
+    TEST("II", "2.6", 4, GRADED_SAFETY, "a late report finishes no other task",
+         a_late_report_finishes_no_other_task,
+         "A report of a done task changes nothing, however late it arrives: "
+         "the job is not over before its last task is done.",
+         .published_seeds = 1),
+    TEST("II", "2.9", 2, GRADED_SAFETY, "a job that cannot be done fails",
          a_job_that_cannot_be_done_fails,
          "A task whose worker reports a failure is not done. When it has "
          "failed JOB_FAILURES_MAX times, the master ends with the last "
@@ -1010,17 +1054,17 @@ static const struct cluster_test tests[] = {
     TEST("III", "3.2", 2, GRADED_PROGRESS, "a restarted worker gets new work",
          a_restarted_worker_gets_new_work,
          "A restarted worker gets work, and its old task is done again."),
-    TEST("III", "3.2", 1, GRADED_PROGRESS, "all workers die and others join",
+    TEST("III", "3.2", 2, GRADED_PROGRESS, "all workers die and others join",
          all_workers_die_and_others_join,
          "All workers may die: the job waits for others."),
     TEST("III", "3.2", 2, GRADED_SAFETY, "workers die all the time",
          workers_die_all_the_time,
          "However many workers die, the output is complete and correct.",
          .marks = "twelve died"),
-    TEST("III", "3.3", 2, GRADED_PROGRESS, "a hung worker is overtaken",
+    TEST("III", "3.3", 4, GRADED_PROGRESS, "a hung worker is overtaken",
          a_hung_worker_is_overtaken,
          "The task of a worker that is silent too long goes to another."),
-    TEST("III", "3.3", 1, GRADED_PROGRESS, "two hung workers are overtaken",
+    TEST("III", "3.3", 2, GRADED_PROGRESS, "two hung workers are overtaken",
          two_hung_workers_are_overtaken,
          "However many workers hang with a task, it goes to another."),
     TEST("III", "3.4", 2, GRADED_SAFETY, "a late commit of a map is harmless",
@@ -1031,20 +1075,20 @@ static const struct cluster_test tests[] = {
          "two attempts at a reduce make one part",
          two_attempts_at_a_reduce_make_one_part,
          "Of several attempts at a task one is committed."),
-    TEST("III", "3.5", 2, GRADED_PROGRESS,
+    TEST("III", "3.5", 4, GRADED_PROGRESS,
          "a slow worker does not delay the job",
          a_slow_worker_does_not_delay_the_job,
          "Towards the end of a phase an idle worker gets a backup copy of a "
          "task that takes long."),
-    TEST("III", "3.3", 1, GRADED_SAFETY, "no attempt is given up early",
+    TEST("III", "3.3", 2, GRADED_SAFETY, "no attempt is given up early",
          no_attempt_is_given_up_early,
          "An attempt may be silent for JOB_SILENT_MS from the moment when it "
          "is given out, however long its worker has waited for it."),
-    TEST("III", "3.3", 1, GRADED_SAFETY, "a living worker keeps its task",
+    TEST("III", "3.3", 2, GRADED_SAFETY, "a living worker keeps its task",
          a_living_worker_keeps_its_task,
          "A worker that sends heartbeats keeps its task, however long that "
          "takes."),
-    TEST("III", "3.5", 1, GRADED_SAFETY, "a task has one backup copy at most",
+    TEST("III", "3.5", 2, GRADED_SAFETY, "a task has one backup copy at most",
          a_task_has_one_backup_copy_at_most,
          "A task has two live attempts at most: one and its backup copy."),
     TEST("III", "3.4", 1, GRADED_PROGRESS, "the job outlasts a missing socket",

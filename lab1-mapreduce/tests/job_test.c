@@ -422,8 +422,6 @@ START_TEST(task_of_a_silent_worker_goes_to_another)
     done("new", again);
     ck_assert(job_is_over(job));
     job_free(job);
-    expect_silence_is_no_failure();
-    expect_all_failures_after_silence();
 }
 END_TEST
 
@@ -505,10 +503,6 @@ START_TEST(worker_that_is_heard_keeps_its_task)
     expect_true(tick()); // and no longer than that
     ck_assert_uint_eq(job_status(job).live, 0);
     job_free(job);
-    expect_nothing_wanted_of_a_failed_job();
-    expect_heartbeats_to_count_as_messages();
-    expect_last_heartbeats_to_count();
-    expect_unknown_attempts_not_wanted();
 }
 END_TEST
 
@@ -555,7 +549,6 @@ START_TEST(only_its_own_heartbeat_keeps_a_task)
     expect_work("cid", TASK_MAP, 1, 2);
     job_free(job);
     expect_kinds_told_apart();
-    expect_a_heartbeat_to_make_known();
 }
 END_TEST
 
@@ -583,7 +576,29 @@ START_TEST(worker_that_asks_again_has_lost_its_task)
     pass(JOB_SILENT_MS, "ann", lost); // which does not keep the other one
     ck_assert_uint_eq(job_status(job).live, 0);
     job_free(job);
+}
+END_TEST
+
+START_TEST(lost_attempt_is_not_a_failure)
+{
+    expect_silence_is_no_failure();
+    expect_all_failures_after_silence();
     expect_restart_is_no_failure();
+}
+END_TEST
+
+START_TEST(heartbeat_says_what_is_wanted)
+{
+    expect_nothing_wanted_of_a_failed_job();
+    expect_unknown_attempts_not_wanted();
+}
+END_TEST
+
+START_TEST(heartbeat_counts_as_a_message)
+{
+    expect_heartbeats_to_count_as_messages();
+    expect_last_heartbeats_to_count();
+    expect_a_heartbeat_to_make_known();
 }
 END_TEST
 
@@ -743,6 +758,11 @@ START_TEST(backup_goes_to_an_idle_worker)
     ck_assert_uint_eq(job_status(job).backups, 1);
     ck_assert_uint_eq(job_status(job).reexecutions, 0);
     job_free(job);
+}
+END_TEST
+
+START_TEST(two_attempts_end_separately)
+{
     expect_copy_continues();
     expect_both_to_be_given_up();
     expect_copy_to_survive_a_failure();
@@ -913,6 +933,11 @@ START_TEST(mean_time_is_that_of_the_same_kind)
     pass(JOB_BACKUP_MS, "ann", slow);
     expect_work("bob", TASK_REDUCE, 0, 2);
     job_free(job);
+}
+END_TEST
+
+START_TEST(task_is_timed_by_its_successful_attempt)
+{
     expect_lost_time_not_counted();
     expect_time_of_the_copy();
     expect_time_of_another_not_counted();
@@ -934,7 +959,7 @@ END_TEST
 // --- Failures --------------------------------------------------------------
 
 // The order in which tasks became idle does not matter.
-static void expect_smallest_number_first(void)
+START_TEST(smallest_idle_task_comes_first)
 {
     begin_job(4, 1);
     struct assignment m0 = expect_work("ann", TASK_MAP, 0, 1);
@@ -948,6 +973,7 @@ static void expect_smallest_number_first(void)
     expect_work("cid", TASK_MAP, 2, 2);
     job_free(job);
 }
+END_TEST
 
 static void expect_job_to_recover(void)
 {
@@ -971,7 +997,6 @@ START_TEST(failed_task_is_tried_again)
     ck_assert_uint_eq(job_status(job).failures, JOB_FAILURES_MAX - 1);
     ck_assert_uint_eq(job_status(job).reexecutions, JOB_FAILURES_MAX - 1);
     job_free(job);
-    expect_smallest_number_first();
     expect_job_to_recover();
 }
 END_TEST
@@ -1052,6 +1077,46 @@ START_TEST(late_failures_do_not_count)
     failed("ann", old);
     ck_assert_uint_eq(job_status(job).maps_done, 1); // it stays done
     job_free(job);
+}
+END_TEST
+
+// The first attempt at each of two tasks is lost, since its worker asks again.
+// All four attempts report success, in any order and repeatedly.
+static void expect_each_success_to_count_once(enum task_kind kind)
+{
+    begin_job(kind == TASK_MAP ? 3 : 0, 3);
+    struct assignment work[4];
+    for (uint32_t i = 0; i < 4; i++)
+        work[i] = expect_work(i < 2 ? "ann" : "bob", kind, i / 2, 1 + i % 2);
+    static const size_t order[] = {1, 1, 0, 2, 1, 3, 0, 2, 3};
+    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
+        done(order[i] < 2 ? "ann" : "bob", work[order[i]]);
+        struct job_status status = job_status(job);
+        expect_eq(status.maps_done + status.reduces_done, i < 3 ? 1 : 2,
+                  "the number of done tasks in job_status(job)");
+    }
+    expect_work("cid", kind, 2, 1);
+    job_free(job);
+}
+
+// Both are the first attempt at task 0 of its kind.
+static void expect_late_map_to_end_no_reduce(void)
+{
+    begin_job(1, 1);
+    struct assignment m0 = expect_work("ann", TASK_MAP, 0, 1);
+    done("ann", m0);
+    expect_work("ann", TASK_REDUCE, 0, 1);
+    done("ann", m0);
+    ck_assert_uint_eq(job_status(job).maps_done, 1);
+    ck_assert_uint_eq(job_status(job).reduces_done, 0);
+    job_free(job);
+}
+
+START_TEST(task_is_counted_once)
+{
+    expect_each_success_to_count_once(TASK_MAP);
+    expect_each_success_to_count_once(TASK_REDUCE);
+    expect_late_map_to_end_no_reduce();
 }
 END_TEST
 
@@ -1207,6 +1272,11 @@ static size_t part_two(struct graded_test *out)
                "tasks are given out until all are done",
                tasks_are_given_out_until_all_are_done,
                "The core gives each task out and is over when all are done."),
+        GRADED("II", "2.1", 1, GRADED_SAFETY,
+               "the smallest idle task comes first",
+               smallest_idle_task_comes_first,
+               "Of the idle tasks, the one with the smallest number is given "
+               "out first."),
         GRADED("II", "2.2", 1, GRADED_PROGRESS,
                "map tasks run at the same time", maps_run_at_the_same_time,
                "Each worker that asks is given another map task."),
@@ -1245,6 +1315,10 @@ static size_t part_two(struct graded_test *out)
                longest_silent_worker_is_forgotten,
                "If there are too many workers, the job forgets the one that "
                "was silent longest, and gives up its attempt."),
+        GRADED("II", "2.6", 1, GRADED_SAFETY, "a task is counted once",
+               task_is_counted_once,
+               "After the first success of a task, no report about it changes "
+               "anything, whichever attempt it is for."),
         GRADED("II", "2.6", 1, GRADED_SAFETY, "invalid messages are ignored",
                nonsense_is_passed_over,
                "A message about a task or an attempt that does not exist "
@@ -1264,12 +1338,24 @@ static size_t silence_and_reports(struct graded_test *out)
             "An attempt without a sign of life for JOB_SILENT_MS is given up."),
         GRADED("III", "3.3", 1, GRADED_SAFETY, "a heartbeat keeps the task",
                worker_that_is_heard_keeps_its_task,
-               "A heartbeat keeps an attempt alive, and shows that its worker "
-               "is."),
+               "A heartbeat keeps an attempt alive."),
         GRADED("III", "3.3", 1, GRADED_SAFETY,
                "only a heartbeat for the task itself keeps it",
                only_its_own_heartbeat_keeps_a_task,
                "Only a heartbeat for the attempt itself keeps it alive."),
+        GRADED("III", "3.3", 1, GRADED_SAFETY,
+               "an unwanted attempt is told to stop",
+               heartbeat_says_what_is_wanted,
+               "A result is not wanted if the job is over, or if there never "
+               "was such an attempt."),
+        GRADED("III", "2.8", 1, GRADED_SAFETY,
+               "a heartbeat counts as a message", heartbeat_counts_as_a_message,
+               "A heartbeat shows that its worker is alive, so the job "
+               "remembers the worker and waits to dismiss it."),
+        GRADED("III", "3.2", 1, GRADED_SAFETY,
+               "a lost attempt is not a failure", lost_attempt_is_not_a_failure,
+               "Workers that die or restart do not change how often a task may "
+               "fail."),
         GRADED("III", "2.5", 1, GRADED_SAFETY,
                "a worker that asks again has lost its task",
                worker_that_asks_again_has_lost_its_task,
@@ -1305,6 +1391,16 @@ static size_t backup_copies(struct graded_test *out)
                "an idle worker gets a backup copy of a slow task",
                backup_goes_to_an_idle_worker,
                "An idle worker gets a backup copy of a slow task."),
+        GRADED("III", "3.5", 1, GRADED_SAFETY,
+               "a task and its copy end separately",
+               two_attempts_end_separately,
+               "Silence, a failure or a restart ends one attempt, and the "
+               "other one continues."),
+        GRADED("III", "3.5", 1, GRADED_SAFETY,
+               "a task is timed by its successful attempt",
+               task_is_timed_by_its_successful_attempt,
+               "The time of a done task is that of the live attempt that has "
+               "reported its success."),
         GRADED("III", "3.5", 1, GRADED_SAFETY,
                "the task that runs longest gets the backup",
                backup_is_for_the_longest_running,

@@ -22,9 +22,10 @@ static const struct graded_section lab_sections[] = {
     {"II", "2.9", 5, FORM_BOTH}, // Failures
 
     {"III", "2.5", 1, FORM_BOTH},  // A worker that asks has no task
+    {"III", "2.8", 1, FORM_BOTH},  // The end
     {"III", "3.1", 10, FORM_BOTH}, // Death at any point
     {"III", "3.2", 6, FORM_BOTH},  // Any number of deaths
-    {"III", "3.3", 8, FORM_BOTH},  // Silence
+    {"III", "3.3", 7, FORM_BOTH},  // Silence
     {"III", "3.4", 7, FORM_BOTH},  // An attempt that was given up may finish
     {"III", "3.5", 8, FORM_BOTH},  // Backup copies
     {NULL, NULL, 0, FORM_BOTH},
