@@ -23,11 +23,11 @@ static const struct graded_section lab_sections[] = {
     {"2b", "2.7", 2, FORM_GUIDED},  // Limits
 
     {"2b", "2.1", 5, FORM_OPEN},  // The service
-    {"2b", "2.2", 27, FORM_OPEN}, // As long as one server survives
-    {"2b", "2.3", 11, FORM_OPEN}, // One primary
-    {"2b", "2.4", 4, FORM_OPEN},  // Servers without the data
-    {"2b", "2.5", 11, FORM_OPEN}, // A new backup
-    {"2b", "2.6", 11, FORM_OPEN}, // At most once
+    {"2b", "2.2", 19, FORM_OPEN}, // As long as one server survives
+    {"2b", "2.3", 13, FORM_OPEN}, // One primary
+    {"2b", "2.4", 5, FORM_OPEN},  // Servers without the data
+    {"2b", "2.5", 15, FORM_OPEN}, // A new backup
+    {"2b", "2.6", 12, FORM_OPEN}, // At most once
     {"2b", "2.7", 1, FORM_OPEN},  // Bounds
     {NULL, NULL, 0, FORM_BOTH},
 };
