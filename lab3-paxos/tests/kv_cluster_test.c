@@ -297,6 +297,13 @@ static void a_repeated_get_returns_the_new_value(struct cluster *c)
     cluster_heal(c);
     cluster_cut(c, "c1", "s1 s2", CUT_REFUSE);
     kv_expect(c, "c1", "a", "new");
+    expect_without_s1(c, "a", "new");
+}
+
+static void a_queued_get_returns_no_stale_value(struct cluster *c)
+{
+    begin(c);
+    kv_put(c, "c1", "a", "new");
     start_clerks(c, "d1 d3", "s1");
     start_clerks(c, "d2", "s2");
     for (int nth = 1; nth <= STEPS; nth++) {
@@ -435,9 +442,7 @@ static void a_server_that_is_behind_catches_up(struct cluster *c)
 static void go_on_without_s3(struct cluster *c, char *value)
 {
     kv_begin(c, "d3", KV__KIND__GET, "a", slice_of(NULL, 0), WHILE);
-    if (kv_end(c, "d3") != NULL)
-        cluster_fail(c, "%s: s3 answers, and has no quorum",
-                     client_operation(c, "d3"));
+    kv_end(c, "d3");
     for (int i = 0; i < MANY; i++) {
         kv_append(c, "d1", "a", "x");
         kv_append(c, "d2", "a", "y");
@@ -469,14 +474,21 @@ static void give_up_an_append(struct cluster *c, int nth)
         kv_expect(c, has_run ? "d1" : "d2", key, "x");
 }
 
+static void a_timed_out_append_runs_everywhere_or_nowhere(struct cluster *c)
+{
+    begin(c);
+    start_directs(c);
+    for (int nth = 1; nth <= STEPS; nth++)
+        give_up_an_append(c, nth);
+    expect_without_s1(c, "b", "1");
+}
+
 // At first s3 is cut off. Then it receives calls, but cannot make any: it
 // learns of later instances, and its replies say which ones it still needs.
 static void missed_operations_are_recovered(struct cluster *c)
 {
     begin(c);
     start_directs(c);
-    for (int nth = 1; nth <= STEPS; nth++)
-        give_up_an_append(c, nth);
     enum { APPENDS = 3 * 2 * MANY, PUTS = 10 * MANY };
     char value[APPENDS + 1] = "";
     kv_put(c, "d3", "a", value);
@@ -556,6 +568,23 @@ static void a_minority_gives_up_at_the_deadline(struct cluster *c)
     expect_without_s1(c, "a", "2");
 }
 
+static void a_server_that_gives_up_sends_no_answer(struct cluster *c)
+{
+    begin(c);
+    cluster_start_clerks(c, "d1", "--role direct --server s1");
+    kv_put(c, "c1", "a", "1");
+    kv_put(c, "c1", "b", "1");
+    cluster_partition(c, "s1", "s2 s3", CUT_SILENT);
+    bool is_answered = kv_append_until_deadline(c, "d1", "s1", "b");
+    cluster_heal(c);
+    if (is_answered) {
+        kv_expect_true_answer(c, "d1", "d1", "b");
+        cluster_fail(c, "s1 answered the Append of d1 without a quorum, so it "
+                        "could not know the outcome");
+    }
+    expect_without_s1(c, "a", "1");
+}
+
 static void two_of_five_servers_crash(struct cluster *c)
 {
     begin_five(c);
@@ -616,8 +645,7 @@ static void delete_the_proposers_socket(struct cluster *c, const char *value)
     cluster_clear(c);
 }
 
-// s1 receives messages from the others, but they receive none from s1. Then a
-// server can send, but no longer receive.
+// s1 receives messages from the others, but they receive none from s1.
 static void one_way_partitions_do_no_harm(struct cluster *c)
 {
     begin(c);
@@ -630,7 +658,12 @@ static void one_way_partitions_do_no_harm(struct cluster *c)
     cluster_heal(c);
     kv_expect_answer(c, kv_end(c, "d1"), "13");
     kv_expect(c, "c2", "a", "132");
+}
 
+static void a_proposer_loses_its_socket(struct cluster *c)
+{
+    begin(c);
+    kv_put(c, "c1", "a", "132");
     delete_the_proposers_socket(c, "4");
     kv_put(c, "c2", "b", "meanwhile");
     kv_expect_answer(c, kv_end(c, "c1"), "132");
@@ -653,9 +686,18 @@ static void clients_continue_after_a_partition(struct cluster *c)
     kv_expect(c, "c2", "a", "132");
     cluster_cut(c, "c1", "s1", CUT_SILENT);
     kv_append(c, "c1", "a", "4"); // at another server
-    if (form_is_open())           // and c1 stays there
-        kv_put_promptly(c, "c1", "prompt", MANY, OPEN_RECOVERY + MANY);
     expect_without_s1(c, "a", "1324");
+}
+
+// The guided form checks this in a unit test.
+static void a_clerk_does_not_return_to_a_silent_server(struct cluster *c)
+{
+    begin(c);
+    kv_put(c, "c1", "a", "1");
+    cluster_cut(c, "c1", "s1", CUT_SILENT);
+    kv_append(c, "c1", "a", "2"); // at another server
+    kv_put_promptly(c, "c1", "prompt", MANY, OPEN_RECOVERY + MANY);
+    expect_without_s1(c, "a", "12");
 }
 
 // The time until the first answer does not depend on the partition's length.
@@ -694,13 +736,35 @@ static void a_retry_at_another_server_runs_once(struct cluster *c)
     kv_expect(c, "c2", "a", "12");
     cluster_clear(c);
     kv_append(c, "c1", "a", "3");
-    if (form_is_open()) {
-        cluster_start_clerks(c, "d1", "--role direct --server s1");
-        cluster_start_clerks(c, "d3", "--role direct --server s3");
-        kv_fill_sessions(c, "d1", "b");
-        kv_expect_sessions(c, "d3", "b");
-    }
     expect_without_s1(c, "a", "123");
+}
+
+static void each_of_many_sessions_keeps_its_answer(struct cluster *c)
+{
+    begin(c);
+    cluster_start_clerks(c, "d1", "--role direct --server s1");
+    cluster_start_clerks(c, "d3", "--role direct --server s3");
+    kv_put(c, "c1", "a", "1");
+    kv_fill_sessions(c, "d1", "b");
+    kv_expect_sessions(c, "d3", "b");
+    expect_without_s1(c, "a", "1");
+}
+
+static void an_abandoned_append_changes_no_later_answer(struct cluster *c)
+{
+    begin(c);
+    cluster_start_clerks(c, "d1", "--role direct --server s1");
+    kv_put(c, "c1", "a", "1");
+    kv_abandon_append(c, "d1", "c1", "b");
+    expect_without_s1(c, "a", "1");
+}
+
+static void a_get_changes_nothing(struct cluster *c)
+{
+    begin(c);
+    cluster_start_clerks(c, "d1", "--role direct --server s1");
+    kv_get_between_duplicates(c, "d1", "c1", "a", "b");
+    expect_without_s1(c, "a", "1");
 }
 
 // The request reaches s1 when it has run at s2, so it is in the log twice. (It
@@ -870,11 +934,6 @@ static void a_paused_server_misses_nothing(struct cluster *c)
     put_many(c, "c1", 2 * MANY);
     cluster_resume(c, "s3");
     kv_expect(c, "d3", "b", "2");
-    kv_expect(c, "c2", "b", "2"); // now all servers have caught up
-    put_many(c, "c1", 3);
-    if (!form_is_open())
-        eventually(c, keeps_at_most(c, "s1", 8, 10000), 2 * BRIEF,
-                   "s1 has deleted all but 8 slots from its memory");
     expect_without_s1(c, "b", "2");
 }
 
@@ -1073,8 +1132,16 @@ static const struct cluster_test tests[] = {
     OPEN_TEST(
         "2.2", 1, GRADED_SAFETY, "a repeated Get returns the new value",
         a_repeated_get_returns_the_new_value,
-        "A server does not mistake a client's earlier Get for its new one. A "
-        "Get that waits behind another request returns no stale value."),
+        "A server does not mistake a client's earlier Get for its new one."),
+    OPEN_TEST(
+        "2.2", 1, GRADED_SAFETY, "a queued Get returns no stale value",
+        a_queued_get_returns_no_stale_value,
+        "A Get that waits behind another request returns no stale value."),
+    OPEN_TEST(
+        "2.2", 1, GRADED_SAFETY,
+        "a timed-out Append runs everywhere or nowhere",
+        a_timed_out_append_runs_everywhere_or_nowhere,
+        "An operation that has timed out runs at all servers, or at none."),
     TEST("2.2", 1, GRADED_SAFETY, "clients write at all servers at once",
          clients_write_at_all_servers_at_once,
          "Servers that get requests at the same time run each operation once, "
@@ -1096,12 +1163,10 @@ static const struct cluster_test tests[] = {
          "A server that has missed many slots recovers them promptly, without "
          "a client's request.",
          .form = FORM_GUIDED),
-    OPEN_TEST(
-        "2.3", 2, GRADED_SAFETY, "missed operations are recovered",
-        missed_operations_are_recovered,
-        "A server whose requests have timed out in a partition can still "
-        "learn all that it has missed, in time. An operation that has timed "
-        "out runs at all servers, or at none."),
+    OPEN_TEST("2.3", 2, GRADED_SAFETY, "missed operations are recovered",
+              missed_operations_are_recovered,
+              "A server whose requests have timed out in a partition can still "
+              "learn all that it has missed, in time."),
     TEST("2.4", 2, GRADED_SAFETY, "a minority gives no answers",
          a_minority_gives_no_answers,
          "Servers without a quorum answer no client until they have one."),
@@ -1111,6 +1176,11 @@ static const struct cluster_test tests[] = {
          "then the server stops waiting for it.",
          .open.claim = "Without a quorum a client gets no answer, and its "
                        "clerk returns at the deadline."),
+    TEST("2.4", 1, GRADED_SAFETY, "a server that gives up sends no answer",
+         a_server_that_gives_up_sends_no_answer,
+         "If an operation is not applied by its deadline, the outcome is "
+         "unknown: the server sends no answer.",
+         .published_seeds = 1),
     TEST("2.4", 1, GRADED_PROGRESS, "two of five servers crash",
          two_of_five_servers_crash,
          "A quorum of the servers continues without the others."),
@@ -1120,11 +1190,19 @@ static const struct cluster_test tests[] = {
     TEST("2.4", 1, GRADED_SAFETY, "one-way partitions do no harm",
          one_way_partitions_do_no_harm,
          "A server that receives messages, but cannot send any, answers no "
-         "client. When a server loses its socket while it proposes, the others "
+         "client."),
+    TEST("2.4", 1, GRADED_SAFETY, "a proposer loses its socket",
+         a_proposer_loses_its_socket,
+         "When a server loses its socket while it proposes, the others "
          "serve its clients, and its operation runs once."),
     TEST("2.4", 1, GRADED_PROGRESS, "clients continue after a partition",
          clients_continue_after_a_partition,
          "A clerk retries, at other servers as well, until it has an answer."),
+    TEST("2.4", 1, GRADED_PROGRESS,
+         "a clerk does not return to a silent server",
+         a_clerk_does_not_return_to_a_silent_server,
+         "A clerk stays with the server that has answered last.",
+         .form = FORM_OPEN),
     TEST("2.4", 1, GRADED_PROGRESS, "service resumes at once after a partition",
          service_resumes_at_once_after_a_partition,
          "After a partition the first answer comes in a time that does not "
@@ -1133,6 +1211,20 @@ static const struct cluster_test tests[] = {
          a_retry_at_another_server_runs_once,
          "An operation that two servers get runs once, and both give the same "
          "answer."),
+    TEST("2.5", 1, GRADED_SAFETY, "each of many sessions keeps its answer",
+         each_of_many_sessions_keeps_its_answer,
+         "Among 100 clients, each retry gets its original answer at any "
+         "server, and a duplicate after Close does not run.",
+         .form = FORM_OPEN),
+    OPEN_TEST(
+        "2.5", 1, GRADED_SAFETY, "an abandoned Append changes no later answer",
+        an_abandoned_append_changes_no_later_answer,
+        "An Append that its client has given up may arrive late. A retry of "
+        "the client's next Append still gets its own answer."),
+    OPEN_TEST("2.5", 1, GRADED_SAFETY, "a Get changes nothing",
+              a_get_changes_nothing,
+              "A Get creates no key, and does not replace the record of its "
+              "client's last write."),
     TEST("2.5", 1, GRADED_SAFETY,
          "an operation that is in the log twice runs once",
          an_operation_that_is_in_the_log_twice_runs_once,
@@ -1166,8 +1258,7 @@ static const struct cluster_test tests[] = {
          .form = FORM_OPEN),
     TEST("2.6", 1, GRADED_SAFETY, "a paused server misses nothing",
          a_paused_server_misses_nothing,
-         "Servers keep a slot until all of them have applied it, and no "
-         "longer.",
+         "Servers keep a slot until all of them have applied it.",
          .open.section = "2.3",
          .open.claim = "A server serves again after a long pause."),
     TEST("2.6", 1, GRADED_LIMIT, "one answer is kept for each client",

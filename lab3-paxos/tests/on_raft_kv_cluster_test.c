@@ -9,6 +9,8 @@ int main(int argc, char **argv)
     static const char *const of_paxos[] = {
         "a server that resumes returns no stale value",
         "a repeated Get returns the new value",
+        "a queued Get returns no stale value",
+        "a timed-out Append runs everywhere or nowhere",
         "missed operations are recovered",
         "a write is seen without its Decide",
         "a server recovers a lost decision",

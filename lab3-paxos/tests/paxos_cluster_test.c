@@ -74,7 +74,6 @@ static void instances_start_in_any_order(struct cluster *c)
     for (int64_t i = 3; i <= 7; i++)
         peers_await(p, "s1 s2 s3", i, SOON);
     peers_expect_fate(p, "s1", 2, FATE_PENDING);
-    peers_expect_fate(p, "s1 s2 s3", 100, FATE_PENDING); // a mere question
     for (unsigned k = 0; k < 3; k++)
         cluster_expect_eq(c, peers_max(p, peer_name(k)), 7, "Max at s%u",
                           k + 1);
@@ -106,17 +105,19 @@ static void any_bytes_are_a_value(struct cluster *c)
 // --- Waiting ---------------------------------------------------------------
 
 // One wait and one round after a partition, however many have failed before.
-static void expect_decisions_soon(struct cluster *c, struct peers *p)
+static void decisions_follow_soon_after_a_partition(struct cluster *c)
 {
-    enum { FIRST = 2 * MANY, ROUNDS = 60 }; // ticks for several of them
-    uint64_t before = peers_status(p, "s1").decided;
+    struct peers *p = peers_begin(c, 3);
+    enum { ROUNDS = 60 }; // ticks for several of them
+    peers_decide(p, "s1", MANY, "before", SOON);
     cluster_partition(c, "s1", "s2 s3", CUT_SILENT);
-    for (int64_t i = FIRST; i < FIRST + MANY; i++)
+    for (int64_t i = 0; i < MANY; i++)
         peers_start(p, "s1", i, "soon");
-    peers_expect_none(p, "s1", FIRST, ROUNDS);
+    peers_expect_none(p, "s1", 0, ROUNDS);
     cluster_heal(c);
-    eventually(c, peers_status(p, "s1").decided == before + MANY, SOON / 8,
+    eventually(c, peers_status(p, "s1").decided == 1 + MANY, SOON / 8,
                "s1 has decided all instances soon after the partition");
+    peers_end(p);
 }
 
 static void start_returns_at_once(struct cluster *c)
@@ -138,7 +139,6 @@ static void start_returns_at_once(struct cluster *c)
     peers_start_value(p, "s3", 0, slice_text("third")); // but not forgotten
     never(c, !peers_all_know(p, "s1 s2 s3", 0), WHILE / 4,
           "a peer no longer knows the value of instance 0");
-    expect_decisions_soon(c, p);
     peers_end(p);
 }
 
@@ -186,11 +186,6 @@ static void propose_waits_for_the_decision(struct cluster *c)
     peers_start(p, "s3", 1, "c");
     peers_decide(p, "s3", 1, "d", SOON); // both at the same peer
 
-    uint64_t before = cluster_sent(c, "s2", NULL, NULL).calls;
-    expect_enum(fate_name, peers_wait(p, "s2", 2, 4), FATE_PENDING,
-                "paxos_wait at s2 for the unstarted instance 2");
-    cluster_expect_eq(c, cluster_sent(c, "s2", NULL, NULL).calls - before, 0,
-                      "calls of s2 during a Wait");
     // The wait begins before s2 hears of the instance.
     cluster_inject(c, &(struct cluster_rule){.at = "s2",
                                              .delay_percent = 100,
@@ -203,6 +198,29 @@ static void propose_waits_for_the_decision(struct cluster *c)
     expect_others_to_take_over(c, p, 3);
     expect_a_wait_to_go_on(c, p);
     peers_begin_wait(p, "s2", 9, 100 * SOON); // until s2 is stopped
+    peers_end(p);
+}
+
+static void expect_no_change(struct cluster *c, struct peers *p,
+                             const char *call)
+{
+    cluster_expect_eq(c, peers_max(p, "s1"), -1, "Max at s1 after %s", call);
+    cluster_expect_eq(c, cluster_sent(c, "s1", NULL, NULL).calls, 0,
+                      "calls of s1 after %s", call);
+}
+
+// Part 3b takes a Max beyond its log for a gap, and would fill it.
+static void status_and_wait_change_nothing(struct cluster *c)
+{
+    struct peers *p = peers_begin(c, 3);
+    peers_expect_fate(p, "s1", 5, FATE_PENDING);
+    expect_no_change(c, p, "paxos_status for the unstarted instance 5");
+    expect_enum(fate_name, peers_wait(p, "s1", 5, 4), FATE_PENDING,
+                "paxos_wait at s1 for the unstarted instance 5");
+    expect_no_change(c, p, "paxos_wait for the unstarted instance 5");
+    peers_start(p, "s1", 5, "first");
+    peers_await(p, "s1 s2 s3", 5, SOON);
+    peers_expect(p, 5, "first");
     peers_end(p);
 }
 
@@ -224,13 +242,10 @@ static void expect_no_wait_for_others(struct cluster *c, struct peers *p,
 }
 
 // After many failed rounds the next one begins much later than the deadline.
-// The rounds of another thread, for another instance, do not cut a wait short.
 static void expect_short_waits(struct cluster *c, struct peers *p,
                                int64_t instance)
 {
     enum { TIMES = 20, SHORT = 2, LIMIT = 8 }; // ticks for each
-    uint64_t before = cluster_sent(c, "s1", "s2", "Paxos.Prepare").calls;
-    peers_begin_propose(p, "s1", instance + 2, "b", 3 * TIMES * SHORT / 4);
     int64_t begun_ms = clock_now_ms();
     for (int i = 0; i < TIMES; i++)
         peers_fail_to_decide(p, "s1", instance, "a", SHORT);
@@ -239,12 +254,6 @@ static void expect_short_waits(struct cluster *c, struct peers *p,
                   "%d times, Propose had a deadline after %d ticks; together "
                   "they took %d ticks",
                   TIMES, SHORT, (int)took);
-    uint64_t rounds =
-        cluster_sent(c, "s1", "s2", "Paxos.Prepare").calls - before;
-    ck_assert_msg(rounds <= (uint64_t)TIMES * LIMIT,
-                  "s1 has begun %d rounds in that time, and should wait after "
-                  "each that has failed",
-                  (int)rounds);
 }
 
 // Votes would be waited for much longer than for a deadline. And no thread
@@ -279,6 +288,25 @@ static void propose_ends_at_its_deadline(struct cluster *c)
     peers_end(p);
 }
 
+// Each round fails at once. The rounds of another thread, for another instance,
+// do not cut a wait short.
+static void propose_waits_after_a_failed_round(struct cluster *c)
+{
+    enum { TICKS = 40, ROUNDS_MAX = 4 * TICKS };
+    struct peers *p = peers_begin_patient(c, 3, 8);
+    cluster_flags(c, FAULT_FAST_LOSS);
+    cluster_lose(c, "s2 s3", NULL, 100, 0);
+    peers_begin_propose(p, "s1", 1, "b", 3 * TICKS / 4);
+    peers_fail_to_decide(p, "s1", 0, "a", TICKS);
+    cluster_expect_le(c, cluster_sent(c, "s1", "s2", "Paxos.Prepare").calls,
+                      ROUNDS_MAX, "rounds of two Proposes at s1 in %d ticks",
+                      TICKS);
+    cluster_clear(c);
+    peers_decide(p, "s1", 2, "c", SOON);
+    peers_await(p, "s1 s2 s3", 2, SOON);
+    peers_end(p);
+}
+
 // --- Some peers are unavailable --------------------------------------------
 
 static void unreachable_peers_learn_by_proposing(struct cluster *c)
@@ -297,8 +325,20 @@ static void unreachable_peers_learn_by_proposing(struct cluster *c)
     peers_start(p, "s5", 1, "unheard, too");
     peers_await(p, "s1 s2 s3 s4 s5", 1, SOON);
     peers_expect(p, 1, "goodbye");
-    never(c, cluster_sent(c, "s5", NULL, "Paxos.Decide").calls != 0, WHILE / 4,
-          "s5 sends a decision that others have made");
+    peers_end(p);
+}
+
+// s3 misses the decision, and learns it from the votes for its own proposal.
+static void only_the_deciding_proposer_sends_decide(struct cluster *c)
+{
+    struct peers *p = peers_begin(c, 3);
+    cluster_hide_socket(c, "s3");
+    peers_start(p, "s1", 0, "first");
+    peers_await(p, "s1 s2", 0, SOON);
+    peers_start(p, "s3", 0, "second");
+    peers_await(p, "s3", 0, SOON);
+    never(c, cluster_sent(c, "s3", NULL, "Paxos.Decide").calls != 0, WHILE / 4,
+          "s3 sends a decision that others have made");
     peers_end(p);
 }
 
@@ -437,6 +477,21 @@ static const struct cluster_test tests[] = {
          propose_ends_at_its_deadline,
          "Propose gives up at its deadline, and no thread continues for it. "
          "It can be called again."),
+    TEST("1.2", 1, GRADED_SAFETY, "Status and Wait change nothing",
+         status_and_wait_change_nothing,
+         "paxos_status and paxos_wait only read: they send no message, and do "
+         "not raise Max."),
+    TEST(
+        "1.9", 1, GRADED_LIMIT, "Propose waits after a failed round",
+        propose_waits_after_a_failed_round,
+        "After each round that has failed, Propose waits before the next one."),
+    TEST("1.9", 1, GRADED_PROGRESS, "decisions follow soon after a partition",
+         decisions_follow_soon_after_a_partition,
+         "When a quorum is connected again, a proposer decides after one wait "
+         "and one round."),
+    TEST("1.8", 1, GRADED_LIMIT, "only the deciding proposer sends Decide",
+         only_the_deciding_proposer_sends_decide,
+         "A peer that has learned a value from others does not send Decide."),
     TEST("1.3", 1, GRADED_PROGRESS, "unreachable peers learn by proposing",
          unreachable_peers_learn_by_proposing,
          "A peer that no other can reach still proposes, and so learns "

@@ -37,23 +37,24 @@ static uint64_t bytes(struct cluster *c, const char *method)
 
 // Two threads of a peer propose for the same instance. On a busy machine a
 // round may end before the second thread begins, so this is tried many times.
-static void expect_one_round_at_a_time(struct cluster *c, struct peers *p)
+static void one_round_at_a_time(struct cluster *c)
 {
-    uint64_t before = calls(c, "Paxos.Prepare");
+    struct peers *p = peers_begin(c, PEERS);
     cluster_inject(c, &(struct cluster_rule){.method = "Paxos.Prepare",
                                              .delay_percent = 100,
                                              .delay_min_ticks = 1,
                                              .delay_max_ticks = 1});
-    for (int64_t i = MANY; i < MANY + SERIAL; i++) {
+    for (int64_t i = 0; i < SERIAL; i++) {
         peers_start(p, "s1", i, "by a worker");
         peers_decide(p, "s1", i, "by this call", SOON);
     }
-    uint64_t prepares = calls(c, "Paxos.Prepare") - before;
+    uint64_t prepares = calls(c, "Paxos.Prepare");
     ck_assert_msg(prepares <= SERIAL * PEERS,
                   "two threads of s1 propose for each of %d instances, and s1 "
                   "sends %" PRIu64 " Prepares (at most %d): only one thread at "
                   "a time may run a round for an instance",
                   SERIAL, prepares, SERIAL * PEERS);
+    peers_end(p);
 }
 
 // Compares ten early agreements with the last ten. The first 128 do not count:
@@ -100,7 +101,6 @@ static void three_small_messages_to_each_peer(struct cluster *c)
             c, cluster_sent(c, peer_name(k), peer_name(k), NULL).calls, 0,
             "calls from s%u to itself", k + 1);
     expect_no_growth(bytes_of);
-    expect_one_round_at_a_time(c, p);
     peers_end(p);
 }
 
@@ -173,6 +173,14 @@ static void expect_time_for_inherited(struct cluster *c, struct peers *p)
                       "Accept calls of s2 for an adopted large value");
 }
 
+static void large_values_get_more_time(struct cluster *c)
+{
+    struct peers *p = peers_begin(c, 3);
+    expect_time_for_large(c, p);
+    expect_time_for_inherited(c, p);
+    peers_end(p);
+}
+
 static void a_value_is_sent_to_each_peer_twice(struct cluster *c)
 {
     struct peers *p = peers_begin(c, 3);
@@ -186,8 +194,6 @@ static void a_value_is_sent_to_each_peer_twice(struct cluster *c)
     expect_bytes(c, "Paxos.Prepare", SERIAL * 2 * HEAD);
     expect_bytes(c, "Paxos.Accept", SERIAL * 2 * (SIZE + HEAD));
     expect_bytes(c, "Paxos.Decide", SERIAL * 2 * (SIZE + HEAD));
-    expect_time_for_large(c, p);
-    expect_time_for_inherited(c, p);
     peers_end(p);
 }
 
@@ -237,6 +243,11 @@ static const struct cluster_test tests[] = {
     TEST("1.12", 1, "a value is sent to each peer twice",
          a_value_is_sent_to_each_peer_twice,
          "Accept and Decide carry a value, and no other message does."),
+    TEST("1.12", 1, "large values get more time", large_values_get_more_time,
+         "A call's timeout grows with the value that it may carry, so a large "
+         "value is not sent again."),
+    TEST("1.12", 1, "one round at a time", one_round_at_a_time,
+         "Only one thread of a peer at a time runs a round for an instance."),
     TEST("1.1", 1, "a paused peer learns large values",
          a_paused_peer_learns_large_values,
          "All peers that can be reached learn what was decided, however "
