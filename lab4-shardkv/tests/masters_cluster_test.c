@@ -323,8 +323,7 @@ static void a_half_isolated_master_is_up_to_date(struct cluster *c)
 
 // --- A majority ------------------------------------------------------------
 
-// k1 has called m1 and m2, and then m3, which has answered: the threads of the
-// first two give up at the deadline.
+// k1 calls m1 and m2, and then m3, which answers.
 static void a_minority_does_not_answer(struct cluster *c)
 {
     begin_five(c);
@@ -335,8 +334,6 @@ static void a_minority_does_not_answer(struct cluster *c)
     ask(c, "d3", "query 1"); // so m1 has this configuration
     cluster_partition(c, "m1 m2", "m3 m4 m5", CUT_SILENT);
     ask(c, "k1", "join 2=b1");
-    eventually(c, master_status(c, "m1").waiting == 0, WHILE,
-               "m1 gives up a Join at its deadline");
     ask_begin_as(c, "d1", 99, 1, "join 3=c1");
     ask_begin(c, "d2", "query");
     ask_begin(c, "d3", "query 1");
@@ -349,6 +346,27 @@ static void a_minority_does_not_answer(struct cluster *c)
     expect_range(c, "the configuration that d2 gets", 2, 3, number);
     unit_answers_end();
     expect_balanced(c, ask_end(c, "d3"), 1, 1);
+}
+
+// A reply at the deadline comes too late for a client that runs. So k3 is
+// paused meanwhile: it then finds whatever m1 has sent.
+static void a_master_that_gives_up_sends_no_answer(struct cluster *c)
+{
+    begin(c);
+    start_admins(c, "k3", "m1");
+    ask(c, "k1", "join 1=a1");
+    cluster_partition(c, "m1", "m2 m3", CUT_SILENT);
+    ask_begin(c, "k3", "join 2=b1");
+    eventually(c, cluster_ran(c, "k3", "m1", "Master.Join") > 0, SOON,
+               "the Join of k3 reaches m1");
+    cluster_pause(c, "k3");
+    wait_ticks(c, WHILE);
+    eventually(c, master_status(c, "m1").waiting == 0, WHILE,
+               "m1 gives up a Join at its deadline");
+    cluster_resume(c, "k3");
+    cluster_heal(c);
+    expect_balanced(c, ask_end(c, "k3"), 2, 2);
+    expect_without_m1(c, 2, 2);
 }
 
 static void two_of_five_masters_crash(struct cluster *c)
@@ -449,6 +467,23 @@ static void a_stale_request_changes_nothing(struct cluster *c)
     eventually(c, master_status(c, "m1").applied >= 5, SOON,
                "m1 applies the late request as well");
     expect_without_m1(c, 4, 3);
+}
+
+// d1 gives up its first Join, which has run. A duplicate of that Join arrives
+// between two tries of its second one.
+static void an_abandoned_change_replaces_no_answer(struct cluster *c)
+{
+    begin(c);
+    start_probe(c, "d1", "m1");
+    ask_begin_as(c, "d1", 99, 1, "join 1=a1");
+    ask_end(c, "d1");
+    ask_begin_as(c, "d1", 99, 2, "join 2=b1");
+    ask_end(c, "d1");
+    ask_begin_as(c, "d1", 99, 1, "join 1=a1");
+    client_wait(c, "d1", SOON); // no client reads the answer
+    ask_begin_as(c, "d1", 99, 2, "join 2=b1");
+    expect_balanced(c, ask_end(c, "d1"), 2, 2);
+    expect_without_m1(c, 2, 2);
 }
 
 // --- Many clients------------------------------------------------------------
@@ -611,6 +646,11 @@ static const struct cluster_test tests[] = {
          a_minority_does_not_answer,
          "A minority of the masters answers no client, until it is a majority "
          "again."),
+    TEST("1.7", 1, GRADED_SAFETY, "a master that gives up sends no answer",
+         a_master_that_gives_up_sends_no_answer,
+         "A master waits for its log until the deadline. Then the outcome is "
+         "unknown, so it sends no answer.",
+         .published_seeds = 1),
     TEST("1.7", 1, GRADED_PROGRESS, "two of five masters crash",
          two_of_five_masters_crash,
          "A majority of the masters goes on without the others."),
@@ -630,6 +670,11 @@ static const struct cluster_test tests[] = {
     TEST("1.5", 1, GRADED_SAFETY, "a stale request changes nothing",
          a_stale_request_changes_nothing,
          "A request that arrives after its client has gone on does not run."),
+    TEST("1.5", 1, GRADED_SAFETY, "an abandoned change replaces no answer",
+         an_abandoned_change_replaces_no_answer,
+         "After a late duplicate of an older change, a retry of the client's "
+         "last change still gets the same answer.",
+         .published_seeds = 1),
     TEST("1.6", 1, GRADED_SAFETY, "concurrent changes are ordered",
          concurrent_changes_are_ordered,
          "Changes that are requested at the same time make one configuration "

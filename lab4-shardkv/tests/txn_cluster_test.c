@@ -715,7 +715,7 @@ static const struct cluster_test tests[] = {
     TEST("T1", "1.1", 10, SAFETY, "transfers within a group",
          transfers_within_a_group,
          "Transactions within one group are serializable.", .load = true),
-    TEST("T1", "1.2", 22, SAFETY, "a retry within a group runs once",
+    TEST("T1", "1.2", 33, SAFETY, "a retry within a group runs once",
          a_retry_within_a_group_runs_once,
          "A transaction runs once, although replies are lost."),
     TEST("T2", "2.1", 3, SAFETY, "write skew does not happen",

@@ -154,19 +154,35 @@ static void a_failed_transaction_uses_up_its_sequence_number(void *arg)
     expect(begin(ANN, 1, "1:x=a"), FAILED);
     expect(begin(ANN, 1, "1:x=a"), FAILED);
     expect(begin(ANN, 2, "1=b"), OK);
-    unit_rule("1.2",
-              "A number beyond the session's next one gets SESSION_EXPIRED.");
-    expect(begin(ANN, 4, "1=c"), SESSION_EXPIRED);
-    unit_rule("1.2",
-              "An old duplicate (SESSIONS_OLD) neither runs nor is answered.");
-    unsigned old = begin(ANN, 1, "1:x=a");
-    ck_assert_msg(answer_of(old) == NULL,
-                  "number 1 after number 2: expected no answer; got %s",
-                  status_of(old));
-    unit_rule_end();
     expect(begin(BOB, 1, "1:x=b 3=b"), FAILED); // of two groups
     expect(begin(EVE, 1, "1=x"), OK);
     expect(begin(BOB, 1, "1:x=b 3=b"), FAILED); // a duplicate must not commit
+    scenes_end();
+}
+
+// Ann has given up number 2, which arrives after number 3, and then again.
+static void an_abandoned_transaction_changes_no_later_answer(void *arg)
+{
+    scenes_begin();
+    expect(begin(ANN, 1, "1=a"), OK);
+    unit_rule("1.2",
+              "A number beyond the session's next one gets SESSION_EXPIRED.");
+    expect(begin(ANN, 3, "1=c"), SESSION_EXPIRED);
+    unit_rule_end();
+    expect(begin(ANN, 2, "1=b"), OK);
+    expect(begin(ANN, 3, "1=c"), OK);
+    unit_rule("1.2",
+              "An old duplicate (SESSIONS_OLD) neither runs nor is answered.");
+    unsigned old = begin(ANN, 2, "1=b");
+    ck_assert_msg(answer_of(old) == NULL,
+                  "number 2 after number 3: expected no answer; got %s",
+                  status_of(old));
+    unit_rule_end();
+    expect(begin(BOB, 1, "1=d"), OK);
+    unsigned again = begin(ANN, 3, "1=c");
+    expect(again, OK);
+    expect_found(again, 0, "b");
+    expect_stored(1, 1, "d");
     scenes_end();
 }
 
@@ -1033,6 +1049,11 @@ static const struct graded_test tests[] = {
          "a failed transaction uses up its sequence number",
          a_failed_transaction_uses_up_its_sequence_number,
          "A failed transaction is recorded in the session."),
+    TEST("T1", "1.2", 1, SAFETY,
+         "an abandoned transaction changes no later answer",
+         an_abandoned_transaction_changes_no_later_answer,
+         "A transaction that its client has given up may arrive late. A retry "
+         "of the client's next one still gets its own answer."),
     TEST("T1", "1.2", 0, SAFETY, "a retry gets the first answer",
          a_retry_gets_the_first_answer,
          "A transaction that has run does not run again."),
