@@ -1028,7 +1028,8 @@ static const struct cluster_test tests[] = {
          "As long as no worker fails, each task is given out once."),
     TEST("II", "2.7", 1, GRADED_LIMIT, "idle workers ask seldom",
          idle_workers_ask_seldom,
-         "A worker without work asks at most once in 50 ms."),
+         "A worker without work asks at most once in 50 ms.",
+         .published_seeds = 20), // few schedules let workers wake each other
 
     TEST("III", "3.1", 1, GRADED_SAFETY, "death as a map begins",
          death_as_a_map_begins,

@@ -4,6 +4,8 @@ A check runs for a part only while the part has points to lose there. Each step 
 is left out is recorded, so that results/evidence.py can tell whether a grade is
 final. grading/harness/runner/grade.c has the same steps.
 """
+import textwrap
+
 from grading.grader.judging import repeats, runs
 from grading.grader.judging.judge import Outcome, Work
 from grading.grader.judging.runs import Record
@@ -108,7 +110,7 @@ class Tally:
             "kind": test.kind,
             "verdict": "fail",
             "message": f"{what}: {row['message']}".removesuffix(": "),
-            "block": "".join(f"    {text}\n\n" for text in paragraphs if text),
+            "block": textwrap.indent("\n\n".join(filter(None, paragraphs)), "    "),
         }
         price = self.table.price(row["finding"], probe.step)
         work.rows[title][repeats.Run(1, row["attempt"])] = shown
