@@ -53,11 +53,10 @@ static void start_afresh_if_safe(struct entry *e)
 {
     if (!has_ended(e))
         return;
-    if (!e->me.record.is_part)
-        survey_forget_members(&e->records, &e->me);
-    else if (!survey_other_part_lives(&e->records, &e->me))
+    bool is_part = e->me.record.is_part;
+    if (is_part && !survey_other_part_lives(&e->records, &e->me))
         forget_service(&e->records);
-    else if (!e->group.may_have_data)
+    else if (!is_part || !e->group.may_have_data)
         survey_forget_members(&e->records, &e->me);
     e->group = survey_group(&e->records, &e->me);
 }

@@ -109,7 +109,7 @@ bool survey_keeps_quorum(const struct survey *s)
 
 bool survey_other_part_lives(const struct records *r, const struct applicant *a)
 {
-    for (size_t i = 0; i < r->count && a->record.is_part; i++) {
+    for (size_t i = 0; i < r->count; i++) {
         const struct record *server = &r->all[i];
         if (server->is_part && !survey_is_member(a, server) &&
             (runs(r, a, server) || has_log(a, server)))

@@ -35,7 +35,7 @@ bool survey_lives(const struct survey *s);
 // Whether the members that have not lost their state are a quorum.
 bool survey_keeps_quorum(const struct survey *s);
 
-// Whether the applicant's group is a part, and another part lives.
+// Whether a part of the service lives, other than the applicant's group.
 bool survey_other_part_lives(const struct records *r,
                              const struct applicant *a);
 
