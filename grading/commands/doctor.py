@@ -227,6 +227,7 @@ def row_of_check(name: str, failure: runs.Record | None) -> Row:
 
 
 def print_row(row: Row) -> None:
+    """Prints a row, with its detail indented below it."""
     print(f"  {row.name:<34} {row.answer.value}", flush=True)
     if row.detail:
         print(textwrap.indent(row.detail, " " * 6), flush=True)

@@ -120,9 +120,8 @@ class Grading:
         self.submissions = submissions or intake.collect(
             args.submissions, self.releases.choose
         )
-        lab = (
-            self.releases.here
-        )  # in the installed course, or as the term handed it out
+        # The lab in the installed course, or as the term has handed it out.
+        lab = self.releases.here
         regrade.refuse_wrong_lab(lab, self.submissions)
         regrade.restore_legacy_hashes(self.class_dir, lab.number, self.submissions)
         # Cached, since finding earlier attempts unpacks them.

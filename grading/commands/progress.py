@@ -47,6 +47,7 @@ def active_runs(works: Sequence[Work], now: float) -> list[ActiveRun]:
 
 
 def tests_left(work: Work) -> int:
+    """Returns the number of a submission's tests that have no outcome yet."""
     return len(work.tests) - len(work.outcomes)
 
 

@@ -154,9 +154,9 @@ def rows_for_doubt(
             "to give 0 points", work_name, "0", REASONS_FOR_ZERO[doubt.text]
         )
     elif doubt.text == doubts.LOCKED and doubt.evidence != (doubts.ALL_LOCKED,):
-        amount = (
-            f"GRADE of {points.format_number(lms_maximum)}" if lms_maximum else "POINTS"
-        )
+        amount = "POINTS"
+        if lms_maximum:
+            amount = f"GRADE of {points.format_number(lms_maximum)}"
         yield adopt_lms_grade_row(
             book, grade, amount, "the grade in Moodle's gradebook"
         )

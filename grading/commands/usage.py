@@ -508,6 +508,7 @@ def command_listing(prog: str, summaries: dict[str, str]) -> str:
 
 
 def summaries_of(commands: dict[str, Command]) -> dict[str, str]:
+    """Returns each command's summary, by its name."""
     return {name: command.summary for name, command in commands.items()}
 
 

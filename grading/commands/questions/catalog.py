@@ -71,6 +71,7 @@ class Question:
 
     @property
     def name(self) -> str:
+        """A name that is unique among all tables: TABLE-ID."""
         return f"{self.table}-{self.id}"
 
     @property
@@ -119,6 +120,7 @@ def read_table(name: str) -> list[Question]:
 
 
 def all_questions() -> list[Question]:
+    """Returns the questions of all tables."""
     return [question for name in table_names() for question in read_table(name)]
 
 

@@ -23,8 +23,9 @@ from grading.commands.questions import catalog, draw, sheets
 from grading.commands.questions.catalog import AskedQuestion
 from grading.commands.questions.sheets import ManualColumn, Sheet
 from grading.commands.questions.work import CodeState, StarterCode, StudentCode
+from grading.commands.term import course_sources
+from grading.commands.term import deadline_commands as term_grades
 from grading.commands.term import editions
-from grading.commands.term import grades as term_grades
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
@@ -107,7 +108,7 @@ def starter_code_of(book: Book, result: Result) -> StarterCode:
     """Returns the handout that a submission was graded against."""
     deadline = book.deadline
     if deadline and (edition := editions.latest(deadline.term, deadline.lab.name)):
-        root = editions.sources(deadline.term, edition.course)
+        root = course_sources.source_tree(deadline.term, edition.course)
     else:
         root = release_root(result.release, result.lab, book.directory)
     return load_starter_code(root, assignment_of(result))
@@ -183,16 +184,13 @@ def find_manual_column(book: Book, requested_name: str) -> ManualColumn | None:
             f'--column: lab {book.name} has no manual item "{requested_name}"'
             + nearest_hint(requested_name, book.manual_maximums)
         )
-    names = (
-        [requested_name]
-        if requested_name
-        else [item for item in book.manual_maximums if "oral" in item.casefold()]
-    )
-    return (
-        ManualColumn(names[0], book.manual_maximums[names[0]])
-        if len(names) == 1
-        else None
-    )
+    if requested_name:
+        names = [requested_name]
+    else:
+        names = [item for item in book.manual_maximums if "oral" in item.casefold()]
+    if len(names) != 1:
+        return None
+    return ManualColumn(names[0], book.manual_maximums[names[0]])
 
 
 def where_points_go(book: Book, column: ManualColumn | None, sheet_maximum: int) -> str:
@@ -228,9 +226,8 @@ def remarks_on(book: Book, all_sheets: list[Sheet]) -> list[str]:
     remarks = [
         f"{cause}: {'; '.join(who)}" for cause, who in students_by_cause.items() if who
     ]
-    if (
-        fewest := min(len(sheet.items) for sheet in all_sheets)
-    ) < draw.QUESTIONS_PER_SHEET:
+    fewest = min(len(sheet.items) for sheet in all_sheets)
+    if fewest < draw.QUESTIONS_PER_SHEET:
         remarks.append(f"these parts have only {plural(fewest, 'question')}")
     return remarks
 
@@ -308,9 +305,8 @@ def find_grading_dir(term: Term | None, args: Namespace) -> tuple[str, str]:
         lab_number = Lab(args.lab).number
         directory = args.out or grading_dir.default_for(lab_number)
         results_v1.convert(directory)
-    if not os.path.isdir(directory) or lab_number not in attempts.graded_labs(
-        directory
-    ):
+    graded_labs = attempts.graded_labs(directory) if os.path.isdir(directory) else []
+    if lab_number not in graded_labs:
         raise Fatal(f"lab {args.name} was not graded into {directory}: grade it first")
     return directory, lab_number
 

@@ -1,5 +1,14 @@
-"""Runs a term: an instructor's directory of settings, own tests and grades.
+"""Runs a term: the instructor's directory of settings, own tests, handouts and grades.
 
-Start with actions.py and grades.py.
-gradebook/settings/term_settings.py reads course.toml.
+    actions.py             `grade term ...`; start here
+    deadline_commands.py   `grade LAB`, `grade report` and others, inside a term
+    whole_term.py          `grade term table` and `grade term export`
+    editions.py            the record of what was handed out, with drafts.py,
+                           edition_labs.py and course_sources.py
+    scheme.py, weights.py  the points of tests, and the weights of deadlines
+    publish.py             handouts and autograders, with term_def.py and products.py
+    correction.py          grading again with changed tests, with upgrade.py
+    website.py             the term's web site
+
+gradebook/settings/term_settings.py reads the settings, course.toml.
 """

@@ -1,7 +1,14 @@
-"""Grades a deadline's stored submissions again, with a new edition.
+"""Grades a deadline's stored submissions again, for `grade term correct`.
 
-Each result names its edition, so an interrupted correction resumes with the
-results that still have an old one.
+After handing out a lab, the instructor may fix a test or change its points. That makes
+a new *edition* of the lab (editions.py). The students' files are stored with their
+results, so they can be graded again without the original download.
+
+Each result names its edition, so an interrupted correction resumes with the results
+that still have an old one.
+
+The instructor's overrides, the entries of overrides.csv, were written for the old
+tests. check_overrides() finds those that no longer fit.
 """
 import argparse
 import dataclasses
@@ -9,7 +16,7 @@ import os
 from collections.abc import Collection, Iterator
 
 from grading.commands import grade_class, selection
-from grading.commands.term import editions, publish
+from grading.commands.term import edition_labs, editions, publish
 from grading.commands.term.editions import Edition
 from grading.gradebook.ledger import term_ledger
 from grading.gradebook.ledger.book import Book
@@ -24,6 +31,29 @@ from grading.results import evidence, results
 from grading.results.results import UPGRADED, Result
 from grading.support import shares, workbench
 
+# The attributes that a Result has copied from its Submission.
+SUBMISSION_FIELDS = (
+    "name",
+    "path",
+    "student",
+    "id",
+    "date",
+    "uploaded",
+    "history",
+    "late",
+    "renamed",
+    "ignored",
+    "people",
+    "rejected",
+    "has_obstacle",
+    "release_why",
+    "substitute",
+    "identical",
+    "hash",
+    "names",
+    "seen",
+)
+
 
 class StoredSubmission(Submission):
     """A submission rebuilt from its stored result, without the download.
@@ -35,28 +65,10 @@ class StoredSubmission(Submission):
     def __init__(
         self, result: Result, lab: Lab, replaced: Collection[str] = ()
     ) -> None:
-        for field in (
-            "name",
-            "path",
-            "student",
-            "id",
-            "date",
-            "uploaded",
-            "history",
-            "late",
-            "renamed",
-            "ignored",
-            "people",
-            "rejected",
-            "has_obstacle",
-            "release_why",
-            "substitute",
-            "identical",
-            "hash",
-            "names",
-            "seen",
-        ):
+        # Submission.__init__ is not called, since it would read the download.
+        for field in SUBMISSION_FIELDS:
             setattr(self, field, getattr(result, field))
+        # Only the notes from reading the submission stay; grading adds the others.
         self.notes = result.notes[: result.intake_notes]
         self.files = results.complete(result).files
         self.lab = lab
@@ -75,7 +87,7 @@ def needs_another_try(result: Result) -> bool:
     return bool(evidence.gaps(result)) and not evidence.why_foreign(result)
 
 
-def outdated(
+def outdated_results(
     deadline: Deadline, edition: Edition, include_retries: bool = False
 ) -> list[Result]:
     """Returns the results that were graded with other tests, points or parts than the
@@ -91,24 +103,26 @@ def outdated(
     ]
 
 
-def covers(line: overrides.Override, test: results.Test) -> bool:
+def override_covers(override: overrides.Override, test: results.Test) -> bool:
     """Returns whether an override is for this test, its part, or the total."""
     # An override of the total has "" as its test.
     names = ["", f"part {test.part}", *overrides.names_of_test(test)]
-    return overrides.normalize(line.test) in map(overrides.normalize, names)
+    return overrides.normalize(override.test) in map(overrides.normalize, names)
 
 
-def maximum(result: Result, line: overrides.Override) -> float:
+def maximum_of_override(result: Result, override: overrides.Override) -> float:
     """Returns the maximum points of the tests that an override covers."""
-    return shares.total(test.points for test in result.tests if covers(line, test))
+    return shares.total(
+        test.points for test in result.tests if override_covers(override, test)
+    )
 
 
-def grades_with(
-    edition: Edition, deadline: Deadline, old: list[Result]
+def grades_with_new_tests(
+    edition: Edition, deadline: Deadline, old_results: list[Result]
 ) -> list[grades.Grade]:
-    """Returns the grades that a deadline would have if the results `old` had the
-    edition's tests. Raises Fatal if one of the instructor's decisions does not fit
-    those tests."""
+    """Returns the grades that a deadline would have if its results had the edition's
+    tests. Raises Fatal if one of the instructor's decisions does not fit those
+    tests."""
     parts = publish.parts_of(deadline, edition)
     tests = [
         results.Test(test["suite"], test["name"], test["part"], test["points"])
@@ -117,12 +131,12 @@ def grades_with(
     ]
     with_new_tests = [
         dataclasses.replace(result, tests=tests, parts=parts, outcomes={})
-        for result in old
+        for result in old_results
     ]
     book = term_ledger.Ledger(deadline.directory).compute_book(
         deadline.directory, deadline.lab_number, with_new_tests
     )
-    if not old:  # nothing is graded yet, so there are no decisions to check
+    if not old_results:  # nothing is graded yet, so there are no decisions to check
         return []
     return list(book.require_valid().grades.values())
 
@@ -131,27 +145,28 @@ def sets_points(decision: grades.Decision) -> bool:
     """Returns whether a decision replaces points with a number other than 0."""
     if decision.kind != "override":
         return False
-    line = decision.value
-    is_absolute = line.sign == ""  # it does not add, subtract or excuse
-    return is_absolute and line.amount != 0
+    override = decision.value
+    is_absolute = override.sign == ""  # it does not add, subtract or excuse
+    return is_absolute and override.amount != 0
 
 
 def changed_maximums(
-    grade: grades.Grade, old: list[Result]
+    grade: grades.Grade, old_results: list[Result]
 ) -> Iterator[tuple[str, str]]:
     """Yields (file and line, warning) for each override that sets points for tests
-    whose maximum differs between the results `old` and this grade."""
+    whose maximum differs between the old results and this grade."""
     if grade.counted is None:
         return
     attempt = grade.counted.attempt
-    old_by_label = {result.label: result for result in old}
-    old_result = old_by_label.get(attempt.label, old[0])
+    old_by_label = {result.label: result for result in old_results}
+    old_result = old_by_label.get(attempt.label, old_results[0])
     for decision in filter(sets_points, grade.decisions):
-        line = decision.value
-        before, now = maximum(old_result, line), maximum(attempt.result, line)
+        override = decision.value
+        before = maximum_of_override(old_result, override)
+        now = maximum_of_override(attempt.result, override)
         if before != now:
             warning = (
-                f"{decision.location}: check its {line.points_text} points: "
+                f"{decision.location}: check its {override.points_text} points: "
                 f"the tests now give {now:g}, not {before:g}"
             )
             yield decision.location, warning
@@ -160,20 +175,19 @@ def changed_maximums(
 def check_overrides(term: Term, edition: Edition) -> list[str]:
     """Raises Fatal if an override does not fit the new edition. Returns a
     warning for each override whose maximum changes."""
-    warnings: dict[
-        str, str
-    ] = {}  # by file and line, since a line may cover many students
+    # By file and line, since one override may cover many students.
+    warnings: dict[str, str] = {}
     for deadline in term.deadlines_of(term.lab(edition.name)):
-        old = attempts.load(deadline.directory, deadline.lab_number).graded
-        for grade in grades_with(edition, deadline, old):
-            warnings.update(changed_maximums(grade, old))
+        old_results = attempts.load(deadline.directory, deadline.lab_number).graded
+        for grade in grades_with_new_tests(edition, deadline, old_results):
+            warnings.update(changed_maximums(grade, old_results))
     return list(warnings.values())
 
 
-def copy_for_dry_run(out: str) -> str:
+def copy_for_dry_run(directory: str) -> str:
     """Copies a grading directory for a dry run, and returns the copy's path. The copy
     shares the original's stored runs through a symbolic link."""
-    copy = f"{out}/dry-run"
+    copy = f"{directory}/dry-run"
     workbench.remove(copy)
     needed = (
         *term_ledger.INSTRUCTOR_FILES,
@@ -185,27 +199,27 @@ def copy_for_dry_run(out: str) -> str:
         *journal.INPUT_FILES,
         shown_grades.FILE,
     )
-    present = [name for name in needed if os.path.exists(f"{out}/{name}")]
-    workbench.copy(out, copy, present)
-    os.makedirs(f"{out}/runs", exist_ok=True)
+    present = [name for name in needed if os.path.exists(f"{directory}/{name}")]
+    workbench.copy(directory, copy, present)
+    os.makedirs(f"{directory}/runs", exist_ok=True)
     os.symlink("../runs", f"{copy}/runs")
     return copy
 
 
-def chosen(
+def select_for_checks(
     term: Term, edition: Edition, args: argparse.Namespace
 ) -> dict[str, set[str]]:
     """Maps each check that the command line names (--memory, --search) to the names of
     the submissions that it selects. A name need not occur in every deadline of the
     lab."""
-    whom_by_check = {
+    option_by_check = {
         check: getattr(args, check)
         for check in CHECKS
         if getattr(args, check) is not None
     }
-    if not whom_by_check:
+    if not option_by_check:
         return {}
-    lab = editions.lab_of(term, edition)
+    lab = edition_labs.lab_of(term, edition)
     deadlines = term.deadlines_of(term.lab(edition.name))
     stored: list[Submission] = [
         StoredSubmission(result, lab)
@@ -219,39 +233,43 @@ def chosen(
     return {
         check: {
             submission.name
-            for submission in selection.select_submissions(check, whom, stored, books)
+            for submission in selection.select_submissions(check, option, stored, books)
         }
-        for check, whom in whom_by_check.items()
+        for check, option in option_by_check.items()
     }
 
 
-def option_for(check: str, old: list[Result], selected: dict[str, set[str]]) -> str:
-    """Returns the value of --memory or --search for grading the results `old` again.
+def check_option(
+    check: str, old_results: list[Result], selected: dict[str, set[str]]
+) -> str:
+    """Returns the value of --memory or --search for grading the old results again.
 
-    `selected` is the result of chosen(). A check that is not in it runs on the
-    submissions that had the check before.
+    `selected` is the result of select_for_checks(). A check that is not in it runs on
+    the submissions that had the check before.
     """
     if check in selected:
-        names = [result.name for result in old if result.name in selected[check]]
+        names = [
+            result.name for result in old_results if result.name in selected[check]
+        ]
     else:
-        names = [result.name for result in old if check in result.checks]
+        names = [result.name for result in old_results if check in result.checks]
     return ",".join(names) if names else "none"
 
 
-def regrade(
+def regrade_deadline(
     deadline: Deadline,
     edition: Edition,
     args: argparse.Namespace,
     selected: dict[str, set[str]],
 ) -> int:
     """Grades a deadline's outdated results again, and returns the exit status.
-    `selected` is the result of chosen()."""
-    old = outdated(deadline, edition, include_retries=True)
-    if not old:
+    `selected` is the result of select_for_checks()."""
+    old_results = outdated_results(deadline, edition, include_retries=True)
+    if not old_results:
         return 0
     print(f"\nlab {deadline.name}:")
-    lab = editions.lab_of(deadline.term, edition)
-    checks = {check: option_for(check, old, selected) for check in CHECKS}
+    lab = edition_labs.lab_of(deadline.term, edition)
+    checks = {check: check_option(check, old_results, selected) for check in CHECKS}
     # Grading expects all options of the grading command, which `term correct` lacks.
     options = argparse.Namespace(
         **{
@@ -269,14 +287,16 @@ def regrade(
         }
     )
     try:
-        out = (
-            copy_for_dry_run(deadline.directory) if args.dry_run else deadline.directory
-        )
+        directory = deadline.directory
+        if args.dry_run:
+            directory = copy_for_dry_run(directory)
         replaced = editions.replaced_releases(deadline.term, edition)
         submissions: list[Submission] = [
-            StoredSubmission(result, lab, replaced) for result in old
+            StoredSubmission(result, lab, replaced) for result in old_results
         ]
-        grading = grade_class.Grading(options, out, editions.Pinned(lab), submissions)
+        grading = grade_class.Grading(
+            options, directory, edition_labs.PinnedReleases(lab), submissions
+        )
         return grading.grade()
     finally:
         workbench.remove(f"{deadline.directory}/dry-run")

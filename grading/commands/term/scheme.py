@@ -1,4 +1,20 @@
-"""Computes the points of each test from a term's settings."""
+"""Computes the points of each test in a term, from the instructor's settings.
+
+Each test has default points from the course. In course.toml, the instructor can set a
+test's points, set a part's total, or drop tests:
+
+    [lab.1]
+    drop = ["idle workers ask seldom"]
+    [lab.1.points]
+    "each word is counted" = 18
+    "part III" = 60
+
+A test that is named gets exactly its points. The other tests of a part share the rest
+of the part's total, in proportion to their default points. A test's *title* is "SUITE:
+NAME". Start reading at points_by_title().
+
+`settings` is a table of course.toml, whose refuse() raises Fatal for a wrong key.
+"""
 from collections.abc import Set
 from typing import Any
 
@@ -13,7 +29,7 @@ from grading.gradebook.settings.term_settings import (
 from grading.results import renamed_tests
 from grading.support import shares
 
-Row = dict[str, Any]  # the fields of a runs.Test
+TestRow = dict[str, Any]  # a test's "title", "name", "part", "points" and more
 DROPPED = -1  # the points of a dropped test, as in grading/harness/check/term.c
 
 
@@ -29,53 +45,65 @@ def whole_shares(total: int, weights: list[int]) -> list[int]:
     return amounts
 
 
-def title_of(
-    table: TomlTable, key: str, name: str, tests: list[Row], others: list[str]
+def find_test_title(
+    settings: TomlTable,
+    key: str,
+    name: str,
+    tests: list[TestRow],
+    other_names: list[str],
 ) -> str:
     """Returns the title of the test that a setting names, or raises Fatal for `key` of
-    `table`. `others` are further names that the error message may suggest."""
+    `settings`. `other_names` are further names that the error message may suggest."""
     matches = overrides.find_by_name(
         name, tests, lambda test: renamed_tests.names(test["title"])
     )
     titles = [str(test["title"]) for test in matches]
     if len(titles) > 1:
         choices = " or ".join(f'"{title}"' for title in titles)
-        table.refuse(key, f'"{name}" may be {choices}: write one of these')
+        settings.refuse(key, f'"{name}" may be {choices}: write one of these')
     if not titles:
-        known = list(others)
+        known_names = list(other_names)
         for test in tests:
-            known += [test["name"], test["title"]]
-        table.refuse(key, f'there is no test "{name}"' + nearest_hint(name, known))
+            known_names += [test["name"], test["title"]]
+        settings.refuse(
+            key, f'there is no test "{name}"' + nearest_hint(name, known_names)
+        )
     return titles[0]
 
 
-def claim_parts(
-    deadline: Deadline, parts: list[str], graded: set[str], due_in: dict[str, str]
+def assign_parts(
+    deadline: Deadline,
+    parts: list[str],
+    graded_parts: set[str],
+    deadline_by_part: dict[str, str],
 ) -> None:
-    """Checks a deadline's parts, and adds them to `due_in`, which maps each part
-    to its deadline's name."""
-    table = TomlTable(deadline.term.path, deadline.key, {})
-    claimed = deadline.parts if deadline.parts else parts
-    for part in claimed:
+    """Checks a deadline's parts, and adds them to `deadline_by_part`.
+
+    parts: all parts of the lab.
+    graded_parts: those that have a test with points.
+    """
+    settings = TomlTable(deadline.term.path, deadline.key, {})
+    due_parts = deadline.parts if deadline.parts else parts
+    for part in due_parts:
         if part not in parts:
-            table.refuse(
+            settings.refuse(
                 "parts", f'there is no part "{part}"' + nearest_hint(part, parts)
             )
-        if part in due_in and due_in[part] != deadline.name:
-            table.refuse("parts", f"part {part} is in {due_in[part]} too")
-        due_in[part] = deadline.name
-    if graded.isdisjoint(claimed):
-        table.refuse("parts", "these parts have no test with points")
+        if part in deadline_by_part and deadline_by_part[part] != deadline.name:
+            settings.refuse("parts", f"part {part} is in {deadline_by_part[part]} too")
+        deadline_by_part[part] = deadline.name
+    if graded_parts.isdisjoint(due_parts):
+        settings.refuse("parts", "these parts have no test with points")
 
 
 def check_deadlines(
-    term: Term, lab: Assignment, parts: list[str], graded: set[str]
+    term: Term, lab: Assignment, parts: list[str], graded_parts: set[str]
 ) -> None:
     """Checks that each part with points is due exactly once."""
-    due_in: dict[str, str] = {}
+    deadline_by_part: dict[str, str] = {}
     for deadline in term.deadlines_of(lab):
-        claim_parts(deadline, parts, graded, due_in)
-    never_due = graded - due_in.keys()
+        assign_parts(deadline, parts, graded_parts, deadline_by_part)
+    never_due = graded_parts - deadline_by_part.keys()
     if never_due:
         part = min(never_due)
         TomlTable(term.path, f"lab.{lab.name}", {}).refuse(
@@ -85,7 +113,7 @@ def check_deadlines(
         )
 
 
-def titles_by_part(tests: list[Row], parts: list[str]) -> dict[str, list[str]]:
+def titles_by_part(tests: list[TestRow], parts: list[str]) -> dict[str, list[str]]:
     """Maps each part's normalized label, such as "part ii", to its tests' titles."""
     titles = {}
     for part in parts:
@@ -95,7 +123,7 @@ def titles_by_part(tests: list[Row], parts: list[str]) -> dict[str, list[str]]:
 
 
 def fixed_points(
-    table: TomlTable, lab: Assignment, tests: list[Row], parts: list[str]
+    settings: TomlTable, lab: Assignment, tests: list[TestRow], parts: list[str]
 ) -> dict[str, float]:
     """Returns the points of the tests that the settings name or drop, by title."""
     labels = [f"part {part}" for part in parts]
@@ -103,24 +131,24 @@ def fixed_points(
     fixed: dict[str, float] = {}
     for name, amount in lab.points.items():
         if overrides.normalize(name) not in titles_of_part:
-            title = title_of(table.table("points"), name, name, tests, labels)
+            title = find_test_title(settings.table("points"), name, name, tests, labels)
             fixed[title] = amount
     for name in lab.drop:
         titles = titles_of_part.get(overrides.normalize(name))
         if not titles:
-            titles = [title_of(table, "drop", name, tests, labels)]
+            titles = [find_test_title(settings, "drop", name, tests, labels)]
         fixed.update(dict.fromkeys(titles, DROPPED))
     return fixed
 
 
-def has_fractions(tests: list[Row]) -> bool:
+def has_fractions(tests: list[TestRow]) -> bool:
     """Returns whether the tests' release allows fractions of points. The release that
     allowed them also added the field wrong_answer_cap, so that field shows it."""
     return any(test.get("wrong_answer_cap") is not None for test in tests)
 
 
 def scale_part(
-    table: TomlTable,
+    settings: TomlTable,
     name: str,
     total: int,
     current: dict[str, float],
@@ -130,36 +158,44 @@ def scale_part(
     """Returns new points for a part's tests, by title, so that the part `name` has
     `total` points.
 
-    `current` has the present points of the part's tests. Tests in `fixed` and tests
-    without points do not change, and are not in the result.
+    current: the present points of the part's tests.
+    fixed: the titles of the tests whose points are set. These tests, and tests without
+    points, do not change and are not in the result.
+    in_fractions: points may have two decimals; otherwise, they are whole numbers.
     """
-    scaled = {
+    scalable = {
         title: amount
         for title, amount in current.items()
         if amount and title not in fixed
     }
-    taken = sum(max(amount, 0) for title, amount in current.items() if title in fixed)
-    rest = int(total - taken)
-    if not scaled:
-        if rest:
-            table.refuse(name, f"the entries of its tests add up to {taken} points")
+    fixed_total = sum(
+        max(amount, 0) for title, amount in current.items() if title in fixed
+    )
+    remaining = int(total - fixed_total)
+    if not scalable:
+        if remaining:
+            settings.refuse(
+                name, f"the entries of its tests add up to {fixed_total} points"
+            )
         return {}
     if not in_fractions:
-        if rest < len(scaled):
-            table.refuse(
+        if remaining < len(scalable):
+            minimum = fixed_total + len(scalable)
+            settings.refuse(
                 name,
-                f"its tests need at least {taken + len(scaled)} points, as points are "
+                f"its tests need at least {minimum} points, as points are "
                 "whole numbers in the release that was handed out: drop tests, or "
                 "raise other parts",
             )
-        return dict(zip(scaled, whole_shares(rest, list(map(int, scaled.values())))))
-    if 100 * rest < len(scaled):
-        table.refuse(
+        weights = [int(amount) for amount in scalable.values()]
+        return dict(zip(scalable, whole_shares(remaining, weights)))
+    if 100 * remaining < len(scalable):  # each test needs a hundredth of a point
+        settings.refuse(
             name,
-            f"that leaves nothing for {len(scaled)} of its tests: raise it, or "
+            f"that leaves nothing for {len(scalable)} of its tests: raise it, or "
             "drop them",
         )
-    return dict(zip(scaled, positive_shares(rest, list(scaled.values()))))
+    return dict(zip(scalable, positive_shares(remaining, list(scalable.values()))))
 
 
 def positive_shares(total: int, points: list[float]) -> list[float]:
@@ -171,13 +207,13 @@ def positive_shares(total: int, points: list[float]) -> list[float]:
     return list(map(shares.from_hundredths, whole_shares(100 * total, weights)))
 
 
-def points(
-    term: Term, lab: Assignment, tests: list[Row], parts: list[str]
+def points_by_title(
+    term: Term, lab: Assignment, tests: list[TestRow], parts: list[str]
 ) -> dict[str, float]:
     """Returns each test's points in this term, by title. Raises Fatal if the settings
     do not fit the tests."""
-    table = TomlTable(term.path, f"lab.{lab.name}", {})
-    fixed = fixed_points(table, lab, tests, parts)
+    settings = TomlTable(term.path, f"lab.{lab.name}", {})
+    fixed = fixed_points(settings, lab, tests, parts)
     by_title = {test["title"]: test["points"] for test in tests} | fixed
     titles_of_part = titles_by_part(tests, parts)
     for name, total in lab.points.items():
@@ -185,13 +221,13 @@ def points(
         if titles:
             current = {title: by_title[title] for title in titles}
             by_title |= scale_part(
-                table.table("points"),
+                settings.table("points"),
                 name,
                 total,
                 current,
                 fixed.keys(),
                 has_fractions(tests),
             )
-    graded = {test["part"] for test in tests if by_title[test["title"]] > 0}
-    check_deadlines(term, lab, parts, graded)
+    graded_parts = {test["part"] for test in tests if by_title[test["title"]] > 0}
+    check_deadlines(term, lab, parts, graded_parts)
     return by_title

@@ -1,6 +1,14 @@
-"""Describes what moving a lab to the installed release would change.
+"""Describes what moving a lab to the installed version of the course would change.
 
-It compares the two releases' lists of tests, and their handouts.
+A term keeps grading with the version that it has handed out. Before upgrading, the
+instructor can run `grade term correct LAB --upgrade --dry-run`, which prints:
+
+    lab 2: from version 7.0 to 8.0
+    new graded tests:
+      ...
+
+`old` is always the edition that was handed out (editions.py), and `new` the draft with
+the installed version. This module compares their lists of tests, and their handouts.
 """
 import difflib
 import io
@@ -8,8 +16,9 @@ import os
 import re
 import tarfile
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
-from grading.commands.term import editions, publish, scheme
+from grading.commands.term import edition_labs, editions, publish, scheme
 from grading.commands.term.editions import Edition
 from grading.gradebook.settings.term_settings import Term
 from grading.grader.intake.lab_releases import Lab
@@ -17,39 +26,51 @@ from grading.results import renamed_tests
 from grading.support.text import plural
 
 Files = dict[str, bytes]  # by their paths in a handout
-Change = tuple[str, list[str]]  # a heading, and its lines
+
 # Besides its name and points, these fields of a test affect a grade or a report.
-FIELDS = ("part", "kind", "claim")
+COMPARED_FIELDS = ("part", "kind", "claim")
 
 
 # --- tests and points --------------------------------------------------------
 
 
-def successor(test: scheme.Row, later: dict[str, scheme.Row]) -> scheme.Row | None:
+class ChangeList(NamedTuple):
+    """One section of the description."""
+
+    heading: str
+    lines: list[str]
+
+
+def successor(
+    test: scheme.TestRow, later_tests: dict[str, scheme.TestRow]
+) -> scheme.TestRow | None:
     """Returns the test's row in a later release, which may have renamed the test, or
     None if that release lacks it."""
     for name in renamed_tests.names(test["title"]):
-        if name in later:
-            return later[name]
+        if name in later_tests:
+            return later_tests[name]
     return None
 
 
-def differences(old: scheme.Row, new: scheme.Row) -> list[str]:
+def differences(old: scheme.TestRow, new: scheme.TestRow) -> list[str]:
     """Returns a phrase for each difference between two versions of a test."""
     changes = []
     if old["name"] != new["name"]:
         changes.append(f'renamed to "{new["name"]}"')
     if old["points"] != new["points"]:
         changes.append(f"points {old['points']:g} to {new['points']:g}")
-    changes += [f"another {name}" for name in FIELDS if old.get(name) != new.get(name)]
+    changes += [
+        f"another {name}" for name in COMPARED_FIELDS if old.get(name) != new.get(name)
+    ]
     return changes
 
 
-def describe_test(test: scheme.Row) -> str:
+def describe_test(test: scheme.TestRow) -> str:
+    """Returns a test's title, with its part and points."""
     return f"{test['title']} (part {test['part']}, points {test['points']:g})"
 
 
-def test_changes(old: Edition, new: Edition) -> list[Change]:
+def test_changes(old: Edition, new: Edition) -> list[ChangeList]:
     """Returns the graded tests that are new, removed and changed."""
     unmatched = {test["title"]: test for test in new.graded}
     removed, changed = [], []
@@ -62,23 +83,27 @@ def test_changes(old: Edition, new: Edition) -> list[Change]:
         if changes := differences(test, later):
             changed.append(f"{test['title']}: {'; '.join(changes)}")
     return [
-        ("new graded tests", [describe_test(test) for test in unmatched.values()]),
-        ("tests that are no longer graded", removed),
-        ("changed tests", changed),
+        ChangeList(
+            "new graded tests", [describe_test(test) for test in unmatched.values()]
+        ),
+        ChangeList("tests that are no longer graded", removed),
+        ChangeList("changed tests", changed),
     ]
 
 
 def total_changes(term: Term, old: Edition, new: Edition) -> Iterator[str]:
     """Yields a line for each deadline whose maximum changes, and for a changed cap."""
     for deadline in term.deadlines_of(term.lab(new.name)):
-        before, after = publish.worth(deadline, old), publish.worth(deadline, new)
+        before = publish.describe_points(deadline, old)
+        after = publish.describe_points(deadline, new)
         if before != after:
             yield f"lab {deadline.name}: {before} to {after}"
     if old.wrong_answer_cap != new.wrong_answer_cap:
-        yield f"cap after a wrong answer: {cap_of(old)} to {cap_of(new)}"
+        yield f"cap after a wrong answer: {format_cap(old)} to {format_cap(new)}"
 
 
-def cap_of(edition: Edition) -> str:
+def format_cap(edition: Edition) -> str:
+    """Formats the percentage to which a wrong answer limits a part's points."""
     cap = edition.wrong_answer_cap
     return "none" if cap is None else f"{cap} %"
 
@@ -124,7 +149,7 @@ def file_changes(paths: Iterable[str], old: Files, new: Files) -> list[str]:
     return lines
 
 
-def unpacked(handout: bytes) -> Files:
+def unpack_handout(handout: bytes) -> Files:
     """Returns a handout's files, by their paths below its top directory."""
     files = {}
     with tarfile.open(fileobj=io.BytesIO(handout)) as tar:
@@ -134,55 +159,60 @@ def unpacked(handout: bytes) -> Files:
     return files
 
 
-def handed_out(term: Term, edition: Edition, number: int) -> Files:
+def current_handout(term: Term, edition: Edition, edition_number: int) -> Files:
     """Returns the handout that students have; makes it again if it is gone."""
     try:
-        return unpacked(publish.handout_path(term, edition).read_bytes())
+        return unpack_handout(publish.handout_path(term, edition).read_bytes())
     except (FileNotFoundError, EOFError, tarfile.TarError):
-        return unpacked(publish.handout(term, edition, number))
+        return unpack_handout(publish.build_handout(term, edition, edition_number))
 
 
 def test_code(lab: Lab) -> Files:
-    return {name: lab.read(path) for name, path in editions.test_files(lab).items()}
+    """Returns the contents of a lab's test files, by name."""
+    return {name: lab.read(path) for name, path in edition_labs.test_files(lab).items()}
 
 
-def handout_changes(term: Term, old: Edition, new: Edition) -> list[Change]:
+def handout_changes(term: Term, old: Edition, new: Edition) -> list[ChangeList]:
     """Returns how the two editions' test code, texts and other files differ."""
-    number = len(editions.history(term, new.name))
-    before = handed_out(term, old, number)
-    after = unpacked(publish.handout(term, new, number + 1))
-    old_lab, new_lab = editions.lab_of(term, old), editions.lab_of(term, new)
+    edition_number = len(editions.history(term, new.name))
+    before = current_handout(term, old, edition_number)
+    after = unpack_handout(publish.build_handout(term, new, edition_number + 1))
+    old_lab, new_lab = edition_labs.lab_of(term, old), edition_labs.lab_of(term, new)
     old_tests, new_tests = test_code(old_lab), test_code(new_lab)
     paths = before.keys() | after.keys()
     pages = {path for path in paths if path.endswith(".md")}
     student_files = old_lab.pieces.keys() | new_lab.pieces.keys()
-    others = [
+    other_paths = [
         path
         for path in paths - pages - student_files - {"MANIFEST"}
         if before.get(path) != after.get(path)
         and os.path.basename(path) not in old_tests | new_tests
     ]
     return [
-        ("code of tests", file_changes(old_tests | new_tests, old_tests, new_tests)),
-        ("texts", file_changes(pages, before, after)),
-        (
+        ChangeList(
+            "code of tests", file_changes(old_tests | new_tests, old_tests, new_tests)
+        ),
+        ChangeList("texts", file_changes(pages, before, after)),
+        ChangeList(
             "files that students write",
             file_changes(student_files, old_lab.owned, new_lab.owned),
         ),
-        ("other given files", [f"{len(others)} differ"] if others else []),
+        ChangeList(
+            "other given files", [f"{len(other_paths)} differ"] if other_paths else []
+        ),
     ]
 
 
-def describe(term: Term, old: Edition, new: Edition) -> Iterator[str]:
+def describe_upgrade(term: Term, old: Edition, new: Edition) -> Iterator[str]:
     """Yields the lines that say how the draft `new` differs from `old`."""
-    was = editions.version_of(term, old)
+    old_version = edition_labs.version_of(term, old)
     if old.course == new.course:
-        yield f"lab {new.name} already has the installed version, {was}"
+        yield f"lab {new.name} already has the installed version, {old_version}"
         return
-    yield f"lab {new.name}: from version {was} to {new.version}"
+    yield f"lab {new.name}: from version {old_version} to {new.version}"
     changes = [
         *test_changes(old, new),
-        ("totals and caps", list(total_changes(term, old, new))),
+        ChangeList("totals and caps", list(total_changes(term, old, new))),
         *handout_changes(term, old, new),
     ]
     for heading, lines in changes:

@@ -16,7 +16,7 @@ import zlib
 from pathlib import Path
 
 from grading.commands.term import (
-    editions,
+    course_sources,
     own_files,
     own_links,
     own_page,
@@ -51,7 +51,7 @@ def content_of(
         return {}, secrets
     newest = max(published, key=lambda edition: edition.date)
     with publish.run_in_copy(
-        editions.sources(term, newest.course),
+        course_sources.source_tree(term, newest.course),
         texts,
         ["-c", Path(content.__file__).read_text("utf-8")],
         LAB=",".join(edition.name for edition in published),

@@ -15,7 +15,7 @@ import pytest
 
 from grading.commands import report
 from grading.commands.questions import catalog, command, draw, functions, sheets, work
-from grading.commands.term import editions
+from grading.commands.term import course_sources, editions
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.tests.stored_term import SCRIPT, StoredTerm
 from grading.grader.intake import lab_releases
@@ -282,7 +282,9 @@ def test_stubs_are_those_that_the_term_has_recorded(scratch):
         upload = (1, "Ann", "7", "2020-10-01 10:00:00 Z", "one two")
         term.run("1-c", term.download([upload]))
         editions_of = mock.patch.object(editions, "history", lambda *_: [term.edition])
-        sources = mock.patch.object(editions, "sources", return_value=lab_releases.TOP)
+        sources = mock.patch.object(
+            course_sources, "source_tree", return_value=lab_releases.TOP
+        )
         with editions_of, sources as unpacked:
             assert "full sheet: Ann" in term.run("questions", "1-c")
         assert unpacked.called

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.commands.term import publish, schedule
+from grading.commands.term import products, schedule
 from grading.gradebook.settings import term_settings
 from grading.grader.tests.builders import error_of, every_lab, write
 from handout import labs, tree
@@ -77,11 +77,11 @@ def test_invalid_weeks_are_refused(scratch, text, said):
 def test_a_changed_schedule_or_handout_outdates_the_site(scratch):
     write(f"{scratch}/site", "index.html", "")
     term = a_term(scratch, LAB)
-    publish.note(term, "site")
-    assert not publish.stale(term)
-    assert publish.stale(a_term(scratch, LAB.replace("27", "28")))
+    products.record_published(term, "site")
+    assert not products.outdated_products(term)
+    assert products.outdated_products(a_term(scratch, LAB.replace("27", "28")))
     write(f"{scratch}/handouts", "lab1.tar.gz", "")
-    assert publish.stale(term)
+    assert products.outdated_products(term)
 
 
 def test_the_plan_is_the_manuals():

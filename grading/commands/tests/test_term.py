@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.commands.term import editions, publish
+from grading.commands.term import course_sources, publish
 from grading.results import results
 from grading.support import suites, workbench
 from grading.support.errors import Fatal
@@ -161,8 +161,8 @@ def correct_on_a_full_disk(monkeypatch):
     edit("course.toml", "= 18", "= 28")
     before = runs()
     with monkeypatch.context() as patch:
-        patch.setattr(editions, "installed", lambda: "a newer release")
-        patch.setattr(publish, "handout", lambda *_: b"")  # takes seconds
+        patch.setattr(course_sources, "installed_checksum", lambda: "a newer release")
+        patch.setattr(publish, "build_handout", lambda *_: b"")  # takes seconds
         for room in 0, 1, 2, 3, 5:
             written = itertools.count()
 

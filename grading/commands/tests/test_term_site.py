@@ -8,7 +8,7 @@ from unittest import mock
 
 import pytest
 
-from grading.commands.term import actions, editions, publish, website
+from grading.commands.term import editions, new_term, publish, website
 from grading.gradebook.exports import github
 from grading.gradebook.settings import term_settings
 from grading.gradebook.tests.stored_term import StoredTerm
@@ -152,7 +152,7 @@ def test_a_term_can_be_created_again_after_a_full_disk(term, is_copy):
 
     write(term.top / "tests/1", "own_test.c", "")
     options = ["--from", str(term.top)] if is_copy else []
-    with mock.patch.object(actions, "write_whole", write_until_full):
+    with mock.patch.object(new_term, "write_whole", write_until_full):
         with pytest.raises(OSError, match="full"):
             new_page(term, *options)
     assert "Paxos" in new_page(term, *options)

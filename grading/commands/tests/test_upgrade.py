@@ -82,7 +82,7 @@ def test_a_term_of_version_5_is_compared_and_stays_as_it_is(scratch, lab):
     grade(".", "term", "correct", "1", "--upgrade")
     assert f"handed out with version {version.current()}" in grade(".", "term", "check")
     assert version.current() in (term / "grades/lab1/pages/ann.html").read_text()
-    handout = upgrade.unpacked((term / "handouts/lab1.tar.gz").read_bytes())
+    handout = upgrade.unpack_handout((term / "handouts/lab1.tar.gz").read_bytes())
     assert f"\nversion {version.current()}\n" in handout["MANIFEST"].decode()
     again = grade(".", "term", "correct", "1", "--upgrade", "--dry-run")
     assert "already has the installed version" in again

@@ -101,11 +101,9 @@ def markdown_summary(scored: ScoredResult) -> str:
     ]
     messages = dict(failures(result))
     for test in result.tests:
-        reason = (
-            f"<br>{escape_markdown(messages[test.name])}"
-            if test.name in messages
-            else ""
-        )
+        reason = ""
+        if test.name in messages:
+            reason = f"<br>{escape_markdown(messages[test.name])}"
         rows.append(
             f"| {escape_markdown(test.part)} | {escape_markdown(test.name)}{reason} | "
             f"{format_number(score.tests[test.title], '?')} of "

@@ -54,8 +54,8 @@ def is_withheld(book: Book, result: Result, score: Score) -> bool:
 
 
 def is_in_another_section(book: Book, result: Result) -> bool:
-    """Returns whether all authors are on some roster, but none is on the roster that
-    this export uses."""
+    """Returns whether the authors are in another section of the class: all are on some
+    roster, but none is on the roster that this export uses."""
     roster = book.people.current_roster
     uids = {grade.person.uid for grade in book.grades_by_submission[result.name]}
     if not roster:
@@ -72,10 +72,10 @@ class DeliveryState:
 
     def __init__(self, lms_name: str, journal: Journal, is_zip_deleted: bool) -> None:
         self.delivered: dict[str, str] = {}
-        self.in_zip: dict[str, str] = {}  # in the zip that the journal has got to
-        for entry in journal.all_events(ReportsExported):
-            if entry.system == lms_name:
-                self._replace_zip(entry.reports, entry.follows_upload)
+        self.in_zip: dict[str, str] = {}  # the reports in the current zip
+        for event in journal.all_events(ReportsExported):
+            if event.system == lms_name:
+                self._replace_zip(event.reports, event.follows_upload)
         # The last zip had reports and was deleted, so it counts as uploaded.
         self.follows_upload = is_zip_deleted and bool(self.in_zip)
         # The reports that still wait in the last zip.
@@ -119,16 +119,15 @@ class ReportZip:
         book = self.book
         if not is_in_another_section(book, result):
             return True
-        is_listed = (
-            book.grades_by_submission[result.name][0].person.uid
-            in book.people.enrolled_uids
-        )
+        author = book.grades_by_submission[result.name][0].person
+        is_enrolled = author.uid in book.people.enrolled_uids
         is_waiting = result.name in self.delivery.undelivered
-        return is_waiting and is_listed and not is_moodle_group_work(book)
+        return is_waiting and is_enrolled and not is_moodle_group_work(book)
 
     def _add(self, result: Result, score: Score) -> None:
         """Adds a report's files, or records why the report is left out."""
-        lms_name, book, page = self.lms_name, self.book, f"{result.name}.html"
+        lms_name, book = self.lms_name, self.book
+        page = f"{result.name}.html"
         is_shared = result.upload in self.shared_uploads
         if is_shared or would_reach_teammates(lms_name, book, result):
             self.left_out["teammates would see them"].append(page)
@@ -203,14 +202,15 @@ def write_report_zip(lms_name: str, directory: str, book: Book) -> list[str]:
     its path, or [] if there are no such reports."""
     path = f"{directory}/export/{lms_name}-reports.zip"
     all_reports_path = f"{directory}/export/{lms_name}-all-reports.zip"
-    journal, is_zip_deleted = book.received_attempts.journal, not os.path.exists(path)
+    journal = book.received_attempts.journal
+    is_zip_deleted = not os.path.exists(path)
     delivery = DeliveryState(lms_name, journal, is_zip_deleted)
     reports = ReportZip(lms_name, book, delivery)
     print_zip_warnings(reports, all_reports_path)
     has_delivered = len(reports.new_files) < len(reports.files)
     write_zip(all_reports_path, reports.files if has_delivered else {})
     # A missing zip counts as delivered. So that a crash cannot fake a delivery, the zip
-    # is written before its entry in the journal, and removed after that entry.
+    # is written before its event in the journal, and removed after that event.
     if reports.new_files:
         write_zip(path, reports.new_files)
     if reports.new_checksums != delivery.undelivered or delivery.follows_upload:

@@ -98,7 +98,7 @@ class TermTable:
     # --- computing the rows ---
 
     def _people(self) -> dict[str, Person]:
-        """Returns the listed students, and then all others who have a grade."""
+        """Returns the enrolled students, and then all others who have a grade."""
         people = {
             uid: person
             for uid, person in self.roster.by_uid.items()
@@ -157,8 +157,12 @@ class TermTable:
         """Returns whether a row may lack some of the student's grades. That is so for
         an anonymous participant, unless the term's only graded deadline lists that
         person: Moodle gives such people a new name in each assignment."""
-        has_rows = [person.uid in book.people.rows for book in self.books.values()]
-        return person.is_anonymous and has_rows != [True]
+        if not person.is_anonymous:
+            return False
+        if len(self.books) != 1:
+            return True
+        (only_book,) = self.books.values()
+        return person.uid not in only_book.people.rows
 
     def _notes(self, person: Person, grades: dict[str, Grade]) -> list[str]:
         """Returns the notes for a row: on the student's enrollment, and on each
@@ -213,26 +217,25 @@ class TermTable:
         if doubt := first_doubt_in(row):
             return doubt
         for name in row.weights:
-            cell = self.books[name].lms_conflicts.get(row.person.uid, "")
+            book = self.books[name]
+            # The LMS's own grade for the lab, if it contradicts ours.
+            cell = book.lms_conflicts.get(row.person.uid, "")
             if is_ungraded_attempt(cell):
                 return f"lab {name}: {UNGRADED_WORK}"
-            if (
-                not cell
-                and self.books[name].lms_late_shares.get(row.person.uid, 0) is None
-            ):
-                return f"lab {name}: {DEDUCTION_UNKNOWN}"
             if cell:
                 fact = f'lab {name}: the roster has "{cell}"'
                 return OTHER_GRADE.format(fact=fact, then="or empty the cell")
+            if book.lms_late_shares.get(row.person.uid, 0) is None:
+                return f"lab {name}: {DEDUCTION_UNKNOWN}"
         return ""
 
     def as_book(self) -> Book:
         """Returns the totals in the form of a lab with 100 points, so that the code
         that exports a lab can export them too. Each student gets one made-up
         attempt."""
-        home = self.ledger.term_dir
-        no_attempts = ReceivedAttempts(self.ledger.journals[home], TERM_TOTAL, [])
-        book = Book(TERM_TOTAL, self.roster, LateRules(), None, home, no_attempts)
+        term_dir = self.ledger.term_dir
+        no_attempts = ReceivedAttempts(self.ledger.journals[term_dir], TERM_TOTAL, [])
+        book = Book(TERM_TOTAL, self.roster, LateRules(), None, term_dir, no_attempts)
         for uid, row in self.rows.items():
             if self._is_incomplete(row.person):
                 continue

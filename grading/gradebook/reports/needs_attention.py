@@ -23,11 +23,16 @@ from grading.results import identical
 from grading.results.results import Result
 
 
-class AttentionItem(typing.NamedTuple):
+class Item(typing.NamedTuple):
     """An entry of the list "Needs attention"."""
 
     title: str  # plain text
     html: str  # the students, and any details
+
+
+def name_list(names: typing.Iterable[str]) -> str:
+    """Renders students' names, without links."""
+    return "; ".join(map(escaped_name, names))
 
 
 def has_repeated_test(result: Result) -> bool:
@@ -59,7 +64,7 @@ def other_releases(results: list[Result]) -> list[tuple[str, list[Result]]]:
     ]
 
 
-def items_without_points(book: Book) -> list[AttentionItem]:
+def items_without_points(book: Book) -> list[Item]:
     """Returns an item for each reason why students get no points, with their names.
     Doubts that have an item of their own are left out."""
     groups = {"Handed in nothing": book.students_without_work}
@@ -68,12 +73,7 @@ def items_without_points(book: Book) -> list[AttentionItem]:
         if reason and reason not in (NOT_GRADED_YET, UNMATCHED_SUBMISSION):
             groups.setdefault(capitalize(reason), []).append(grade.person)
     return [
-        AttentionItem(
-            reason,
-            "; ".join(
-                escaped_name(book.people.display_name(person)) for person in people
-            ),
-        )
+        Item(reason, name_list(map(book.people.display_name, people)))
         for reason, people in groups.items()
         if people
     ]
@@ -85,31 +85,25 @@ def is_asked_for_time(book: Book, result: Result) -> bool:
     return any(doubt.untimed_label for grade in grades for doubt in grade.doubts)
 
 
-def class_items(book: Book) -> list[AttentionItem]:
+def class_items(book: Book) -> list[Item]:
     """Returns the items about the roster and late work."""
     items = []
     if book.waiting:
-        names = "; ".join(escaped_name(result.student) for result in book.waiting)
-        items.append(AttentionItem("Not graded yet", names))
+        names = name_list(result.student for result in book.waiting)
+        items.append(Item("Not graded yet", names))
     items += items_without_points(book)
     if book.unmatched:
-        items.append(AttentionItem("Not on the roster", report_links(book.unmatched)))
+        items.append(Item("Not on the roster", report_links(book.unmatched)))
     if dropped := class_remarks.dropped_students(book):
-        items.append(
-            AttentionItem(
-                capitalize(class_remarks.DROPPED), "; ".join(map(escaped_name, dropped))
-            )
-        )
+        items.append(Item(capitalize(class_remarks.DROPPED), name_list(dropped)))
     if book.ambiguous:
         title = "Ambiguous author: add an entry to who.csv"
-        items.append(AttentionItem(title, report_links(book.ambiguous)))
+        items.append(Item(title, report_links(book.ambiguous)))
     for result, _ in book.scored:
         if result.hidden_log:
             errors = f"<pre>{escaped(summarize_build_log(result.hidden_log))}</pre>"
             items.append(
-                AttentionItem(
-                    "A hidden test does not build", report_link(result) + errors
-                )
+                Item("A hidden test does not build", report_link(result) + errors)
             )
     for remark in book.unknown_lateness:
         title = remark.text[0].upper() + remark.text[1:]
@@ -119,9 +113,7 @@ def class_items(book: Book) -> list[AttentionItem]:
             if remark.shows_times or not is_asked_for_time(book, result)
         ]
         if affected:
-            items.append(
-                AttentionItem(title, report_links(affected, remark.shows_times))
-            )
+            items.append(Item(title, report_links(affected, remark.shows_times)))
     return items
 
 
@@ -146,7 +138,7 @@ def has_remarks(result: Result) -> bool:
     return bool(set(result.notes) - set(identical.notes(result)))
 
 
-def submission_items(results: list[Result]) -> list[AttentionItem]:
+def submission_items(results: list[Result]) -> list[Item]:
     """Returns the items about how the submissions were built and tested."""
     copies = identical.groups(result for result in results if result.taken)
     groups = [
@@ -159,23 +151,19 @@ def submission_items(results: list[Result]) -> list[AttentionItem]:
         ("A test timed out", list(filter(timed_out, results))),
         ("A test was repeated", list(filter(has_repeated_test, results))),
     ]
-    return [
-        AttentionItem(title, report_links(group)) for title, group in groups if group
-    ]
+    return [Item(title, report_links(group)) for title, group in groups if group]
 
 
-def skipped_check_items(book: Book) -> list[AttentionItem]:
+def skipped_check_items(book: Book) -> list[Item]:
     """Returns an item for each reason why a check, such as the memory check, did not
     run."""
     return [
-        AttentionItem(
-            "A check was skipped", f"{escaped(reason)}<br>{report_links(results)}"
-        )
+        Item("A check was skipped", f"{escaped(reason)}<br>{report_links(results)}")
         for reason, results in (book.omitted_checks | book.skipped_checks).items()
     ]
 
 
-def direct_call_items(results: list[Result]) -> list[AttentionItem]:
+def direct_call_items(results: list[Result]) -> list[Item]:
     """Returns the item on code that bypasses the course's library, if there is such
     code. No lab requires these calls."""
     lines = [
@@ -186,7 +174,7 @@ def direct_call_items(results: list[Result]) -> list[AttentionItem]:
     if not lines:
         return []
     title = "Direct system or harness calls: review this code"
-    return [AttentionItem(title, "<br>".join(lines))]
+    return [Item(title, "<br>".join(lines))]
 
 
 def mark_up_code(text: str) -> str:

@@ -17,7 +17,7 @@ from pathlib import Path
 from unittest import mock
 
 from grading.commands import grade_class
-from grading.commands.term import actions, editions
+from grading.commands.term import actions, edition_labs, editions
 from grading.formats import datetimes, people, spreadsheet
 from grading.gradebook.settings import term_settings
 from grading.grader.intake.lab_releases import Lab
@@ -174,8 +174,8 @@ class StoredTerm(contextlib.ExitStack):
         nothing = mock.Mock(return_value=None)
         for where, name, new in (
             (editions, "current", lambda *_: self.edition),
-            (editions, "lab_of", lambda _, one: lab_of(one.release)),
-            (actions, "drafted", lambda *_: self.draft),
+            (edition_labs, "lab_of", lambda _, one: lab_of(one.release)),
+            (actions, "checked_draft", lambda *_: self.draft),
             (actions, "hand_out", lambda _, one: setattr(self, "edition", one)),
             (
                 grade_class.Grading,

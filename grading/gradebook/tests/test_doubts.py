@@ -933,7 +933,7 @@ def test_commands_take_the_names_that_files_take(course, name):
     assert names == ["birchbob_2"]
     options = types.SimpleNamespace(memory=name, search=None)
     settings = term_settings.read(course.term.top)
-    chosen = correction.chosen(settings, course.term.edition, options)
+    chosen = correction.select_for_checks(settings, course.term.edition, options)
     assert chosen == {"memory": {"birchbob_2"}}
 
 

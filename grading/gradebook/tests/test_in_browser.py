@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from grading.commands.term import editions, website
+from grading.commands.term import course_sources, editions, website
 from grading.gradebook.settings import term_settings
 from grading.gradebook.tests import stored_term
 from grading.grader.intake.lab_releases import Lab
@@ -81,7 +81,7 @@ def record_lab2(top):
     tests = [vars(test) | {"title": test.title} for test in TESTS]
     points = {test.title: test.points for test in TESTS}
     lab2 = editions.Edition(
-        "2", editions.installed(), {}, None, ["2a", "2b"], tests, points
+        "2", course_sources.installed_checksum(), {}, None, ["2a", "2b"], tests, points
     )
     editions.save(term_settings.read(top), lab2)
     return lab2.release
@@ -104,7 +104,7 @@ def top(tmp_path_factory):
     write(out, "late.csv", "rule,value,student\ndue,2020-10-15,3\n")
     write(out, "manual.csv", "student,style\n1,8\n3,10\n4,10\n")
     override(out, f"3,slow,3,{TEXT}")
-    hand_out(top, editions.installed())
+    hand_out(top, course_sources.installed_checksum())
     for command in "report 2", "questions 2", "term site":
         grade(top, *command.split())
     return top
@@ -268,7 +268,7 @@ def test_a_solution_on_the_home_page_stops_the_site(tmp_path, capfd):
     lines = Lab("1").solved["lab1-mapreduce/app_wc.c"].decode()
     own_week = f"week.1.topic = '''{lines}'''"
     write(tmp_path, "course.toml", SETTINGS + own_week)
-    hand_out(tmp_path, editions.installed())
+    hand_out(tmp_path, course_sources.installed_checksum())
     with pytest.raises(subprocess.CalledProcessError, match="status 2"):
         grade(tmp_path, "term", "site")
     assert "a line of a solution" in capfd.readouterr().err

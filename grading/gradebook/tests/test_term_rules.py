@@ -11,7 +11,13 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from grading.commands import export, report
-from grading.commands.term import actions, editions, grades, scheme
+from grading.commands.term import (
+    deadline_commands,
+    editions,
+    layout,
+    scheme,
+    whole_term,
+)
 from grading.formats import people, submission_names
 from grading.gradebook.exports import term_reports
 from grading.gradebook.ledger import point_files
@@ -65,7 +71,9 @@ def a_term(top, text=SETTINGS):
 
 def points_of(top, text):
     term = a_term(top, text)
-    return list(scheme.points(term, term.lab("2"), TESTS, ["2a", "2b"]).values())
+    return list(
+        scheme.points_by_title(term, term.lab("2"), TESTS, ["2a", "2b"]).values()
+    )
 
 
 def store(out, *found):
@@ -286,7 +294,7 @@ def test_unread_work_is_not_zero(scratch):
         out, a_result("j", "Jane Doe"), a_result("e", "Eva Müller", rejected="damaged")
     )
     ledger = Ledger(scratch)
-    table = grades.table_of(term, ledger)
+    table = deadline_commands.table_of(term, ledger)
     assert [row.total for row in table.rows.values()] == [90, None, 0]
     term_reports.publish(table)
     assert "\"'=<b>" in read(scratch, "term.csv")
@@ -393,13 +401,13 @@ def test_an_unreadable_directory_is_not_empty(scratch, closed, mode):
     term = a_term(scratch)
     (term.directory / closed).mkdir(parents=True)
     term.directory.chmod(0o755)
-    actions.check_files(term)
+    layout.check_files(term)
     (term.directory / closed).chmod(mode)
     user = os.geteuid()
     os.seteuid(user or 65534)  # root reads everything
     try:
         with pytest.raises(PermissionError, match=closed):
-            actions.check_files(term)
+            layout.check_files(term)
     finally:
         os.seteuid(user)
 
@@ -438,7 +446,7 @@ def test_other_tables_do_not_replace_the_class_list(scratch, name, text, said):
 
 
 def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
-    monkeypatch.setattr(grades, "check_corrected", lambda _: None)
+    monkeypatch.setattr(deadline_commands, "check_corrected", lambda _: None)
     term = a_term(scratch, SETTINGS + "manual = {style = 20}")
     out = term.deadlines[0].directory
     write(
@@ -449,7 +457,7 @@ def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
     )
     write(out, "manual.csv", "student,style,comment\na,10\n")
     store(out, a_result("a", "Ann A"), a_result("b", "Bob B"))
-    grades.export_all(term, Namespace(roster=None, column=""), "canvas")
+    whole_term.run_export(term, Namespace(roster=None, column=""), "canvas")
     said = capsys.readouterr().err
     assert "points out of 120 are scaled to 12," in said
     assert "left out (lab 2: manual.csv lacks style): Bob B\n" in said
@@ -486,4 +494,4 @@ def test_a_renamed_deadline_is_suggested(scratch):
     for each in a_term(scratch, text).deadlines[1:]:
         store(each.directory, a_result("ann", "ann"))
     renamed = a_term(scratch, text.replace(".a]", ".views]"))
-    assert error_of(actions.check_files, renamed).endswith('"lab2-views"')
+    assert error_of(layout.check_files, renamed).endswith('"lab2-views"')

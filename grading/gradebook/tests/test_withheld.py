@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from grading.commands import export
-from grading.commands.term import grades
+from grading.commands.term import deadline_commands
 from grading.gradebook.exports import feedback, report_zip, term_reports
 from grading.gradebook.exports.github import export_github
 from grading.gradebook.exports.gradescope import export_gradescope
@@ -104,10 +104,10 @@ def test_the_total_is_marked_and_withheld(scratch):
         upload = (1, "Ann", 901, "2020-10-20 12:00:00 Z", "one two")
         term.run("1-a", term.download([upload]))
         ledger = Ledger(str(term.top))
-        books = grades.table_of(ledger.term, ledger).books
+        books = deadline_commands.table_of(ledger.term, ledger).books
         ((uid, grade),) = books["1-a"].grades.items()
         grade.doubts = [Doubt(DOUBT)]
-        table = grades.table_of(ledger.term, ledger)
+        table = deadline_commands.table_of(ledger.term, ledger)
         term_reports.publish(table)
         assert DOUBT in term.rows("term.csv")[0]["note"]
         assert DOUBT in table.as_book().grades[uid].doubt

@@ -58,7 +58,9 @@ def test_points_of_a_term(place, written, stored):
     )
     term = term_settings.read(Path(place))
     row = {"name": stored, "title": f"lab4 txn: {stored}", "part": "2a", "points": 3}
-    assert scheme.points(term, term.lab("2"), [row], ["2a"]) == {row["title"]: 7}
+    assert scheme.points_by_title(term, term.lab("2"), [row], ["2a"]) == {
+        row["title"]: 7
+    }
 
 
 def test_each_row_names_a_test_that_exists():

@@ -48,7 +48,7 @@ def graded_tests_of_lab5():
 def test_clocks_can_be_due_early(scratch, example, deadlines, graded_parts):
     term = term_of(scratch, blocks_of("course.md", "toml")[example])
     tests = graded_tests_of_lab5()
-    points = scheme.points(term, term.lab("5"), tests, ["5a", "5b", "5c"])
+    points = scheme.points_by_title(term, term.lab("5"), tests, ["5a", "5b", "5c"])
     assert [deadline.name for deadline in term.deadlines] == deadlines
     assert {test["part"] for test in tests if points[test["title"]] > 0} == graded_parts
 

@@ -1,0 +1,158 @@
+"""Makes a draft of a lab's next edition, and checks the instructor's own tests.
+
+An edition (editions.py) is a lab as a term hands it out: the course's sources, the
+instructor's own tests, and each test's points. A *draft* is the edition that the term's
+files describe right now. It is recorded only when the instructor hands it out.
+
+Before that, try_on_reference() runs the instructor's tests on the course's reference
+solution, since a faulty test would cost every student points.
+"""
+import os
+import subprocess
+import tempfile
+
+from grading.commands.term import course_sources, edition_labs, editions, scheme
+from grading.commands.term.edition_labs import TermLab
+from grading.commands.term.editions import Edition
+from grading.gradebook.settings.term_settings import Assignment, Term, nearest_hint
+from grading.grader.judging import runs, trees
+from grading.support import disk_space, record, suites, version, workbench
+from grading.support.errors import Fatal
+
+
+def own_programs(term: Term, edition: Edition, *test_dirs: str) -> set[str]:
+    """Returns the instructor's test programs in `test_dirs`: "tests", "hidden" or
+    both."""
+    lab = edition_labs.original_lab(term, edition)
+    paths = edition_labs.placed_tests(lab, edition, *test_dirs)
+    return {suites.program_of(path) for path in paths if path.endswith("_test.c")}
+
+
+def fill_in_tests(term: Term, edition: Edition) -> None:
+    """Builds the edition, and fills in its parts and tests."""
+    course = edition_labs.build_edition(term, edition)
+    edition.parts = course.lab.parts
+    known_parts = {*edition.parts, *course.lab.others}
+    hidden = own_programs(term, edition, "hidden")
+    titles = set()
+    for test in runs.list_all(course.reference, course.tests):
+        location = f'{os.path.basename(test.program)}.c: "{test.title}"'
+        if test.points and test.part not in known_parts:
+            raise Fatal(
+                f'{location}: there is no part "{test.part}"'
+                + nearest_hint(test.part, edition.parts)
+            )
+        if test.part not in edition.parts:
+            continue
+        if test.title in titles:
+            raise Fatal(f"{location}: another test has this suite and name")
+        titles.add(test.title)
+        test.hidden |= test.program in hidden
+        edition.tests.append(vars(test))
+
+
+def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
+    """Returns the edition that the term's files describe now. It keeps the previous
+    edition's course sources, unless `upgrade` is set."""
+    last = editions.latest(term, lab.name)
+    if last is None or upgrade:
+        course_checksum = course_sources.installed_checksum()
+    else:
+        course_checksum = last.course
+    own_tests = editions.read_own_tests(term, lab.name)
+    edition = Edition(lab.name, course_checksum, own_tests, lab.safety_cap)
+    # The previous edition, if it has the same sources.
+    base = last if last is not None and last.course == course_checksum else None
+    edition.version = base.version if base else version.current()
+    if base and base.files == edition.files:
+        edition.parts, edition.tests = base.parts, base.tests
+    else:
+        fill_in_tests(term, edition)
+    edition.points = scheme.points_by_title(term, lab, edition.tests, edition.parts)
+    edition.wrong_answer_cap = editions.wrong_answer_cap(term, lab, edition.tests)
+    return edition
+
+
+def check_visible_tests_build(course: trees.Course, visible_programs: set[str]) -> None:
+    """Raises Fatal if the tests that students get need one of the hidden files."""
+    hidden_files = course.lab.hidden_files
+    if all(path.endswith(("_test.c", ".h")) for path in hidden_files):
+        return  # there is no hidden code that another program could link
+    with tempfile.TemporaryDirectory() as scratch:
+        tree, log = f"{scratch}/tree", f"{scratch}/log"
+        workbench.copy(course.reference, tree)
+        for program in visible_programs:  # or make would not link it again
+            os.remove(f"{tree}/{program}")
+        variables = ["WERROR=", f"ABSENT={' '.join(hidden_files)}"]
+        targets = [course.program, *visible_programs]
+        if not suites.make(targets + variables, log, course.jobs, tree):
+            disk_space.expect(scratch)  # raises if a full disk is the cause
+            raise Fatal(
+                "a test that students get needs a file in hidden/: "
+                "move it to tests/\n" + suites.tail(log, 10)
+            )
+
+
+def affected_tests(term: Term, edition: Edition) -> dict[str, str]:
+    """Maps each graded test that the instructor's files can affect to its program."""
+    base_lab = edition_labs.original_lab(term, edition)
+    lab = edition_labs.lab_of(term, edition)
+    original = TermLab(base_lab.number, base_lab.root, form=base_lab.form)
+    unaffected = {
+        program
+        for program in map(suites.program_of, original.tests)
+        if original.version_for(program) == lab.version_for(program)
+    }
+    return {
+        test["title"]: test["program"]
+        for test in edition.graded
+        if test["program"] not in unaffected
+    }
+
+
+def run_programs(tree: str, test_programs: set[str]) -> list[runs.Record]:
+    """Runs test programs in a built tree; returns a row for each test."""
+    with tempfile.TemporaryDirectory() as scratch:
+        command = [suites.RUN_TESTS, "-j", "5", "-o", f"{scratch}/rows", *test_programs]
+        subprocess.run(
+            suites.dying_with_us(command),
+            cwd=tree,
+            env=suites.environment(),
+            check=False,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+        )
+        disk_space.expect(scratch)
+        return list(record.rows(f"{scratch}/rows"))
+
+
+def failure_of(title: str, rows: list[runs.Record]) -> str | None:
+    """Returns why a test did not pass, or None if it passed."""
+    own_rows = [row for row in rows if f"{row['suite']}: {row['name']}" == title]
+    if not own_rows:
+        return "it did not run"
+    for row in own_rows:
+        if row["verdict"] != "pass":
+            return row["message"] or row["verdict"]
+    return None
+
+
+def try_on_reference(term: Term, edition: Edition) -> None:
+    """Runs the reference solution on each test that the instructor's files can affect.
+    Raises Fatal if it fails one."""
+    program_by_title = affected_tests(term, edition)
+    if not program_by_title:
+        return
+    course = edition_labs.build_edition(term, edition)
+    reference = course.reference
+    affected = set(program_by_title.values())
+    check_visible_tests_build(course, affected - own_programs(term, edition, "hidden"))
+    print("running your tests on the reference solution", flush=True)
+    rows = run_programs(reference, affected)
+    for title, program in program_by_title.items():
+        failure = failure_of(title, rows)
+        if failure is not None:
+            raise Fatal(
+                f"{os.path.basename(program)}.c: the reference "
+                f'solution fails "{title}": {failure}'
+            )

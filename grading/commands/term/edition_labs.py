@@ -1,0 +1,170 @@
+"""Turns an edition into a Lab, which the grader can build and test.
+
+An edition (editions.py) is a lab as a term has handed it out: a version of the course's
+sources, plus the instructor's own tests and points. This module copies those sources
+into a cache, and lays the instructor's test files over them. A file in TERM/tests/
+replaces the course's file of the same name, or is added next to those files.
+"""
+import functools
+import os
+import re
+from collections.abc import Collection, Mapping
+
+from grading.commands.term import course_sources
+from grading.commands.term.editions import (
+    NO_CAP,
+    TEST_DIRECTORIES,
+    Edition,
+    checksum_of,
+)
+from grading.formats.file_tree import File
+from grading.gradebook.settings.term_settings import Term
+from grading.grader.intake.lab_releases import Choice, Lab, Releases, predates, word_in
+from grading.grader.judging import scheduler, trees
+from grading.results.results import UPGRADED
+from grading.support import record, suites, version, workbench
+from grading.support.errors import Fatal, Rejected
+from handout import owned
+from handout.labs import OPEN
+
+
+class TermLab(Lab):
+    """A lab in which each test program has its own version, so that a change to one
+    program reruns only that program's tests."""
+
+    @functools.cached_property
+    def _versions(self) -> dict[str, str]:
+        """Maps each test program to a checksum of its own file and the shared sources.
+        A test file that another file includes counts as shared."""
+        sources = self.tested_by()
+        included = {
+            name.decode()
+            for path in sources
+            for name in re.findall(
+                rb'#\s*include\s*"(?:.*/)?(\w+_test\.c)"', self.read(path)
+            )
+        }
+        shared_sources = [
+            path
+            for path in sources
+            if not path.endswith("_test.c") or os.path.basename(path) in included
+        ]
+        shared = record.checksum(shared_sources, self.root)
+        return {
+            suites.program_of(path): shared + record.checksum([path], self.root)
+            for path in self.tests
+        }
+
+    def version_for(self, program: str) -> str:
+        """Returns the checksum under which a test program's runs are stored."""
+        return self._versions[program]
+
+
+class PinnedReleases(Releases):
+    """Makes the grader use one edition for all submissions, whatever release of the
+    course their MANIFEST names.
+
+    replaced: the result of editions.replaced_releases().
+    """
+
+    def __init__(self, lab: Lab, replaced: Collection[str] = ()) -> None:
+        self.here = lab  # in Releases, this is the installed course's lab
+        self.replaced = replaced
+
+    def choose(self, manifest: str | None, files: Mapping[str, File]) -> Choice:
+        """Returns the edition's lab, and whether the submission was written for a
+        release that an upgrade has replaced. Raises Rejected if it solves another form
+        of the lab."""
+        if manifest and word_in(manifest, "lab") == self.here.number:
+            form = word_in(manifest, "log") or ""
+            if form != self.here.form:
+                raise Rejected(f"it solves an assignment other than {self.here.name}")
+        if manifest:
+            is_earlier = word_in(manifest, "release") in self.replaced
+        else:
+            is_earlier = bool(self.replaced) and predates(self.here, files)
+        return Choice(self.here, substitute=UPGRADED if is_earlier else "")
+
+
+def version_of(term: Term, edition: Edition) -> str:
+    """Returns the version of the course that an edition was made from."""
+    if edition.version:
+        return edition.version
+    root = course_sources.source_tree(term, edition.course)
+    return version.of(root, record.packed_release(root))
+
+
+def original_lab(term: Term, edition: Edition) -> Lab:
+    """Returns the edition's lab without the instructor's files."""
+    number, _, form = edition.name.partition("-")
+    return Lab(number, course_sources.source_tree(term, edition.course), form=form)
+
+
+def test_files(lab: Lab) -> dict[str, str]:
+    """Maps the names of the course's test files and helpers to paths."""
+    directories = {os.path.dirname(path) for path in lab.tests}
+    helpers = [
+        path
+        for path in lab.sources
+        if os.path.dirname(path) in directories
+        and path.endswith((".c", ".h"))
+        and not path.endswith("_test.c")
+    ]
+    return {os.path.basename(path): path for path in helpers + lab.worlds + lab.tests}
+
+
+def placed_tests(lab: Lab, edition: Edition, *test_dirs: str) -> dict[str, bytes]:
+    """Returns the instructor's files, by their paths in the course's tree. Raises Fatal
+    if a file's name is already taken.
+
+    test_dirs: which files to return: "tests", "hidden" or both.
+    """
+    course_files = test_files(lab)
+    form_directory = "" if lab.form == OPEN else lab.form
+    directory = os.path.normpath(f"{lab.folder}/{form_directory}/tests")
+    files = {}
+    for path, text in edition.files.items():
+        test_dir, _, name = path.split("/")
+        students_get_it = (
+            name in course_files or f"tests/{lab.name}/{name}" in edition.files
+        )
+        if test_dir == "hidden" and students_get_it:
+            raise Fatal(f"{path}: students get a file of this name: rename it")
+        target = course_files.get(name, f"{directory}/{name}")
+        if owned.matches(target, lab.reserved):
+            raise Fatal(
+                f"{path}: another assignment of the lab reserves this name: rename it"
+            )
+        if test_dir in test_dirs:
+            files[target] = text.encode()
+    return files
+
+
+def lab_of(term: Term, edition: Edition) -> TermLab:
+    """Returns the lab with the instructor's files and the term's points."""
+    base_lab = original_lab(term, edition)
+
+    def assemble(target: str) -> None:
+        workbench.copy(base_lab.root, target)
+        workbench.lay(placed_tests(base_lab, edition, *TEST_DIRECTORIES), target)
+
+    root = workbench.kept(
+        course_sources.tree_cache(term),
+        f"edition-{checksum_of(edition.course, edition.files)}",
+        assemble,
+    )
+    lab = TermLab(base_lab.number, root, edition.release, base_lab.form)
+    lab.course_version = version_of(term, edition)
+    lab.points, lab.safety_cap = edition.points, edition.safety_cap
+    cap = edition.wrong_answer_cap
+    lab.wrong_answer_cap = NO_CAP if cap is None else cap
+    lab.hidden = frozenset(test["title"] for test in edition.tests if test["hidden"])
+    lab.hidden_files = tuple(placed_tests(base_lab, edition, "hidden"))
+    return lab
+
+
+def build_edition(term: Term, edition: Edition) -> trees.Course:
+    """Builds the edition, and returns its trees and test programs."""
+    return trees.Course(
+        lab_of(term, edition), course_sources.tree_cache(term), scheduler.PROCESSORS
+    )

@@ -1,0 +1,88 @@
+"""`grade term new`: creates the directory in which an instructor runs a term.
+
+The directory starts with two files to edit: the settings, course.toml, and the web
+site's home page. They come from templates. With --from, they are copied from an earlier
+term instead, together with its tests and public files, but without its grades.
+"""
+import contextlib
+import datetime
+import os
+from pathlib import Path
+
+from grading.commands.term import editions, own_files, own_page
+from grading.commands.term.layout import check_readable
+from grading.commands.usage import COMMAND
+from grading.gradebook.settings.term_settings import FILE as SETTINGS_FILE
+from grading.grader.intake.lab_releases import TOP
+from grading.support.errors import Fatal
+from grading.support.storage import write_whole
+from handout import assignments
+
+
+def copy_settings(old_term: str, term_dir: Path) -> None:
+    """Copies an earlier term's settings, home page, public files and tests."""
+    source = Path(old_term).resolve()
+    if not (source / SETTINGS_FILE).is_file():
+        raise Fatal(f"--from {old_term}: there is no {SETTINGS_FILE} in it")
+    for test_dir in editions.TEST_DIRECTORIES:
+        check_readable(str(source / test_dir), 1)
+    # course.toml is written last, since it marks the directory as a term.
+    paths = [*editions.own_test_paths(source), source / SETTINGS_FILE]
+    files = {path.relative_to(source): path.read_bytes() for path in paths}
+    old_page = source / own_page.FILE
+    page = old_page.read_bytes() if old_page.exists() else own_page.template()
+    attachments = {Path(path): data for path, data in own_files.read(source).items()}
+    create_term_dir(term_dir, {Path(own_page.FILE): page, **attachments, **files})
+    print(
+        f"change the name and the dates in {term_dir / SETTINGS_FILE}, "
+        f"update {own_page.FILE}, then run in that directory: {COMMAND} term check"
+    )
+
+
+def create_term_dir(term_dir: Path, files: dict[Path, bytes]) -> None:
+    """Creates the term's directory with these files. After a failure it removes the
+    files again, so that the command can be repeated."""
+    term_dir.mkdir(parents=True, exist_ok=True)
+    term_dir.chmod(0o700)  # it will have solutions and grades
+    try:
+        for path, data in files.items():
+            write_whole(str(term_dir / path), data)
+    except BaseException:
+        for path in files:
+            with contextlib.suppress(OSError):  # a directory goes with its last file
+                (term_dir / path).unlink(missing_ok=True)
+                for directory in path.parents[:-1]:
+                    (term_dir / directory).rmdir()
+        raise
+
+
+def run_new(directory: str, old_term: str | None) -> int:
+    """Runs `grade term new`. `old_term` is the directory to copy (--from), or None."""
+    term_dir = Path(directory).resolve()
+    if term_dir.is_relative_to(os.path.realpath(TOP)):
+        raise Fatal(f"{directory}: a term must be outside the course's tree")
+    # Git's files, and a temporary file of an interrupted command, may be there.
+    harmless_prefixes = (".git", SETTINGS_FILE + ".")
+    if any(not path.name.startswith(harmless_prefixes) for path in term_dir.glob("*")):
+        raise Fatal(f"{directory} is not empty: name a new directory")
+    if old_term:
+        copy_settings(old_term, term_dir)
+        return 0
+    text = Path(__file__).with_name("template.toml").read_text("utf-8")
+    placeholders = {
+        "COMMAND": COMMAND,
+        "ASSIGNMENTS": ", ".join(name for name in assignments.NAMES if name != "0"),
+        "TODAY": str(datetime.date.today()),
+        "DUE": str(datetime.date.today() + datetime.timedelta(weeks=4)),
+    }
+    for name, value in placeholders.items():
+        text = text.replace(f"@{name}@", value)
+    create_term_dir(
+        term_dir,
+        {Path(SETTINGS_FILE): text.encode(), Path(own_page.FILE): own_page.template()},
+    )
+    print(
+        f"edit {term_dir / SETTINGS_FILE} and {own_page.FILE}, "
+        f"then run there: {COMMAND} term check"
+    )
+    return 0
