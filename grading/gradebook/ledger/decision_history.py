@@ -111,9 +111,11 @@ def add_facts_of_version_8(history: DecisionHistory, directory: str) -> None:
         return  # reports/changes.py explains a damaged file
     for person in history.shown_facts.keys() & texts.keys():
         amounts = BONUS.findall(texts[person].get("overrides", ""))
-        history.shown_facts[person] = history.shown_facts[person]._replace(
-            test_points=texts[person].get("tests", ""),
-            bonuses=tuple(bonus_id(person, amount) for amount in amounts),
+        facts = history.shown_facts[person]
+        # A newer journal can lack test points too, if no upload was readable.
+        bonuses = {*facts.bonuses, *(bonus_id(person, amount) for amount in amounts)}
+        history.shown_facts[person] = facts._replace(
+            test_points=texts[person].get("tests", ""), bonuses=tuple(sorted(bonuses))
         )
     for key, basis in history.bases.items():
         shown = history.shown_facts.get(basis.people[0]) if basis.people else None

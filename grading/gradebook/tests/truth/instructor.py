@@ -64,7 +64,9 @@ class Grading:
         held = set(self.download.held.values())
         if self.download.is_numbered:
             return held
-        return held.intersection(self.roster.timed) if self.roster else set()
+        if self.roster is None or self.roster.later_due:
+            return set()
+        return held.intersection(self.roster.timed)
 
 
 class Instructor:

@@ -36,7 +36,8 @@ Moodle's worksheet has more to say:
       deadline's last worksheet shows that. An older worksheet cannot be told from one
       in which the change was undone.
   T7  If its lateness contradicts its times, the times may be in any zone, so that it
-      identifies no upload.
+      identifies no upload. If only course.toml's due date was wrong, its drafts count
+      once that date is corrected.
 """
 
 import dataclasses
@@ -86,15 +87,19 @@ class Traces:
         self.drafts: set[Upload] = set()
         self.submitted: set[Upload] = set()  # or accepted
         self.worksheets: dict[Deadline | None, Document] = {}  # the last ones
+        self.misfits: list[Document] = []  # worksheets that contradicted course.toml
         self.downloads: set[str] = set()
         self.last_files: dict[tuple[Deadline, Team], Files] = {}
 
     def add(self, document: Document) -> None:
-        self.uploads.update(document.timed)  # T2
+        if document.later_due:
+            self.misfits.append(document)  # T7
+        else:
+            self.uploads.update(document.timed)  # T2
+            self.drafts.update(document.drafts)  # T5
+            self.submitted.update(set(document.timed) - set(document.drafts))  # T5
         self.history.update(document.history)  # T2
         self.extensions.update(document.extensions)  # T3, T4
-        self.drafts.update(document.drafts)  # T5
-        self.submitted.update(set(document.timed) - set(document.drafts))  # T5
         self.note_active(document)
         if document.is_worksheet:
             self.worksheets[document.deadline] = document  # T6
@@ -128,4 +133,9 @@ class Traces:
         return upload not in self.uploads
 
     def is_draft(self, upload: Upload) -> bool:
-        return upload in self.drafts and upload not in self.submitted
+        drafts, submitted = set(self.drafts), set(self.submitted)
+        for worksheet in self.misfits:
+            if worksheet.deadline.due >= worksheet.later_due:  # T7
+                drafts.update(worksheet.drafts)
+                submitted.update(set(worksheet.timed) - set(worksheet.drafts))
+        return upload in drafts and upload not in submitted

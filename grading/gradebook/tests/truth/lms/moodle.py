@@ -392,7 +392,8 @@ class Moodle(System):
                 document.extensions.append(extension)
         if any(self.contradicts(deadline, each, zone) for each in self.world.enrolled):
             document.later_due = deadline.due_in_system  # T6
-            return  # T7
+            if zone is not ZONE:
+                return  # T7
         for team, upload in self.current[deadline].items():
             document.timed.append(upload)
             if self.state(deadline, team[0]) is State.DRAFT:
