@@ -8,10 +8,10 @@
 #include "common/program/program.h"
 #include "common/rpc/transport.h"
 #include "common/runtime/alloc.h"
-#include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/postmortem.h"
 #include "common/runtime/process.h"
+#include "common/runtime/world.h"
 
 enum {
     LOOK_MS = 10, // from one look whether the node should end to the next
@@ -95,7 +95,7 @@ int program_serve(const struct program *p, struct node *n, int err)
                                 xasprintf("cannot serve: %s", err_text(err)));
     postmortem_write_lines();
     while (process_interrupted() == 0 && !node_is_cancelled(n))
-        clock_sleep_ms(LOOK_MS);
+        world_await_end(LOOK_MS);
     node_cancel(n);
     int signal = process_interrupted();
     return signal != 0 ? EXIT_SIGNAL + signal : EXIT_FAILED;

@@ -9,7 +9,6 @@
 
 #include "common/program/options_private.h"
 #include "common/runtime/alloc.h"
-#include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/postmortem.h"
 #include "common/runtime/process.h"
@@ -38,7 +37,7 @@ int program_complain(const struct program *p, int status, char *why)
 int program_await_signal(void)
 {
     while (process_interrupted() == 0)
-        clock_sleep_ms(world_look_ms(LOOK_MS));
+        world_await_end(world_look_ms(LOOK_MS));
     return EXIT_SIGNAL + process_interrupted();
 }
 

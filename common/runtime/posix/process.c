@@ -30,6 +30,7 @@
 #include "common/runtime/mutex.h"
 #include "common/runtime/posix/spawn_private.h"
 #include "common/runtime/sanitizer.h"
+#include "common/runtime/world.h"
 
 enum {
     STOP_LIMIT_MS = 10000, // a process deep in the kernel may take its time
@@ -345,6 +346,7 @@ static void note_interrupt(int signal)
     if (shared != NULL)
         atomic_store(shared, signal);
     atomic_store(&interrupted, signal);
+    world_may_end();
 }
 
 void process_share_interrupt(atomic_int *shared)

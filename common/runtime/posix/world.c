@@ -1,7 +1,13 @@
 // world.c - between processes whatever happens may happen, and nobody sees all.
 #include "common/runtime/world.h"
 
+#include <limits.h>
+#include <linux/futex.h>
+#include <stdatomic.h>
 #include <stddef.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
 
 bool world_is_simulated(void)
 {
@@ -63,6 +69,23 @@ bool world_repeats(void)
 int64_t world_look_ms(int64_t ms)
 {
     return ms;
+}
+
+static atomic_int may_end; // a futex, since that needs no initialization
+
+void world_await_end(int64_t look_ms)
+{
+    (void)look_ms;
+    // Ends in time also for a second thread that waits here.
+    const struct timespec longest = {.tv_sec = 1};
+    if (atomic_exchange(&may_end, 0) == 0)
+        syscall(SYS_futex, &may_end, FUTEX_WAIT_PRIVATE, 0, &longest);
+}
+
+void world_may_end(void)
+{
+    atomic_store(&may_end, 1);
+    syscall(SYS_futex, &may_end, FUTEX_WAKE_PRIVATE, INT_MAX);
 }
 
 bool world_has_renamed(void)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/runtime/clock.h"
 #include "common/runtime/random.h"
 #include "common/runtime/sim/code.h"
 #include "common/runtime/sim/heap.h"
@@ -50,6 +51,15 @@ bool world_repeats(void)
 int64_t world_look_ms(int64_t ms)
 {
     return has_offered ? 10 * ms : ms;
+}
+
+void world_await_end(int64_t look_ms)
+{
+    clock_sleep_ms(look_ms);
+}
+
+void world_may_end(void)
+{
 }
 
 bool world_has_renamed(void)
