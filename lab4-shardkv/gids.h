@@ -12,7 +12,9 @@
 #include "lab4-shardkv/master.h"
 
 // As master_apply. If the operation has `checks_gids`, such a Join gets the
-// status BAD_GROUP, and the answer's `reason` names the gid.
+// status BAD_GROUP, and the answer's `reason` names the gid. The master that
+// receives a Join sets `checks_gids`, and `stopped_gid` if that gid's servers
+// have stopped. So a Join in an older log is replayed as it first ran.
 Shard__MasterAnswer *gids_apply(struct master *m,
                                 const Shard__MasterOperation *operation);
 
