@@ -14,6 +14,7 @@ Moodle).
 import collections
 import dataclasses
 import typing
+from collections.abc import Callable
 from dataclasses import field
 
 from grading.formats import datetimes
@@ -165,28 +166,31 @@ class Book:
                 self.history.bases[decision.key] = decision.basis._replace(people=names)
 
     def set_grades(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:
-        """Stores the grades, omitting dropped students who have no work."""
+        """Stores the grades and attempts, and derives the fields that list submissions.
+        Omits former students who have no work."""
         self.grades = {
             uid: grade for uid, grade in grades.items() if self._is_shown(grade)
         }
-        teams: dict[Attempt, list[Grade]] = collections.defaultdict(list)
+        self.attempts = attempts
+        self.reveal = self._configured_reveal()
+        grades_by_attempt: dict[Attempt, list[Grade]] = collections.defaultdict(list)
         for grade in self.grades.values():
             if grade.counted:
-                teams[grade.counted.attempt].append(grade)
-        self.attempts = attempts
-        student_by_label = {attempt.label: attempt.result.student for attempt in teams}
-        self.replaced_attempts = [
-            attempt for attempt in attempts if attempt.label not in student_by_label
-        ]
-
-        attempts_per_name = collections.Counter(student_by_label.values())
-        for attempt, team in teams.items():
-            attempt.result.shared = attempts_per_name[attempt.result.student] > 1
+                grades_by_attempt[grade.counted.attempt].append(grade)
+        mark_namesakes(list(grades_by_attempt))
+        for team in grades_by_attempt.values():
             self._add_scored(team)
-        counted = {id(attempt.result) for attempt in teams}
-        self.unmatched = [result for result in self.unmatched if id(result) in counted]
-        self.ambiguous = [result for result in self.ambiguous if id(result) in counted]
-        self.reveal = self._configured_reveal()
+        self._set_aside_replaced(list(grades_by_attempt))
+
+    def _set_aside_replaced(self, counted: list[Attempt]) -> None:
+        """Lists the attempts that do not count, and drops the warnings about them."""
+        labels = {attempt.label for attempt in counted}
+        self.replaced_attempts = [
+            attempt for attempt in self.attempts if attempt.label not in labels
+        ]
+        ids = {id(attempt.result) for attempt in counted}
+        self.unmatched = [result for result in self.unmatched if id(result) in ids]
+        self.ambiguous = [result for result in self.ambiguous if id(result) in ids]
 
     def _is_shown(self, grade: Grade) -> bool:
         """Returns whether the reports list this student."""
@@ -206,7 +210,7 @@ class Book:
         if result.name in self.grades_by_submission:
             # Another student's attempt has this name.
             result.name = rated.attempt.label
-        if rated.time_source:
+        if rated.time_source:  # show the time that the attempt has inherited
             source = rated.time_source.result
             result.date, result.uploaded = source.date, source.uploaded
             result.late = source.late
@@ -296,7 +300,7 @@ class Book:
         self,
         directory: str,
         suffix: str,
-        document: typing.Callable[[Result, Score], bytes],
+        document: Callable[[Result, Score], bytes],
     ) -> list[str]:
         """Writes the file NAME + `suffix` for each submission that counts, and returns
         the paths.
@@ -382,3 +386,12 @@ class Book:
             if results:
                 by_level[level] = results
         return by_level
+
+
+def mark_namesakes(attempts: list[Attempt]) -> None:
+    """Sets Result.shared for the attempts whose students have the same name, so that
+    reports add an id."""
+    name_by_label = {attempt.label: attempt.result.student for attempt in attempts}
+    count_by_name = collections.Counter(name_by_label.values())
+    for attempt in attempts:
+        attempt.result.shared = count_by_name[attempt.result.student] > 1

@@ -74,8 +74,8 @@ def checksum(roster: RosterFile) -> str:
 
 
 def redefines_teams(roster: RosterFile, last_checksum: str) -> bool:
-    """Whether this roster redefines the teams. An edited DIR/roster.csv does so only if
-    its teams differ from the previous roster's."""
+    """Returns whether this roster redefines the teams. An edited DIR/roster.csv does so
+    only if its teams differ from the previous roster's."""
     if roster.event.command == FROM_COPY:
         return checksum(roster) != last_checksum
     return roster.is_worksheet or roster.event.command in ("grade", "report")
@@ -92,9 +92,11 @@ def apply_roster(history: list[Teams], roster: RosterFile) -> list[Teams]:
 
 
 def apply_roster_without_teams(history: list[Teams], roster: RosterFile) -> list[Teams]:
-    """Returns the history after `report` was given a roster without teams. That roster
-    may be meant to end the teams, or only to add a student, so the teams become
-    doubtful."""
+    """Returns the history after `report` was given a roster without teams.
+
+    That roster may be meant to end the teams, or only to add a student. So the teams
+    are marked as inherited, which makes disputes.py check them.
+    """
     if roster.event.ends_teams:
         return [Teams({})]
     if len(history) > 1:
@@ -104,7 +106,10 @@ def apply_roster_without_teams(history: list[Teams], roster: RosterFile) -> list
 
 def replay(first: Teams, rosters: list[RosterFile], last_checksum: str) -> list[Teams]:
     """Applies the rosters to the first teams, and returns each version of the teams,
-    oldest first."""
+    oldest first.
+
+    last_checksum: the checksum() of the roster that the first teams came from.
+    """
     history = [first]
     for roster in rosters:
         if roster.event.command == "report" and not roster.has_teams:
@@ -118,8 +123,8 @@ def replay(first: Teams, rosters: list[RosterFile], last_checksum: str) -> list[
 def teams_since(history: list[Teams], time: float) -> list[Teams]:
     """Returns the version of the teams that applied at this time, and all later
     versions."""
-    replacements = [teams for teams in history[1:] if teams.since <= time]
-    return history[len(replacements) :]
+    changes_so_far = sum(1 for version in history[1:] if version.since <= time)
+    return history[changes_so_far:]
 
 
 def affected_by_regrouping(

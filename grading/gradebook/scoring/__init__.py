@@ -6,7 +6,9 @@ doubt is resolved.
     grades.py             the inputs and outputs, as data classes
     evaluation.py         runs the steps below; start here
     lateness_entries.py   matches the entries of late.csv with attempts
+    attempt_order.py      puts a student's attempts in order
     rules.py              chooses the attempt that counts, and its late penalty
+    team_scores.py        decides which members of a team share a score
     adjustments.py        applies the penalty and overrides.py to points.py's score
     doubt_finder.py       finds doubts, with *_doubts.py and outdated.py
     doubts.py             the doubts' messages

@@ -12,7 +12,7 @@ are the attempts that could count if their lateness were different (rules.py).
 import datetime
 from os.path import basename
 
-from grading.gradebook.scoring import doubts, rules
+from grading.gradebook.scoring import attempt_order, doubts, rules
 from grading.gradebook.scoring.grades import (
     Attempt,
     DeadlineInputs,
@@ -122,10 +122,10 @@ class LatenessChecker:
         if self.rules.attempt != "latest":
             return False
         counted = grade.counted.attempt
-        position = rules.positions([rated.attempt for rated in grade.attempts])
+        position = attempt_order.positions([rated.attempt for rated in grade.attempts])
         return any(
             position[rated.attempt] == position[counted]
-            and not rules.has_same_files(rated.attempt, counted)
+            and not attempt_order.has_same_files(rated.attempt, counted)
             for rated in rules.eligible_attempts(grade.attempts)
         )
 

@@ -11,7 +11,7 @@ instructor chooses the attempt that counts.
 """
 import collections
 
-from grading.gradebook.scoring import rules
+from grading.gradebook.scoring import attempt_order
 from grading.gradebook.scoring.grades import Attempt, DeadlineInputs, Decision
 
 
@@ -62,7 +62,7 @@ class LatenessEntries:
     def _bind_to_last_attempt(self, decision: Decision) -> None:
         """Binds an entry that names no attempt to the student's last one."""
         assert decision.uids is not None
-        attempts = rules.in_order(self.attempts_of[decision.uids[0]])
+        attempts = attempt_order.in_order(self.attempts_of[decision.uids[0]])
         if not attempts:
             return
         decision.attempt_labels = (self.default_attempt(attempts).label,)
@@ -86,7 +86,9 @@ class LatenessEntries:
         """Returns the attempt that a new entry is about: the one that the instructor
         picked, or else the last upload. The attempts must be sorted oldest first."""
         pick = self.find_pick(attempts)
-        return self.by_label[pick.value] if pick else rules.last_upload(attempts)
+        return (
+            self.by_label[pick.value] if pick else attempt_order.last_upload(attempts)
+        )
 
     def decision_for(self, attempt: Attempt) -> Decision | None:
         """Returns the entry that decides the attempt's lateness, or None. The last

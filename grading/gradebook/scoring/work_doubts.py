@@ -10,7 +10,7 @@ docs/reference/grading-rules.md.
 """
 import datetime
 
-from grading.gradebook.scoring import doubts, rules
+from grading.gradebook.scoring import attempt_order, doubts, rules
 from grading.gradebook.scoring.grades import (
     INACTIVE,
     Attempt,
@@ -138,7 +138,7 @@ def repeated_files_doubt(grade: Grade, dismissed: set[str]) -> Doubt | None:
         evidence = f"{attempt.label} again at {attempt.result.seen.last}"
         if not attempt.came_again or evidence in dismissed:
             continue
-        has_latest_files = rules.has_same_files(attempt, uploads[-1])
+        has_latest_files = attempt_order.has_same_files(attempt, uploads[-1])
         if was_received_last(attempt, uploads) and not has_latest_files:
             return Doubt(doubts.CAME_AGAIN, evidence=(evidence,))
     return None

@@ -18,7 +18,7 @@ from grading.gradebook.exports.junit import export_junit
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.reports import class_page, gradebook_csv, student_page
-from grading.gradebook.scoring import evaluation, points
+from grading.gradebook.scoring import points, team_scores
 from grading.gradebook.scoring.grades import Doubt
 from grading.gradebook.tests import export_validators as readers
 from grading.gradebook.tests.stored_term import StoredTerm
@@ -127,7 +127,7 @@ def with_personal_score(place: str, class_list: str) -> Book:
     bob.score = dataclasses.replace(score, total=45)
     bob.score.is_personal = True
     for grade in bob, *book.grades_by_submission["ann"]:
-        grade.counted = evaluation.copy_for([grade], grade.counted, result.name)
+        grade.counted = team_scores.copy_for([grade], grade.counted, result.name)
         grade.attempts = [grade.counted]
     book.grades_by_submission["ann-bob"] = [bob]
     book.scored.append((dataclasses.replace(result, name="ann-bob"), bob.score))

@@ -1,0 +1,114 @@
+"""Puts a student's or team's attempts in order, oldest first.
+
+An *attempt* is usually an upload from the LMS (the course system), which gives it a
+time or a number. But the instructor may also grade a single archive *by hand*, such as
+Ann's upload with a typo fixed. That attempt has neither, so it takes its place in the
+order, and its lateness, from one of Ann's uploads:
+
+    Monday      Ann uploads on time                  first
+    Tuesday     Ann uploads one day late             second
+    Friday      the instructor grades a fixed copy   third, and one day late
+
+Start with in_order(). Rule numbers refer to docs/reference/grading-rules.md.
+"""
+import typing
+
+from grading.gradebook.scoring.grades import Attempt
+
+
+class Position(typing.NamedTuple):
+    """An attempt's place in the order. Positions compare field by field, and a later
+    attempt is greater."""
+
+    # A copy of `number` if some attempts lack a time, so that the numbers decide.
+    number_if_untimed: int = 0
+    time: float = 0  # of the upload
+    number: int = 0  # the LMS's number of the upload
+    received: float = 0  # orders the attempts that have neither a time nor a number
+
+
+def in_order(attempts: list[Attempt]) -> list[Attempt]:
+    """Returns the attempts, oldest first."""
+    position = positions(attempts)
+    return sorted(attempts, key=lambda attempt: (position[attempt], attempt.label))
+
+
+def positions(attempts: list[Attempt]) -> dict[Attempt, Position]:
+    """Returns each attempt's position, by the LMS's time or number (rule 1)."""
+    lms_ordered = [other for other in attempts if other.time or other.result.upload]
+    all_have_times = all(attempt.time for attempt in lms_ordered)
+    position = {}
+    for attempt in lms_ordered:
+        position[attempt] = Position(
+            number_if_untimed=0 if all_have_times else attempt.result.upload,
+            time=attempt.time.timestamp() if attempt.time else 0,
+            number=attempt.result.upload,
+        )
+    # Any other attempt comes directly after the last of its predecessors.
+    for attempt in attempts:
+        if attempt not in position:
+            earlier = [position[other] for other in predecessors(attempt, lms_ordered)]
+            last = max(earlier, default=Position())
+            position[attempt] = last._replace(received=time_received(attempt))
+    return position
+
+
+def time_received(attempt: Attempt) -> float:
+    """Returns when the grader last received an attempt.
+
+    If the attempt's files were uploaded a second time, the later downloads belong to
+    that upload. So this function then returns when the grader first received the
+    attempt.
+    """
+    seen = attempt.result.seen
+    was_uploaded_again = attempt.not_after is not None
+    return seen.first if was_uploaded_again else seen.last
+
+
+def has_same_files(attempt: Attempt, other: Attempt) -> bool:
+    """Returns whether two attempts have identical files."""
+    return attempt.result.hash == other.result.hash
+
+
+def was_graded_before(attempt: Attempt, other: Attempt) -> bool:
+    """Returns whether `attempt` first reached the grader no later than `other` last
+    did."""
+    return attempt.result.seen.first <= other.result.seen.last
+
+
+def predecessors(attempt: Attempt, lms_ordered: list[Attempt]) -> list[Attempt]:
+    """Returns the attempts that precede one without a time or number (rule 2).
+
+    An archive graded by hand follows the attempts with the same files, if there are
+    any. An upload with a bound on its time follows the attempts up to that bound. Any
+    other attempt follows all that were graded before it.
+
+    lms_ordered: the attempts that have a time or number.
+    """
+    if attempt.by_hand:
+        identical = [other for other in lms_ordered if has_same_files(other, attempt)]
+        if identical:
+            return identical
+    if limit := attempt.not_after:
+        return [other for other in lms_ordered if other.time and other.time <= limit]
+    return [other for other in lms_ordered if was_graded_before(other, attempt)]
+
+
+def time_sources(attempt: Attempt, attempts: list[Attempt]) -> list[Attempt]:
+    """Returns the uploads whose time an archive graded by hand may inherit (rule 2)."""
+    if not attempt.by_hand:
+        return []
+    uploads = [other for other in attempts if not other.by_hand]
+    return [
+        upload
+        for upload in uploads
+        if has_same_files(upload, attempt) or was_graded_before(upload, attempt)
+    ]
+
+
+def last_upload(attempts: list[Attempt]) -> Attempt:
+    """Returns the last readable attempt that has a lateness of its own, or else the
+    last unreadable one. The attempts must be sorted oldest first."""
+    uploads = [attempt for attempt in attempts if not time_sources(attempt, attempts)]
+    readable = [upload for upload in uploads if upload.result.rejected is None]
+    return readable[-1] if readable else uploads[-1]
