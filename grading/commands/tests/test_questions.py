@@ -187,7 +187,7 @@ def test_a_function_is_found_in_any_layout(source):
     assert function.lines[0] in source.splitlines()[function.line - 1]
 
 
-def test_helpers_are_shown_and_given_code_is_not():
+def test_helpers_are_shown_and_provided_code_is_not():
     source = "int a() { b(x->d, e); }\nint b() { a(); c(); }\nint c() {}\nint d() {}"
     other = "int b() { d(); }\nstatic int e() {}"
     program = functions.FunctionIndex({"a.c": source, "b.c": other})
@@ -235,7 +235,7 @@ def test_a_moved_function_counts_and_a_namesake_does_not():
     assert {"H129", "H130"} <= ids_by_state("4", code)["NOT_FOUND"]
 
 
-def test_a_clerk_alone_keeps_no_rule_of_an_open_form():
+def test_an_open_form_with_only_a_clerk_gets_no_rule_question():
     path = "lab2-pbservice/clerk.c"
     code = solving("2-open") | {path: solving("2-open", "2b")[path]}
     assert ids_by_state("2-open", code).keys() == {"UNWRITTEN"}

@@ -84,7 +84,7 @@ def test_a_changed_schedule_or_handout_outdates_the_site(scratch):
     assert products.outdated_products(term)
 
 
-def test_the_plan_is_the_manuals():
+def test_the_schedule_follows_the_plan_in_the_manual():
     manual = Path("docs/teach/course.md").read_text("utf-8")
     row = r"(?m)^\| (\d+) \|[ \d]*\| \[(.*?)\]\(\.\./\.\./(handout/.*?)\) \| (.*?) \|"
     assert re.findall(row, manual) == [

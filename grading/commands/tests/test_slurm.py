@@ -146,7 +146,7 @@ def test_a_rejected_merge_cancels_the_batches(cluster):
     assert cluster.calls("scancel") == ["scancel --quiet 11"]
 
 
-def test_a_missing_sbatch(cluster):
+def test_a_missing_sbatch_is_named(cluster):
     os.remove("bin/sbatch")
     cluster.start({})
     assert cluster.status() == 2 and "sbatch is not in PATH" in cluster.said

@@ -227,7 +227,7 @@ def update(lab):
 
 @pytest.mark.slow
 @pytest.mark.long
-def test_term(scratch, lab, monkeypatch):
+def test_a_term_works_from_its_creation_to_its_update(scratch, lab, monkeypatch):
     grade("term", "new", f"{scratch}/fall")
     monkeypatch.chdir(f"{scratch}/fall")
     hand_out()

@@ -80,7 +80,7 @@ BETTER = [a_result(r.name, r.student, r.id, "pass") for r in CLASS]
 # --- points ------------------------------------------------------------------
 
 
-def test_canvas(place):
+def test_canvas_can_import_the_exported_grades(place):
     taken = readers.canvas(sent(place, "canvas", CANVAS)[0])
     assert taken == (
         "Lab 2: store (77)",
@@ -104,7 +104,7 @@ def test_canvas(place):
     ), "canvas: a lab without a column is a new assignment"
 
 
-def test_entered(place):
+def test_a_grade_entered_by_hand_stays_and_is_reported(place):
     """Eva and Max have points that were entered by hand."""
     text, said = sent(place, "canvas", SPLIT)
     assert (
@@ -139,7 +139,7 @@ def test_entered(place):
     }, "canvas: points exported by an earlier release are replaced"
 
 
-def test_column(place):
+def test_an_ambiguous_grade_column_must_be_named(place):
     two = CANVAS.replace("Lab 12", "lab-02 again")
     write(place, "roster.csv", two)
     said = error_of(export.EXPORTERS["canvas"], place, a_book(place))
@@ -167,7 +167,7 @@ def test_column(place):
     ), "canvas: an assignment that looks like a total is refused"
 
 
-def test_moodle(place):
+def test_moodle_can_import_the_exported_grades_and_comments(place):
     text, said = sent(place, "moodle", MOODLE)
     taken = readers.moodle(text)
     assert {n: points for n, (points, _) in taken.items()} == {
@@ -207,7 +207,7 @@ def test_moodle(place):
     ), "moodle: a comment names no other student"
 
 
-def test_comment(place):
+def test_a_comment_lists_the_overrides(place):
     override(place, 'eva,"no, 100% : lost",80,it leaks', "eva,,+5,well said")
     whole = a_book(place, CLASS[1:2])
     said = feedback.feedback_lines(whole, *whole.scored[0])
@@ -217,7 +217,7 @@ def test_comment(place):
     ], "a comment lists the overrides"
 
 
-def test_languages(place):
+def test_an_exported_worksheet_keeps_its_language(place):
     text, said = sent(place, "moodle", ITALIAN)
     taken = readers.moodle(text)
     assert (
@@ -235,7 +235,7 @@ def test_languages(place):
     ), "moodle: points have the decimal mark of the language"
 
 
-def test_others(place):
+def test_brightspace_and_blackboard_exports_keep_their_formats(place):
     text, _ = sent(
         place,
         "brightspace",
@@ -311,7 +311,7 @@ def reports_of(place: str, kind: str, found: list[results.Result]) -> tuple[byte
         return file.read(), said.getvalue()
 
 
-def test_reports(place):
+def test_reports_are_packed_for_upload_to_the_lms(place):
     found = [
         a_result(
             name, name, id_, path=" + ".join(f"c.zip/{name}_{file}" for file in files)
@@ -361,7 +361,7 @@ def test_reports(place):
     ], "ilias: reports are in the student's directory"
 
 
-def test_strangers(place):
+def test_points_of_a_student_outside_the_roster_are_reported(place):
     """A stranger's points are in no file, so the instructor must be told."""
     write(place, "roster.csv", CANVAS)
     for result in CLASS:

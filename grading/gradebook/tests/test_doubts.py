@@ -167,7 +167,7 @@ def test_each_late_upload_has_its_own_days(course):
     assert course.exported() == {"Ann": "9"}
 
 
-def test_a_line_that_comes_with_a_new_upload_is_for_either(course):
+def test_a_late_entry_that_arrives_with_a_new_upload_is_in_doubt(course):
     course.canvas(50, "one", "_LATE")
     course.decide("late", "uploaded,2020-10-25 09:00,901")
     course.canvas(51, "one two", "_LATE")
@@ -222,7 +222,7 @@ def test_points_for_one_upload_do_not_cap_the_next(course, line, before, confirm
         ("late", "uploaded,2020-10-25 09:00,901", "uploaded,2020-10-25 10:00,901"),
     ],
 )
-def test_an_edit_does_not_move_a_line_to_the_next_upload(course, file, line, edited):
+def test_an_edited_entry_does_not_apply_to_the_next_upload(course, file, line, edited):
     course.canvas(50, "none", "_LATE")
     course.decide(file, line)
     course.run("report", "1-a")
@@ -794,7 +794,7 @@ def test_a_word_that_is_not_understood_withholds_the_grade(course, listed):
 
 
 @pytest.mark.parametrize("titles", ["Status,Lateness (H:M:S)", "Late,Section"])
-def test_so_does_one_in_another_systems_list(course, titles):
+def test_an_unknown_word_in_another_lms_roster_withholds_the_grade(course, titles):
     course.canvas(50, "one", listed=f"Name,SID,{titles}\nAnn Ames,1,Queued,0:00:00")
     assert 'the status "Queued" is not understood' in course.output
 

@@ -43,7 +43,7 @@ def rows_of(path: str) -> list[list[str]]:
 # --- the class list ----------------------------------------------------------
 
 
-def test_roster(place):
+def test_the_roster_supplies_names_and_old_names_still_match(place):
     write(place, "roster.csv", CANVAS)
     override(place, "doejane,,-1,r", '"Doe, Jane",,-1,r', "101,,-1,r")
     whole = a_book(place, [a_result("x", "doejane", "101")])
@@ -94,7 +94,7 @@ def test_roster(place):
         ),
     ),
 )
-def test_roster_formats(place, what, text):
+def test_each_roster_format_shows_who_has_not_submitted(place, what, text):
     write(place, "roster.csv", text)
     whole = a_book(place)
     assert [re.sub(r"\W", "", p.name) for p in whole.students_without_work] in (
@@ -105,7 +105,7 @@ def test_roster_formats(place, what, text):
     ], f"roster: {what} shows who has handed in nothing"
 
 
-def test_teams(place):
+def test_each_team_member_gets_the_teams_grade(place):
     """Jane Doe and Max Roe are a team, and Jane has handed in."""
     write(
         place,
@@ -141,7 +141,7 @@ def total_of(place: str, name: str) -> float | None:
     return next(s.total for r, s in a_book(place).scored if r.name == name)
 
 
-def test_late(place):
+def test_late_rules_and_extensions_change_the_points(place):
     head = "rule,value,student\ndue,2026-10-12 23:59,\npercent a day,10,\n"
     for lines, wanted, what in (
         ("", 72, "two days late cost 20 % of the points earned"),
@@ -200,7 +200,7 @@ def test_late(place):
 # --- what others read --------------------------------------------------------
 
 
-def test_junit(place):
+def test_junit_shows_each_outcome_of_a_test(place):
     found = [
         a_result(name, name, word=word)
         for name, word in (
@@ -222,7 +222,7 @@ def test_junit(place):
     }, "export: JUnit outcomes"
 
 
-def test_gradescope(place):
+def test_gradescope_can_read_the_exported_results(place):
     found = [a_result("a", "a"), a_result("b", "b", word="infrastructure")]
     paths = export_gradescope(place, a_book(place, found))
     mine, blank = (json.load(open(path, encoding="utf-8")) for path in paths)
@@ -239,7 +239,7 @@ def test_gradescope(place):
     ), "export: an unjudged submission has no score"
 
 
-def test_github(place):
+def test_github_annotations_are_single_escaped_lines(place):
     one = a_book(place).scored[0]
     lines = github.annotations(one)
     assert lines == [
@@ -268,7 +268,7 @@ def test_github(place):
     ), "export: a summary is a table"
 
 
-def test_similar(place):
+def test_the_similarity_export_has_each_students_files(place):
     lab, path = Lab("1"), "lab1-mapreduce/job.c"
     write(f"{place}/ann/lab1-mapreduce", "job.c", "int mine;\n")
     handed_in = intake.Submission("ann", f"{place}/ann", lab)
@@ -291,7 +291,7 @@ def test_similar(place):
 # --- batches -----------------------------------------------------------------
 
 
-def test_batches(place):
+def test_batches_share_a_key_and_can_be_merged(place):
     for text in ("0/2", "3/2", "1", "x/y", "1/0", "1/9999"):
         said = error_of(merge.parse_batch_option, text)
         assert "--batch" in said, f"batches: {text} is refused"

@@ -210,7 +210,7 @@ def test_an_attempt_keeps_the_time_of_its_worksheet(term):
     assert "days late are unknown" in term.run("export", "1-a", "moodle")
 
 
-def test_teammates_in_an_unknown_order(term):
+def test_teammates_attempts_in_unknown_order_need_a_decision(term):
     hand_in(term, "a", {"Ann Ames/app_wc.c": "one", "Bob Birch/app_wc.c": "two"}, TEAM)
     assert "which attempt came last" in export(term)
     term.write("grades/lab1-a/late.csv", LATE + "attempt,Ann_Ames,red\n")
@@ -228,7 +228,7 @@ def test_teammates_in_an_unknown_order(term):
         (["identifier,name\n1,Al Bo\n2,Al Bo"] * 2, 2),
     ],
 )
-def test_the_same_people_in_other_lists(place, lists, people):
+def test_people_are_recognized_across_rosters(place, lists, people):
     assert len(enrolled(place, *lists).registry.people) == people
 
 
@@ -326,7 +326,7 @@ def test_assistants_work_side_by_side(term):
             assert "another grader" in term.run(*words, refused=True)
 
 
-def test_next_year(term):
+def test_next_years_term_keeps_settings_and_tests_but_no_grades(term):
     grade_all(term)
     term.write("hidden/1/a_test.c", "")
     term.run("term", "new", f"{term.place}/next", "--from", str(term.top))
@@ -338,7 +338,9 @@ def test_next_year(term):
 
 
 @pytest.mark.parametrize("killed", [False, True])
-def test_a_term_of_442a6d0c(scratch, killed, monkeypatch):
+def test_a_term_of_442a6d0c_migrates_even_if_it_is_interrupted(
+    scratch, killed, monkeypatch
+):
     """Each try is killed after one more rename than the previous one. The new
     class list has no teams, so only the migration can keep them."""
     rename = os.rename

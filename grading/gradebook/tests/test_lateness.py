@@ -35,7 +35,7 @@ def days(place: str, found: list[Result]) -> dict[str, int | None]:
 # --- when it was due ---------------------------------------------------------
 
 
-def test_zones(place):
+def test_times_are_compared_across_time_zones(place):
     found = [
         a_result("a", "Ann", uploaded="2027-03-05T16:59:59Z"),
         a_result("b", "Bea", uploaded="2027-03-05T17:00:59Z"),
@@ -71,7 +71,7 @@ def test_zones(place):
         ),
     ),
 )
-def test_due(place, lines, wanted):
+def test_a_due_date_is_read_in_each_accepted_form(place, lines, wanted):
     write(place, "late.csv", HEAD + lines)
     due = late_file.read(f"{place}/late.csv")[0].due
     assert due and datetimes.said(due).startswith(wanted)
@@ -92,7 +92,7 @@ def test_due(place, lines, wanted):
         ("zone,Middle/Earth,\n", "such as Europe/Berlin"),
     ),
 )
-def test_due_refused(place, lines, why):
+def test_an_invalid_due_date_is_refused(place, lines, why):
     write(place, "late.csv", HEAD + lines)
     assert why in refused(place)
 
@@ -100,7 +100,7 @@ def test_due_refused(place, lines, why):
 # --- what is not known -------------------------------------------------------
 
 
-def test_unknown(place):
+def test_unknown_lateness_is_reported_with_its_cause(place):
     """The instructor is told whose lateness is unknown, and why."""
     write(place, "late.csv", OSLO + "percent a day,10,\ndays,0,Cid\n")
     found = [
@@ -135,7 +135,7 @@ def test_unknown(place):
         assert wanted in "\n".join([said, *wrong]), f"late: a dry run says {wanted}"
 
 
-def test_lists(place):
+def test_rosters_supply_upload_times(place):
     """Class lists supply upload times: Ann is on time, and Bea is late."""
     write(place, "late.csv", OSLO)
     found = [a_result("ann", "Ann Aas"), a_result("bea", "Bea Bo")]
@@ -191,7 +191,7 @@ def left(place: str, student: str, id_: str, *keys: str) -> int:
     )
 
 
-def test_free_days(place):
+def test_late_days_spent_on_earlier_labs_are_counted(place):
     def stored(free: int, student: str, *keys: str, id_: str = "") -> dict[str, object]:
         more = {"keys": keys} if keys else {}
         return {"student": student, "id": id_, "free_days": free, **more}

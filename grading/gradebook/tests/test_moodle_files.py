@@ -145,7 +145,7 @@ def test_each_column_and_status_is_in_the_table():
 
 @pytest.mark.parametrize("version, due", [("4.5", "02-02"), ("4.4dev", "05-02")])
 @pytest.mark.parametrize("listing", ["submissions-1", "flat-1"])
-def test_the_default_settings(term, version, due, listing):
+def test_an_assignment_with_default_settings_is_graded(term, version, due, listing):
     moodle = Assignment(term, f"{version}/plain", due)
     moodle.grade(listing)
     assert moodle.exported() == PLAIN
@@ -154,7 +154,7 @@ def test_the_default_settings(term, version, due, listing):
     assert rows == {"jan": 10, "kim": 100}
 
 
-def test_a_suspended_student(term):
+def test_a_suspended_students_work_is_graded(term):
     moodle = Assignment(term, "4.5/suspended", "02-02")
     moodle.grade()
     assert moodle.exported()["sam"] == 100
@@ -170,14 +170,14 @@ def test_an_upload_does_not_get_the_time_in_an_older_worksheet(term):
 
 
 @pytest.mark.parametrize("version", ["4.5", "4.4dev"])
-def test_groups(term, version):
+def test_each_group_member_gets_the_groups_grade(term, version):
     moodle = Assignment(term, f"{version}/groups", "02-23")
     moodle.grade()
     true_grades = {n: p for group in GROUPS.values() for n, p in group.items()}
     assert moodle.exported() == true_grades
 
 
-def test_drafts_and_reopened_attempts(term):
+def test_drafts_wait_for_confirm_and_reopened_attempts_count(term):
     moodle = Assignment(term, "4.5/drafts", "03-07")
     moodle.grade()
     submitted = {"ann": 20, "cy": 16, "eva": 18, "sean": 5, "wei": 18, "jan": 18}
@@ -203,7 +203,7 @@ def test_a_reopened_attempt_that_no_download_had(term):
     assert moodle.exported("worksheet-2")["eva"] == 18
 
 
-def test_anonymous_work_before_and_after_the_names_are_revealed(term):
+def test_anonymous_work_is_graded_before_and_after_names_are_revealed(term):
     moodle = Assignment(term, "4.5/blind", "03-20")
     moodle.grade()
     assert moodle.exported() == {"43": 20, "45": 16, "52": 20, "54": 18, "51": 5}

@@ -55,7 +55,7 @@ def total(place: str, lines: str, result: Result) -> float | None:
     return a_book(place, [result]).require_valid().scored[0][1].total
 
 
-def test_files(place):
+def test_overrides_are_read_in_each_spreadsheet_format(place):
     """The same two lines, in each format that spreadsheets save."""
     text = HEAD + (
         '"Müller, Eva",each word is counted,2.5,"für ""Fleiß""",'
@@ -107,7 +107,7 @@ def test_files(place):
     ), "overrides: the file is optional"
 
 
-def test_refusals(place):
+def test_an_invalid_file_is_refused_with_its_line_and_the_reason(place):
     row = "ann,each word is counted,"
     cases: list[tuple[str | bytes, str]] = [
         ("", "file is empty"),
@@ -163,7 +163,7 @@ def test_refusals(place):
         "Eva Muller",
     ),
 )
-def test_names(place, student):
+def test_students_and_tests_match_in_several_spellings(place, student):
     for test in (
         "each word is counted",
         "lab1: each word is counted",
@@ -175,12 +175,12 @@ def test_names(place, student):
 
 
 @pytest.mark.parametrize("student", ("Jane_1", "Jane_2.html", "102", "Jane Doe (102)"))
-def test_namesakes(place, student):
+def test_namesakes_can_be_told_apart(place, student):
     got = said(place, HEAD + f"{student},,5,r,me,d\n")
     assert got == ""
 
 
-def test_totals(place):
+def test_each_kind_of_override_gives_the_right_total(place):
     cases = [
         ("ann,each word is counted,6,r,,\n", 18.0),
         (

@@ -43,7 +43,7 @@ def test_a_report_starts_with_the_failure_of_the_lowest_rank():
     )
 
 
-def test_pages(out):
+def test_a_report_shows_results_notes_and_build_errors(out):
     log = (
         "  CC    x.o\nlab1-mapreduce/a.c:1:2: error: expected ';'\n" * 2
         + "make: *** [Makefile:9: x.o] Error 1\n/usr/bin/ld: x.o: in function"
@@ -114,7 +114,7 @@ def test_the_titles_of_each_assignments_sections_are_found(name):
     assert headings and headings.items() <= titles.items()
 
 
-def test_drawn(out):
+def test_a_trace_page_appears_only_in_a_sandboxed_frame_of_the_report(out):
     """A failed run's trace page appears only in the student's report, in a
     sandboxed frame."""
     graded = a_graded("dan")
@@ -141,7 +141,7 @@ def test_drawn(out):
     ), "an empty or oversized page is dropped"
 
 
-def test_compiler():
+def test_compiler_errors_are_extracted_without_warnings():
     note = "a.c:2:1: note: declared here\n    2 | int a;\n"
     found = compiler_errors.extract_errors(
         "a.c: In function 'f':\na.c:1:1: warning: unused\n    1 | x\n"
@@ -172,7 +172,7 @@ def test_compiler():
     ), "without an error, the rest of the log is shown"
 
 
-def test_text():
+def test_all_alphabets_are_shown_and_control_characters_are_escaped():
     text = "Müller, علی\u200cرضا, 李小龍 𠮷, Ngô Bảo Châu, 🙂"
     assert clean(text) == text, "all alphabets are shown as they are"
     assert (
@@ -181,7 +181,7 @@ def test_text():
     ), "control characters are escaped"
 
 
-def test_escaping(out):
+def test_text_from_outside_is_escaped_in_every_field(out):
     """Sets every field that comes from outside to "<x>"."""
     bad = "<x>"
     lab = types.SimpleNamespace(
@@ -252,7 +252,7 @@ def test_full_points_hide_no_failure(out):
     assert "make x" in text and not re.search(r"<pre(?![^>]* tabindex)", text)
 
 
-def test_outcomes(out):
+def test_pages_explain_tests_that_timed_out_or_were_not_judged(out):
     """Pages explain tests that timed out or were not judged."""
     late = a_graded("late")
     late.runs[0].update(
@@ -275,7 +275,7 @@ def test_outcomes(out):
     ), "a page explains why points are unknown"
 
 
-def test_times():
+def test_times_are_shown_in_the_local_zone():
     for hours in (0, 5, -8):
         zone = datetime.timezone(datetime.timedelta(hours=hours))
         when = datetime.datetime(2026, 1, 9, 17, 40, tzinfo=zone)
@@ -307,7 +307,7 @@ def test_reports_name_the_versions_of_the_tests_and_of_the_grader(out):
         assert lab.course_version in text
 
 
-def test_index(out):
+def test_the_index_summarizes_the_class(out):
     older = types.SimpleNamespace(**{**vars(LAB), "release": "r0"})
     twin = a_graded("twin", hash="ann")
     again = a_graded("again", "pass", identical=["the reference"])

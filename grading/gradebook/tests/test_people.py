@@ -280,7 +280,7 @@ def in_rome():
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case[0])
-def test_classes(place, lab, case):
+def test_submissions_match_the_students_of_each_sample_roster(place, lab, case):
     found, whole = read(place, lab, case)
     assert found == case[-1]
 
@@ -292,7 +292,7 @@ def test_a_name_without_a_blank_is_shown(place, lab):
     assert [r.student for r, _ in whole.scored] == ["kl", "王芳"]
 
 
-def test_doubts(place, lab):
+def test_namesakes_get_suggested_entries_for_who_csv(place, lab):
     """For two namesakes, the message suggests lines for who.csv."""
     case = ("", "", {"Kim Lee": ONE, "Zo\xeb O'Dea": ONE}, CANVAS, {})
     _, whole = read(place, lab, case)
@@ -337,7 +337,7 @@ def test_doubts(place, lab):
         ), f"people: who.csv with {text!r}"
 
 
-def test_strangers(place, lab):
+def test_submissions_that_match_no_student_are_reported(place, lab):
     anonymous: Tree = {"anon_x1Y_5_a.zip": ONE, "LATE_anon_77_6_a.zip": ONE}
     _, whole = read(place, lab, ("", "", anonymous, CANVAS, {}))
     assert (
@@ -384,7 +384,7 @@ def test_one_of_two_namesakes_in_a_group(place, lab):
     assert [one.id for one in a_book(place, found).students_without_work] == ["71"]
 
 
-def test_patterns(place, lab):
+def test_work_that_does_not_match_the_name_pattern_is_kept(place, lab):
     write(f"{place}/odd", {"ann": ONE, "bob-1": ONE})
     submission_names.describe("{name}-{any=\\d}/")
     found = [each.student for each in intake.collect([f"{place}/odd"], lab)]
@@ -407,7 +407,7 @@ def test_patterns(place, lab):
         ("{id}", "ann/, bob-1/"),
     ),
 )
-def test_bad_pattern(place, lab, names, why):
+def test_an_invalid_name_pattern_is_refused(place, lab, names, why):
     write(f"{place}/odd", {"ann": ONE, "bob-1": ONE})
     with pytest.raises(Fatal) as bad:
         submission_names.describe(names)

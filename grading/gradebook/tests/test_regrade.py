@@ -35,7 +35,7 @@ def again(out: str) -> str:
     return printed(report.again(out, "1"))
 
 
-def test_points(out):
+def test_changed_points_are_announced(out):
     write(out, a_graded("ann"), a_graded("bob"), a_graded("cy", hash="1"))
     text = write(out, a_graded("ann", "pass"))
     assert "points changed: ann 3 to 6" in text, "a change is announced"
@@ -103,7 +103,7 @@ def receive(out, *submissions):
     ).save()
 
 
-def test_lab():
+def test_another_labs_submissions_are_refused():
     lab: typing.Any = types.SimpleNamespace(folder="lab1-mapreduce")
     wrong = [
         handed("ann", "a", files={}, others={"lab2-pbservice"}),
@@ -115,7 +115,7 @@ def test_lab():
     regrade.refuse_wrong_lab(lab, wrong[1:])
 
 
-def test_waiting(out):
+def test_ungraded_work_is_not_reported_as_missing(out):
     write(out, a_graded("ann"))
     with open(f"{out}/roster.csv", "w", encoding="ascii") as file:
         file.write("name,team\nann,\nbob,A\ncy,A\ndan,\n")
@@ -133,7 +133,7 @@ def test_waiting(out):
     assert "in nothing: bob; cy\n" in again(out), "a deleted result does not wait"
 
 
-def test_dry_run(out):
+def test_a_dry_run_previews_the_new_work(out):
     """Previews Bob's work, after Ann's was graded."""
     write(out, a_graded("ann"))
     for name, text in (
@@ -151,7 +151,7 @@ def test_dry_run(out):
     ), "a dry run checks overrides.csv"
 
 
-def test_lists(out):
+def test_a_roster_that_matched_no_submission_is_replaced(out):
     """A list of another class is replaced, if it matched no submission."""
     write(out, a_graded("ann"))
     for name, people in (("wrong", "zoe"), ("right", "ann\nbob"), ("other", "yan")):
@@ -165,7 +165,7 @@ def test_lists(out):
     ), "the class list stays, if another class's is given"
 
 
-def test_again(out):
+def test_a_students_last_readable_submission_counts(out):
     """Gradescope gives each submission a number, and Bo has two."""
     text = ""
     for name, day, *who in (
@@ -200,7 +200,7 @@ def test_again(out):
     ), "an unreadable last submission does not count"
 
 
-def test_misnamed(out):
+def test_misnamed_input_files_are_reported(out):
     write(out, a_graded("ann"))
     for name in ("late.csv.txt", "Overrides.xlsx", "later.csv"):
         Path(f"{out}/{name}").touch()
@@ -212,7 +212,7 @@ def test_misnamed(out):
     ), "misnamed files are reported"
 
 
-def test_other_number(out):
+def test_a_report_for_the_wrong_lab_is_refused(out):
     """Runs `report 2` in a directory where lab 1 was graded."""
     write(out, a_graded("ann"))
     said = error_of(report.again, out, "2")
@@ -235,7 +235,7 @@ def test_other_number(out):
     ), "the last student can be removed"
 
 
-def test_old_reports(out):
+def test_unknown_old_points_do_not_count_as_a_change(out):
     """An earlier release's results.json may lack a student's points."""
     write(out, a_graded("ann"))
     os.remove(f"{out}/shown.json")

@@ -28,7 +28,7 @@ RELEASED = "grading/gradebook/tests/data/v1"  # written by the first release
 # --- gradebook and table -----------------------------------------------------
 
 
-def test_gradebook(out):
+def test_the_gradebook_has_a_row_for_each_submission(out):
     report.write(
         out,
         LAB,
@@ -112,7 +112,7 @@ def all_files(out: str) -> dict[str, str]:
     }
 
 
-def test_again(out):
+def test_regrading_one_student_changes_no_other_students_files(out):
     report.write(out, LAB, [a_graded(n) for n in ("ann", "bob", "cat")], ABOUT)
     before, book = all_files(out), book_of(out)
     shared = a_graded("bob", "pass")  # with runs recorded for another student
@@ -165,7 +165,7 @@ def refused(out: str, graded: list[judge.Graded], lab: object = LAB) -> str:
     return error_of(report.check, Ledger(out), out, lab, graded)
 
 
-def test_renamed(out):
+def test_students_of_the_first_release_get_their_current_names(out):
     """The first release named students after their archives."""
     shutil.copytree(RELEASED, out)
     canvas, now = "doejane_LATE_1234567_89_lab1", "doejane_1234567"
@@ -187,7 +187,7 @@ def test_renamed(out):
     assert len(book_of(out)) == 4, "a regraded student is listed once"
 
 
-def test_released(out):
+def test_a_grading_directory_of_the_first_release_keeps_its_points(out):
     shutil.copytree(RELEASED, out)
     old = book_of(out)
     assert (

@@ -109,7 +109,7 @@ def store(out, *found):
         ("2]", '2.deadline.a]\nparts = ["2a"]', "no deadline has part 2b"),
     ],
 )
-def test_mistakes(scratch, old, new, said):
+def test_a_mistake_in_the_settings_is_named(scratch, old, new, said):
     why = error_of(points_of, scratch, SETTINGS.replace(old, new))
     assert why.startswith(f"{scratch}/course.toml") and said in why
 
@@ -120,13 +120,13 @@ def test_mistakes(scratch, old, new, said):
     cut=st.integers(0, 14),
     text=st.text('[]{}=".\n 019-:adé\0', max_size=5),
 )
-def test_damaged_settings(scratch, at, cut, text):
+def test_damaged_settings_are_read_or_refused_by_name(scratch, at, cut, text):
     why = error_of(points_of, scratch, SETTINGS[:at] + text + SETTINGS[at + cut :])
     assert not why or "course.toml" in why
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
-def test_saved_on_windows(scratch, encoding):
+def test_settings_saved_on_windows_are_read(scratch, encoding):
     term = a_term(scratch, SETTINGS.replace("\n", "\r\n").encode(encoding))
     assert (term.name, str(term.deadlines[0].due)) == (
         "<i>Systèmes</i>",
@@ -134,7 +134,7 @@ def test_saved_on_windows(scratch, encoding):
     )
 
 
-def test_points(scratch):
+def test_a_term_can_reweight_and_drop_tests(scratch):
     assert points_of(
         scratch, SETTINGS + 'drop = ["pings"]\npoints = {"Part 2a" = 25, views = 7}'
     ) == [6, 12, 7, scheme.DROPPED]
@@ -147,7 +147,7 @@ def test_shares_keep_proportions(weights, times):
     ]
 
 
-def test_contradictions(scratch, place):
+def test_contradictory_late_rules_are_refused(scratch, place):
     write(place, "late.csv", LATE + "due,2026-10-05,\ndue,2026-10-19,\n")
     assert "contradicts line 2" in refused(place)
     out = a_term(scratch).deadlines[0].directory
@@ -171,7 +171,7 @@ def test_free_days_are_spent_once(scratch):
 
 
 @pytest.mark.parametrize("is_unsafe, total", [(True, 50), (False, 90)])
-def test_safety_cap(is_unsafe, total):
+def test_a_safety_violation_caps_the_part(is_unsafe, total):
     result = a_result("ann", "ann", safety_cap=50)
     result.tests[1].part = "2a"
     result.outcomes[result.tests[0].title].is_unsafe = is_unsafe
@@ -189,7 +189,7 @@ def test_safety_cap(is_unsafe, total):
         (75, [], 90),
     ],
 )
-def test_wrong_answer_cap(cap, wrong, total):
+def test_a_wrong_answer_caps_the_part(cap, wrong, total):
     result = a_result("ann", "ann")
     result.tests[1].part = "2a"
     result.wrong_answer_cap = cap
@@ -242,7 +242,7 @@ def test_an_earlier_release_refuses_a_cap(scratch):
 @pytest.mark.parametrize(
     "reveal, shown", [("points", []), ("names", ["Put"]), ("all", ["Put", "forged"])]
 )
-def test_hidden(scratch, reveal, shown):
+def test_hidden_tests_stay_hidden_until_they_are_revealed(scratch, reveal, shown):
     out = a_term(scratch, SETTINGS + f'reveal = "{reveal}"').deadlines[0].directory
     result = a_result("ann", "ann")
     result.tests[0].hidden = True
@@ -257,7 +257,7 @@ def test_hidden(scratch, reveal, shown):
         assert [w for w in ("Put", "forged") if w in read(out, path)] == shown
 
 
-def test_page(scratch):
+def test_a_report_shows_the_code_the_due_date_and_the_late_days(scratch):
     out = a_term(scratch).deadlines[0].directory
     result = a_result(
         "ann", "ann", code={"a.c": "#include <x.h>"}, uploaded="2026-10-13 12:00"
@@ -276,7 +276,7 @@ def test_page(scratch):
     assert "What went wrong" not in page
 
 
-def test_manual_items_and_overrides_for_all(place):
+def test_manual_points_and_overrides_for_everyone_count(place):
     write(place, "roster.csv", CANVAS)
     write(place, "manual.csv", 'student,oral (20)\njdoe,"7,5"\nmroe,20\n')
     write(place, "overrides.csv", OVERRIDES + "*,part 2a,4,our fault,,\n")
@@ -308,7 +308,7 @@ def test_unread_work_is_not_zero(scratch):
     assert "Eva" in read(out, "export/canvas.csv")
 
 
-def test_who_is_who(place, monkeypatch):
+def test_similar_names_are_told_apart(place, monkeypatch):
     monkeypatch.setattr(submission_names, "listed", {"o_hara", "hara"})
     pattern = submission_names.Pattern("{login}_{file}")
     assert pattern.match("o_hara_app_wc.c") == {"login": "o_hara", "file": "app_wc.c"}
@@ -468,7 +468,7 @@ def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
     assert "lab 2: manual.csv lacks style" in read(scratch, "term.csv")
 
 
-def test_the_column_of_a_deadline(scratch):
+def test_the_settings_can_name_a_deadlines_grade_column(scratch):
     out = a_term(scratch).deadlines[0].directory
     write(
         out,

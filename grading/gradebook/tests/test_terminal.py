@@ -63,7 +63,7 @@ def test_identical_submissions_are_named_once(out, monkeypatch):
         assert len(re.findall("(?i)identical|same files", page)) == 1
 
 
-def test_no_estimate_without_a_basis():
+def test_no_time_is_estimated_without_measurements():
     def line(*outcomes):
         return progress.Progress(1, False).line(
             [

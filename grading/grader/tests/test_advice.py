@@ -87,7 +87,7 @@ def test_following_the_advice_gives_a_better_sandbox(name, monkeypatch):
         assert ("falls back" in text) == (level == "node" and machine.user == 0)
 
 
-def test_the_exemption_names_the_bubblewrap_in_use(place, monkeypatch):
+def test_the_apparmor_advice_names_the_bubblewrap_in_use(place, monkeypatch):
     monkeypatch.setattr(doctor, "GUARDS", ())
     os.chmod(os.path.dirname(place), 0o755)
     shutil.copy(shutil.which("bwrap"), place)

@@ -72,7 +72,7 @@ def test_a_disturbed_grade_is_true_or_withheld(tmp_path):
 @pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.skipif("REAL_GRADINGS" not in os.environ, reason="it takes minutes")
-def test_so_is_one_with_real_builds_and_tests(tmp_path):
+def test_a_grading_with_real_builds_survives_disturbances(tmp_path):
     lab = Lab("1", CHECKOUT)
     uncompiled = {path: b"not C" for path in lab.solution}
     disturb(

@@ -49,7 +49,7 @@ V1, V2 = "sys/fs/cgroup/cpu/slurm/", "sys/fs/cgroup/slurm/"
         ),
     ),
 )
-def test_one_busy_processor_of_32(
+def test_the_load_counts_only_processors_that_may_be_used(
     scratch, monkeypatch, mask, groups, files, count, busy
 ):
     def at(second):

@@ -112,7 +112,7 @@ def test_a_check_is_left_out_only_while_its_part_has_nothing_to_lose(place):
     assert graded.grade() == (0, "12", "9")
 
 
-def test_compilers(place):
+def test_an_earlier_release_builds_with_a_stricter_compiler(place):
     """Uses a gcc that fortifies, and that rejects old C by default."""
 
     def tree():

@@ -40,7 +40,7 @@ def failed(message, **more):
         ({"verdict": "error", "message": KILLED.replace("-15", "1")}, "no_result"),
     ],
 )
-def test_rows_of_tests(row, finding):
+def test_old_test_results_are_classified(row, finding):
     assert released.of_test(row) == finding
 
 
@@ -60,11 +60,11 @@ def test_rows_of_tests(row, finding):
         ("not reached in any run: 'another view'", "inconclusive"),
     ],
 )
-def test_rows_of_searches(message, finding):
+def test_old_search_results_are_classified(message, finding):
     assert released.of_search(failed(message)) == finding
 
 
-def test_rows_of_the_sanitizer():
+def test_old_sanitizer_results_are_classified():
     row, report = (
         failed("Early exit with return value 99"),
         "==4==ERROR: AddressSanitizer: ",
@@ -76,7 +76,7 @@ def test_rows_of_the_sanitizer():
     assert released.of_sanitized(failed("a is 99, not 98"), "") == "failed_check"
 
 
-def test_rows_of_seeds():
+def test_old_results_of_seeds_are_classified():
     passed, late = {"verdict": "pass"}, failed("not within 4 ticks")
     assert released.of_seeds([passed, passed], 2) == "passed"
     assert released.of_seeds([late, passed], 2) == "waited"

@@ -110,7 +110,7 @@ def test_a_release_is_named_by_its_version(place):
 
 
 @pytest.mark.slow
-def test_features_of_releases_that_declare_none(place):
+def test_features_are_inferred_for_releases_that_declare_none(place):
     found = [
         features.of(lab_releases.export(lab_releases.commit_of(commit), place))
         for commit in WITHOUT_FEATURES

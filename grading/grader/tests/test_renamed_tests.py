@@ -37,7 +37,7 @@ def a_book_with(place, written, test):
 
 
 @EITHER
-def test_overrides(place, written, stored):
+def test_an_override_follows_a_renamed_test(place, written, stored):
     book = a_book_with(place, written, Test("lab4 txn", stored, "I", 3))
     assert book.scored[0][1].total == 2
 
@@ -49,7 +49,7 @@ def test_an_old_name_belongs_to_its_suite(place):
 
 
 @EITHER
-def test_points_of_a_term(place, written, stored):
+def test_a_terms_points_follow_a_renamed_test(place, written, stored):
     write(
         place,
         "course.toml",

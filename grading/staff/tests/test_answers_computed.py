@@ -114,7 +114,7 @@ def verdicts(drawing: str, scratch: str) -> list[str]:
 
 
 @pytest.mark.slow
-def test_the_five_histories(scratch: str) -> None:
+def test_the_five_histories_have_the_stated_verdicts(scratch: str) -> None:
     drawings = filter(BAR.search, blocks(exercise("consistency", 1)))
     assert [row[:3] for row in rows(answer("consistency", 1))] == [
         [drawing.split()[0], *verdicts(drawing, scratch)] for drawing in drawings
@@ -234,7 +234,7 @@ def test_four_promises_rule_out_a_chosen_value() -> None:
 # --- clocks ------------------------------------------------------------------
 
 
-def test_lamport_numbers_and_vectors() -> None:
+def test_the_lamport_numbers_and_vectors_are_right() -> None:
     text = answer("clocks", 1)
     nodes = ["c1", "s1", "s2"]
     clocks = {node: (0, [0, 0, 0]) for node in nodes}
@@ -258,7 +258,7 @@ def test_lamport_numbers_and_vectors() -> None:
     assert first < second and min(differences) < 0 < max(differences)
 
 
-def test_cristians_intervals() -> None:
+def test_cristians_intervals_are_right() -> None:
     text = exercise("clocks", 3)
     times = [Decimal(time) for time in re.findall(r"\d+\.\d{3}", text)]
     delay = Decimal(re.findall(r"(\d+)\sms", text)[0]) / 1000
@@ -273,7 +273,7 @@ def test_cristians_intervals() -> None:
 # --- elections, snapshots and serial orders ----------------------------------
 
 
-def test_who_can_win_the_election() -> None:
+def test_the_stated_candidates_can_win_the_election() -> None:
     table = rows(answer("raft", 2))
     ends = {name: (log.split()[-1], len(log.split())) for name, log, _, _ in table}
     for name, _, shown_voters, can_win in table:
@@ -282,7 +282,7 @@ def test_who_can_win_the_election() -> None:
         assert can_win == yes_or_no(len(voters) > len(ends) / 2)
 
 
-def test_the_second_snapshot() -> None:
+def test_the_second_snapshot_has_the_stated_amounts() -> None:
     start, marker, _ = map(int, re.findall(r"\d+", exercise("snapshots", 1)))
     records_at = {"B": start, "A": marker}
     recorded = {"A": 100, "B": 100, "A to B": 0, "B to A": 0}
@@ -323,7 +323,7 @@ def test_only_all_three_keys_show_the_cycle() -> None:
 # --- shards ------------------------------------------------------------------
 
 
-def test_the_numbers_of_moves() -> None:
+def test_the_numbers_of_shard_moves_are_right() -> None:
     text = answer("partitioning", 1)
     [[head, balancer, modulo]] = exercises.tables(text)
     sizes = [int(size) for size in head[1:-1]]
@@ -343,7 +343,7 @@ def largest_share(points: int, chance: random.Random) -> float:
     return max(shares)
 
 
-def test_the_highest_speedups() -> None:
+def test_the_highest_speedups_are_right() -> None:
     most = {groups: math.ceil(10 / groups) for groups in (2, 3, 4)}
     assert rows(answer("partitioning", 10)) == [
         [str(groups), str(shards), f"{10 / shards:.2f}"]
@@ -351,7 +351,7 @@ def test_the_highest_speedups() -> None:
     ]
 
 
-def test_the_largest_shares_of_a_ring() -> None:
+def test_the_largest_shares_of_a_ring_are_right() -> None:
     chance = random.Random(1)
     for points, percent in rows(answer("partitioning", 2)):
         trials = 30000 // int(points)

@@ -53,7 +53,7 @@ def bench(scratch, monkeypatch, capsys):
         ({"baseline": 0, "ratio": 0}, "value", 23.9, 24.1),
     ),
 )
-def test_the_guard_decides(bench, kind, figure, kept, broken):
+def test_a_result_outside_its_recorded_range_fails(bench, kind, figure, kept, broken):
     assert bench(record="2", **kind)[0] == 0
     status, said = bench(**kind | {figure: kept})
     assert status == 0 and said.endswith("1 passed, 0 failed\n")
@@ -127,7 +127,7 @@ def test_bad_settings_are_named(bench):
 @pytest.mark.parametrize(
     "words, wanted", ((["--help"], 0), ([], 2), (["a", "b", "c", "d"], 2))
 )
-def test_usage(bench, monkeypatch, words, wanted):
+def test_help_and_wrong_arguments_print_the_usage(bench, monkeypatch, words, wanted):
     monkeypatch.setattr(sys, "argv", ["run", *words])
     status, said = bench()
     assert status == wanted and "run VARIANT_FOLDER RESULT_FILE" in said

@@ -153,7 +153,9 @@ def screen_after(tree: Path, suite: str, mistake: str) -> list[str]:
 
 @pytest.mark.parametrize("build", ["debug"], indirect=True, scope="module")
 @pytest.mark.parametrize("suite", PROGRAMS)
-def test_given_code_names_the_students_last_functions(build: Build, suite: str) -> None:
+def test_a_crash_in_provided_code_names_the_students_last_functions(
+    build: Build, suite: str
+) -> None:
     lines = screen_after(build.tree, suite, "left_behind")
     said = "\n".join(lines)
     assert "this stack has only given code" in said

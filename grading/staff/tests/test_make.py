@@ -64,7 +64,7 @@ def test_tools_are_selected_by_plain_text():
         ("4-raft", ("4-raft", "")),
     ),
 )
-def test_spellings(words, wanted):
+def test_each_spelling_of_an_assignment_is_understood(words, wanted):
     assert assignments.split(*words.split()) == wanted
 
 

@@ -190,7 +190,7 @@ def test_what_is_planted_in_the_site_is_found(scratch):
     assert {sentence.split(":")[0] for sentence in sentences} == plantings().keys()
 
 
-def test_a_delayed_message_waits_on_no_lane() -> None:
+def test_a_delayed_message_is_drawn_between_the_lanes() -> None:
     lanes = {"s1": 35, "s2": 105, "s3": 175}
     assert diagram.waiting_position(35, 175, lanes) == 70
     assert diagram.waiting_position(175, 35, lanes) == 140

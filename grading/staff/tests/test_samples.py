@@ -85,6 +85,8 @@ def test_a_file_counts_if_reverting_it_breaks_the_build(tmp_path, monkeypatch):
         (-9, 0, "killed or took too long"),
     ],
 )
-def test_other_failed_builds_do_not(tmp_path, monkeypatch, reverted, solved, message):
+def test_a_build_that_fails_for_another_reason_does_not_count(
+    tmp_path, monkeypatch, reverted, solved, message
+):
     with pytest.raises(BadSample, match=message):
         loses_points(tmp_path, monkeypatch, reverted, solved)

@@ -35,7 +35,7 @@ def shared():
 
 
 @pytest.mark.parametrize("path, name", FUNCTIONS)
-def test_shell(path, name, scratch, shared):
+def test_a_shell_test_passes(path, name, scratch, shared):
     words = ["bash", "-c", CALL, "bash", path, name, scratch, shared]
     assert subprocess.call(words, stdin=subprocess.DEVNULL) == 0
 
@@ -49,5 +49,5 @@ def test_shell(path, name, scratch, shared):
         "grading/grader/proof",
     ),
 )
-def test_script(path):
+def test_a_standalone_python_test_passes(path):
     assert subprocess.call([sys.executable, path]) == 0

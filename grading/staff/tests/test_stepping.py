@@ -326,7 +326,9 @@ def test_the_server_serves_only_its_run(address, path, status):
         (True, "0", None),
     ),
 )
-def test_loopback_unless_a_port_is_published(marker, published, listens, monkeypatch):
+def test_steer_listens_on_loopback_unless_a_port_is_published(
+    marker, published, listens, monkeypatch
+):
     steer = runpy.run_path("grading/harness/seeds/steer")
     monkeypatch.setenv("STEER_PUBLISHED", published)
     monkeypatch.setattr(os.path, "exists", lambda _: marker)
@@ -347,7 +349,7 @@ def select(browser, words):
 
 
 @pytest.mark.browser
-def test_select_read_add_a_fault_and_go_back(browser, address, out):
+def test_a_user_can_select_an_event_add_a_fault_and_go_back(browser, address, out):
     browser.get(address)
     select(browser, "c2 asks s1: Append")
     assert "PRIMARY\tBACKUP\tIDLE" in text_of(browser, ".states")
@@ -380,7 +382,7 @@ def test_shortcuts_can_be_turned_off_and_leave_enter_to_controls(browser):
 
 
 @pytest.mark.browser
-def test_two_raft_leaders_and_their_logs(browser):
+def test_the_page_shows_two_raft_leaders_and_their_logs(browser):
     browser.get(show("3-raft", "the leader is cut off").as_uri())
     select(browser, "replies to c2")
     assert "leader\tfollower\tleader" in text_of(browser, ".states")

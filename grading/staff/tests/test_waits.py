@@ -105,7 +105,7 @@ def test_an_assignment_has_four_different_states(assignment):
     "color, stop, is_early, is_stopped",
     ((31, False, True, False), (32, False, False, False), (31, True, True, True)),
 )
-def test_a_run_has_explained_at_its_color(
+def test_the_first_red_output_marks_the_time_of_the_explanation(
     tmp_path, monkeypatch, color, stop, is_early, is_stopped
 ):
     monkeypatch.setattr(feedback, "LOG", tmp_path / "log")
@@ -123,7 +123,9 @@ def test_a_run_has_explained_at_its_color(
         (3, [9], "", "goal 10.00"),
     ),
 )
-def test_goals_of_feedback(capsys, line, figures, base, end):
+def test_feedback_times_are_judged_against_their_goals(
+    capsys, line, figures, base, end
+):
     is_met = feedback.judge_line(feedback.LINES[line], figures, base)
     assert capsys.readouterr().out.endswith(end + "\n")
     assert is_met != end.endswith("missed")

@@ -110,7 +110,7 @@ def test_only_a_graded_run_of_the_own_part_caps(run, why):
         missed(bug("stale", f"Wrong: {run}"))
 
 
-def test_a_bed_loses_its_last_bug():
+def test_planting_a_bug_removes_the_previous_one():
     bed = trials.Bed(trials.WORK, "rpc")
     bed.plant(bug("wrong"))
     bed.plant(bug("other", file="b.c"))

@@ -71,7 +71,7 @@ def move_objects(source, target):
 @pytest.mark.slow
 @pytest.mark.manual
 @pytest.mark.parametrize("page", filter(planned, PAGES))
-def test_page(page, scratch, last_build):
+def test_the_commands_of_a_page_work(page, scratch, last_build):
     os.chmod(scratch, 0o755)  # graded tests run as other users
     home = f"{scratch}/Ann's labs"
     subprocess.run([*record.GIT, "clone", "-q", TOP, f"{home}/course"], check=True)

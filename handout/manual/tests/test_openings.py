@@ -45,7 +45,7 @@ def test_shown_output_is_compared_by_whole_lines():
 @pytest.mark.slow
 @pytest.mark.manual
 @pytest.mark.parametrize("name", ALL if FULL else QUICK)
-def test_opening(name, scratch):
+def test_an_assignments_opening_session_runs_as_shown(name, scratch):
     session = session_of(name)
     commands = [line[2:] for line in session if line.startswith("$ ")]
     shown = [line for line in session if not line.startswith("$ ")]

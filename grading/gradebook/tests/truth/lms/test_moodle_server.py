@@ -147,11 +147,11 @@ def plain_class(version: str, month: str, opens: str, lag_s: int) -> Class:
     return plain
 
 
-def test_the_plain_class_on_4_4():
+def test_imitated_files_of_a_plain_class_match_moodle_4_4():
     plain_class("4.4dev", "05", "04-26", lag_s=1)
 
 
-def test_the_plain_class_on_4_5():
+def test_imitated_files_of_a_plain_class_match_moodle_4_5():
     plain = plain_class("4.5", "02", "01-26", lag_s=2)
     plain.grade_as_in("4.5/plain/worksheet-3.csv")
     plain.check_worksheet("4.5/plain/worksheet-3.csv", "02-16 10:00")
@@ -169,7 +169,7 @@ def group_class(version: str) -> Class:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_groups(version):
+def test_imitated_files_of_groups_match_moodle(version):
     groups = group_class(version)
     groups.check_worksheet(f"{version}/groups/worksheet-1.csv", "02-27 09:00")
     groups.check_download(f"{version}/groups/submissions-1.list")
@@ -195,7 +195,7 @@ def test_the_downloads_names_reach_their_groups_except_the_default_one():
     ]
 
 
-def test_drafts_and_reopened_attempts():
+def test_imitated_drafts_and_reopened_attempts_match_moodle():
     drafts = Class("4.5/drafts/worksheet-1.csv", "03-07", has_submit_button=True)
     drafts.save(ann="03-06 10:00", bob="03-06 11:00", eva="03-06 12:00")
     drafts.save(sean="03-06 13:00", wei="03-06 14:00", jan="03-06 15:00")
@@ -216,7 +216,7 @@ def test_drafts_and_reopened_attempts():
     drafts.check_download("4.5/drafts/submissions-2.list")
 
 
-def test_anonymous_work_and_revealed_identities():
+def test_imitated_anonymous_work_matches_moodle():
     blind = Class(
         "4.5/blind/worksheet-2.csv", "03-20", is_anonymous=True, has_workflow=True
     )
@@ -235,7 +235,7 @@ def test_anonymous_work_and_revealed_identities():
     blind.check_download("4.5/blind/submissions-2.list")
 
 
-def test_profile_zones_overrides_and_decimals():
+def test_imitated_zones_overrides_and_decimals_match_moodle():
     more = Class("4.5/more/worksheet-1.csv", "04-06")
     more.who["cy"].extension = at("04-08 23:59")
     more.save(ann="04-06 21:00", bob="04-07 01:30", eva="04-07 20:00")
@@ -259,19 +259,19 @@ def test_profile_zones_overrides_and_decimals():
     more.check_worksheet("4.5/more/worksheet-3.csv", "04-10 12:00")
 
 
-def test_an_assignment_without_submissions():
+def test_an_imitated_assignment_without_submissions_matches_moodle():
     total = Class("4.5/total/worksheet-1.csv", None, 100)
     total.check_worksheet("4.5/total/worksheet-1.csv", "04-10 15:00")
 
 
-def test_a_scale():
+def test_an_imitated_grading_scale_matches_moodle():
     scale = Class("4.5/scale/worksheet-1.csv", "04-14", scale=tuple("FDCBA"))
     scale.save(ann="04-14 10:00", bob="04-14 11:00")
     scale.check_worksheet("4.5/scale/worksheet-1.csv", "04-15 09:00")
     scale.check_download("4.5/scale/submissions-1.list")
 
 
-def test_several_files_and_online_text():
+def test_imitated_uploads_of_several_files_and_text_match_moodle():
     files = Class(
         "4.5/files/worksheet-1.csv", "04-24", scale=tuple("12345"), has_online_text=True
     )
