@@ -68,7 +68,7 @@ def prepare_directory(directory: str, args: argparse.Namespace) -> None:
     release wrote. Raises Fatal if the command needs results, and there are none."""
     solutions.private.append(directory)
     if args.action != "grade" and not os.path.exists(directory):
-        raise Fatal(f"there is no {directory}: nothing was graded there")
+        raise Fatal(f"{directory} does not exist: grade the lab first")
     if not is_dry_run(args):
         results_v1.convert(directory)
 

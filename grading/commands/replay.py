@@ -63,7 +63,7 @@ def find_run(directory: str, student: str, title: str) -> GradedRun:
     one test."""
     results = read_json(os.path.join(directory, "results.json"))
     if results is None:
-        raise Fatal(f"there is no {directory}/results.json: nothing was graded there")
+        raise Fatal(f"{directory}/results.json does not exist: grade the lab first")
     submissions = submissions_of(directory, results, student)
     if not submissions:
         raise Fatal(f"{student} has no graded work in {directory}")

@@ -185,7 +185,7 @@ static void expect_no_new_start(const char *next, const char *then)
                   "%s",
                   then,
                   runs > 1 ? "starts it again, and it runs twice"
-                           : "returns an answer that it cannot have");
+                           : "returns an answer that no server has sent");
 }
 
 // A Put that timed out may have run, so its number must not be reused.

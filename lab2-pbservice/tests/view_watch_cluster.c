@@ -14,7 +14,7 @@ static void expect_known_once(struct cluster *c, const Pb__ViewStatusReply *r)
     for (size_t i = 0; i < r->n_servers; i++)
         for (size_t k = 0; k < i; k++)
             if (strcmp(r->servers[i]->name, r->servers[k]->name) == 0)
-                cluster_fail(c, "the view service knows %s twice",
+                cluster_fail(c, "the view service lists %s twice",
                              r->servers[i]->name);
 }
 
@@ -24,7 +24,9 @@ static void expect_successor(const struct view_watch *w, const Pb__View *view)
     if (w->number > 0 && view->number == w->number + 1 &&
         strcmp(view->primary, w->primary.name) != 0 &&
         strcmp(view->primary, w->backup.name) != 0)
-        cluster_fail(w->c, "%s is primary after a view of '%s' and '%s'",
+        cluster_fail(w->c,
+                     "%s became primary, but the previous view had primary "
+                     "'%s' and backup '%s'",
                      view->primary, w->primary.name, w->backup.name);
 }
 

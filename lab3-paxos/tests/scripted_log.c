@@ -173,7 +173,7 @@ static void await_done(struct replica *r, int64_t slots)
         is_done ? "after the replica's call of done"
                 : "long after another replica has started a slot and crashed");
     ck_assert_msg(slow_is_done(slots),
-                  "a replica has applied a slot, and does not call done");
+                  "a replica has applied a slot, but does not call done");
 }
 
 void expect_patience(void)

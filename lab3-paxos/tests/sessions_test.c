@@ -182,13 +182,13 @@ static void a_clerk_stays_with_the_server_that_answers(void *arg)
     begin();
     expect_answer("");
     expect_answer("");
-    ck_assert_msg(mocks[0].calls == 2, "s1 got %d calls, not 2",
+    ck_assert_msg(mocks[0].calls == 2, "s1 got %d calls; expected 2",
                   mocks[0].calls);
     expect_answer("x"); // s1 gives no answer, and s2 does
     expect_answer("");
-    ck_assert_msg(mocks[0].calls == 3, "s1 got %d calls, not 3",
+    ck_assert_msg(mocks[0].calls == 3, "s1 got %d calls; expected 3",
                   mocks[0].calls);
-    ck_assert_msg(mocks[1].calls == 2, "s2 got %d calls, not 2",
+    ck_assert_msg(mocks[1].calls == 2, "s2 got %d calls; expected 2",
                   mocks[1].calls);
     int64_t begun_ms = clock_now_ms();
     expect_answer("xxxxxxxx"); // a pause after each full cycle

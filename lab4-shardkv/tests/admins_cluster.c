@@ -143,9 +143,11 @@ static void read_all(struct admins *l)
 {
     uint64_t newest = ask(l->c, "k1", "query")->number;
     if (newest != l->known)
-        cluster_fail_answer(
-            l->c, "the newest is %" PRIu64 "; another client got %" PRIu64,
-            newest, l->known);
+        cluster_fail_answer(l->c,
+                            "k1 got %" PRIu64
+                            " as the number of the newest configuration, but "
+                            "another client got %" PRIu64,
+                            newest, l->known);
     cluster_expect_le(l->c, newest, CONFIGS - 1,
                       "the configuration number in the Query of k1");
     for (uint64_t n = 0; n <= newest; n++)
@@ -230,13 +232,15 @@ static void judge_changes(struct admins *l)
         if (!made && is_new(op))
             cluster_fail_answer(l->c,
                                 "configuration %" PRIu64
-                                " is not the one before, changed as %s asked",
+                                " is not the result of applying %s's request "
+                                "to the previous configuration",
                                 n, admin_names[op->client]);
         if (op->kind == MOVE && op->config->owners[op->shard] != op->gid)
-            cluster_fail_answer(l->c,
-                                "%s moved shard %u to group %" PRIu64
-                                ", and got a configuration without that",
-                                admin_names[op->client], op->shard, op->gid);
+            cluster_fail_answer(
+                l->c,
+                "%s moved shard %u to group %" PRIu64
+                ", but the configuration in the reply has another owner",
+                admin_names[op->client], op->shard, op->gid);
         if (op->kind == OLD_QUERY && n != op->asked)
             cluster_fail_answer(l->c,
                                 "%s asked for configuration %" PRIu64
@@ -251,9 +255,10 @@ static void judge_changes(struct admins *l)
     }
     for (uint64_t n = 1; n <= l->known; n++)
         if (makers[n] != 1)
-            cluster_fail_answer(l->c,
-                                "%u changes have made configuration %" PRIu64,
-                                makers[n], n);
+            cluster_fail_answer(
+                l->c,
+                "%u requests claim to have created configuration %" PRIu64,
+                makers[n], n);
     free(makers);
 }
 

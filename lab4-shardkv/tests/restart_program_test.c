@@ -216,7 +216,7 @@ int main(int argc, char **argv)
         {"4a", "a disk remembers its shards", a_disk_remembers_its_shards,
          LIMIT_S},
         {"4b", "a wrong disk is refused", a_wrong_disk_is_refused, LIMIT_S},
-        {"4b", "the playground survives a lost disk",
+        {"4b", "lab4 cluster survives a lost disk",
          the_playground_survives_a_lost_disk, LIMIT_S},
         {"4b", "a disk keeps its group alive", a_disk_keeps_its_group_alive,
          LIMIT_S},

@@ -103,8 +103,8 @@ static void expect_true_report(struct cluster *c)
     bool is_ok = report != NULL && report->status == TXN__STATUS__OK;
     bool has_failed = report != NULL && report->status == TXN__STATUS__FAILED;
     if (is_ok && !has_committed)
-        cluster_fail_answer(c,
-                            "k3 got OK, but its transaction has not written");
+        cluster_fail_answer(
+            c, "k3 got OK, but its transaction's writes are missing");
     if (has_committed && (has_failed || txn_did_not_run(c, "k3")))
         cluster_fail_answer(
             c, "k3 was told that its transaction %s, but it has committed",

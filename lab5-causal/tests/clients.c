@@ -192,8 +192,8 @@ static void note_reply(struct run *r, struct user *u,
     o->outcome = reply->behind ? BEHIND : DONE;
     if (reply->behind && (u->servers & ~(1u << o->server)) == 0)
         cluster_fail(r->c,
-                     "not available: s%d answers \"behind\" to c%d, whose "
-                     "session has used no other server",
+                     "not available: s%d answered \"behind\", although c%d has "
+                     "used only this server",
                      o->server, o->client);
     if (reply->behind)
         return;
@@ -238,7 +238,7 @@ static void finish(struct run *r, int client)
 {
     client_wait(r->c, clients[client], 2 * SOON);
     if (!run_is_idle(r, client))
-        cluster_fail_waiting(r->c, "c%d does not return", client);
+        cluster_fail_waiting(r->c, "c%d's operation has not returned", client);
 }
 
 int run_try(struct run *r, bool put, int client, int server, int key)
@@ -261,7 +261,10 @@ int run_do(struct run *r, bool put, int client, int server, int key)
                                  server, client);
         wait_ticks(r->c, AGAIN);
     }
-    cluster_fail_waiting(r->c, "s%d never catches up with c%d", server, client);
+    cluster_fail_waiting(
+        r->c,
+        "s%d still answers \"behind\" to c%d; it should have caught up by now",
+        server, client);
 }
 
 bool run_sees(struct run *r, int client, int server, int put)

@@ -302,8 +302,9 @@ static void sessions_move(struct cluster *c)
     }
     if (prompt[0] < 5 || prompt[1] < 5)
         cluster_fail(c,
-                     "s3 lacks the past of c2, and says so to %d of 10 Gets "
-                     "and %d of 10 Puts within 4 ticks",
+                     "s3 is missing writes that c2 has seen, but replied "
+                     "within 4 ticks to only %d of 10 Gets and %d of 10 Puts; "
+                     "expected \"behind\" without a wait",
                      prompt[0], prompt[1]);
     END(r);
 }

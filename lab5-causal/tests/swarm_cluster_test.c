@@ -129,7 +129,7 @@ static void expect_spread(struct swarm *s, struct users *u)
                 cluster_fail_waiting(
                     r->c,
                     "v%d, written at s%d, has not reached s%d in "
-                    "%d ticks, although these are healthy: %s",
+                    "%d ticks, although these servers are healthy: %s",
                     put, from, u->servers[i], SOON, swarm_healthy(s));
             swarm_pass(s, 4);
         }

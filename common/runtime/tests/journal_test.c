@@ -511,7 +511,7 @@ int main(int argc, char **argv)
         {"runtime", "records are read in order", records_are_read_in_order, 0},
         {"runtime", "a restart replaces all records",
          a_restart_replaces_all_records, 0},
-        {"runtime", "a flush happens, or is cut short",
+        {"runtime", "a crash during a flush leaves only whole records",
          a_flush_happens_or_is_cut_short, 0},
         {"runtime", "opening a journal rewrites its records",
          what_is_read_is_written_again, 0},

@@ -125,7 +125,7 @@ static void call_with_a_lock_and_without(const void *node)
     MUTEX_NEEDED(twice, 1);
 }
 
-START_TEST(a_call_of_a_core_needs_a_lock)
+START_TEST(calling_a_core_without_a_lock_aborts)
 {
     struct child_end end = child_run(call_with_a_lock_and_without, "s1");
     ck_assert(WIFSIGNALED(end.status));
@@ -146,7 +146,7 @@ int main(int argc, char **argv)
         {"runtime", "a test that waits with a mutex is warned once",
          a_test_is_told_once_and_goes_on, 0},
         {"runtime", "calling a protocol core without a lock aborts",
-         a_call_of_a_core_needs_a_lock, 0},
+         calling_a_core_without_a_lock_aborts, 0},
     };
     return unit_main(argc, argv, "unlocked", tests,
                      sizeof tests / sizeof tests[0]);

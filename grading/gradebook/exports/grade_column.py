@@ -192,8 +192,8 @@ def find_column_index(
     if len(usable) > 1:
         choices = '" or "'.join(usable)
         raise Fatal(
-            f'lab {lab} may be "{choices}": name one with {option}, by its title '
-            "or its number"
+            f'the column of lab {lab} may be "{choices}": name one with {option}, '
+            "by its title or its number"
         )
     if usable:
         return table.header.index(usable[0])

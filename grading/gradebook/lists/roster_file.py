@@ -91,6 +91,6 @@ def refuse_decision_file(path: str, table: spreadsheet.Table) -> None:
     for name, fixed_titles in DECISION_FILES.items():
         if os.path.basename(path) == name or titles == fixed_titles:
             raise Fatal(
-                f"--roster {path} is not a roster: {name} is "
-                "read from the grading directory, without an option"
+                f"--roster {path} is not a roster: save it as {name} in the "
+                "grading directory, and omit --roster"
             )

@@ -241,10 +241,11 @@ void source_print_short(FILE *out, int indent, const struct source_stack *s,
                         bool quotes)
 {
     if (s->has_crashed && !s->is_students && s->count > 0)
-        fprintf(out,
-                "%*sthis stack has only given code; look at what your code did "
-                "earlier\n",
-                indent, "");
+        fprintf(
+            out,
+            "%*sthis stack has only provided code; look at what your code did "
+            "earlier\n",
+            indent, "");
     if (s->first < s->count) {
         print_callee(out, indent, s);
         print_place(out, indent, "", &s->frames[s->first], "");

@@ -9,7 +9,7 @@ int64_t cluster_memory(struct cluster *c, const char *name)
 {
     struct member *m = cluster_member(c, name);
     if (!member_runs(c, m))
-        cluster_fail(c, "cannot measure %s: it does not run", name);
+        cluster_fail(c, "cannot measure %s: it is not running", name);
     int64_t now = process_memory(home_of(c, m)->process);
     if (now >= 0)
         cluster_log_as(c, FACT_DETAIL, "%s has %" PRId64 " KiB of memory", name,

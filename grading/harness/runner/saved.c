@@ -133,7 +133,7 @@ int saved_trace_latest(const char *trace, char **options)
                 "No saved failure matches T, LAB and SIM. Saved failures:\n%s",
                 titles);
     else
-        fprintf(stderr, "Nothing is kept: no test has failed.\n");
+        fprintf(stderr, "There is no saved run, because no test has failed.\n");
     if (folder == NULL)
         fprintf(stderr, "With T and a SEED, `make trace` runs the test, even "
                         "if it passes.\n");

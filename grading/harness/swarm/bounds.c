@@ -102,13 +102,13 @@ void bounds_expect_space(struct swarm *s)
     for (int ticks = 0; largest_usage(s).bytes > most; ticks++) {
         struct usage u = largest_usage(s);
         if (ticks == s->promise->answer_ticks)
-            cluster_fail(s->c,
-                         "KiB that %s has %s: expected at most %" PRId64
-                         "; got %" PRId64
-                         "\nthe clients' data has at most %" PRId64
-                         " KiB, and the bound was not kept once in %d ticks",
-                         name_of(s, u.node), u.place, most >> 10, u.bytes >> 10,
-                         s->work.data_bytes >> 10, ticks);
+            cluster_fail(
+                s->c,
+                "KiB that %s has %s: expected at most %" PRId64 "; got %" PRId64
+                "\nthe clients' data has at most %" PRId64
+                " KiB, and the node stayed above the limit for %d ticks",
+                name_of(s, u.node), u.place, most >> 10, u.bytes >> 10,
+                s->work.data_bytes >> 10, ticks);
         swarm_pass(s, 1);
     }
     if (s->healthy != 0)

@@ -52,8 +52,8 @@ void clients_draw(struct swarm *s)
     struct cluster *c = s->c;
     int count = set_size(s->clients);
     if (count == 0 || s->work.is_idle == NULL || s->work.operations <= 0)
-        cluster_fail(c, "a work with `begin` needs started clients, `is_idle` "
-                        "and `operations`");
+        cluster_fail(c, "a swarm_work with `begin` also needs `is_idle`, "
+                        "`operations` and started clients");
     int deadline = draw_deadline(s);
     int patient = 0;
     s->has_fixed_rate = swarm_draws(c, "clients arrive at a fixed rate", 30);

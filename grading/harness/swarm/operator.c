@@ -7,7 +7,8 @@ static size_t group_of(struct swarm *s, const char *nodes)
     for (size_t g = 0; g < SWARM_GROUPS_MAX && set != 0; g++)
         if (nodes_started(s->c, s->promise->groups[g].nodes) == set)
             return g;
-    cluster_fail(s->c, "%s is not a started group of the promise", nodes);
+    cluster_fail(s->c, "%s is not a started group in swarm_promise.groups",
+                 nodes);
 }
 
 void swarm_hinder(struct swarm *s, const char *nodes)

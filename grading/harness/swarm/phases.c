@@ -291,8 +291,8 @@ struct swarm *swarm_begin(struct cluster *c,
     }
     s->clients = nodes_started(c, promise->clients);
     if (s->servers == 0 || promise->answer_ticks <= 0)
-        cluster_fail(c, "a swarm's promise needs a group of started nodes, and "
-                        "answer_ticks");
+        cluster_fail(c, "a swarm_promise needs a group of started nodes, and "
+                        "answer_ticks above 0");
     bool is_cheap = world_is_simulated() && work.data_bytes <= MUCH_DATA &&
                     !swarm_plays_clients(s);
     s->rounds = is_cheap ? swarm_draw(c, "rounds", 1, ROUNDS_MAX) : 1;

@@ -149,7 +149,8 @@ static struct worker *worker_of(struct load *l, const char *client)
     for (size_t i = 0; i < l->worker_count; i++)
         if (client != NULL && strcmp(l->workers[i].name, client) == 0)
             return &l->workers[i];
-    cluster_fail(l->c, "the promise's clients are not those of the load");
+    cluster_fail(
+        l->c, "swarm_promise.clients names a client that is not in the load");
 }
 
 static uint64_t answered(void *load, const char *client)

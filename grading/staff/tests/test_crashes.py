@@ -158,7 +158,7 @@ def test_a_crash_in_provided_code_names_the_students_last_functions(
 ) -> None:
     lines = screen_after(build.tree, suite, "left_behind")
     said = "\n".join(lines)
-    assert "this stack has only given code" in said
+    assert "this stack has only provided code" in said
     assert re.search(rf"last to run in your files: {FILE}:\d+ \(make_mistake\)", said)
     assert "before that: left_behind" in said
     assert rows_of(lines) <= ROWS_MAX
@@ -170,5 +170,5 @@ def test_a_crash_in_provided_code_names_the_students_last_functions(
 def test_a_crash_fits_a_screen(build: Build, suite: str, mistake: str) -> None:
     lines = screen_after(build.tree, suite, mistake)
     assert any(line.endswith(f"// {mistake}") for line in lines)
-    assert not any("only given code" in line for line in lines)
+    assert not any("only provided code" in line for line in lines)
     assert rows_of(lines) <= ROWS_MAX

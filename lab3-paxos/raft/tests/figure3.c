@@ -111,7 +111,9 @@ static void check_matching(unsigned server, uint64_t index,
     uint64_t term = e->message.term;
     unsigned bytes = (unsigned)entry_command(e).size;
     if (index >= INDEX_MAX)
-        ck_abort_msg("a log has grown to %d entries", INDEX_MAX);
+        ck_abort_msg(
+            "a log has grown to %d entries, the most that the test tracks",
+            INDEX_MAX);
     if (index > longest)
         longest = index;
     size_t i = 0;
@@ -119,7 +121,9 @@ static void check_matching(unsigned server, uint64_t index,
            known[index].seen[i].term != term)
         i++;
     if (i >= TERMS)
-        ck_abort_msg("entry %d has had too many terms", (int)index);
+        ck_abort_msg(
+            "index %d has held entries of more terms than the test tracks",
+            (int)index);
     struct seen *first = &known[index].seen[i];
     if (first->term == 0) {
         had.conflicts += i > 0;

@@ -183,7 +183,9 @@ struct image server_copy_disk(unsigned i)
 {
     const struct image *disk = &servers[i].disk;
     struct image copy = *disk;
-    ck_assert_msg(disk->log.snapshot == NULL, "the test copies a snapshot");
+    ck_assert_msg(
+        disk->log.snapshot == NULL,
+        "a mistake in the test: it cannot copy a disk that has a snapshot");
     raft_log_init(&copy.log);
     copy_entries(&copy.log, &disk->log, 1, raft_log_last_index(&disk->log));
     return copy;
@@ -275,8 +277,8 @@ bool send_some(unsigned from, unsigned to, size_t entries)
         return false;
     ck_assert_msg(
         ++requests < REQUESTS_MAX,
-        "server %u has sent %d requests, and raft_next has still more", from,
-        REQUESTS_MAX);
+        "server %u has sent %d requests, and raft_next still returns true",
+        from, REQUESTS_MAX);
     server_save(from);
     expect_may_send(r, &request);
     size_t all = request.append.n_entries;

@@ -230,7 +230,7 @@ static void a_refused_transaction_begins_again(void *arg)
     ck_assert_msg(run("e", &may_have_run),
                   "the clerk gives up, though no attempt can have run");
     ck_assert_msg(session != before && sequence == 1,
-                  "it was repeated in the session that has expired");
+                  "the clerk retried the transaction in the expired session");
     expect_answer("t", &may_have_run); // any other answer is final
     ck_assert_msg(runs == 3, "a1 ran %d transactions; expected 3", runs);
     end();

@@ -175,7 +175,8 @@ static void an_abandoned_transaction_changes_no_later_answer(void *arg)
               "An old duplicate (SESSIONS_OLD) neither runs nor is answered.");
     unsigned old = begin(ANN, 2, "1=b");
     ck_assert_msg(answer_of(old) == NULL,
-                  "number 2 after number 3: expected no answer; got %s",
+                  "a request with sequence number 2, after number 3: expected "
+                  "no answer; got %s",
                   status_of(old));
     unit_rule_end();
     expect(begin(BOB, 1, "1=d"), OK);

@@ -69,12 +69,12 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"check", "a comparison says what should be",
+        {"check", "a failed comparison shows the expected value",
          comparisons_say_what_should_be, 0},
-        {"check", "a condition is true or false", conditions_are_true_or_false,
-         0},
+        {"check", "a failed condition is shown as true or false",
+         conditions_are_true_or_false, 0},
         {"check", "other messages stay as they are", other_messages_stay, 0},
-        {"check", "enumerators have names", enumerators_have_names, 0},
+        {"check", "enum values are shown by name", enumerators_have_names, 0},
     };
     return unit_main(argc, argv, "assertion", tests,
                      sizeof tests / sizeof tests[0]);

@@ -267,7 +267,8 @@ int main(int argc, char **argv)
         {"check", "a failure lists the last calls", calls_are_listed, 0},
         {"check", "a helper's truth value alone never passes",
          a_helper_must_name_its_call, 0},
-        {"check", "a failure shows changes, which decide nothing",
+        {"check",
+         "a failure shows changes of state, which never alter the verdict",
          changes_are_added_and_decide_nothing, 0},
     };
     return unit_main(argc, argv, "expect", tests,

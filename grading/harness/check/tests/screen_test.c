@@ -118,7 +118,8 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"check", "any entries fit their rows", any_entries_fit, 0},
+        {"check", "any failure message fits the rows of the screen",
+         any_entries_fit, 0},
         {"check", "ranks choose the lines, and keep their order",
          ranks_choose_the_lines, 0},
     };

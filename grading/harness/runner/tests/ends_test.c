@@ -211,7 +211,7 @@ START_TEST(trace_finds_the_last_failure)
     const char *const words[] = {"--trace", "/bin/echo", NULL};
     const char *const none[] = {failed, "T=fails", NULL};
     ck_assert_int_eq(finish_runner(start_runner(words, none), text), 2);
-    assert_said(text, "Nothing is kept");
+    assert_said(text, "There is no saved run");
 
     const char *const all[] = {failed, NULL};
     ck_assert_int_eq(run_victims("plain", no_words, all, text), 1);

@@ -390,7 +390,7 @@ static void interrupt_hunt(const char *words, const char *when)
     terminal_release(&t);
 }
 
-START_TEST(a_hunt_names_its_seed_before_it_shrinks)
+START_TEST(a_hunt_prints_the_seed_before_shrinking)
 {
     interrupt_hunt("\"$SIM\" --hunt -k kept -n 1 ./cluster_test-sim",
                    "Ctrl-C is safe");
@@ -438,7 +438,7 @@ int main(int argc, char **argv)
         {"runner", "a long command is folded between words",
          a_long_command_is_folded_between_words, 0},
         {"runner", "a hunt names its seed before it shrinks the run",
-         a_hunt_names_its_seed_before_it_shrinks, 0},
+         a_hunt_prints_the_seed_before_shrinking, 0},
         {"runner", "an interrupted hunt names its seed",
          an_interrupted_hunt_names_its_seed, 0},
     };

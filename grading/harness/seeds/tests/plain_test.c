@@ -132,7 +132,7 @@ START_TEST(untouched_memory_is_free)
 }
 END_TEST
 
-START_TEST(a_watched_clock_goes_on)
+START_TEST(polling_the_clock_advances_time)
 {
     use_nodes("plain", "");
     passes(one_life, "watch_clock");
@@ -303,7 +303,7 @@ int main(int argc, char **argv)
         {"plain", "memory that was never touched does not count",
          untouched_memory_is_free, 0},
         {"plain", "time passes for a loop that reads the clock",
-         a_watched_clock_goes_on, 0},
+         polling_the_clock_advances_time, 0},
         {"plain", "a thread that polls for long is slowed down",
          endless_polling_is_cheap, 0},
         {"plain", "a small address space suffices", few_addresses_suffice, 0},

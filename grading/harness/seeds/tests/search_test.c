@@ -152,13 +152,13 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"seeds", "a stalled thread exposes a briefly released lock",
          a_stalled_thread_shows_a_lock_that_was_free, 60},
-        {"search", "a symptom hides no wrong answer",
+        {"search", "a search reports a wrong answer despite other failures",
          a_symptom_hides_no_wrong_answer, 0},
         {"search", "each place for a fault is tried once",
          a_search_tries_each_place_once, 60},
         {"search", "a violation has the fewest possible faults",
          a_search_finds_the_fewest_faults, 60},
-        {"sim", "sim searches small worlds", sim_searches_worlds, 60},
+        {"sim", "the sim command searches scenarios", sim_searches_worlds, 60},
         {"sim", "a search writes its verdicts for scripts",
          a_search_writes_its_verdicts_for_scripts, 60},
     };

@@ -72,7 +72,7 @@ START_TEST(places_left_out_change_no_history)
 END_TEST
 #endif
 
-START_TEST(a_run_without_faults_needs_no_marks)
+START_TEST(coverage_points_may_need_faults)
 {
     char *text =
         search(lab2, "two servers, two clients", "SIM_SEARCH='0 1'", "text");
@@ -105,9 +105,9 @@ int main(int argc, char **argv)
         {"search", "pruning places for faults loses no history",
          places_left_out_change_no_history, 120},
 #endif
-        {"search", "the run without faults need not reach any mark",
-         a_run_without_faults_needs_no_marks, 60},
-        {"search", "SIM_SHARE samples every world",
+        {"search", "the run without faults need not reach any coverage point",
+         coverage_points_may_need_faults, 60},
+        {"search", "SIM_SHARE samples every scenario",
          a_share_is_tried_of_each_world, 60},
     };
     return unit_main(argc, argv, "worlds", tests, sizeof tests / sizeof *tests);

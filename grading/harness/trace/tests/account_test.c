@@ -348,15 +348,16 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"grading", "attempts show what changed", attempts_show_what_changed,
-         0},
-        {"grading", "a cut request is not called the same",
+        {"grading", "a retry shows the fields that changed",
+         attempts_show_what_changed, 0},
+        {"grading", "truncated requests are not reported as equal",
          a_cut_request_is_not_called_the_same, 0},
         {"grading", "changing retries are shown after a timeout",
          changing_retries_are_shown_after_a_timeout, 0},
         {"grading", "cited operations and their key rank first",
          cited_operations_and_their_key_rank_first, 0},
-        {"grading", "a method between servers gets an example",
+        {"grading",
+         "one call of a method between servers is shown as an example",
          a_method_between_servers_gets_an_example, 0},
         {"grading", "a cited operation outranks a lost reply",
          a_cited_operation_outranks_a_lost_reply, 0},
@@ -376,7 +377,8 @@ int main(int argc, char **argv)
          the_page_wraps_a_long_message, 0},
         {"grading", "the story begins at the first fault",
          the_story_begins_at_the_first_fault, 0},
-        {"grading", "a chosen delay matters", a_chosen_delay_matters, 0},
+        {"grading", "an injected delay is shown as relevant",
+         a_chosen_delay_matters, 0},
     };
     return unit_main(argc, argv, "trace account", tests,
                      sizeof tests / sizeof *tests);

@@ -179,13 +179,13 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"grading", "a rare fault matters wherever it is",
+        {"grading", "a rare fault is shown wherever it occurs",
          a_rare_fault_matters_wherever_it_is, 0},
         {"grading", "a refused forward explains why a client waits",
          a_refused_forward_explains_the_client, 0},
         {"grading", "unanswered calls are counted apart",
          unanswered_calls_are_counted_apart, 0},
-        {"grading", "what goes well is not in the chain",
+        {"grading", "successful calls are not in the chain",
          what_goes_well_is_not_in_the_chain, 0},
         {"grading", "a dead server is named as such",
          a_dead_server_is_named_as_such, 0},

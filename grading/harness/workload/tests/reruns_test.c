@@ -96,11 +96,11 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
-        {"grading", "a value has an Append twice", a_value_has_the_text_twice,
-         0},
-        {"grading", "a Put comes between two runs",
+        {"grading", "an Append that appears twice in a value is a rerun",
+         a_value_has_the_text_twice, 0},
+        {"grading", "a rerun is found despite a Put between the two runs",
          a_put_comes_between_the_runs, 0},
-        {"grading", "only its answer shows the second run",
+        {"grading", "a rerun is found from the Append's own reply",
          only_its_answer_shows_the_second_run, 0},
         {"grading", "a lost Append is not a rerun", a_lost_append_is_no_rerun,
          0},
