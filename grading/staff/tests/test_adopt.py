@@ -132,6 +132,7 @@ def test_the_store_runs_on_the_adopted_paxos(handed_out, lab3, lab4):
     run(lab4, *test)
     assert linked_from_source(lab4) == PAXOS | {RSM}
 
+    append(lab4 / ACCEPTOR, "this does not compile\n")
     run(lab4, "make", "adopt", "FROM=staff")
     run(lab4, *test)
     assert linked_from_source(lab4) == set()
