@@ -11,7 +11,7 @@ two kinds of doubts:
 The confirmation is stored in the journal, the grading directory's log of events.
 """
 from grading.commands import report
-from grading.gradebook.ledger import decision_history, decision_reader
+from grading.gradebook.ledger import decision_history, student_names
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
@@ -73,7 +73,7 @@ def confirmable_doubts(book: Book, student: str) -> dict[str, list[Doubt]]:
         if not any(doubts.values()):
             raise Fatal(f"confirm: no entry of lab {book.name} is in doubt")
         return {uid: stale for uid, stale in doubts.items() if stale}
-    grades = decision_reader.grades_of([book], "confirm", student)
+    grades = student_names.grades_of([book], "confirm", student)
     if any(grade.confirmable_doubts for grade in grades):
         return {grade.person.uid: grade.confirmable_doubts for grade in grades}
     for grade in grades:

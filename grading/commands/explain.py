@@ -8,7 +8,7 @@ A Book has one deadline's grades, and a uid identifies a student in it.
 """
 import glob
 
-from grading.gradebook.ledger import decision_reader
+from grading.gradebook.ledger import student_names
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
@@ -56,10 +56,10 @@ def explain(requested_directory: str | None, student: str) -> int:
         for lab in attempts.graded_labs(directory)
     ]
     # This raises Fatal if no lab knows the name.
-    decision_reader.uids_of(books, "explain", student)
+    student_names.uids_of(books, "explain", student)
     for book in books:
         try:
-            uids = decision_reader.uids_of([book], "explain", student)
+            uids = student_names.uids_of([book], "explain", student)
         except Fatal:  # the name does not resolve in this lab, but in another
             continue
         for uid in uids:

@@ -13,10 +13,10 @@ import shutil
 from typing import NamedTuple
 
 from grading.formats import submission_names
-from grading.gradebook.ledger import decision_reader
+from grading.gradebook.ledger import student_names
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import grading_dir
-from grading.gradebook.scoring.overrides import did_you_mean
+from grading.gradebook.scoring.spelling import did_you_mean
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import sim_checks, trees
@@ -52,7 +52,7 @@ def submissions_of(directory: str, results: Record, student: str) -> list[str]:
     if student in results["submissions"]:
         return [student]
     book = Ledger(directory).book(directory, str(results["lab"]))
-    grades = decision_reader.grades_of([book], "replay", student)
+    grades = student_names.grades_of([book], "replay", student)
     names = {grade.result.name for grade in grades if grade.result}
     return sorted(names & results["submissions"].keys())
 

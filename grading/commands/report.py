@@ -166,7 +166,7 @@ def keep(ledger: Ledger, *books: Book) -> None:
 
 def publish(ledger: Ledger, whole: Book, reveal: str | None = None) -> Book:
     """Writes all reports. If a line of the instructor's is wrong, it raises
-    Bad and writes nothing. The caller holds grading_dir.writing()."""
+    Bad and writes nothing. The caller holds the lock for writing."""
     out = whole.require_valid().directory
     shown_grades.save(out, shown_grades.last_shown(whole))
     keep(ledger, whole)

@@ -10,7 +10,7 @@ import typing
 
 from grading.commands import regrade
 from grading.commands.download_record import label_of
-from grading.gradebook.ledger import decision_reader
+from grading.gradebook.ledger import student_names
 from grading.gradebook.ledger.book import Book
 from grading.grader.intake import intake
 from grading.support.errors import Fatal
@@ -38,7 +38,7 @@ def select_submissions(
     labels = {
         rated.attempt.label
         for student in students
-        for grade in decision_reader.grades_of(books, f"--{option}", student)
+        for grade in student_names.grades_of(books, f"--{option}", student)
         for rated in grade.attempts
     }
     return [

@@ -31,7 +31,8 @@ from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.reports import markup
 from grading.gradebook.scoring.grades import Attempt, Grade
-from grading.gradebook.settings.term_settings import Term, nearest_hint
+from grading.gradebook.settings.term_settings import Term
+from grading.gradebook.settings.toml_table import nearest_hint
 from grading.grader import results_v1
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import conditions, trees

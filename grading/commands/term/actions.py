@@ -43,7 +43,8 @@ from grading.formats import datetimes
 from grading.gradebook.records import grading_dir
 from grading.gradebook.scoring.points import format_number
 from grading.gradebook.settings import term_settings
-from grading.gradebook.settings.term_settings import FILE, Term, nearest_hint
+from grading.gradebook.settings.term_settings import FILE, Term
+from grading.gradebook.settings.toml_table import nearest_hint
 from grading.grader.sandbox import solutions
 from grading.support import record, terminal
 from grading.support.errors import Fatal

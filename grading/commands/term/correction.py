@@ -22,7 +22,7 @@ from grading.gradebook.ledger import term_ledger
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.records import attempts, journal
 from grading.gradebook.reports import shown_grades
-from grading.gradebook.scoring import grades, overrides
+from grading.gradebook.scoring import grades, overrides, spelling
 from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
@@ -107,7 +107,7 @@ def override_covers(override: overrides.Override, test: results.Test) -> bool:
     """Returns whether an override is for this test, its part, or the total."""
     # An override of the total has "" as its test.
     names = ["", f"part {test.part}", *overrides.names_of_test(test)]
-    return overrides.normalize(override.test) in map(overrides.normalize, names)
+    return spelling.normalize(override.test) in map(spelling.normalize, names)
 
 
 def maximum_of_override(result: Result, override: overrides.Override) -> float:

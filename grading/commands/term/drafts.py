@@ -14,7 +14,8 @@ import tempfile
 from grading.commands.term import course_sources, edition_labs, editions, scheme
 from grading.commands.term.edition_labs import TermLab
 from grading.commands.term.editions import Edition
-from grading.gradebook.settings.term_settings import Assignment, Term, nearest_hint
+from grading.gradebook.settings.term_settings import Assignment, Term
+from grading.gradebook.settings.toml_table import nearest_hint
 from grading.grader.judging import runs, trees
 from grading.support import disk_space, record, suites, version, workbench
 from grading.support.errors import Fatal

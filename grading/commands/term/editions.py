@@ -22,12 +22,8 @@ from pathlib import Path
 
 from grading.commands.term import course_sources, scheme
 from grading.formats import spreadsheet
-from grading.gradebook.settings.term_settings import (
-    Assignment,
-    Term,
-    TomlTable,
-    nearest_hint,
-)
+from grading.gradebook.settings.term_settings import Assignment, Term
+from grading.gradebook.settings.toml_table import TomlTable, nearest_hint
 from grading.grader.intake.lab_releases import OF_TERM
 from grading.support import record, storage
 from grading.support.errors import Fatal

@@ -11,7 +11,8 @@ from pathlib import Path
 from grading.commands.term import editions
 from grading.gradebook.ledger import late_file, point_files, term_ledger
 from grading.gradebook.records import attempts
-from grading.gradebook.settings.term_settings import Term, nearest_hint
+from grading.gradebook.settings.term_settings import Term
+from grading.gradebook.settings.toml_table import nearest_hint
 from grading.results import results
 from grading.support.errors import Fatal
 

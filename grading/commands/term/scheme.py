@@ -18,14 +18,9 @@ NAME". Start reading at points_by_title().
 from collections.abc import Set
 from typing import Any
 
-from grading.gradebook.scoring import overrides
-from grading.gradebook.settings.term_settings import (
-    Assignment,
-    Deadline,
-    Term,
-    TomlTable,
-    nearest_hint,
-)
+from grading.gradebook.scoring import spelling
+from grading.gradebook.settings.term_settings import Assignment, Deadline, Term
+from grading.gradebook.settings.toml_table import TomlTable, nearest_hint
 from grading.results import renamed_tests
 from grading.support import shares
 
@@ -54,7 +49,7 @@ def find_test_title(
 ) -> str:
     """Returns the title of the test that a setting names, or raises Fatal for `key` of
     `settings`. `other_names` are further names that the error message may suggest."""
-    matches = overrides.find_by_name(
+    matches = spelling.find_by_name(
         name, tests, lambda test: renamed_tests.names(test["title"])
     )
     titles = [str(test["title"]) for test in matches]
@@ -117,7 +112,7 @@ def titles_by_part(tests: list[TestRow], parts: list[str]) -> dict[str, list[str
     """Maps each part's normalized label, such as "part ii", to its tests' titles."""
     titles = {}
     for part in parts:
-        label = overrides.normalize(f"part {part}")
+        label = spelling.normalize(f"part {part}")
         titles[label] = [test["title"] for test in tests if test["part"] == part]
     return titles
 
@@ -130,11 +125,11 @@ def fixed_points(
     titles_of_part = titles_by_part(tests, parts)
     fixed: dict[str, float] = {}
     for name, amount in lab.points.items():
-        if overrides.normalize(name) not in titles_of_part:
+        if spelling.normalize(name) not in titles_of_part:
             title = find_test_title(settings.table("points"), name, name, tests, labels)
             fixed[title] = amount
     for name in lab.drop:
-        titles = titles_of_part.get(overrides.normalize(name))
+        titles = titles_of_part.get(spelling.normalize(name))
         if not titles:
             titles = [find_test_title(settings, "drop", name, tests, labels)]
         fixed.update(dict.fromkeys(titles, DROPPED))
@@ -217,7 +212,7 @@ def points_by_title(
     by_title = {test["title"]: test["points"] for test in tests} | fixed
     titles_of_part = titles_by_part(tests, parts)
     for name, total in lab.points.items():
-        titles = titles_of_part.get(overrides.normalize(name))
+        titles = titles_of_part.get(spelling.normalize(name))
         if titles:
             current = {title: by_title[title] for title in titles}
             by_title |= scale_part(

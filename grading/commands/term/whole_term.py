@@ -17,7 +17,7 @@ from grading.commands.usage import COMMAND
 from grading.gradebook.exports import feedback, lms_import, report_paths, term_reports
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.exports.term_table import TermTable
-from grading.gradebook.ledger import decision_reader
+from grading.gradebook.ledger import student_names
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.lists.roster_file import RosterFile
@@ -33,7 +33,7 @@ def explain_all(term: Term, student: str) -> int:
     ledger = Ledger(str(term.directory))
     term_table = deadline_commands.table_of(term, ledger)
     books = list(term_table.books.values())
-    for uid in decision_reader.uids_of(books, "explain", student):
+    for uid in student_names.uids_of(books, "explain", student):
         for book in books:
             explain.print_grade(book, uid)
         if uid in term_table.rows:

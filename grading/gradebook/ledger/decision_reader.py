@@ -22,7 +22,7 @@ from grading.gradebook.ledger.decision_history import BasisFinder
 from grading.gradebook.ledger.student_names import NameResolver
 from grading.gradebook.records import first_release
 from grading.gradebook.scoring import overrides
-from grading.gradebook.scoring.grades import Attempt, Decision, Grade, ManualEntry
+from grading.gradebook.scoring.grades import Attempt, Decision, ManualEntry
 from grading.gradebook.scoring.overrides import Override
 from grading.gradebook.scoring.spelling import normalize
 from grading.results.results import Outcome, Result
@@ -310,26 +310,3 @@ def empty_attempt(person: Person, team: list[str], template: Result) -> Attempt:
         outcomes={test.title: not_run for test in template.tests},
     )
     return Attempt(result, name, [person.uid], team, is_empty=True)
-
-
-def uids_of(books: list[Book], command: str, student: str) -> tuple[str, ...]:
-    """Returns the uids of the student or team that a command's argument names, in the
-    first deadline that knows the name. Raises Fatal if no deadline knows it."""
-    if not books:
-        raise Fatal("nothing has been graded yet")
-    errors = []
-    for book in books:
-        purpose = f"lab {book.name}" if len(books) == 1 else "any deadline"
-        resolver = NameResolver(book.people, book.attempts)
-        try:
-            return resolver.resolve(command, student, purpose)
-        except Fatal as error:
-            errors.append(error)
-    raise errors[0]
-
-
-def grades_of(books: list[Book], command: str, student: str) -> list[Grade]:
-    """Returns the grades of the student or team that a command's argument names, in all
-    these books."""
-    uids = uids_of(books, command, student)
-    return [book.grades[uid] for book in books for uid in uids if uid in book.grades]

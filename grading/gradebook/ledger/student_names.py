@@ -16,8 +16,9 @@ import re
 
 from grading.formats.file_tree import stem_of
 from grading.formats.people import Person, spellings
+from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.deadline_people import DeadlinePeople
-from grading.gradebook.scoring.grades import Attempt
+from grading.gradebook.scoring.grades import Attempt, Grade
 from grading.gradebook.scoring.spelling import did_you_mean, find_by_name, normalize
 from grading.results.results import Result
 from grading.support.errors import Fatal
@@ -144,3 +145,26 @@ def names_of_student(result: Result) -> list[str]:
         f"{result.name}.html",
     )
     return [name for name in names if name]
+
+
+def uids_of(books: list[Book], command: str, student: str) -> tuple[str, ...]:
+    """Returns the uids of the student or team that a command's argument names, in the
+    first deadline that knows the name. Raises Fatal if no deadline knows it."""
+    if not books:
+        raise Fatal("nothing has been graded yet")
+    errors = []
+    for book in books:
+        purpose = f"lab {book.name}" if len(books) == 1 else "any deadline"
+        resolver = NameResolver(book.people, book.attempts)
+        try:
+            return resolver.resolve(command, student, purpose)
+        except Fatal as error:
+            errors.append(error)
+    raise errors[0]
+
+
+def grades_of(books: list[Book], command: str, student: str) -> list[Grade]:
+    """Returns the grades of the student or team that a command's argument names, in all
+    these books."""
+    uids = uids_of(books, command, student)
+    return [book.grades[uid] for book in books for uid in uids if uid in book.grades]
