@@ -30,7 +30,7 @@ from grading.grader.judging.symbol_check import Inspected
 from grading.results import released
 from grading.support import findings, record, shares, storage, suites, workbench
 
-TIME_LIMIT_S = "540"  # Gradescope silently kills a run after 10 to 40 minutes
+LIMIT_S = "540"  # Gradescope silently kills a run after 10 to 40 minutes
 ONLY_GRADED = "WITHOUT=$(UNGRADED)"  # ungraded tests would only cost time
 NOT_FINAL = (
     "these points are not final. Not checked here: the searches, the published seeds, "
@@ -149,7 +149,7 @@ def install_submission(autograder_dir: str) -> Submission:
 
 def run_tests(work_dir: str, submission: Submission, log_path: str) -> str:
     """Runs `make test` under a time limit, and returns the end of its output."""
-    time_limit = os.environ.get("AUTOGRADER_S", TIME_LIMIT_S)
+    time_limit = os.environ.get("AUTOGRADER_S", LIMIT_S)
     timeout = ["timeout", "-k", "10", time_limit]
     make = ["make", "-C", work_dir, "test", f"LAB={submission.lab.number}", ONLY_GRADED]
     with open(log_path, "w+b") as log:

@@ -182,7 +182,7 @@ def test_a_page_from_windows_is_read(term, encoding):
     "text, shown",
     [
         (f"[a]({PAGE})", f'<a href="{PAGE}">a</a>'),
-        (f"[a]({PAGE}#hints)", f'<a href="{PAGE}">a</a>'),  # a newer heading
+        (f"[a]({PAGE}#going-further)", f'<a href="{PAGE}">a</a>'),  # a newer heading
         (f'[a](./{ARCHIVE} "title")', f'<a href="{ARCHIVE}">a</a>'),
         (f"[a]({RAFT})", f'<a href="{RAFT}">a</a>'),
         ("[a](lab3-paxos/assignment.md), [b](handouts/lab2.tar.gz).", "a, b."),

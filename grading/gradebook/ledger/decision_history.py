@@ -108,7 +108,7 @@ def add_facts_of_version_8(history: DecisionHistory, directory: str) -> None:
         grades = json.loads(Path(directory, "shown.json").read_bytes())["grades"]
         texts = {person: dict(grades[person]["facts"]) for person in grades}
     except (FileNotFoundError, ValueError, KeyError, TypeError):
-        return  # reports/changes.py explains a damaged file
+        return  # reports/shown_grades.py explains a damaged file
     for person in history.shown_facts.keys() & texts.keys():
         amounts = BONUS.findall(texts[person].get("overrides", ""))
         facts = history.shown_facts[person]
