@@ -25,8 +25,7 @@ def print_grade(book: Book, uid: str) -> None:
         return
     current = shown_grades.format_grade(book, grade)
     last_reported = shown_grades.last_shown(book).grades
-    stored_uid = book.people.journal_names.get(uid, uid)
-    previous = last_reported.get(stored_uid, current)
+    previous = last_reported.get(shown_grades.stored_uid(book, uid), current)
     lines = [derivation.describe_decision(decision) for decision in grade.decisions]
     lines += derivation.explain_grade(book, grade, [grade])
     if grade.score:

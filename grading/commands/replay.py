@@ -93,9 +93,8 @@ def find_run(directory: str, student: str, title: str) -> GradedRun:
         )
     matching_runs = [run for run in matching_runs if run["test"] == titles[0]]
     # These include the checks' runs, so a failure in a check alone is found too.
-    chosen_run = next(
-        (run for run in matching_runs if run["verdict"] != "pass"), matching_runs[0]
-    )
+    failed_runs = [run for run in matching_runs if run["verdict"] != "pass"]
+    chosen_run = failed_runs[0] if failed_runs else matching_runs[0]
     summary: Record = results["submissions"][student]
     return GradedRun({**summary, "name": student, "lab": results["lab"]}, chosen_run)
 
@@ -149,10 +148,10 @@ def lab_of(summary: Record, graded_run: Record, releases: Releases) -> Lab:
         if graded_run["version"] == lab.version:
             return lab
     name = str(summary.get("release") or graded_run.get("release") or FIRST_RELEASE)
-    earlier = releases.lab(name.split()[0], trusted=True)
-    for lab in releases.assignments(earlier) if earlier else ():
-        if graded_run["version"] in (lab.version, lab.released_version):
-            return lab
+    if earlier := releases.lab(name.split()[0], trusted=True):
+        for lab in releases.assignments(earlier):
+            if graded_run["version"] in (lab.version, lab.released_version):
+                return lab
     raise Fatal(
         "the lab or its tests have changed since this run: grade the "
         "submission again"
@@ -208,12 +207,10 @@ def replay(
     work_dir = os.path.join(directory, "work")
     if graded_run.get("attempt") in CHECKS:  # the memory check, or a fault search
         check = CHECKS[graded_run["attempt"]](course, [test])
-        with sim_checks.Tree(
-            check, sandbox, work_dir, files, graded_run["machine_factor"]
-        ) as check_tree:
-            return print_verdict(
-                graded_run, replay_check(check, check_tree, graded_run)
-            )
+        factor = graded_run["machine_factor"]  # of the time limits
+        with sim_checks.Tree(check, sandbox, work_dir, files, factor) as check_tree:
+            new_run = replay_check(check, check_tree, graded_run)
+            return print_verdict(graded_run, new_run)
     tree = trees.new_folder(work_dir, "replay")
     try:
         programs = [] if test.hidden else [test.program]

@@ -52,7 +52,8 @@ def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
     failed = failed_test_names(result)
     if failed:
         lines.append(f"not passed: {first(failed, FAILED_TESTS_MAX)}")
-    override_by_title = book.grades_by_submission[result.name][0].applied.tests
+    grade = book.grades_by_submission[result.name][0]
+    override_by_title = grade.applied.tests
     for test in result.tests:
         if test.title in override_by_title:
             override = override_by_title[test.title]
@@ -62,9 +63,9 @@ def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
     notes = [
         note
         for note in points.notes(result, doubts.score_for_student(book, result, score))
-        if not student_page.PRIVATE.search(note)
+        if not student_page.PRIVATE.search(note)  # those are only for the instructor
     ]
-    return [clean(override) for override in lines] + notes
+    return [clean(line) for line in lines] + notes
 
 
 def worksheet_comment(book: Book, result: Result, score: Score) -> str:

@@ -1,7 +1,8 @@
 """Explains how a grade came about, for `grade explain` and the student's report.
 
-An attempt is one upload of a student. The explanation gives the due date, lists the
-attempts and says which one counts, and then shows the arithmetic:
+An attempt is one upload of a student, and a RatedAttempt adds how late it is. The
+explanation gives the due date, lists the attempts and says which one counts, and then
+shows the arithmetic:
 
     attempt ann@3fa2c1: on time, tests 36 of 40
     20 (part I) + 16 (part II) = 36
@@ -22,8 +23,8 @@ def attempt_phrases(book: Book, rated: RatedAttempt) -> list[str]:
     if rated.time_source:
         phrases.append(f"graded by hand, with the time of {rated.time_source.label}")
     if time := rated.upload.time:
-        local = time.astimezone(book.rules.zone)
-        phrases.append(f"handed in {local:%Y-%m-%d %H:%M:%S %Z}")
+        local_time = time.astimezone(book.rules.zone)
+        phrases.append(f"handed in {local_time:%Y-%m-%d %H:%M:%S %Z}")
     if rated.due:
         phrases.append(rated.lateness_text)
     if not rated.attempt.result.rejected:
@@ -51,9 +52,8 @@ def describe_attempt(book: Book, grade: Grade, rated: RatedAttempt) -> str:
     """Returns one line about an attempt."""
     facts = ", ".join(attempt_phrases(book, rated))
     verdict = why_it_counts(grade, rated)
-    return f"attempt {rated.attempt.label}: " + "; ".join(
-        filter(None, [facts, verdict])
-    )
+    description = "; ".join(filter(None, [facts, verdict]))
+    return f"attempt {rated.attempt.label}: {description}"
 
 
 def arithmetic_steps(book: Book, grade: Grade) -> list[str]:

@@ -41,6 +41,7 @@ class ShownGrade:
 
     @property
     def doubt(self) -> str:
+        """Why the grade is withheld; "" if it is not."""
         return self.facts.get(DOUBT_KEY, "")
 
     def __str__(self) -> str:
@@ -104,16 +105,21 @@ def take_new_facts(directory: str, topic: str, facts: list[StandingFact]) -> lis
     return [line for fact in facts for line in fact.lines(printed)]
 
 
-def sum_test_points(parts: dict[str, float | None], manual: list[str]) -> float | None:
+# --- a grade as text ---------------------------------------------------------
+def sum_test_points(
+    parts: dict[str, float | None], manual_items: list[str]
+) -> float | None:
     """Returns the sum of the parts that are not graded by hand; None if unknown."""
-    return total_of([points for part, points in parts.items() if part not in manual])
+    return total_of(
+        [points for part, points in parts.items() if part not in manual_items]
+    )
 
 
 def format_points(
-    parts: dict[str, float | None], manual: list[str], total: float | None
+    parts: dict[str, float | None], manual_items: list[str], total: float | None
 ) -> str:
     """Formats the total, or the test points if manual points are missing."""
-    tests = sum_test_points(parts, manual)
+    tests = sum_test_points(parts, manual_items)
     if total is None and tests is not None and None in parts.values():
         return f"{format_number(tests)} without manual points"
     return format_number(total, "unknown")
@@ -144,7 +150,7 @@ def format_test_points(score: Score) -> str:
 def inputs_of(book: Book, grade: Grade) -> dict[str, str]:
     """Returns the inputs of a grade, in the order in which causes are named."""
     rated = grade.counted
-    manual = [
+    manual_points = [
         f"{item} {format_number(points)}"
         for item, points in grade.applied.manual.items()
     ]
@@ -153,16 +159,17 @@ def inputs_of(book: Book, grade: Grade) -> dict[str, str]:
         for decision in grade.decisions
         if decision.kind in ("override", "excuse")
     ]
+    free_days_before = ""
+    if rated and book.rules.free_days:
+        free_days_before = str(rated.free_days_left)
     return {
         "attempt": rated.attempt.label if rated else "",
         "team": format_teammates(book, grade, rated) if rated else "",
         "tests": format_test_points(grade.score) if grade.score else "",
         "due": datetimes.said(grade.due) if grade.due else "",
         "lateness": format_lateness(rated) if rated else "",
-        "free days before": str(rated.free_days_left)
-        if rated and book.rules.free_days
-        else "",
-        "manual points": ", ".join(manual),
+        "free days before": free_days_before,
+        "manual points": ", ".join(manual_points),
         "overrides": ", ".join(overrides),
         DOUBT_KEY: grade.doubt,
     }
@@ -170,7 +177,8 @@ def inputs_of(book: Book, grade: Grade) -> dict[str, str]:
 
 def format_grade(book: Book, grade: Grade) -> ShownGrade:
     """Returns a grade as text, with its inputs."""
-    name, facts = book.people.display_name(grade.person), inputs_of(book, grade)
+    name = book.people.display_name(grade.person)
+    facts = inputs_of(book, grade)
     score = grade.score
     if grade.excused:
         return ShownGrade(name, "excused", "", facts)
@@ -180,10 +188,15 @@ def format_grade(book: Book, grade: Grade) -> ShownGrade:
     return ShownGrade(name, points, format_number(score.maximum), facts)
 
 
+def stored_uid(book: Book, uid: str) -> str:
+    """Returns the uid under which the grading directory's files know a student."""
+    return book.people.journal_names.get(uid, uid)
+
+
 def format_grades(book: Book) -> dict[str, ShownGrade]:
     """Returns all grades as text, by uid."""
     return {
-        book.people.journal_names.get(uid, uid): format_grade(book, grade)
+        stored_uid(book, uid): format_grade(book, grade)
         for uid, grade in book.grades.items()
     }
 
@@ -200,7 +213,7 @@ def grades_in_results_json(book: Book) -> dict[str, ShownGrade]:
         parts = {
             name: part["points"] for name, part in summary.get("parts", {}).items()
         }
-        grades[book.people.journal_names.get(uid, uid)] = ShownGrade(
+        grades[stored_uid(book, uid)] = ShownGrade(
             book.people.display_name(grade.person),
             format_points(parts, list(book.manual_maximums), summary["points"]),
             format_number(summary.get("of")),
@@ -221,6 +234,5 @@ def changed_uids(book: Book) -> set[str]:
     return {
         uid
         for uid, grade in book.grades.items()
-        if format_grade(book, grade)
-        != last_grades.get(book.people.journal_names.get(uid, uid))
+        if format_grade(book, grade) != last_grades.get(stored_uid(book, uid))
     }

@@ -1,6 +1,6 @@
 """Formats one deadline's grades as a table for the terminal.
 
-    name       I  II  all   %
+               I  II  all   %
     Ann Ames  20  16   36  90
     of        20  20   40
 
@@ -84,11 +84,11 @@ def format_table(scored: list[ScoredResult], remarks: list[str]) -> str:
     """Formats a row for each submission, and below them the remarks on the class."""
     if not scored:
         return "\n".join(terminal.wrap("\n".join(remarks)))
-    parts, maximum = list(part_titles(scored)), common_maximum(scored)
+    parts = list(part_titles(scored))
+    maximum = common_maximum(scored)
     titles = [*parts, "all"]
-    maxima = [format_number(common_maximum(scored, part)) for part in parts] + [
-        format_number(maximum)
-    ]
+    maxima = [format_number(common_maximum(scored, part)) for part in parts]
+    maxima.append(format_number(maximum))
     if has_percent_column(maximum):
         titles.append("%")
         maxima.append("")
