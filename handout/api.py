@@ -9,6 +9,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
+PAGE = "api.md"  # beside the assignment, in handouts only
 INCLUDED = re.compile(r'(?m)^\s*(?:#\s*include|import)\s+"([^"]+)"')
 NOT_CODE = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"')
 FUNCTION = re.compile(  # a declaration or a definition, or a macro

@@ -51,11 +51,11 @@ def missing_files(text: str, names: set[str]) -> Iterator[str]:
 def faults(files: Files, compiled: Iterable[str] = ()) -> Iterator[str]:
     """Describes each link, file and command that does not resolve. Pages may
     also name the `compiled` sources."""
-    names = names_of([*files, *compiled, *labs.THIRD_PARTY])
+    names = names_of([*files, *compiled, *labs.THIRD_PARTY, api.PAGE])
     for page, text in markdown.pages_of(files).items():
         if page == labs.WELCOME:  # a template: checked in each handout
             continue
-        if page.endswith("/api.md"):
+        if page.endswith(f"/{api.PAGE}"):
             # It quotes headers, whose comments may name another form's files.
             text = markdown.BLOCK.sub("", text)
         for why in (
