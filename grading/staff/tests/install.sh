@@ -36,6 +36,12 @@ test_all_users_can_read_all_but_the_solutions() {
     [ "$(listing | wc -l)" -gt 100 ]
 }
 
+test_the_packed_sources_omit_the_workflow_of_this_repository() {
+    once stage || return 1
+    tar -tzf "$staged/usr/share/course/tree.tar.gz" >"$work/packed" &&
+        grep -qxF ./.ci/run "$work/packed" && ! grep -F ./.github "$work/packed"
+}
+
 test_no_file_names_the_build_directory() {
     once stage || return 1
     [ -d "$staged/usr/lib" ] && ! grep -rlF -e "$top" -e "$shared" "$staged"
