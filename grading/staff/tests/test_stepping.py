@@ -336,6 +336,23 @@ def test_steer_listens_on_loopback_unless_a_port_is_published(
         assert steer["address"]()[0] == listens
 
 
+def test_a_killed_server_leaves_no_directory(tmp_path):
+    sim = f"{suites.OUT}/bin/sim"
+    program = f"{suites.OUT}/tests/lab2-pbservice/search_cluster_test-sim"
+    subprocess.run(["make", sim, program], env=suites.environment(), check=True)
+    scripts = {
+        "server": f"exec grading/harness/seeds/steer {tmp_path}/run",
+        "run": f'printf %s "$SIM_KEPT" >{tmp_path}/kept; kill -KILL $PPID',
+    }
+    for name, line in scripts.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{line}\n")
+        (tmp_path / name).chmod(0o755)
+    command = [sim, f"--show={tmp_path}/server", program]
+    assert subprocess.call(command, env=suites.environment(T=WORLD)) == 1
+    kept = Path((tmp_path / "kept").read_text())
+    assert kept.is_absolute() and not kept.exists()
+
+
 def text_of(browser, selector):
     return browser.find_element("css selector", selector).get_property("innerText")
 
