@@ -127,7 +127,7 @@ static int debug_scenario(struct run *run, struct test *test, const char *node)
         printf("%s: %s, in the run that fails\n", about->suite, about->name);
         status = gdb_replay(run, test->program, trace, NULL, node);
     } else {
-        printf("no run fails, so SEED draws the faults\n");
+        printf("no run fails, so SEED chooses the faults\n");
         status = debug_seed(run, test, NULL, node);
     }
     free(trace);
@@ -145,9 +145,9 @@ static void explain_time(const struct run *run, const struct test *test,
            "other nodes wait\nfor you.",
            scale);
     if (scale == TIME_SCALE)
-        printf(" A breakpoint behind such a wait can be many minutes away.\n"
-               "With LAB_TIME_SCALE=1 it is not, but the test may fail while "
-               "you look.");
+        printf(" So the test may need many minutes to reach your breakpoint.\n"
+               "LAB_TIME_SCALE=1 avoids that, but the test may fail while you "
+               "look.");
     char *suite = xasprintf("%s sim", test->about.suite);
     struct block twin = {
         .suite = suite,

@@ -63,7 +63,7 @@ static void print_deduction(const struct run *run, const struct test *test)
     else if (test_step(cause) == STEP_SEEDS && tests_are_twins(test, cause))
         printf("    in the simulation, %s\n", finding_text(cause->priced));
     else
-        printf("    it passes, but pays for %s: %s\n",
+        printf("    it passes, but loses points for a failure in %s: %s\n",
                name_of(test_step(cause)), finding_text(cause->priced));
     print_again(run, cause);
 }
@@ -134,7 +134,7 @@ static void print_left_out(const struct run *run, const char *part)
             printf("not checked: %s of part %s, %s\n", name_of(step), part,
                    points_of_part(run, part).withheld_by != NULL
                        ? "whose points are not final"
-                       : "which cannot lose more there");
+                       : "since a failure there would cost no more points");
     }
 }
 

@@ -316,7 +316,8 @@ static void print_work(const struct run *run)
     print_counts(t);
     printf("SEED=%" PRIu64 ": %zu tests, %" PRIu64
            " calls of the runtime, %" PRIu64
-           " messages, %.1f virtual seconds, %zu marks reached, in %.1f s\n",
+           " messages, %.1f virtual seconds, %zu target situations reached, in "
+           "%.1f s\n",
            run->seed, run->test_count, t->calls, t->messages,
            (double)t->virtual_ms / 1000, count_marks(run),
            (double)(clock_now_ms() - t->begun_ms) / 1000);

@@ -104,8 +104,8 @@ void bounds_expect_space(struct swarm *s)
         if (ticks == s->promise->answer_ticks)
             cluster_fail(
                 s->c,
-                "KiB that %s has %s: expected at most %" PRId64 "; got %" PRId64
-                "\nthe clients' data has at most %" PRId64
+                "KiB that %s uses %s: expected at most %" PRId64
+                "; got %" PRId64 "\nthe clients' data has at most %" PRId64
                 " KiB, and the node stayed above the limit for %d ticks",
                 name_of(s, u.node), u.place, most >> 10, u.bytes >> 10,
                 s->work.data_bytes >> 10, ticks);
