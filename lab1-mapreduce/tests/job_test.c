@@ -1265,7 +1265,7 @@ END_TEST
     WEIGHTED_TEST(part_, section_, weight_, kind_, name_, NULL, claim_,        \
                   .test = test_)
 
-static size_t part_two(struct graded_test *out)
+static size_t handing_out(struct graded_test *out)
 {
     const struct graded_test tests[] = {
         GRADED("II", "2.1", 1, GRADED_SAFETY,
@@ -1296,6 +1296,14 @@ static size_t part_two(struct graded_test *out)
                each_worker_is_told_to_exit,
                "After the end each worker that asks is told to exit, and the "
                "core counts the others."),
+    };
+    memcpy(out, tests, sizeof tests);
+    return sizeof tests / sizeof tests[0];
+}
+
+static size_t failures_and_limits(struct graded_test *out)
+{
+    const struct graded_test tests[] = {
         GRADED("II", "2.9", 1, GRADED_PROGRESS, "a failed task is tried again",
                failed_task_is_tried_again,
                "A task that failed is given out again."),
@@ -1426,7 +1434,8 @@ static size_t backup_copies(struct graded_test *out)
 int main(int argc, char **argv)
 {
     struct graded_test tests[TESTS_MAX];
-    size_t count = part_two(tests);
+    size_t count = handing_out(tests);
+    count += failures_and_limits(tests + count);
     count += silence_and_reports(tests + count);
     count += backup_copies(tests + count);
     return graded_main(argc, argv, "lab1 job", tests, count);
