@@ -59,13 +59,8 @@ With processes, each has another seed.
 
 def seeds(table: Table) -> str:
     return """\
-| run | seeds |
-|---|---|
-| a test with processes | secret; `make points` draws its own |
-| its twin | from 1 to the test's repetitions or published seeds, at least to \
-{TWIN_SEEDS} |
-| a unit test | from 1 to its repetitions |
-| the memory check | {MEMORY_SEED} |
+Unit tests and twins have a seed for each repetition, from 1; a twin has at least \
+{TWIN_SEEDS}. The memory check has seed {MEMORY_SEED}.
 """.format_map(
         table.numbers
     )
