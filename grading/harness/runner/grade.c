@@ -16,6 +16,8 @@
 static struct test *find_simulated(const struct run *run,
                                    const struct test *graded)
 {
+    if (!test_starts_nodes(graded)) // a unit test has no published seeds
+        return NULL;
     for (size_t i = 0; i < run->test_count; i++)
         if (!run->tests[i]->is_sanitized &&
             tests_are_twins(graded, run->tests[i]))

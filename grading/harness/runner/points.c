@@ -39,7 +39,7 @@ struct test *test_find_graded(const struct run *run,
                               const struct test *simulated)
 {
     for (size_t i = 0; i < run->test_count; i++)
-        if (test_is_graded(run->tests[i]) &&
+        if (test_is_graded(run->tests[i]) && test_starts_nodes(run->tests[i]) &&
             tests_are_twins(run->tests[i], simulated))
             return run->tests[i];
     return NULL;
